@@ -13,7 +13,8 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const run = (program, ...args) => execFileSync(program, args, { cwd: root, stdio: "inherit" });
 
 const names = process.argv.slice(2);
-const options = ["--test", "--test-reporter=spec"];
+// The clients of a failed test reconnect for ever, and would keep its process alive.
+const options = ["--test", "--test-reporter=spec", "--test-force-exit"];
 let folder;
 try {
   run(process.execPath, fileURLToPath(import.meta.resolve("typescript/bin/tsc")), "-p", ".");

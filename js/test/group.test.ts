@@ -13,9 +13,12 @@ before(async () => {
 });
 after(() => (node as TestNode | undefined)?.kill());
 
+// Each test has its own caller: the send rate counts for a user, over all logins.
+let teams = 0;
+
 const team = async (...users: string[]) => {
   const rings = new Map<string, IncomingInvitation>();
-  const phones = ["alice", ...users].map((user) => phone(node, user));
+  const phones = [`alice ${++teams}`, ...users].map((user) => phone(node, user));
   phones.forEach(({ client }) => client.on("invitation", (call) => rings.set(client.user, call)));
   await Promise.all(phones.map(({ client }) => client.login()));
   return { alice: phones[0]!.client, phones, rings, ring: (user: string) => rings.get(user)! };
