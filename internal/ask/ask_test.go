@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -134,10 +135,9 @@ func TestAskIsServedNoLongerThanItIsWaitedFor(t *testing.T) {
 // TestAskRepeatedly: a lost request is repeated, and its first response counts.
 func TestAskRepeatedly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		served := 0
+		var served atomic.Int32
 		a, send := pair(ask.Config{}, func(context.Context, string, []byte) ([]byte, error) {
-			served++
-			return fmt.Append(nil, served), nil
+			return fmt.Append(nil, served.Add(1)), nil
 		})
 		sent := 0
 		lossy := func(r *ask.Request) error {
