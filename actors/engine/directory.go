@@ -55,7 +55,7 @@ const (
 // Every message for which Tell returned nil is handled exactly once: by the Receive of an actor of the key, or by Miss. The only
 // exception is [System.Stop], which drops waiting messages and counts them. There is at most one actor of a key at a time, and
 // all messages of a key are handled in the order in which Tell accepted them, also when one actor replaces another. Two Tells by
-// one goroutine are accepted in tsuccessor order. Messages that go to Miss are ordered only among themselves.
+// one goroutine are accepted in their order. Messages that go to Miss are ordered only among themselves.
 //
 // All methods are safe for concurrent use, by actors too, and never block for longer than another
 // Tell to the same shard takes.
