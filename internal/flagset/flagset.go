@@ -7,6 +7,7 @@
 package flagset
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -27,6 +28,9 @@ type Sources struct {
 	Environ []string
 	// File is the setting that names a file of settings. The default is none.
 	File string
+	// Synonyms maps further names of settings to those of their flags. They are valid in every source; [Result] and its
+	// errors use the flag's name.
+	Synonyms map[string]string
 	// IsWord reports whether an argument that begins with - and is no flag is a word, like the id -100123. It ends the
 	// flags like any other word. By default none is.
 	IsWord func(argument string) bool
@@ -55,12 +59,13 @@ func (o Origin) String() string {
 
 // Result has the origins and mistakes of the settings.
 type Result struct {
-	flags   *flag.FlagSet
-	origins map[string]Origin
-	invalid map[string]bool // settings with an invalid value
-	errs    []error
-	unquote bool
-	scope   string // " in the settings" or ""
+	flags    *flag.FlagSet
+	synonyms map[string]string
+	origins  map[string]Origin
+	invalid  map[string]bool // settings with an invalid value
+	errs     []error
+	unquote  bool
+	scope    string // " in the settings" or ""
 }
 
 // Origin returns where the value of a setting is from: the zero Origin for its default.
@@ -72,7 +77,7 @@ var ErrVersion = errors.New("the version is asked for")
 // Parse sets the flags. Its only errors are flag.ErrHelp and [ErrVersion]. [Result.Err] has the mistakes, so that the
 // caller can add its own. f.Args has the remaining arguments, as with f.Parse.
 func Parse(f *flag.FlagSet, args []string, s Sources) (*Result, error) {
-	r := &Result{flags: f, origins: map[string]Origin{}, invalid: map[string]bool{}, unquote: s.Prefix != ""}
+	r := &Result{flags: f, synonyms: s.Synonyms, origins: map[string]Origin{}, invalid: map[string]bool{}, unquote: s.Prefix != ""}
 	if s.Prefix != "" {
 		r.scope = " in the settings"
 	}
@@ -124,7 +129,7 @@ func (r *Result) arguments(args []string, s Sources) (rest []string, err error) 
 			r.add("%q is not a flag: want --name or --name=value", text)
 			continue
 		}
-		fl := r.flags.Lookup(name)
+		fl := r.lookup(name)
 		if fl == nil {
 			if name == "help" || name == "h" {
 				return nil, flag.ErrHelp
@@ -146,7 +151,7 @@ func (r *Result) arguments(args []string, s Sources) (rest []string, err error) 
 		case isBool(fl):
 			value = "true"
 		case len(args) == 0:
-			r.mistake(name, Origin{Flag: true}, " needs a value")
+			r.mistake(fl.Name, Origin{Flag: true}, " needs a value")
 			continue
 		default:
 			value, args = args[0], args[1:]
@@ -156,10 +161,15 @@ func (r *Result) arguments(args []string, s Sources) (rest []string, err error) 
 	return nil, nil
 }
 
+// lookup returns the flag of a name or synonym, nil if there is none.
+func (r *Result) lookup(name string) *flag.Flag {
+	return r.flags.Lookup(cmp.Or(r.synonyms[name], name))
+}
+
 // normalizeDashes returns a flag with -- in place of the long dash that word processors make of it.
 func (r *Result) normalizeDashes(argument string) string {
 	rest := strings.TrimLeft(argument, "–—")
-	if name, _, _ := strings.Cut(rest, "="); rest != argument && r.flags.Lookup(name) != nil {
+	if name, _, _ := strings.Cut(rest, "="); rest != argument && r.lookup(name) != nil {
 		return "--" + rest
 	}
 	return argument
@@ -182,24 +192,36 @@ func (r *Result) variables(prefix string, environ []string) {
 		variable := Variable(prefix, name)
 		known[variable], list = name, append(list, variable)
 	}
+	for synonym, name := range r.synonyms {
+		known[Variable(prefix, synonym)] = name
+	}
 	given := r.given()
+	values := map[string]string{} // of the variables read so far
 	for _, v := range environ {
 		variable, value, _ := strings.Cut(v, "=")
 		if !strings.HasPrefix(variable, prefix+"_") || isKubernetesVariable(prefix, variable, value) {
 			continue
 		}
+		if _, seen := values[variable]; seen { // the first of two counts, as with os.Getenv
+			continue
+		}
+		values[variable] = value
 		name, ok := known[variable]
+		other := r.origins[name].Variable
 		switch {
 		case !ok:
 			r.add("environment variable %s names no setting%s", variable, didYouMeanOrHelp(variable, list))
 		case value == "" || given[name]:
+		case other != "": // the environment has no order that could decide between a name and its synonym
+			if value != values[other] {
+				r.add("environment variables %s and %s are the same setting, with different values: remove one", other, variable)
+			}
 		case hasComment(value):
 			r.mistake(name, Origin{Variable: variable}, fmt.Sprintf(
 				" %q: a variable cannot have a comment: remove it, or put a value with # in quotes", value))
 		default:
 			r.set(r.flags.Lookup(name), value, Origin{Variable: variable})
 		}
-		given[name] = true // the first of two counts, as with os.Getenv
 	}
 }
 

@@ -64,5 +64,5 @@ func newAuthority(t *testing.T) authority {
 
 // args returns the flags of a node that has the certificate.
 func (a authority) args() []string {
-	return []string{"--peer-cert-file", a.cert, "--peer-key-file", a.key, "--peer-ca-file", a.ca}
+	return []string{"--peer-tls-cert-file", a.cert, "--peer-tls-key-file", a.key, "--peer-tls-ca-file", a.ca}
 }

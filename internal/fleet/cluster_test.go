@@ -86,7 +86,7 @@ func startCluster(t *testing.T, config fleet.Config, names ...string) *testClust
 	t.Helper()
 	config.Binary, config.Seed = built(t).Path("node"), *seed
 	if *size == "short" {
-		config.Args = append([]string{"--reconnect-spread", "1s"}, config.Args...)
+		config.Args = append([]string{"--reconnect-spread", "1s"}, config.Args...) // nodes of older commits lack --drain-spread
 	}
 	if *logs != "" {
 		config.Dir = filepath.Join(*logs, t.Name())

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/fleet"
+	"github.com/ringfleet/ringfleet/internal/renamed"
 )
 
 // promised is the first commit whose clients, flags and files work with every later release.
@@ -34,7 +35,7 @@ func TestOlderPrograms(t *testing.T) {
 				t.Errorf("the help of the older %s has %d flags, want 40 or more", name, len(had))
 			}
 			for flag := range had {
-				if !have[flag] && !retired(t, now.Path(name), flag) {
+				if !have[flag] && !have[renamed.Settings[flag]] && !retired(t, now.Path(name), flag) {
 					t.Errorf("%s has lost the flag --%s", name, flag)
 				}
 			}

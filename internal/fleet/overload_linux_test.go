@@ -32,7 +32,7 @@ func TestOverload(t *testing.T) {
 	}
 	long := *size == "overload"
 	keepTo(t, 2)
-	unbounded := newStrain(t, "--max-delay", "-1s")
+	unbounded := newStrain(t, "--max-queue-delay", "-1s")
 	most := unbounded.most(pick(long, 10*time.Second, 3*time.Second))
 	t.Logf("at most: %v", most)
 	bounded := newStrain(t)
@@ -59,7 +59,7 @@ func TestOverload(t *testing.T) {
 		return
 	}
 	without := unbounded.overload(most, 20*time.Second)
-	t.Logf("with --max-delay -1s: %v; %.0f %% of the most", without, 100*without.share(most))
+	t.Logf("with --max-queue-delay -1s: %v; %.0f %% of the most", without, 100*without.share(most))
 	if without.share(most) >= leastShare && without.setUps[0] < 5*got.setUps[0] {
 		t.Errorf("without a bound it completes %.0f %%, half of them within %v: this shows nothing", 100*without.share(most), without.setUps[0])
 	}

@@ -53,7 +53,7 @@ func TestAdminTokens(t *testing.T) {
 		}
 	}
 	give(adminTokens)
-	p := start(t, "--admin-token-file", path)
+	p := start(t, "--admin-tokens-file", path)
 	until := func(path, token string, want int) {
 		t.Helper()
 		if err := fleet.Until(ctx, func(context.Context) error {

@@ -31,7 +31,7 @@ func TestAPISettings(t *testing.T) {
 		"--api-tokens-file " + tokens + " --api-address :9190":              ":9190",
 		"--api-tokens-file x --api-address off":                             "error: api-address is off",
 		"--api-rate 0":                                                      "error: api-rate",
-		"--api-cert-file x":                                                 "error: api-cert-file",
+		"--api-tls-cert-file x":                                             "error: api-tls-cert-file",
 		"--nodes 2 --api-address 10.0.0.1:9190 --api-tokens-file " + tokens: "error: api-address",
 	} {
 		s, err := parse(strings.Fields(args), nil)

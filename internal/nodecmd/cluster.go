@@ -47,9 +47,9 @@ func (c *clusterSettings) register(f *flag.FlagSet) {
 	f.DurationVar(&c.joinTimeout, "join-timeout", 5*time.Second, "time to wait for a node in join; then this node serves alone and keeps trying; more than 0")
 	f.StringVar(&c.peer, "peer-address", "127.0.0.1:7947", "`host:port` for the messages of other nodes")
 	f.StringVar(&c.peerAdvertise, "peer-advertise", "", "`host:port` at which other nodes reach peer-address; default: peer-address")
-	f.StringVar(&c.cert, "peer-cert-file", "", "PEM `file` with this node's certificate, for the DNS name ringfleet-node, as client and server")
-	f.StringVar(&c.key, "peer-key-file", "", "PEM `file` with the key of peer-cert-file")
-	f.StringVar(&c.ca, "peer-ca-file", "", "PEM `file` with the certificate authorities of all nodes")
+	f.StringVar(&c.cert, "peer-tls-cert-file", "", "PEM `file` with this node's certificate, for the DNS name ringfleet-node, as client and server")
+	f.StringVar(&c.key, "peer-tls-key-file", "", "PEM `file` with the key of peer-tls-cert-file")
+	f.StringVar(&c.ca, "peer-tls-ca-file", "", "PEM `file` with the certificate authorities of all nodes")
 	f.StringVar(&c.clientAdvertise, "client-advertise", "", "`address` for clients that is shown to other nodes and operators; default: client-address")
 	f.BoolVar(&c.balance, "balance", true, "move devices without a call to other nodes while this one has more than its share of connections")
 	f.BoolVar(&c.insecure, "insecure-cluster", false, "allow gossip and peer addresses beyond loopback without gossip keys or peer certificates")
@@ -101,9 +101,9 @@ func (c *clusterSettings) resolveAlone() error {
 		{"gossip-advertise", c.gossipAdvertise},
 		{"gossip-keys-file", c.keysFile},
 		{"peer-advertise", c.peerAdvertise},
-		{"peer-cert-file", c.cert},
-		{"peer-key-file", c.key},
-		{"peer-ca-file", c.ca},
+		{"peer-tls-cert-file", c.cert},
+		{"peer-tls-key-file", c.key},
+		{"peer-tls-ca-file", c.ca},
 		{"client-advertise", c.clientAdvertise},
 	} {
 		if s.value != "" {
@@ -132,7 +132,7 @@ func (c *clusterSettings) addresses() error {
 		errs = append(errs, fmt.Errorf("peer-address: %w", err))
 	} else if !isLoopback(c.peer) && c.cert == "" && !c.insecure {
 		errs = append(errs, fmt.Errorf("peer-address %q is not on loopback, and without certificates anyone who reaches it can read or forge messages: "+
-			"give each node --peer-cert-file, --peer-key-file and --peer-ca-file (%s), or, on a network of their own, "+
+			"give each node --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file (%s), or, on a network of their own, "+
 			"--insecure-cluster", c.peer, guide.Page("cluster.md")))
 	}
 	return errors.Join(errs...)
@@ -154,15 +154,15 @@ func (c *clusterSettings) tls() (*ringfleet.TLS, error) {
 		return nil, nil //nolint:nilnil // no TLS
 	}
 	for _, s := range []struct{ name, value string }{
-		{"peer-cert-file", c.cert}, {"peer-key-file", c.key}, {"peer-ca-file", c.ca},
+		{"peer-tls-cert-file", c.cert}, {"peer-tls-key-file", c.key}, {"peer-tls-ca-file", c.ca},
 	} {
 		if s.value == "" {
-			return nil, fmt.Errorf("%s is missing: want all of peer-cert-file, peer-key-file and peer-ca-file, or none", s.name)
+			return nil, fmt.Errorf("%s is missing: want all of peer-tls-cert-file, peer-tls-key-file and peer-tls-ca-file, or none", s.name)
 		}
 	}
 	tls := &ringfleet.TLS{Cert: c.cert, Key: c.key, CA: c.ca}
 	if err := tls.Check(); err != nil {
-		return nil, fmt.Errorf("peer-cert-file, peer-key-file, peer-ca-file: %w", err)
+		return nil, fmt.Errorf("peer-tls-cert-file, peer-tls-key-file, peer-tls-ca-file: %w", err)
 	}
 	return tls, nil
 }

@@ -59,7 +59,7 @@ func certificates(t *testing.T, name string) []string {
 	der, err = x509.CreateCertificate(rand.Reader, node, authority, &key.PublicKey, key)
 	cert := write("cert.pem", "CERTIFICATE", der, err)
 	der, err = x509.MarshalPKCS8PrivateKey(key)
-	return []string{"--peer-cert-file", cert, "--peer-key-file", write("key.pem", "PRIVATE KEY", der, err), "--peer-ca-file", ca}
+	return []string{"--peer-tls-cert-file", cert, "--peer-tls-key-file", write("key.pem", "PRIVATE KEY", der, err), "--peer-tls-ca-file", ca}
 }
 
 // TestWrongClusterSettings: each mistake ends the command before anything starts, with the reason.
@@ -81,12 +81,12 @@ func TestWrongClusterSettings(t *testing.T) {
 		{"--gossip-advertise nowhere", "nowhere"},
 		{"--peer-advertise 192.0.2.1", "missing port"},
 		{"--peer-address nonsense", "nonsense"},
-		{"--peer-address :7947", "--peer-cert-file"},
+		{"--peer-address :7947", "--peer-tls-cert-file"},
 		{"--peer-address 192.0.2.1:7947 --gossip-keys-file " + key, "without certificates"},
-		{"--peer-cert-file cert.pem", "peer-key-file is missing"},
-		{"--peer-cert-file cert.pem --peer-key-file key.pem", "peer-ca-file is missing"},
-		{"--peer-ca-file ca.pem", "peer-cert-file is missing"},
-		{"--peer-cert-file no-such-file --peer-key-file key.pem --peer-ca-file ca.pem", "no-such-file"},
+		{"--peer-tls-cert-file cert.pem", "peer-tls-key-file is missing"},
+		{"--peer-tls-cert-file cert.pem --peer-tls-key-file key.pem", "peer-tls-ca-file is missing"},
+		{"--peer-tls-ca-file ca.pem", "peer-tls-cert-file is missing"},
+		{"--peer-tls-cert-file no-such-file --peer-tls-key-file key.pem --peer-tls-ca-file ca.pem", "no-such-file"},
 		{strings.Join(certificates(t, "another-name"), " "), "ringfleet-node"},
 		{"--join a:b:c", "a:b:c"},
 		{"--join 127.0.0.1:7946,file:", "file:"},
@@ -94,7 +94,7 @@ func TestWrongClusterSettings(t *testing.T) {
 		{"--cluster-name " + strings.Repeat("c", 65), "65 bytes"},
 		{"--gossip-address off --join 127.0.0.1:7946", "join is for nodes of a cluster"},
 		{"--gossip-address off --gossip-keys-file " + key, "gossip-address is off"},
-		{"--reconnect-spread -1s", "reconnect-spread"},
+		{"--drain-spread -1s", "drain-spread"},
 		{"--nodes 17", "want 1 to 16"},
 		{"--nodes 2 --gossip-address off", "could not find each other"},
 		{"--nodes 2 --admin-address :9090", "admin-address"},

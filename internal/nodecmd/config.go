@@ -16,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/flagset"
 	"github.com/ringfleet/ringfleet/internal/guide"
+	"github.com/ringfleet/ringfleet/internal/renamed"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
@@ -53,7 +54,7 @@ Without any setting it serves clients on 127.0.0.1:8080 and its operator on
 127.0.0.1:9090, and lets every client from this machine log in as any user. To
 let others connect, give it token keys:
 
-  NODE --client-address :8080 --auth jwt --token-public-keys keys.pem
+  NODE --client-address :8080 --auth jwt --token-public-keys-file keys.pem
 
 Nodes that join each other form a cluster (CLUSTER).
 Three of them on this machine, to try it:
@@ -88,10 +89,10 @@ func (s *settings) register(f *flag.FlagSet) {
 	f.StringVar(&n.AdminAddress, "admin-address", "127.0.0.1:9090", "`host:port` for health, metrics and status; keep it private")
 	s.edge.register(f)
 	s.invite.register(f)
-	f.StringVar(&n.AdminTokenFile, "admin-token-file", "", "`file` of tokens for admin-address, one a line: name, scopes, token; only /healthz and /readyz need none")
+	f.StringVar(&n.AdminTokenFile, "admin-tokens-file", "", "`file` of tokens for admin-address, one a line: name, scopes, token; only /healthz and /readyz need none")
 	f.BoolVar(&n.AdminOpenMetrics, "admin-open-metrics", false, "show /metrics without a token")
 	f.BoolVar(&s.pages, "pages", true, "serve pages for browsers: the nodes' state at admin-address and, with auth development, phones at client-address")
-	f.BoolVar(&s.insecureAdmin, "insecure-admin", false, "allow an admin-address beyond loopback without admin-token-file")
+	f.BoolVar(&s.insecureAdmin, "insecure-admin", false, "allow an admin-address beyond loopback without admin-tokens-file")
 	s.cluster.register(f)
 	s.events.register(f)
 	s.api.register(f)
@@ -119,14 +120,14 @@ func (s *settings) register(f *flag.FlagSet) {
 	f.IntVar(&g.FrameRate, "frame-rate", 100, "frames per second of a connection, sustained; 0: the default")
 	f.IntVar(&g.FrameBurst, "frame-burst", 3_000, "frames of a connection at once; 0: the default")
 	f.IntVar(&g.MaxFrame, "max-frame", 128<<10, "`bytes` of the largest frame a client may send; 0: the default")
-	f.DurationVar(&g.MaxDelay, "max-delay", 100*time.Millisecond, "queueing delay above which new sends are rejected with UNAVAILABLE; 0: the default; negative: no limit")
+	f.DurationVar(&g.MaxDelay, "max-queue-delay", 100*time.Millisecond, "queueing delay above which new sends are rejected with UNAVAILABLE; 0: the default; negative: no limit")
 	f.DurationVar(&g.LoginTimeout, "login-timeout", 10*time.Second, "time for a new connection to log in; 0: the default")
-	f.DurationVar(&g.ExpiryWarning, "expiry-warning", time.Minute, "how long before its token expires a client is asked for a new one; 0: the default")
+	f.DurationVar(&g.ExpiryWarning, "token-expiry-warning", time.Minute, "how long before its token expires a client is asked for a new one; 0: the default")
 	f.DurationVar(&g.PingInterval, "ping-interval", 25*time.Second, "interval of pings, which keep connections open through proxies; 0: the default")
 	f.DurationVar(&g.IdleTimeout, "idle-timeout", 60*time.Second, "time without a frame after which a connection is closed; 0: the default")
 	flagset.Choice(f, &s.logLevel, "log-level", "info", "debug, info, warn or error", "debug", "info", "warn", "error")
 	flagset.Choice(f, &s.logFormat, "log-format", "text", "text or json", "text", "json")
-	f.DurationVar(&g.DrainTime, "reconnect-spread", 3*time.Second, "time over which a node that shuts down disconnects its clients; 0: as fast as it can")
+	f.DurationVar(&g.DrainTime, "drain-spread", 3*time.Second, "time over which a node that shuts down disconnects its clients; 0: as fast as it can")
 	f.DurationVar(&s.shutdownTimeout, "shutdown-timeout", 30*time.Second, "time limit of the shutdown on SIGTERM or SIGINT; more than 0")
 	f.DurationVar(&s.clockOffset, "wall-clock-offset", 0, "for tests: offset of this node's wall clock; 0: none")
 	f.BoolVar(&s.check, "check", false, "check the settings, start nothing")
@@ -142,7 +143,7 @@ func parse(args, environ []string) (*settings, error) {
 	s.register(f)
 	s.flags = f
 	var err error
-	s.origins, err = flagset.Parse(f, args, flagset.Sources{Prefix: envPrefix, Environ: environ, File: "config"})
+	s.origins, err = flagset.Parse(f, args, flagset.Sources{Prefix: envPrefix, Environ: environ, File: "config", Synonyms: renamed.Settings})
 	if err != nil {
 		return s, err
 	}
@@ -167,7 +168,7 @@ func (s *settings) resolve(failed bool) error {
 		s.node.Gateway.PresenceRate = -1 // there 0 is the default
 	}
 	if s.node.Gateway.DrainTime < 0 {
-		errs = append(errs, fmt.Errorf("reconnect-spread is %v: want 0 or more", s.node.Gateway.DrainTime))
+		errs = append(errs, fmt.Errorf("drain-spread is %v: want 0 or more", s.node.Gateway.DrainTime))
 	}
 	if offset := s.clockOffset; offset != 0 {
 		s.node.WallClock = func() time.Time { return time.Now().Add(offset) }
@@ -210,16 +211,16 @@ func (s *settings) checkAdmin() error {
 	n := &s.node
 	if n.AdminTokenFile != "" {
 		if err := n.CheckAdminTokens(); err != nil {
-			return fmt.Errorf("admin-token-file: %w", err)
+			return fmt.Errorf("admin-tokens-file: %w", err)
 		}
 		return nil
 	}
 	if n.AdminOpenMetrics {
-		return errors.New("admin-open-metrics needs admin-token-file: without it every path is open")
+		return errors.New("admin-open-metrics needs admin-tokens-file: without it every path is open")
 	}
 	if n.AdminAddress != "" && !isLoopback(n.AdminAddress) && !s.insecureAdmin && checkListen("", n.AdminAddress) == nil {
 		return fmt.Errorf("admin-address %q is not on loopback, and without tokens anyone who reaches it can see the cluster and change "+
-			"its members: set --admin-token-file (a line: oncall * TOKEN; a token: openssl rand -hex 32), or, on a network of "+
+			"its members: set --admin-tokens-file (a line: oncall * TOKEN; a token: openssl rand -hex 32), or, on a network of "+
 			"its own, --insecure-admin", n.AdminAddress)
 	}
 	return nil

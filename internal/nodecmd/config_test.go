@@ -48,9 +48,9 @@ func TestWrongSettings(t *testing.T) {
 		{"--name no/name", `name "no/name"`},
 		{"--device-policy both", "want single or multi"},
 		{"--auth none", "want development or jwt"},
-		{"--auth jwt", "token-public-keys, token-secret-file or token-jwks-url"},
+		{"--auth jwt", "token-public-keys-file, token-secret-file or token-jwks-url"},
 		{"--auth jwt --token-secret-file no-such-file", "no-such-file"},
-		{"--auth jwt --token-public-keys no-such-file", "no-such-file"},
+		{"--auth jwt --token-public-keys-file no-such-file", "no-such-file"},
 		{"--auth jwt --token-jwks-url http://issuer.example/keys", "want https"},
 		{"--auth jwt --token-jwks-url keys.json", "not the URL"},
 		{"--auth jwt --token-jwks-url https://issuer.example/keys --token-jwks-keep 1m", "want longer"},
@@ -76,10 +76,10 @@ func TestWrongSettings(t *testing.T) {
 		{"--links-url x --links-key-file " + writeFile(t, "links", strings.Repeat("k", 44)), `--links-url "x": want http`},
 		{"--links-url http://a --links-key-file " + writeFile(t, "short", "c2hvcnQ="), "--links-key-file has 5 bytes"},
 		{"--webhook-url http://127.0.0.1:1", "webhook-secret-file is missing"},
-		{"--admin-address :9090", "--admin-token-file"},
+		{"--admin-address :9090", "--admin-tokens-file"},
 		{"--admin-address 192.0.2.1:9090", "--insecure-admin"},
-		{"--admin-token-file no-such-file", "no-such-file"},
-		{"--admin-open-metrics", "admin-token-file"},
+		{"--admin-tokens-file no-such-file", "no-such-file"},
+		{"--admin-open-metrics", "admin-tokens-file"},
 		{"--log-level loud", "want debug, info, warn or error"},
 		{"--log-format xml", "want text or json"},
 		{"--shutdown-timeout 0s", "shutdown-timeout"},
@@ -317,12 +317,12 @@ func TestCheck(t *testing.T) {
 		{"--check"},
 		{"--check", "--client-address", "localhost:0", "--origins", "https://a.example,https://b.example"},
 		{"--check", "--client-address", "[::1]:8080", "--device-policy", "multi", "--log-format", "json", "--log-level", "debug"},
-		{"--check", "--client-address", ":8080", "--auth", "jwt", "--token-public-keys", keys(t), "--token-issuer", "me"},
+		{"--check", "--client-address", ":8080", "--auth", "jwt", "--token-public-keys-file", keys(t), "--token-issuer", "me"},
 		{"--check", "--auth", "jwt", "--token-secret-file", writeFile(t, "secret", strings.Repeat("s", 32)+"\n")},
 		{"--check", "--auth", "jwt", "--token-jwks-url", "https://issuer.example/keys"},
 		{"--check", "--trusted-proxies", "10.0.0.0/8, 192.0.2.1,fd00::1", "--proxy-header", "forwarded", "--origins", "*"},
 		{"--check", "--admin-address", ":9090", "--insecure-admin"},
-		{"--check", "--admin-address", ":9090", "--admin-token-file", writeFile(t, "admin", adminTokens), "--admin-open-metrics"},
+		{"--check", "--admin-address", ":9090", "--admin-tokens-file", writeFile(t, "admin", adminTokens), "--admin-open-metrics"},
 	} {
 		if code, stdout, stderr := command(args...); code != exitOK || stdout != "configuration OK\n" || stderr != "" {
 			t.Errorf("node %v: status %d, %q, %q", args, code, stdout, stderr)
@@ -366,9 +366,9 @@ func TestWrongKeys(t *testing.T) {
 	secretKey := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 	for name, tt := range map[string]struct{ setting, text, want string }{
 		"a short secret": {"--token-secret-file", "short", "32"},
-		"no PEM":         {"--token-public-keys", "key", "BEGIN PUBLIC KEY"},
-		"empty":          {"--token-public-keys", "", "token-public-keys"},
-		"a private key":  {"--token-public-keys", secretKey, "PUBLIC KEY"},
+		"no PEM":         {"--token-public-keys-file", "key", "BEGIN PUBLIC KEY"},
+		"empty":          {"--token-public-keys-file", "", "token-public-keys-file"},
+		"a private key":  {"--token-public-keys-file", secretKey, "PUBLIC KEY"},
 	} {
 		code, _, stderr := command("--check", "--auth", "jwt", tt.setting, writeFile(t, "key", tt.text))
 		if code != exitUsage || !strings.Contains(stderr, tt.want) {

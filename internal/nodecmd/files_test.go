@@ -70,8 +70,8 @@ func savedFiles(t *testing.T) map[string]savedFile {
 	}
 	return map[string]savedFile{
 		"token secret": {secret + "\n", "--auth jwt --token-secret-file FILE", true, login(sign(jwt.SigningMethodHS256, []byte(secret)))},
-		"public key":   {publicPEM(t, public), "--auth jwt --token-public-keys FILE", false, login(sign(jwt.SigningMethodEdDSA, private))},
-		"key set":      {string(set) + "\n", "--auth jwt --token-public-keys FILE", false, login(sign(jwt.SigningMethodEdDSA, private))},
+		"public key":   {publicPEM(t, public), "--auth jwt --token-public-keys-file FILE", false, login(sign(jwt.SigningMethodEdDSA, private))},
+		"key set":      {string(set) + "\n", "--auth jwt --token-public-keys-file FILE", false, login(sign(jwt.SigningMethodEdDSA, private))},
 		"gossip keys": {"# new, old\n" + gossipKey('n', 32) + gossipKey('o', 16), "--gossip-keys-file FILE", false, func(s *settings) error {
 			keys := s.node.Cluster.GossipKeys
 			return want("the gossip's keys", len(keys) == 2 && string(keys[0]) == strings.Repeat("n", 32) && len(keys[1]) == 16)
@@ -90,10 +90,10 @@ func savedFiles(t *testing.T) map[string]savedFile {
 			base64.StdEncoding.EncodeToString([]byte(key)) + "\n", "--links-url http://127.0.0.1:1 --links-key-file FILE", true,
 			func(s *settings) error { return want("the key", string(s.node.Events.Links.Key) == key) },
 		},
-		"admin tokens": {adminTokens, "--admin-token-file FILE", false, func(s *settings) error { return s.node.CheckAdminTokens() }},
+		"admin tokens": {adminTokens, "--admin-tokens-file FILE", false, func(s *settings) error { return s.node.CheckAdminTokens() }},
 		"API tokens":   {"push read " + boss + "\n", "--api-tokens-file FILE", false, func(s *settings) error { return want("the API", s.node.API != nil) }},
 		"certificate": {
-			string(pem), strings.Join(tls, " ") + " --peer-cert-file FILE", false, func(s *settings) error { return want("the certificate", s.node.Cluster.TLS != nil) },
+			string(pem), strings.Join(tls, " ") + " --peer-tls-cert-file FILE", false, func(s *settings) error { return want("the certificate", s.node.Cluster.TLS != nil) },
 		},
 		"settings": {
 			"# of the node\nexpire 7s\nname n\ndevice-policy multi\nevents-content\n", "--config FILE", false, func(s *settings) error {

@@ -91,14 +91,14 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	}
 	if s.cluster.insecure && s.node.Cluster != nil {
 		log.Warn("insecure-cluster is set: anyone who reaches the gossip and peer addresses can join the cluster",
-			"instead", "--gossip-keys-file, --peer-cert-file, --peer-key-file and --peer-ca-file")
+			"instead", "--gossip-keys-file, --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file")
 	}
 	if s.insecureAdmin && s.node.AdminTokenFile == "" {
 		log.Warn("insecure-admin is set: anyone who reaches the admin address can see the cluster and change its members",
-			"instead", "--admin-token-file")
+			"instead", "--admin-tokens-file")
 	}
 	if s.api.isUnencrypted(s.node.API) {
-		log.Warn("the API is served without TLS: tokens can be read on the network", "instead", "--api-cert-file and --api-key-file")
+		log.Warn("the API is served without TLS: tokens can be read on the network", "instead", "--api-tls-cert-file and --api-tls-key-file")
 	}
 	if err := s.api.listen(s.node.API); err != nil {
 		return err

@@ -23,7 +23,7 @@ var fieldSettings = map[string]string{
 	"events.Batch":                      "batch",
 	"events.Links.Base":                 "links-url",
 	"events.Links.Key":                  "links-key-file",
-	"gateway.ExpiryWarning":             "expiry-warning",
+	"gateway.ExpiryWarning":             "token-expiry-warning",
 	"gateway.FrameBurst":                "frame-burst",
 	"gateway.FrameRate":                 "frame-rate",
 	"gateway.IdleTimeout":               "idle-timeout",

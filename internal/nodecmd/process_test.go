@@ -241,7 +241,7 @@ func TestTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := start(t, "--auth", "jwt", "--token-public-keys", writeFile(t, "keys.pem", publicPEM(t, public)), "--token-audience", "rings")
+	p := start(t, "--auth", "jwt", "--token-public-keys-file", writeFile(t, "keys.pem", publicPEM(t, public)), "--token-audience", "rings")
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	sign := func(key ed25519.PrivateKey, audience string, expires time.Duration) string {

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/flagset"
+	"github.com/ringfleet/ringfleet/internal/renamed"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -130,9 +132,37 @@ func TestPromisedSettings(t *testing.T) {
 	if want := slices.Sorted(maps.Keys(places)); !slices.Equal(slices.Compact(lines), want) {
 		t.Errorf("the file has %q, looked at are %q", lines, want)
 	}
+	for old, name := range renamed.Settings {
+		places[name] = places[old]
+	}
 	s.flags.VisitAll(func(fl *flag.Flag) { // a setting that the file lacks has its default
 		if _, ok := places[fl.Name]; !ok && fl.Name != "config" && s.origins.Origin(fl.Name).File != "" {
 			t.Errorf("%s is set", fl.Name)
 		}
 	})
+}
+
+// TestOldNames: each old name sets its setting as flag, variable and line of a file, and is no flag of its own, which the
+// help would list.
+func TestOldNames(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const value = "7s" // a time, or the name of a missing file
+	for old, name := range renamed.Settings {
+		if err := os.WriteFile("settings", []byte(old+" "+value), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, source := range []struct{ args, environ []string }{
+			{args: []string{"--" + old, value}},
+			{environ: []string{flagset.Variable(envPrefix, old) + "=" + value}},
+			{args: []string{"--config", "settings"}},
+		} {
+			s, err := parse(source.args, source.environ)
+			if got := s.flags.Lookup(name).Value.String(); got != value {
+				t.Errorf("%q: %s is %q, error %v", source, name, got, err)
+			}
+			if s.flags.Lookup(old) != nil {
+				t.Errorf("%s is a flag of its own", old)
+			}
+		}
+	}
 }

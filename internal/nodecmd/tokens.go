@@ -37,7 +37,7 @@ type tokenSettings struct {
 
 func (s *tokenSettings) register(f *flag.FlagSet) {
 	flagset.Choice(f, &s.mode, "auth", "development", "authentication of clients: development (none; loopback only) or jwt", "development", "jwt")
-	f.StringVar(&s.publicKeys, "token-public-keys", "", "PEM `file` of Ed25519, P-256 or RSA public keys that sign tokens; read again when it changes (auth jwt)")
+	f.StringVar(&s.publicKeys, "token-public-keys-file", "", "PEM `file` of Ed25519, P-256 or RSA public keys that sign tokens; read again when it changes (auth jwt)")
 	f.StringVar(&s.secret, "token-secret-file", "", "`file` with the HS256 secret, 32 bytes or more; read again when it changes (auth jwt)")
 	f.StringVar(&s.jwks, "token-jwks-url", "", "`URL` where the tokens' issuer publishes its keys, a JSON Web Key Set (auth jwt)")
 	f.DurationVar(&s.refresh, "token-jwks-refresh", 10*time.Minute, "interval at which token-jwks-url is fetched again; 0: the default")
@@ -61,7 +61,7 @@ func (s *settings) resolveAuth() error {
 		}
 		return nil
 	case t.publicKeys+t.secret+t.jwks == "":
-		return errors.New("auth jwt needs token-public-keys, token-secret-file or token-jwks-url")
+		return errors.New("auth jwt needs token-public-keys-file, token-secret-file or token-jwks-url")
 	}
 	t.logger = s.node.Logger
 	config := auth.JWTConfig{Issuer: t.issuer, Audience: t.audience, UserClaim: t.claim}
@@ -106,7 +106,7 @@ func (s *tokenSettings) reload(ctx context.Context) error {
 func (s *tokenSettings) readKeys() ([]auth.Key, error) {
 	public, err := s.readPublic()
 	if err != nil {
-		return nil, fmt.Errorf("token-public-keys: %w", err)
+		return nil, fmt.Errorf("token-public-keys-file: %w", err)
 	}
 	secrets, err := s.readSecret()
 	if err != nil {
@@ -118,7 +118,7 @@ func (s *tokenSettings) readKeys() ([]auth.Key, error) {
 	if keys := slices.Concat(secrets, public); len(keys) <= auth.MaxKeys {
 		return keys, nil
 	}
-	return nil, fmt.Errorf("token-secret-file, token-public-keys: want %d keys or fewer in all", auth.MaxKeys)
+	return nil, fmt.Errorf("token-secret-file, token-public-keys-file: want %d keys or fewer in all", auth.MaxKeys)
 }
 
 // readSecret returns the secret without surrounding quotes and blanks and, if that differs, a second key with the exact

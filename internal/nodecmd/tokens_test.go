@@ -77,7 +77,7 @@ func TestKeyRotation(t *testing.T) {
 		}
 	}
 	give(filed)
-	p := start(t, "--auth", "jwt", "--token-public-keys", path, "--token-jwks-url", issuer.URL+"/keys")
+	p := start(t, "--auth", "jwt", "--token-public-keys-file", path, "--token-jwks-url", issuer.URL+"/keys")
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)
 	defer cancel()
 	login := func(k pair, want error) {

@@ -177,7 +177,7 @@ describe("pages", { concurrency: 3, timeout: 600_000 }, () => {
     const [right, other] = ["s".repeat(32), "m".repeat(32)];
     writeFileSync(join(folder, "tokens"), `grafana metrics ${other}\noperator status ${right}\n`, { mode: 0o600 });
     const [gossip, others] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
-    const node = await TestNode.start("--name", "a", "--gossip-address", gossip, "--admin-token-file", join(folder, "tokens"));
+    const node = await TestNode.start("--name", "a", "--gossip-address", gossip, "--admin-tokens-file", join(folder, "tokens"));
     t.after(() => node.kill());
     const second = await TestNode.start("--name", "b", "--gossip-address", others, "--join", gossip);
     t.after(() => second.kill());

@@ -79,6 +79,7 @@ spec:
             - {name: RINGFLEET_CLIENT_ADVERTISE, value: "$(POD_IP):8080"}
             - {name: RINGFLEET_JOIN, value: "ringfleet-nodes:7946"}
             - {name: RINGFLEET_GOSSIP_KEYS_FILE, value: /etc/ringfleet/gossip/keys}
+            # These five use synonyms (docs/upgrading.md): overlays patch them by name, and older images know only these.
             - {name: RINGFLEET_PEER_CERT_FILE, value: /etc/ringfleet/peers/tls.crt}
             - {name: RINGFLEET_PEER_KEY_FILE, value: /etc/ringfleet/peers/tls.key}
             - {name: RINGFLEET_PEER_CA_FILE, value: /etc/ringfleet/peers/ca.crt}
