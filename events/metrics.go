@@ -1,6 +1,10 @@
 package events
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringfleet/ringfleet/internal/renamed"
+)
 
 // The metrics of a stream.
 var (
@@ -13,8 +17,8 @@ var (
 	droppedDesc = prometheus.NewDesc("ringfleet_events_dropped_total",
 		"Events that were not delivered, by cause: the queue is full (full), too old (age), too many at once (burst), another node delivers them (stale).",
 		[]string{"sink", "cause"}, nil)
-	disabledDesc = prometheus.NewDesc("ringfleet_events_disabled",
-		"1 while a sink is disabled because its receiver is gone. Enable it with POST /events/enable?sink=NAME.", []string{"sink"}, nil)
+	sinkDisabled = renamed.NewMetric("ringfleet_event_sink_disabled",
+		"1 while a sink is disabled because its receiver is gone. Enable it with POST /events/enable?sink=NAME.", "sink")
 	copiesDesc        = prometheus.NewDesc("ringfleet_event_copies", "Copies of other nodes' outcomes on this node.", nil, nil)
 	copiesDroppedDesc = prometheus.NewDesc("ringfleet_event_copies_dropped_total",
 		"Copies of outcomes that were dropped because there were too many or they were too old.", nil, nil)
@@ -23,10 +27,11 @@ var (
 // Describe implements [prometheus.Collector].
 func (*Stream) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		queuedDesc, deliveredDesc, retriedDesc, droppedDesc, disabledDesc, copiesDesc, copiesDroppedDesc,
+		queuedDesc, deliveredDesc, retriedDesc, droppedDesc, copiesDesc, copiesDroppedDesc,
 	} {
 		ch <- d
 	}
+	sinkDisabled.Describe(ch)
 }
 
 // Collect implements [prometheus.Collector].
@@ -48,7 +53,7 @@ func (s *Stream) Collect(ch chan<- prometheus.Metric) {
 		if status.Disabled {
 			disabled = 1
 		}
-		gauge(disabledDesc, disabled, status.Sink)
+		sinkDisabled.Collect(ch, prometheus.GaugeValue, disabled, status.Sink)
 	}
 	s.mu.Lock()
 	kept, dropped := len(s.copies.inbound), s.copies.dropped

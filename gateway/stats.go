@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringfleet/ringfleet/internal/renamed"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -149,9 +150,9 @@ var metrics = []metricRow{
 
 var (
 	loginsDesc = prometheus.NewDesc("ringfleet_gateway_logins_total",
-		"Logins by result: OK, or the end of those that were refused.", []string{"result"}, nil)
-	endsDesc = prometheus.NewDesc("ringfleet_gateway_ends_total",
-		"Closed connections by end; LOST: closed by the client or the network.", []string{"end"}, nil)
+		"Logins by result: OK, or the name of the close code.", []string{"result"}, nil)
+	disconnects = renamed.NewMetric("ringfleet_gateway_disconnects_total",
+		"Closed connections by the name of the close code; LOST: closed by the client or the network.", "end")
 	renewalsDesc = prometheus.NewDesc("ringfleet_gateway_token_renewals_total",
 		"New tokens for existing connections, by result.", []string{"result"}, nil)
 	upgradesDesc = prometheus.NewDesc("ringfleet_gateway_upgrades_refused_total",
@@ -174,7 +175,7 @@ func (collector) Describe(ch chan<- *prometheus.Desc) {
 		ch <- m.desc
 	}
 	ch <- loginsDesc
-	ch <- endsDesc
+	disconnects.Describe(ch)
 	ch <- upgradesDesc
 	ch <- renewalsDesc
 	ch <- delayDesc
@@ -206,7 +207,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 			result = "OK"
 		}
 		count(loginsDesc, &s.logins[i], result)
-		count(endsDesc, &s.endings[i], endName(end))
+		disconnects.Collect(ch, prometheus.CounterValue, float64(s.endings[i].Load()), endName(end))
 	}
 	for i, result := range []string{"ok", "refused"} {
 		count(renewalsDesc, &s.renewals[i], result)

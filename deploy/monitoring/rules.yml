@@ -126,7 +126,7 @@ groups:
 
       - alert: RingfleetSlowReaders
         expr: |
-          sum by (job, namespace, instance) (rate(ringfleet_gateway_ends_total{end="SLOW_READER"}[5m])) > 1
+          sum by (job, namespace, instance) (rate(ringfleet_gateway_disconnects_total{end="SLOW_READER"}[5m])) > 1
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -179,7 +179,7 @@ groups:
 
       - alert: RingfleetIssuerAway
         expr: |
-          ringfleet_token_keys_age_seconds > 3600
+          ringfleet_jwks_age_seconds > 3600
             and on (job, namespace, instance) rate(ringfleet_token_key_fetches_total{result="failed"}[15m]) > 0
         for: 5m
         labels: {severity: page}
@@ -188,7 +188,7 @@ groups:
           runbook: docs/operations.md#ringfleetissueraway
 
       - alert: RingfleetCertificateEnds
-        expr: ringfleet_client_certificate_not_after_seconds - time() < 14 * 86400
+        expr: ringfleet_client_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 1h
         labels: {severity: ticket}
         annotations:
@@ -196,7 +196,7 @@ groups:
           runbook: docs/operations.md#ringfleetcertificateends
 
       - alert: RingfleetEventsDisabled
-        expr: ringfleet_events_disabled > 0
+        expr: ringfleet_event_sink_disabled > 0
         for: 1m
         labels: {severity: page}
         annotations:

@@ -334,9 +334,9 @@ tests:
   - name: clients that do not read
     interval: 15s
     input_series:
-      - series: 'ringfleet_gateway_ends_total{job="ringfleet",namespace="n",instance="a",end="SLOW_READER"}'
+      - series: 'ringfleet_gateway_disconnects_total{job="ringfleet",namespace="n",instance="a",end="SLOW_READER"}'
         values: '0+45x60'
-      - series: 'ringfleet_gateway_ends_total{job="ringfleet",namespace="n",instance="a",end="LOST"}'
+      - series: 'ringfleet_gateway_disconnects_total{job="ringfleet",namespace="n",instance="a",end="LOST"}'
         values: '0+900x60'
     alert_rule_test:
       - eval_time: 11m
@@ -480,11 +480,11 @@ tests:
   - name: issuer of tokens
     interval: 15s
     input_series:
-      - series: 'ringfleet_token_keys_age_seconds{job="ringfleet",namespace="n",instance="a"}'
+      - series: 'ringfleet_jwks_age_seconds{job="ringfleet",namespace="n",instance="a"}'
         values: '3500+15x80'
       - series: 'ringfleet_token_key_fetches_total{job="ringfleet",namespace="n",instance="a",result="failed"}'
         values: '0+1x80'
-      - series: 'ringfleet_token_keys_age_seconds{job="ringfleet",namespace="n",instance="b"}' # nobody logs in there
+      - series: 'ringfleet_jwks_age_seconds{job="ringfleet",namespace="n",instance="b"}' # nobody logs in there
         values: '3500+15x80'
       - series: 'ringfleet_token_key_fetches_total{job="ringfleet",namespace="n",instance="b",result="failed"}'
         values: '1x80'
@@ -503,9 +503,9 @@ tests:
   - name: clients' certificate
     interval: 5m
     input_series:
-      - series: 'ringfleet_client_certificate_not_after_seconds{job="ringfleet",namespace="n",instance="a"}'
+      - series: 'ringfleet_client_certificate_expiry_timestamp_seconds{job="ringfleet",namespace="n",instance="a"}'
         values: '1209600x30' # 14 days after the start
-      - series: 'ringfleet_client_certificate_not_after_seconds{job="ringfleet",namespace="n",instance="b"}'
+      - series: 'ringfleet_client_certificate_expiry_timestamp_seconds{job="ringfleet",namespace="n",instance="b"}'
         values: '2592000x30'
     alert_rule_test:
       - eval_time: 30m
@@ -522,9 +522,9 @@ tests:
   - name: a receiver of events that is gone
     interval: 15s
     input_series:
-      - series: 'ringfleet_events_disabled{job="ringfleet",namespace="n",instance="a",sink="webhook"}'
+      - series: 'ringfleet_event_sink_disabled{job="ringfleet",namespace="n",instance="a",sink="webhook"}'
         values: '0x8 1x20'
-      - series: 'ringfleet_events_disabled{job="ringfleet",namespace="n",instance="b",sink="webhook"}'
+      - series: 'ringfleet_event_sink_disabled{job="ringfleet",namespace="n",instance="b",sink="webhook"}'
         values: '0x28'
     alert_rule_test:
       - eval_time: 2m30s

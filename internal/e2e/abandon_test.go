@@ -191,7 +191,7 @@ func TestReaderThatStops(t *testing.T) {
 	conn.Close()
 	alice.conn.Close()
 	before.unharmed(w)
-	if n := w.metric("ringfleet_gateway_ends_total", "SLOW_READER"); n != 1 {
+	if n := w.metric("ringfleet_gateway_disconnects_total", "SLOW_READER"); n != 1 {
 		t.Errorf("%v connections are counted as ended with SLOW_READER, want 1", n)
 	}
 }

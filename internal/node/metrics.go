@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/certs"
 	"github.com/ringfleet/ringfleet/internal/observe"
+	"github.com/ringfleet/ringfleet/internal/renamed"
 )
 
 // metrics are the metrics of a node, and the registries that have them.
@@ -83,8 +84,8 @@ func (m *metrics) register(n *Node) {
 }
 
 func certExpiry(cert *certs.Cert) prometheus.Collector {
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "ringfleet_client_certificate_not_after_seconds",
-		Help: "Expiry of the certificate for clients, in seconds since 1970.",
-	}, func() float64 { return float64(cert.NotAfter().Unix()) })
+	expiry := renamed.NewMetric("ringfleet_client_certificate_expiry_timestamp_seconds", "Expiry of the certificate for clients, in seconds since 1970.")
+	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
+		expiry.Collect(ch, prometheus.GaugeValue, float64(cert.NotAfter().Unix()))
+	})
 }

@@ -154,7 +154,7 @@ func TestClientTLS(t *testing.T) {
 		t.Error(err)
 	} else {
 		for _, m := range metrics {
-			if m.GetName() == "ringfleet_client_certificate_not_after_seconds" && m.GetMetric()[0].GetGauge().GetValue() < float64(time.Now().Add(time.Hour).Unix()) {
+			if m.GetName() == "ringfleet_client_certificate_expiry_timestamp_seconds" && m.GetMetric()[0].GetGauge().GetValue() < float64(time.Now().Add(time.Hour).Unix()) {
 				t.Errorf("the metric says %v", m)
 			}
 		}

@@ -105,8 +105,8 @@ var rules = []rule{
 	{
 		in: []string{"./events/..."},
 		only: []string{
-			"std", "./events/...", "./internal/hook", "./internal/textfile", "./invitation", "github.com/prometheus/client_golang/prometheus",
-			"github.com/nats-io/nats.go/...",
+			"std", "./events/...", "./internal/hook", "./internal/renamed", "./internal/textfile", "./invitation",
+			"github.com/prometheus/client_golang/prometheus", "github.com/nats-io/nats.go/...",
 		},
 		reason: "a receiver in Go links this package to verify what it gets; the node gives it what happens, and the cluster, through ports",
 		bites:  sample{"events/stream.go", "github.com/ringfleet/ringfleet/actors/homes"},
