@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/logsample"
+	"github.com/ringfleet/ringfleet/internal/renamed"
 )
 
 // The callbacks of memberlist. It holds a lock during them, so they must not call it or wait.
@@ -127,5 +128,5 @@ func (m *Membership) admit(n *memberlist.Node) (cause string, err error) {
 
 func logRefusal(once *logsample.Logger, r *refusal, member cluster.Member, n *memberlist.Node) {
 	once.Log(slog.LevelWarn, "refused "+r.cause+" "+n.Name, "node refused: it does not belong to this cluster",
-		slog.String("node", member.Name), slog.String("gossip", n.Address()), slog.String("why", r.text))
+		renamed.WithOldKeys(slog.String("node", member.Name), slog.String("gossip", n.Address()), slog.String("reason", r.text))...)
 }

@@ -2,12 +2,14 @@ package membership
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"log/slog"
 	"regexp"
 	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/logsample"
+	"github.com/ringfleet/ringfleet/internal/renamed"
 )
 
 // memberlistLog returns a writer for the log of memberlist, lines like "2026/11/22 20:21:22 [WARN] memberlist: what". Warnings
@@ -68,10 +70,10 @@ func (w *logWriter) Write(line []byte) (int, error) {
 	case isOwnRefusal(text):
 		// NotifyAlive and NotifyMerge have logged it.
 	case level == slog.LevelDebug:
-		w.logger.Debug("gossip", slog.String("says", message))
+		w.logger.LogAttrs(context.Background(), slog.LevelDebug, "gossip", renamed.WithOldKeys(slog.String("detail", message))...)
 	default:
 		// causeOf needs the whole line, as it does not recognize truncated parts.
-		w.once.Log(level, causeOf(string(text)), "gossip", slog.String("says", message))
+		w.once.Log(level, causeOf(string(text)), "gossip", renamed.WithOldKeys(slog.String("detail", message))...)
 	}
 	return len(line), nil
 }

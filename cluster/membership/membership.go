@@ -66,7 +66,7 @@ func Start(config Config) (*Membership, error) {
 	}
 	if used := config.Timing.ProbeTimeout; given > used {
 		config.Logger.Warn("the probe timeout is lowered: it has to be less than half of the time between probes",
-			"probe_timeout", given, "instead", used, "probe", config.Timing.Probe)
+			"probe_timeout", given, "lowered_to", used, "probe", config.Timing.Probe)
 	}
 	m := &Membership{
 		config: config, once: logsample.New(config.Logger), gossip: gossipName(config.Name, config.Boot),

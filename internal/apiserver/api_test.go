@@ -282,9 +282,10 @@ func TestScopes(t *testing.T) {
 	}
 	log := w.logged()
 	for _, line := range []string{
-		"msg=api who=reader what=UserService/GetUser target=alice result=ok",
-		"msg=api who=caller what=UserService/GetUser target=\"\" result=permission_denied",
-		"msg=api who=\"\" what=UserService/GetUser target=\"\" result=unauthenticated",
+		"msg=api token_name=reader procedure=UserService/GetUser target=alice result=ok",
+		"who=reader what=UserService/GetUser", // the old keys
+		"msg=api token_name=caller procedure=UserService/GetUser target=\"\" result=permission_denied",
+		"msg=api token_name=\"\" procedure=UserService/GetUser target=\"\" result=unauthenticated",
 	} {
 		if !strings.Contains(log, line) {
 			t.Errorf("no %q in the log:\n%s", line, log)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
 	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
+	"github.com/ringfleet/ringfleet/internal/renamed"
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 )
@@ -163,9 +164,9 @@ func (g guard) end(ctx context.Context, spec connect.Spec, peer connect.Peer, na
 
 // logRecord is what the log has of a request that is over.
 type logRecord struct {
-	who, procedure, target, from string
-	took                         time.Duration
-	err                          error
+	tokenName, procedure, target, from string
+	took                               time.Duration
+	err                                error
 }
 
 // log logs a request. These records are never sampled, as they are the audit log.
@@ -175,7 +176,7 @@ func (s *Server) log(ctx context.Context, l logRecord) {
 		level = slog.LevelError
 	}
 	attributes := []slog.Attr{
-		slog.String("who", l.who), slog.String("what", strings.TrimPrefix(l.procedure, "/ringfleet.api.v1.")),
+		slog.String("token_name", l.tokenName), slog.String("procedure", strings.TrimPrefix(l.procedure, "/ringfleet.api.v1.")),
 		slog.String("target", l.target), slog.String("result", codeName(l.err)), slog.Duration("took", l.took), slog.String("from", l.from),
 	}
 	if id, err := methods.ParseID(l.target); err == nil {
@@ -184,7 +185,7 @@ func (s *Server) log(ctx context.Context, l logRecord) {
 	if l.err != nil {
 		attributes = append(attributes, slog.String("error", l.err.Error()))
 	}
-	s.requests.LogAttrs(ctx, level, "api", attributes...)
+	s.requests.LogAttrs(ctx, level, "api", renamed.WithOldKeys(attributes...)...)
 }
 
 // codeName returns the name of a result in logs and metrics.
@@ -198,7 +199,7 @@ func codeName(err error) string {
 // recovered returns the error for a request whose handler has panicked.
 func (s *Server) recovered(ctx context.Context, spec connect.Spec, _ http.Header, recovered any) error {
 	s.config.Logger.LogAttrs(ctx, slog.LevelError, "panic while handling an API request",
-		slog.String("what", spec.Procedure), slog.String("panic", fmt.Sprint(recovered)), slog.String("stack", string(debug.Stack())))
+		renamed.WithOldKeys(slog.String("procedure", spec.Procedure), slog.String("panic", fmt.Sprint(recovered)), slog.String("stack", string(debug.Stack())))...)
 	return apierror.New(connect.CodeInternal, "a fault of the node")
 }
 

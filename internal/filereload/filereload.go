@@ -7,12 +7,15 @@
 package filereload
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"os"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/renamed"
 )
 
 // CheckInterval is the least time between two checks of the files.
@@ -20,7 +23,7 @@ const CheckInterval = time.Second
 
 // Source is a value read from files. Make it with [New]; safe for concurrent use.
 type Source[T any] struct {
-	what   string
+	kind   string
 	logger *slog.Logger
 	load   func() (T, error)
 	files  []string
@@ -38,16 +41,16 @@ type fileVersion struct {
 	size     int64
 }
 
-// New reads the files with load, and returns the source or load's error. what names the value in the log; a nil logger
+// New reads the files with load, and returns the source or load's error. kind names the value in the log; a nil logger
 // discards.
-func New[T any](what string, logger *slog.Logger, load func() (T, error), files ...string) (*Source[T], error) {
+func New[T any](kind string, logger *slog.Logger, load func() (T, error), files ...string) (*Source[T], error) {
 	if len(files) == 0 {
 		return nil, errors.New("filereload: no files")
 	}
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
 	}
-	s := &Source[T]{what: what, logger: logger, load: load, files: files}
+	s := &Source[T]{kind: kind, logger: logger, load: load, files: files}
 	if err := s.Reload(); err != nil {
 		return nil, err
 	}
@@ -84,10 +87,12 @@ func (s *Source[T]) reloadIfChangedLocked() {
 		return
 	}
 	if err := s.readLocked(stamps); err != nil {
-		s.logger.Error("reload failed: keeping the previous version", "what", s.what, "error", err)
+		s.logger.LogAttrs(context.Background(), slog.LevelError, "reload failed: keeping the previous version",
+			renamed.WithOldKeys(slog.String("kind", s.kind), slog.Any("error", err))...)
 		return
 	}
-	s.logger.Info("read again", "what", s.what, "files", s.files)
+	s.logger.LogAttrs(context.Background(), slog.LevelInfo, "read again",
+		renamed.WithOldKeys(slog.String("kind", s.kind), slog.Any("files", s.files))...)
 }
 
 func (s *Source[T]) readLocked(stamps []fileVersion) error {

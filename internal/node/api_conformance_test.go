@@ -288,8 +288,8 @@ func TestAPIConformance(t *testing.T) {
 		})
 	}
 	if text := log.String(); strings.Contains(text, "secret words") || strings.Contains(text, adminToken) ||
-		!strings.Contains(text, "msg=api who=dashboard what=UserService/GetUser target=bob result=ok") ||
-		!strings.Contains(text, "who=backend what=UserService/EndSession target=\"\" result=permission_denied") {
+		!strings.Contains(text, "msg=api token_name=dashboard procedure=UserService/GetUser target=bob result=ok") ||
+		!strings.Contains(text, "token_name=backend procedure=UserService/EndSession target=\"\" result=permission_denied") {
 		t.Errorf("the log:\n%s", text)
 	}
 }

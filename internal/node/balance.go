@@ -113,6 +113,6 @@ func (b *balancer) onMoved(returned bool) {
 	defer b.mu.Unlock()
 	if b.decide.Moved(time.Now(), returned) {
 		b.logger.Warn("moved devices reconnect to this node: the load balancer pins clients to nodes, so the connections stay "+
-			"unevenly distributed", "instead", "let it choose a node for each connection", "next_try", "1h")
+			"unevenly distributed", "hint", "let it choose a node for each connection", "next_try", "1h")
 	}
 }

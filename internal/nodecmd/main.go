@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"os"
 	"os/signal"
@@ -19,6 +20,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/flagset"
+	"github.com/ringfleet/ringfleet/internal/renamed"
 	"github.com/ringfleet/ringfleet/internal/version"
 )
 
@@ -85,20 +87,22 @@ func run(program string, args, environ []string, stdout, stderr io.Writer) int {
 // serve runs the node until ctx is done, or the node cannot go on.
 func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) error {
 	log := s.node.Logger
+	hint := func(flags string) []slog.Attr { return renamed.WithOldKeys(slog.String("hint", flags)) }
 	if s.tokens.mode == "development" {
-		log.Warn("development authentication is on: clients on this machine may log in as any user",
-			"instead", "--auth jwt")
+		log.LogAttrs(ctx, slog.LevelWarn, "development authentication is on: clients on this machine may log in as any user",
+			hint("--auth jwt")...)
 	}
 	if s.cluster.insecure && s.node.Cluster != nil {
-		log.Warn("insecure-cluster is set: anyone who reaches the gossip and peer addresses can join the cluster",
-			"instead", "--gossip-keys-file, --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file")
+		log.LogAttrs(ctx, slog.LevelWarn, "insecure-cluster is set: anyone who reaches the gossip and peer addresses can join the cluster",
+			hint("--gossip-keys-file, --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file")...)
 	}
 	if s.insecureAdmin && s.node.AdminTokenFile == "" {
-		log.Warn("insecure-admin is set: anyone who reaches the admin address can see the cluster and change its members",
-			"instead", "--admin-tokens-file")
+		log.LogAttrs(ctx, slog.LevelWarn, "insecure-admin is set: anyone who reaches the admin address can see the cluster and change its members",
+			hint("--admin-tokens-file")...)
 	}
 	if s.api.isUnencrypted(s.node.API) {
-		log.Warn("the API is served without TLS: tokens can be read on the network", "instead", "--api-tls-cert-file and --api-tls-key-file")
+		log.LogAttrs(ctx, slog.LevelWarn, "the API is served without TLS: tokens can be read on the network",
+			hint("--api-tls-cert-file and --api-tls-key-file")...)
 	}
 	if err := s.api.listen(s.node.API); err != nil {
 		return err

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/membership"
+	"github.com/ringfleet/ringfleet/internal/renamed"
 )
 
 // A node owns shards only when it can serve them. Without connections to the others it would take over users that it cannot reach, or form a
@@ -81,8 +83,8 @@ func (p *Peers) isAccepted() bool {
 // logAlone warns if this node serves alone although it should have joined others.
 func (p *Peers) logAlone(waited time.Duration) {
 	if len(p.cluster.Gossip.Seeds) > 0 && len(p.router.View().Members) <= 1 {
-		p.config.Logger.Warn("no address to join has answered: serving alone, still retrying",
-			"join", p.cluster.Gossip.Seeds, "waited", waited.Round(time.Millisecond))
+		p.config.Logger.LogAttrs(context.Background(), slog.LevelWarn, "no address to join has answered: serving alone, still retrying",
+			renamed.WithOldKeys(slog.Any("join", p.cluster.Gossip.Seeds), slog.Duration("elapsed", waited.Round(time.Millisecond)))...)
 	}
 }
 

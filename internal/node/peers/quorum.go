@@ -1,10 +1,13 @@
 package peers
 
 import (
+	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/renamed"
 )
 
 // ErrCutOff means that a node sees less than half of its cluster.
@@ -56,8 +59,9 @@ func (p *Peers) setCutOff(off bool) {
 		return
 	}
 	if off {
-		p.config.Logger.Warn("quorum lost: disconnecting clients so that they connect to other nodes", "sees", len(p.last.Members), "of", len(p.quorum.names),
-			"instead", "it serves again when it sees more of them; if they are gone for good: ringctl accept-members")
+		members := renamed.WithOldKeys(slog.Int("visible_members", len(p.last.Members)), slog.Int("expected_members", len(p.quorum.names)))
+		p.config.Logger.LogAttrs(context.Background(), slog.LevelWarn, "quorum lost: disconnecting clients so that they connect to other nodes",
+			append(members, slog.String("hint", "the node serves again when it sees more members; if they are gone for good: ringctl accept-members"))...)
 	} else {
 		p.config.Logger.Info("quorum regained: serving again")
 	}
