@@ -14,23 +14,33 @@ var (
 	ErrStopping = node.ErrStopping
 	// ErrJoining: the node is joining its cluster. The error that wraps it says what it waits for.
 	ErrJoining = peers.ErrJoining
-	// ErrCutOff: the node sees less than half of its cluster. It serves again when it sees more, or after [Node.Agree].
+	// ErrCutOff: the node sees less than half of its cluster. It serves again when it sees more, or after [Node.AcceptMembers].
 	ErrCutOff = peers.ErrCutOff
 	// ErrDrained: the node was drained. Restart it to serve again.
 	ErrDrained = node.ErrDrained
 )
 
-// The errors of [Node.Drain] and [Node.Agree].
+// The errors of [Node.Drain] and [Node.AcceptMembers].
 var (
-	// ErrAlone: the node is in no cluster, or in one whose members never change.
-	ErrAlone = peers.ErrAlone
-	// ErrLast: no other node serves, so this one cannot be drained.
-	ErrLast = node.ErrLast
+	// ErrNotClustered: the node is in no cluster, or in one whose members never change.
+	ErrNotClustered = peers.ErrNotClustered
+	// ErrLastNode: no other node serves, so this one cannot be drained.
+	ErrLastNode = node.ErrLastNode
 )
 
-// ErrStandingUnknown is returned by [Node.Standing] if the node that has the invitation is unreachable, or has just taken over
+// ErrStatusUnknown is returned by [Node.InvitationStatus] if the node that has the invitation is unreachable, or has just taken over
 // from a lost node, and if 1,024 calls are pending. Retry.
-var ErrStandingUnknown = apiserver.ErrStandingUnknown
+var ErrStatusUnknown = apiserver.ErrStatusUnknown
+
+// Other names of the same errors.
+var (
+	// Deprecated: use ErrNotClustered.
+	ErrAlone = ErrNotClustered
+	// Deprecated: use ErrLastNode.
+	ErrLast = ErrLastNode
+	// Deprecated: use ErrStatusUnknown.
+	ErrStandingUnknown = ErrStatusUnknown
+)
 
 // errNoGossip is the error of [Node.SetGossipKeys] for a node without gossip.
 var errNoGossip = errors.New("ringfleet: the node does not gossip")

@@ -145,11 +145,18 @@ func (n *Node) Dial(ctx context.Context, login invitation.Login, receiver client
 	return n.node.Dial(ctx, login, receiver)
 }
 
-// Standing returns whether an invitation still waits for an answer, so that a late push does not ring. Any node of the cluster
-// can answer. Standing retries until ctx is done, which should have a deadline. The error is [ErrStandingUnknown], joined with
+// InvitationStatus returns whether an invitation still waits for an answer, so that a late push does not ring. Any node of the cluster
+// can answer. InvitationStatus retries until ctx is done, which should have a deadline. The error is [ErrStatusUnknown], joined with
 // that of ctx.
+func (n *Node) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
+	return n.node.InvitationStatus(ctx, id)
+}
+
+// Standing is [Node.InvitationStatus].
+//
+// Deprecated: use InvitationStatus.
 func (n *Node) Standing(ctx context.Context, id invitation.ID) (events.Validity, error) {
-	return n.node.Standing(ctx, id)
+	return n.InvitationStatus(ctx, id)
 }
 
 // Sinks returns the state of each sink of Config.Events, on this node.
@@ -168,12 +175,17 @@ func (n *Node) EnableSink(name string) bool {
 }
 
 // Drain moves the node's shards and devices to other nodes. After that the node is not ready, and idle until Shutdown. The
-// error is [ErrAlone], [ErrLast], or that of ctx.
+// error is [ErrNotClustered], [ErrLastNode], or that of ctx.
 func (n *Node) Drain(ctx context.Context) error { return n.node.Drain(ctx) }
 
-// Agree makes the members that the node sees now the whole cluster, so that the node no longer needs the missing ones to serve.
+// AcceptMembers makes the members that the node sees now the whole cluster, so that the node no longer needs the missing ones to serve.
 // It is for operators who know that those are gone for good.
-func (n *Node) Agree() error { return n.node.Peers().AcceptMembers() }
+func (n *Node) AcceptMembers() error { return n.node.Peers().AcceptMembers() }
+
+// Agree is [Node.AcceptMembers].
+//
+// Deprecated: use AcceptMembers.
+func (n *Node) Agree() error { return n.AcceptMembers() }
 
 // SetGossipKeys replaces the keys of the gossip while the node runs: the first one encrypts, all of them decrypt. To change the
 // key of a cluster without an interruption, set (old, new) on all nodes, then (new, old), then (new). A gossip that was started

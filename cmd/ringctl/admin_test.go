@@ -33,7 +33,7 @@ func TestAcceptMembers(t *testing.T) {
 	}{
 		{clustered, []string{"--token", mine}, exitOK, "has accepted the members"},
 		{clustered, nil, exitError, "scope operate"},
-		{nil, []string{"--token", mine}, exitError, "the node's cluster, if it has one, does not change"},
+		{nil, []string{"--token", mine}, exitError, "the node is in no cluster"},
 	} {
 		node, err := ringfleet.Start(ringfleet.Config{
 			AdminAddress: "127.0.0.1:0", AdminTokenFile: tokens, Cluster: tt.cluster, Gateway: gateway.Config{Authenticator: auth.Development{}},

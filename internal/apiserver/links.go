@@ -26,11 +26,11 @@ const (
 	maxStatusRequests = 1_024 // at once
 )
 
-// ErrStandingUnknown is returned by [Links.Standing] if the node that has the invitation is unreachable, or has just taken over
+// ErrStatusUnknown is returned by [Links.InvitationStatus] if the node that has the invitation is unreachable, or has just taken over
 // from a lost node, and if 1,024 requests are pending. Retry.
-var ErrStandingUnknown = errors.New("ringfleet: the status of the invitation is temporarily unknown")
+var ErrStatusUnknown = errors.New("ringfleet: the status of the invitation is temporarily unknown")
 
-// retryInterval is the time between two attempts of [Links.Standing].
+// retryInterval is the time between two attempts of [Links.InvitationStatus].
 const retryInterval = 300 * time.Millisecond
 
 // Links serves the signed links of events, which return the status of an invitation or refuse it, without a token.
@@ -50,12 +50,12 @@ func (l *Links) Register(mux *http.ServeMux) {
 	mux.HandleFunc(events.DeclinePath, l.serveDecline)
 }
 
-// Standing returns the status of an invitation. It retries until ctx is done, which should have a deadline. The error is
-// [ErrStandingUnknown], joined with that of ctx.
-func (l *Links) Standing(ctx context.Context, id invitation.ID) (events.Validity, error) {
+// InvitationStatus returns the status of an invitation. It retries until ctx is done, which should have a deadline. The error is
+// [ErrStatusUnknown], joined with that of ctx.
+func (l *Links) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
 	defer l.pending.Add(-1)
 	if l.pending.Add(1) > maxStatusRequests {
-		return events.Validity{}, ErrStandingUnknown
+		return events.Validity{}, ErrStatusUnknown
 	}
 	request := &apipb.GetInvitationRequest{InvitationId: id.String()}
 	for {
@@ -68,7 +68,7 @@ func (l *Links) Standing(ctx context.Context, id invitation.ID) (events.Validity
 		}
 		select {
 		case <-ctx.Done():
-			return events.Validity{}, errors.Join(ErrStandingUnknown, ctx.Err())
+			return events.Validity{}, errors.Join(ErrStatusUnknown, ctx.Err())
 		case <-time.After(retryInterval): // the nodes are recovering it
 		}
 	}
@@ -91,7 +91,7 @@ func validityOf(found *apipb.Invitation) events.Validity {
 // serveLink answers a signed link with the status.
 func (l *Links) serveLink(w http.ResponseWriter, r *http.Request) {
 	if id, ok := l.checkLink(w, r, l.Signed.Check); ok {
-		l.ServeStanding(w, r, id)
+		l.ServeStatus(w, r, id)
 	}
 }
 
@@ -135,14 +135,14 @@ func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the call could not be declined: retry", http.StatusServiceUnavailable)
 		return
 	}
-	l.ServeStanding(w, r, id)
+	l.ServeStatus(w, r, id)
 }
 
-// ServeStanding answers a request with the status of an invitation.
-func (l *Links) ServeStanding(w http.ResponseWriter, r *http.Request, id invitation.ID) {
+// ServeStatus answers a request with the status of an invitation.
+func (l *Links) ServeStatus(w http.ResponseWriter, r *http.Request, id invitation.ID) {
 	ctx, cancel := context.WithTimeout(r.Context(), statusTimeout)
 	defer cancel()
-	v, err := l.Standing(ctx, id)
+	v, err := l.InvitationStatus(ctx, id)
 	if err != nil {
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

@@ -162,7 +162,7 @@ func (n *Node) receiveOutcomes(m *peerpb.Outcomes) error {
 	return n.outcomes.Receive(list)
 }
 
-// Standing returns the status of an invitation.
-func (n *Node) Standing(ctx context.Context, id invitation.ID) (events.Validity, error) {
-	return n.links.Standing(ctx, id)
+// InvitationStatus returns the status of an invitation.
+func (n *Node) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
+	return n.links.InvitationStatus(ctx, id)
 }

@@ -138,7 +138,7 @@ func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
-		if v, err := a.Standing(ctx, local.ID()); !errors.Is(err, ringfleet.ErrStandingUnknown) || !errors.Is(err, context.DeadlineExceeded) {
+		if v, err := a.InvitationStatus(ctx, local.ID()); !errors.Is(err, ringfleet.ErrStatusUnknown) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("it stands as %+v, %v", v, err)
 		}
 		refused := 0 // a flood of questions has a bound, and leaves room for others
@@ -147,13 +147,13 @@ func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 			go func() {
 				limited, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 				defer cancel()
-				_, err := a.Standing(limited, local.ID())
+				_, err := a.InvitationStatus(limited, local.ID())
 				answers <- err
 			}()
 		}
 		for range 1_500 {
 			switch err := <-answers; {
-			case !errors.Is(err, ringfleet.ErrStandingUnknown):
+			case !errors.Is(err, ringfleet.ErrStatusUnknown):
 				t.Fatalf("one of many questions: %v", err)
 			case !errors.Is(err, context.DeadlineExceeded):
 				refused++
@@ -166,7 +166,7 @@ func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 		if got := lookUp(t, a, local.ID().String()); got.GetStage() != apipb.Stage_STAGE_ENDED || got.GetReason() == 0 {
 			t.Errorf("in the end the API returns %v", got)
 		}
-		if v, err := a.Standing(t.Context(), local.ID()); err != nil || v.Valid || v.State != "ENDED" {
+		if v, err := a.InvitationStatus(t.Context(), local.ID()); err != nil || v.Valid || v.State != "ENDED" {
 			t.Errorf("in the end it stands as %+v, %v", v, err)
 		}
 		_ = callee.Close()

@@ -8,14 +8,14 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 )
 
-// ErrLast is returned by [Node.Drain] if no other node serves.
-var ErrLast = errors.New("ringfleet: no other node serves: what lives on this one has nowhere to go")
+// ErrLastNode is returned by [Node.Drain] if no other node serves.
+var ErrLastNode = errors.New("ringfleet: no other node serves, so this one cannot be drained")
 
 // drainTimeout bounds how long a drain that the API has started may take.
 const drainTimeout = 5 * time.Minute
 
 // Drain moves the node's shards and devices to other nodes. After that the node is not ready, and idle until Shutdown. The error is
-// [peers.ErrAlone], [ErrLast], or that of ctx.
+// [peers.ErrNotClustered], [ErrLastNode], or that of ctx.
 func (n *Node) Drain(ctx context.Context) error {
 	if err := n.checkDrain(); err != nil {
 		return err
@@ -32,11 +32,11 @@ func (n *Node) Drain(ctx context.Context) error {
 func (n *Node) checkDrain() error {
 	switch {
 	case !n.peers.Changeable():
-		return peers.ErrAlone
+		return peers.ErrNotClustered
 	case n.peers.AnotherServes() || n.drained.Load(): // or it is being done
 		return nil
 	}
-	return ErrLast
+	return ErrLastNode
 }
 
 // beginDrain implements methods.Config.Drain.

@@ -93,10 +93,10 @@ func TestNodeThatDoesNotBelong(t *testing.T) {
 			func(n *ringfleet.Node) error { return n.SetGossipKeys(keys(1)) }, "a b",
 		},
 		"the new key alone": { // the members understand it, and answer with the old one
-			func(c *ringfleet.ClusterConfig) { c.GossipKeys = keys(3) }, "gossip keys", (*ringfleet.Node).Agree, "b",
+			func(c *ringfleet.ClusterConfig) { c.GossipKeys = keys(3) }, "gossip keys", (*ringfleet.Node).AcceptMembers, "b",
 		},
-		"no keys":         {func(c *ringfleet.ClusterConfig) { c.GossipKeys = nil }, "gossip keys", (*ringfleet.Node).Agree, "b"},
-		"another cluster": {func(c *ringfleet.ClusterConfig) { c.Name = "another" }, "cluster name", (*ringfleet.Node).Agree, "b"},
+		"no keys":         {func(c *ringfleet.ClusterConfig) { c.GossipKeys = nil }, "gossip keys", (*ringfleet.Node).AcceptMembers, "b"},
+		"another cluster": {func(c *ringfleet.ClusterConfig) { c.Name = "another" }, "cluster name", (*ringfleet.Node).AcceptMembers, "b"},
 		"another certificate": {trust(strange), "peer certificates", func(*ringfleet.Node) error {
 			for _, f := range []struct{ from, to string }{{files.cert, strange.cert}, {files.key, strange.key}} {
 				if err := copyFile(f.from, f.to); err != nil {

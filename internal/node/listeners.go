@@ -154,7 +154,7 @@ func (n *Node) eventsHandler() http.Handler {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		n.links.ServeStanding(w, r, id)
+		n.links.ServeStatus(w, r, id)
 	})
 	mux.HandleFunc("POST /events/enable", func(w http.ResponseWriter, r *http.Request) {
 		if name := r.FormValue("sink"); n.Events() == nil || !n.Events().Enable(name) {

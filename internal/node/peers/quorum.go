@@ -14,8 +14,8 @@ import (
 var ErrCutOff = errors.New("ringfleet: the node sees less than half of the members that it saw last; " +
 	"it serves again when it sees more, or when it is told that they are gone (ringctl accept-members, or POST /cluster/agree)")
 
-// ErrAlone is returned by [Peers.AcceptMembers] for a node that is in no cluster, or in one whose members never change.
-var ErrAlone = errors.New("ringfleet: the node's cluster, if it has one, does not change")
+// ErrNotClustered is returned by [Peers.AcceptMembers] for a node that is in no cluster, or in one whose members never change.
+var ErrNotClustered = errors.New("ringfleet: the node is in no cluster, or in one with fixed members")
 
 // quorum are the members of which a node must see at least half: all that it has seen serving, except those that have left cleanly.
 type quorum struct{ names map[string]bool }
@@ -84,7 +84,7 @@ func (p *Peers) acceptView(epoch uint64) {
 // other node yet.
 func (p *Peers) AcceptMembers() error {
 	if !p.Changeable() {
-		return ErrAlone
+		return ErrNotClustered
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
