@@ -51,7 +51,7 @@ func (p *Proxy) Set(from, to string, rule Rule) {
 	} else {
 		p.rules[Pair{from, to}] = rule
 	}
-	p.tell()
+	p.notifyChange()
 }
 
 // general reports whether there are rules with Any, from which a zero rule is an exception.
@@ -69,11 +69,11 @@ func (p *Proxy) Clear() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	clear(p.rules)
-	p.tell()
+	p.notifyChange()
 }
 
-// tell wakes all goroutines that wait for a change of the rules.
-func (p *Proxy) tell() {
+// notifyChange wakes all goroutines that wait for a change of the rules.
+func (p *Proxy) notifyChange() {
 	close(p.changed)
 	p.changed = make(chan struct{})
 }

@@ -50,12 +50,12 @@ func (m *Meter) Read(ctx context.Context) error {
 		m.missed++
 		return err
 	}
-	m.take(time.Now(), r)
+	m.record(time.Now(), r)
 	return nil
 }
 
-// take adds a reading.
-func (m *Meter) take(at time.Time, r Reading) {
+// record adds a reading.
+func (m *Meter) record(at time.Time, r Reading) {
 	m.most = max(m.most, r[RSS])
 	if m.before == nil {
 		m.before, m.last, m.at, m.used = r, r, at, Reading{}

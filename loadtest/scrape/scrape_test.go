@@ -39,10 +39,10 @@ func reading(t *testing.T, start, cpu, bytes int) Reading {
 func TestMeter(t *testing.T) {
 	var m Meter
 	m.Begin(epoch)
-	m.take(epoch, reading(t, 1, 10, 100))
-	m.take(epoch.Add(2*time.Second), reading(t, 1, 15, 150))
-	m.take(epoch.Add(3*time.Second), reading(t, 2, 20, 200)) // another process
-	m.take(epoch.Add(4*time.Second), reading(t, 2, 21, 120))
+	m.record(epoch, reading(t, 1, 10, 100))
+	m.record(epoch.Add(2*time.Second), reading(t, 1, 15, 150))
+	m.record(epoch.Add(3*time.Second), reading(t, 2, 20, 200)) // another process
+	m.record(epoch.Add(4*time.Second), reading(t, 2, 21, 120))
 	if m.used[CPU] != 5+20+1 || m.used[PeerBytes] != 100+400+240 || m.restarts != 1 {
 		t.Errorf("used %v, %d restarts", m.used, m.restarts)
 	}
@@ -65,7 +65,7 @@ func TestSamplesAreThinned(t *testing.T) {
 	m.Begin(epoch)
 	const seconds = 3 * maxSamples
 	for i := range seconds {
-		m.take(epoch.Add(time.Duration(i)*time.Second), reading(t, 1, i, 1))
+		m.record(epoch.Add(time.Duration(i)*time.Second), reading(t, 1, i, 1))
 	}
 	if n := len(m.samples); n > maxSamples || n < maxSamples/4 {
 		t.Fatalf("%d samples", n)
