@@ -21,14 +21,17 @@ func page(t *testing.T, name string) string {
 }
 
 // foreign has the flags of other programs in the pages.
-const foreign = " --api --content --data-urlencode --defaults --from --insecure --key --listen --output --output-json --response --secret-file --storage --subjects --to --token --user "
+const foreign = " --api --content --data-urlencode --defaults --from --insecure --key --listen --output --output-json --response --secret-file --storage --subjects --target --to --token --user "
 
 // TestDocumentedNames: each setting and metric in a page is in docs/reference.md, which is generated.
 func TestDocumentedNames(t *testing.T) {
 	reference := page(t, "reference.md")
 	settingsOf := flag.NewFlagSet("node", flag.ContinueOnError)
 	new(settings).register(settingsOf)
-	for _, name := range []string{"api.md", "cluster.md", "events.md", "guarantees.md", "javascript.md", "protocol.md", "recipes.md", "spec.md"} {
+	for _, name := range []string{
+		"../README.md", "agora.md", "api.md", "cluster.md", "codes.md", "events.md", "go.md", "guarantees.md", "javascript.md", "phones.md",
+		"protocol.md", "recipes.md", "spec.md", "start.md",
+	} {
 		text := page(t, name)
 		for _, m := range regexp.MustCompile("[ `(](--[a-z][a-z-]+)").FindAllStringSubmatch(text, -1) {
 			if settingsOf.Lookup(m[1][2:]) == nil && !strings.Contains(foreign, " "+m[1]+" ") {
