@@ -130,6 +130,9 @@ var idText = base32.NewEncoding("0123456789abcdefghijklmnopqrstuv").WithPadding(
 // String returns the text form: 26 characters of 0–9 and a–v.
 func (id ID) String() string { return idText.EncodeToString(id[:]) }
 
+// AppendTo appends the text form to b.
+func (id ID) AppendTo(b []byte) []byte { return idText.AppendEncode(b, id[:]) }
+
 // TraceID returns the id in hexadecimal digits: the id of the invitation's trace, and trace_id in log lines about it.
 func (id ID) TraceID() string { return hex.EncodeToString(id[:]) }
 

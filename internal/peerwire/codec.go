@@ -47,9 +47,10 @@ var unmarshal = proto.UnmarshalOptions{DiscardUnknown: true, RecursionLimit: 8}
 // UTF-8.
 func (c Codec) Append(buf []byte, kind cluster.Kind, payload any) ([]byte, error) {
 	if m, ok := payload.(*facts.Message); ok && kind == KindHome {
-		w := writer{b: buf, now: c.Now()}
-		if w.home(m); !w.fallback {
-			return w.b, nil
+		w := writer{now: c.Now()}
+		w.Bytes = buf
+		if w.home(m); !w.Fallback {
+			return w.Bytes, nil
 		}
 	}
 	return c.generated(buf, kind, payload)

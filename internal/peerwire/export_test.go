@@ -18,5 +18,5 @@ func (c Codec) Ours(m *facts.Message, data []byte) (writes, reads bool) {
 	w, r := writer{now: c.Now()}, newReader(data, c.Now())
 	w.home(m)
 	r.home()
-	return !w.fallback, !r.Fallback
+	return !w.Fallback, !r.Fallback
 }

@@ -11,111 +11,111 @@ import (
 
 func (w *writer) home(m *facts.Message) {
 	if m.Sync == nil || m.Register != nil || m.Registered != nil {
-		w.fallback = true
+		w.Fallback = true
 		return
 	}
 	w.address(1, &m.From)
 	w.address(2, &m.To)
-	w.number(3, uint64(m.Route))
-	w.number(4, uint64(left(m.SentAt, w.now)))
+	w.Number(3, uint64(m.Route))
+	w.Number(4, uint64(left(m.SentAt, w.now)))
 	s := m.Sync
-	at := w.begin(7)
+	at := w.Begin(7)
 	w.id(1, &s.ID)
-	w.number(2, uint64(s.Side))
+	w.Number(2, uint64(s.Side))
 	w.facts(3, &s.Facts)
-	w.flag(4, s.WantReply)
-	w.flag(5, s.Ring)
-	w.flag(6, s.Settled)
-	w.flag(7, s.CalleeOffline)
-	w.flag(8, s.CalleeFull)
-	w.end(at)
+	w.Flag(4, s.WantReply)
+	w.Flag(5, s.Ring)
+	w.Flag(6, s.Settled)
+	w.Flag(7, s.CalleeOffline)
+	w.Flag(8, s.CalleeFull)
+	w.End(at)
 }
 
 func (w *writer) address(field protowire.Number, a *facts.Address) {
-	at := w.begin(field)
+	at := w.Begin(field)
 	w.node(1, &a.Node)
 	w.device(2, &a.Device)
-	w.end(at)
+	w.End(at)
 }
 
 func (w *writer) node(field protowire.Number, m *facts.Member) {
 	if *m == (facts.Member{}) {
 		return
 	}
-	at := w.begin(field)
+	at := w.Begin(field)
 	if encoded, known := encodedMembers.all()[*m]; known {
-		w.b = append(w.b, encoded...)
+		w.Bytes = append(w.Bytes, encoded...)
 	} else {
-		w.text(1, m.Name())
-		w.number(2, m.Start())
-		if !w.fallback {
-			encodedMembers.add(*m, string(w.b[at:]))
+		w.Text(1, m.Name())
+		w.Number(2, m.Start())
+		if !w.Fallback {
+			encodedMembers.add(*m, string(w.Bytes[at:]))
 		}
 	}
-	w.end(at)
+	w.End(at)
 }
 
 func (w *writer) device(field protowire.Number, d *facts.Device) {
 	if *d == (facts.Device{}) {
 		return
 	}
-	at := w.begin(field)
-	w.text(1, string(d.User))
-	w.text(2, string(d.Name))
-	w.end(at)
+	at := w.Begin(field)
+	w.Text(1, string(d.User))
+	w.Text(2, string(d.Name))
+	w.End(at)
 }
 
 func (w *writer) place(field protowire.Number, p *facts.Place) {
 	if *p == (facts.Place{}) {
 		return
 	}
-	at := w.begin(field)
-	w.number(1, p.Number)
+	at := w.Begin(field)
+	w.Number(1, p.Number)
 	w.node(2, &p.Node)
-	w.flag(3, p.Lost)
-	w.flag(4, p.Empty)
-	w.end(at)
+	w.Flag(3, p.Lost)
+	w.Flag(4, p.Empty)
+	w.End(at)
 }
 
 func (w *writer) facts(field protowire.Number, f *facts.Facts) {
-	begin := w.begin(field)
+	begin := w.Begin(field)
 	w.terms(1, f.Invite)
 	w.place(2, &f.Caller)
-	w.number(3, uint64(f.Cancel))
-	w.text(4, string(f.Confirmed))
-	w.number(5, uint64(f.CallerEnd))
+	w.Number(3, uint64(f.Cancel))
+	w.Text(4, string(f.Confirmed))
+	w.Number(5, uint64(f.CallerEnd))
 	for i := range f.Recipients {
 		w.recipient(6, &f.Recipients[i])
 	}
 	if d := &f.Decision; *d != (facts.Decision{}) {
-		at := w.begin(7)
-		w.number(1, d.Number)
-		w.text(2, string(d.Answerer))
-		w.number(3, uint64(d.Outcome))
-		w.number(4, uint64(d.Reason))
-		w.flag(5, d.GaveUp)
-		w.end(at)
+		at := w.Begin(7)
+		w.Number(1, d.Number)
+		w.Text(2, string(d.Answerer))
+		w.Number(3, uint64(d.Outcome))
+		w.Number(4, uint64(d.Reason))
+		w.Flag(5, d.GaveUp)
+		w.End(at)
 	}
 	for i, at := range f.Deadlines {
 		if at != 0 {
-			w.always(protowire.Number(8+i), uint64(left(at, w.now)))
+			w.Always(protowire.Number(8+i), uint64(left(at, w.now)))
 		}
 	}
-	w.end(begin)
+	w.End(begin)
 }
 
 func (w *writer) recipient(field protowire.Number, r *facts.Recipient) {
-	at := w.begin(field)
-	w.text(1, string(r.Name))
+	at := w.Begin(field)
+	w.Text(1, string(r.Name))
 	w.place(2, &r.Place)
-	w.flag(3, r.Seen)
-	w.number(4, uint64(r.Reply))
-	w.raw(5, r.Response)
-	w.number(6, uint64(r.End))
-	w.flag(7, r.Skipped)
-	w.flag(8, r.Full)
-	w.number(9, uint64(r.HomeReason))
-	w.end(at)
+	w.Flag(3, r.Seen)
+	w.Number(4, uint64(r.Reply))
+	w.Raw(5, r.Response)
+	w.Number(6, uint64(r.End))
+	w.Flag(7, r.Skipped)
+	w.Flag(8, r.Full)
+	w.Number(9, uint64(r.HomeReason))
+	w.End(at)
 }
 
 func (r *reader) home() *facts.Message {

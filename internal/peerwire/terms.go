@@ -74,34 +74,34 @@ func (w *writer) terms(field protowire.Number, t *invitation.Terms) {
 	if t == nil {
 		return
 	}
-	at := w.begin(field)
+	at := w.Begin(field)
 	w.id(1, &t.ID)
-	w.text(2, string(t.Caller))
-	w.text(3, string(t.Device))
-	w.text(4, string(t.Callee))
-	w.text(5, t.Content)
-	w.text(6, t.ChannelID)
+	w.Text(2, string(t.Caller))
+	w.Text(3, string(t.Device))
+	w.Text(4, string(t.Callee))
+	w.Text(5, t.Content)
+	w.Text(6, t.ChannelID)
 	w.timers(7, &t.Timers)
-	w.text(8, t.Group)
-	w.flag(9, t.Important)
-	w.end(at)
+	w.Text(8, t.Group)
+	w.Flag(9, t.Important)
+	w.End(at)
 }
 
 func (w *writer) timers(field protowire.Number, t *invitation.Timers) {
 	if *t == (invitation.Timers{}) {
 		return
 	}
-	at := w.begin(field)
+	at := w.Begin(field)
 	w.duration(1, t.NoResponse)
 	w.duration(2, t.Expire)
 	w.duration(3, t.AcceptWindow)
 	w.duration(4, t.Grace)
 	w.duration(5, t.Linger)
-	w.end(at)
+	w.End(at)
 }
 
 func (w *writer) duration(field protowire.Number, d time.Duration) {
-	w.number(field, uint64(microseconds(d)))
+	w.Number(field, uint64(microseconds(d)))
 }
 
 func (r *reader) terms(t *invitation.Terms, before bool) {

@@ -126,8 +126,8 @@ var rules = []rule{
 		bites:  sample{"client/client.go", "github.com/ringfleet/ringfleet/gateway"},
 	},
 	{
-		in:     []string{"./internal/wire", "./internal/protoread"},
-		only:   []string{"std", "google.golang.org/protobuf/...", "./invitation", "./internal/protoread", "./messages/clientpb"},
+		in:     []string{"./internal/wire", "./internal/protoread", "./internal/protowrite"},
+		only:   []string{"std", "google.golang.org/protobuf/...", "./invitation", "./internal/protoread", "./internal/protowrite", "./messages/clientpb"},
 		reason: "the codec is shared by both ends and may not drag one end into the other",
 		bites:  sample{"internal/wire/codec.go", "github.com/ringfleet/ringfleet/invitation/device"},
 	},

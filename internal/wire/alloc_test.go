@@ -8,12 +8,9 @@ import (
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
-// The race detector makes sync.Pool forget at random, so that what is counted here has no meaning
-// under it.
-
-// TestEncodeDownAllocates nothing but the text of the invitation's id, per message that has one.
+// TestEncodeDownAllocates nothing for the frames of a call.
 func TestEncodeDownAllocates(t *testing.T) {
-	for name, ids := range map[string]float64{"server_local_asked": 1, "server_remote_received": 1, "server_answer_ok": 2} {
+	for _, name := range []string{"server_local_asked", "server_remote_received", "server_answer_ok"} {
 		frame := serverSamples[name]
 		buf := make([]byte, 0, 1024)
 		got := testing.AllocsPerRun(1000, func() {
@@ -21,8 +18,8 @@ func TestEncodeDownAllocates(t *testing.T) {
 				t.Fatal(err)
 			}
 		})
-		if got > ids {
-			t.Errorf("%s: %v allocations, want at most %v", name, got, ids)
+		if got > 0 {
+			t.Errorf("%s: %v allocations, want none", name, got)
 		}
 	}
 }

@@ -13,6 +13,16 @@ import (
 // EncodeDown appends one frame of a node to buf. It allocates only to grow buf. An error is a bug of the caller: an
 // empty frame, or a text that a session must not accept.
 func EncodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
+	if codec == Binary {
+		if out, ok := encodeQuickly(buf, &f); ok {
+			return out, nil
+		}
+	}
+	return encodeDown(buf, codec, f)
+}
+
+// encodeDown is EncodeDown by the generated code.
+func encodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 	s := scratches.Get().(*scratch)
 	defer s.release()
 	switch {
