@@ -2,7 +2,6 @@ package engine
 
 import (
 	"math"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,32 +26,25 @@ type task interface{ run() }
 //
 // protoactor's own dispatcher starts a goroutine for each run of a mailbox; docs/adr/0005-protoactor-engine.md has the cost.
 type pool struct {
-	queue          chan task
-	flush          func()        // called by each active goroutine before it rests
-	wake           chan struct{} // one value for each worker that was counted as active and is yet to wake up
-	active         atomic.Int32  // workers and callers of help that will look for tasks
-	resting        atomic.Int32  // workers that can be woken
-	yielding       atomic.Int32  // callers of help that are in runtime.Gosched
-	skippedFlushes atomic.Uint32 // how often a goroutine rested and left flush to those that yield
-	watchdog       *time.Timer   // calls onWatchdog
-	watchdogArmed  atomic.Bool   // watchdog is running
-	quit           chan struct{}
-	workers        sync.WaitGroup
-	overflow       atomic.Uint64
+	queue         chan task
+	flush         func()        // called by each active goroutine before it rests
+	wake          chan struct{} // one value for each worker that was counted as active and is yet to wake up
+	active        atomic.Int32  // workers and callers of help that will look for tasks
+	resting       atomic.Int32  // workers that can be woken
+	watchdog      *time.Timer   // calls onWatchdog
+	watchdogArmed atomic.Bool   // watchdog is running
+	quit          chan struct{}
+	workers       sync.WaitGroup
+	overflow      atomic.Uint64
 }
 
 const (
 	// tasksPerWorker is how many tasks may wait for each active goroutine before another worker is woken.
-	tasksPerWorker = 8
+	tasksPerWorker = 64
 	// flushEvery is after how many tasks an active goroutine calls flush while there are more.
-	flushEvery = 64
-	// maxSkippedFlushes limits how many times in a row flush is left to goroutines that yield.
-	maxSkippedFlushes = 8
-	// yieldAfter is how many tasks a caller of help must have run to yield before it flushes: then one write for the messages of
-	// several goroutines saves more than the yield costs.
-	yieldAfter = 4
+	flushEvery = 256
 	// helperTasks is how many tasks a caller of help runs before it leaves the rest to the workers.
-	helperTasks = 64
+	helperTasks = 256
 	// watchdogDelay limits how long a task can wait for an actor that blocks, or for a thread that the operating system does not
 	// run.
 	watchdogDelay = 50 * time.Millisecond
@@ -105,13 +97,10 @@ func (p *pool) run(limit int) (n int) {
 	return n
 }
 
-// deactivate ends the active state of the calling goroutine. Senders that relied on its flush did so before that: it flushes now,
-// or a goroutine that is yielding does.
+// deactivate ends the active state of the calling goroutine. Senders that relied on its flush did so before that: it flushes now.
 func (p *pool) deactivate() {
 	p.active.Add(-1)
-	if p.yielding.Load() == 0 || p.skippedFlushes.Add(1)%maxSkippedFlushes == 0 {
-		p.flush()
-	}
+	p.flush()
 	if len(p.queue) > 0 {
 		p.ensureWorker()
 	}
@@ -122,12 +111,6 @@ func (p *pool) help(deliver func()) {
 	p.active.Add(1)
 	defer p.deactivate()
 	deliver()
-	if p.run(helperTasks) < yieldAfter {
-		return
-	}
-	p.yielding.Add(1)
-	runtime.Gosched() // lets other readers deliver, so that replies share a write
-	p.yielding.Add(-1)
 	p.run(helperTasks)
 }
 

@@ -51,8 +51,7 @@ func TestPoolHelpEnds(t *testing.T) {
 	})
 }
 
-// TestPoolGathers: while a helper lets others come, they leave it to that one to settle, but not for ever; else each of
-// them settles.
+// TestPoolGathers: a caller of help flushes once, after all tasks.
 func TestPoolGathers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		settled := 0
@@ -63,33 +62,17 @@ func TestPoolGathers(t *testing.T) {
 		if settled != 1 {
 			t.Errorf("settled %d times by one helper", settled)
 		}
-		p.yielding.Add(1)
-		for range maxSkippedFlushes - 1 {
-			help()
-		}
-		if settled != 1 {
-			t.Errorf("settled %d times while a helper lets others come", settled-1)
-		}
-		help()
-		if settled != 2 {
-			t.Error("nobody settles while a helper lets others come")
-		}
-		p.yielding.Add(-1)
-		help()
-		if settled != 3 {
-			t.Error("not settled")
-		}
 		p.help(func() {
-			for range yieldAfter {
+			for range tasksPerWorker {
 				p.submit(funcTask(func() {
-					if settled != 3 {
-						t.Error("settled before all was done")
+					if settled != 1 {
+						t.Error("flushed before all tasks had run")
 					}
 				}))
 			}
 		})
-		if settled != 4 || p.yielding.Load() != 0 {
-			t.Errorf("settled %d times by a helper that lets others come; %d still do", settled-3, p.yielding.Load())
+		if settled != 2 || len(p.queue) != 0 {
+			t.Errorf("flushed %d times for one batch of tasks; %d are left", settled-1, len(p.queue))
 		}
 	})
 }
