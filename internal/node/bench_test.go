@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -71,7 +72,6 @@ func BenchmarkInProcessCall(b *testing.B) {
 	var left, accepted atomic.Int64
 	left.Store(int64(b.N))
 	b.ReportAllocs()
-	time.Sleep(2 * time.Second) // of what is younger than its node, more may be known elsewhere: it lingers
 	before := osproc.CPUTime()
 	b.ResetTimer()
 	var workers sync.WaitGroup
@@ -256,13 +256,47 @@ func BenchmarkIdleWebSocket(b *testing.B) {
 	}
 }
 
+// BenchmarkLogin measures the CPU time that a node in a process of its own needs for a connection, its upgrade and its login, while 50
+// clients log in at a time. Run it with -benchtime 1x, on Linux.
+func BenchmarkLogin(b *testing.B) {
+	const atOnce, each = 50, 180
+	for range b.N {
+		pid, url := nodeProcess(b)
+		carrier := &client.WebSocket{URLs: []string{url}}
+		var clients [atOnce][]*client.Client
+		var dialing sync.WaitGroup
+		before := cpuTime(b, pid)
+		for i := range clients {
+			dialing.Go(func() { clients[i] = dialMany(b, carrier, fmt.Sprint(i, "-"), each) })
+		}
+		dialing.Wait()
+		b.ReportMetric(float64((cpuTime(b, pid)-before).Microseconds())/(atOnce*each), "cpu-µs/login")
+		closeAll(slices.Concat(clients[:]...))
+	}
+}
+
+// cpuTime returns the CPU time of another process, in steps of 10 ms.
+func cpuTime(b *testing.B, pid int) time.Duration {
+	b.Helper()
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		b.Skip(err)
+	}
+	var user, system time.Duration
+	if _, err := fmt.Sscan(strings.Join(strings.Fields(string(text))[13:15], " "), &user, &system); err != nil {
+		b.Fatal(err)
+	}
+	return (user + system) * 10 * time.Millisecond
+}
+
 func dialMany(b *testing.B, carrier client.Carrier, prefix string, count int) []*client.Client {
 	b.Helper()
 	clients := make([]*client.Client, count)
 	for i := range clients {
 		c, err := client.Dial(b.Context(), carrier, client.Options{User: invitation.User(prefix + strconv.Itoa(i))})
 		if err != nil {
-			b.Fatal(err)
+			b.Error(err)
+			return clients[:i]
 		}
 		clients[i] = c
 	}
@@ -276,7 +310,8 @@ func nodeProcess(b *testing.B) (pid int, url string) {
 	if out, err := exec.Command("go", "build", "-o", binary, "github.com/ringfleet/ringfleet/cmd/node").CombinedOutput(); err != nil {
 		b.Fatalf("%v\n%s", err, out)
 	}
-	cmd := exec.Command(binary, "--client-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0", "--gossip-address", "off")
+	cmd := exec.Command(binary, "--client-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0", "--gossip-address", "off",
+		"--api-address", "127.0.0.1:0")
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		b.Fatal(err)
