@@ -195,11 +195,12 @@ func (g *Gateway) removed(c *conn, end invitation.End, pending bool) {
 	g.checkEmpty()
 }
 
-// poller returns the poller of a connection, nil if the system has none.
+// poller returns the poller of a connection, nil if the system has none. There is one for two processors: reading is the
+// smaller part of the work, and fewer pollers find more events at each wake-up.
 func (g *Gateway) poller(id uint64) *poller {
 	g.pollMu.Lock()
 	defer g.pollMu.Unlock()
-	for len(g.pollers) < len(g.flushers) && !g.noPoll {
+	for 2*len(g.pollers) < len(g.flushers) && !g.noPoll {
 		p, err := newPoller(g)
 		if err != nil {
 			g.noPoll = len(g.pollers) == 0

@@ -16,10 +16,10 @@ import (
 // Each socket is registered once, edge-triggered, for input, output and hang-up. An event for a connection that has a reader or a
 // writer already is noted in conn.readable and conn.writableAgain.
 type poller struct {
-	g    *Gateway
-	fd   int
-	file *os.File // of fd: the runtime's poller waits for its events
-	raw  syscall.RawConn
+	g     *Gateway
+	fd    int
+	waker *waker
+	pace  pace
 
 	handleFn func() // handle, as a value that is allocated once
 
@@ -47,15 +47,12 @@ func newPoller(g *Gateway) (*poller, error) {
 	if err != nil {
 		return nil, os.NewSyscallError("epoll_create1", err)
 	}
-	if err := syscall.SetNonblock(fd, true); err != nil {
-		return nil, errors.Join(os.NewSyscallError("fcntl", err), syscall.Close(fd))
-	}
-	p := &poller{g: g, fd: fd, file: os.NewFile(uintptr(fd), "epoll")}
-	if p.raw, err = p.file.SyscallConn(); err != nil {
-		return nil, errors.Join(err, p.file.Close())
-	}
+	p := &poller{g: g, fd: fd}
 	if err := p.openProbes(); err != nil {
-		return nil, errors.Join(err, p.file.Close())
+		return nil, errors.Join(err, syscall.Close(fd))
+	}
+	if p.waker, err = newWaker(fd); err != nil {
+		return nil, errors.Join(err, p.closeFiles())
 	}
 	p.handleFn = p.handle
 	go p.run()
@@ -124,23 +121,37 @@ func duplicate(fd int) int {
 }
 
 // stop ends the poller. All its connections must have ended.
-func (p *poller) stop() { _ = p.file.Close() }
+func (p *poller) stop() { p.waker.stop() }
 
 func (p *poller) run() {
-	defer func() { _, _ = syscall.Close(p.probeIn), syscall.Close(p.probeOut) }()
-	wait := func(fd uintptr) bool {
-		n, err := rawio.Events(int(fd), p.events[:])
-		p.count = max(n, 0)
-		return n > 0 || len(p.unfinished) > 0 || err != nil && !errors.Is(err, syscall.EINTR)
-	}
+	p.waker.run(p.poll)
+	_ = p.closeFiles()
+}
+
+func (p *poller) closeFiles() error {
+	return errors.Join(syscall.Close(p.fd), syscall.Close(p.probeIn), syscall.Close(p.probeOut))
+}
+
+// manyEvents is from how many events on the poller looks for more before it waits, as handling them takes a while.
+const manyEvents = 16
+
+// poll handles the events that have arrived, and reports whether to pace the poller.
+func (p *poller) poll() (paced bool) {
 	for {
-		if err := p.raw.Read(wait); err != nil {
-			return // stopped
+		var err error
+		if p.count, err = rawio.Events(p.fd, p.events[:]); errors.Is(err, syscall.EINTR) {
+			continue
 		}
-		if s := p.g.config.Scheduler; s != nil {
+		paced = p.pace.add(p.g.now(), p.count)
+		switch s := p.g.config.Scheduler; {
+		case p.count+len(p.unfinished) == 0:
+		case s != nil:
 			s.DeliverAndRun(p.handleFn)
-		} else {
+		default:
 			p.handle()
+		}
+		if p.count < manyEvents && len(p.unfinished) == 0 {
+			return paced
 		}
 	}
 }

@@ -1,0 +1,71 @@
+package gateway
+
+import (
+	"errors"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/ringfleet/ringfleet/internal/rawio"
+)
+
+// A waker wakes a poller: for each event of its epoll instance or, while it is paced, by a timer. It is another epoll instance with
+// these two in it, for which the runtime waits. A sleep of the poller would not do, as each event would still wake the runtime.
+type waker struct {
+	file *os.File
+
+	fd, sockets, timer int
+	paced              bool
+}
+
+// newWaker returns a waker for the epoll instance sockets.
+func newWaker(sockets int) (*waker, error) {
+	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
+		return nil, os.NewSyscallError("epoll_create1", err)
+	}
+	timer, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC|unix.TFD_NONBLOCK)
+	if err != nil {
+		return nil, errors.Join(os.NewSyscallError("timerfd_create", err), unix.Close(fd))
+	}
+	add := func(source int) error {
+		return os.NewSyscallError("epoll_ctl", unix.EpollCtl(fd, unix.EPOLL_CTL_ADD, source, &unix.EpollEvent{Events: unix.EPOLLIN}))
+	}
+	if err := errors.Join(add(sockets), add(timer), unix.SetNonblock(fd, true)); err != nil {
+		return nil, errors.Join(err, unix.Close(fd), unix.Close(timer))
+	}
+	return &waker{file: os.NewFile(uintptr(fd), "epoll"), fd: fd, sockets: sockets, timer: timer}, nil
+}
+
+// run calls poll at once and at each wake-up until stop is called, and then closes the waker.
+func (w *waker) run(poll func() (paced bool)) {
+	raw, _ := w.file.SyscallConn()    // fails only for a nil file
+	_ = raw.Read(func(uintptr) bool { // one Read for all: each new one would forget a wake-up that came during poll
+		w.setPaced(poll())
+		return false
+	})
+	_, _ = w.file.Close(), unix.Close(w.timer)
+}
+
+// stop ends run. It does not wait for that.
+func (w *waker) stop() { _ = w.file.SetReadDeadline(time.Unix(1, 0)) }
+
+// setPaced chooses what causes the next wake-up.
+func (w *waker) setPaced(paced bool) {
+	if paced != w.paced {
+		w.paced = paced
+		events, interval := uint32(unix.EPOLLIN), time.Duration(0)
+		if paced {
+			events, interval = 0, paceInterval
+		}
+		every := unix.NsecToTimespec(int64(interval))
+		// Neither call allocates, so they fail only for invalid arguments.
+		_ = unix.EpollCtl(w.fd, unix.EPOLL_CTL_MOD, w.sockets, &unix.EpollEvent{Events: events})
+		_ = unix.TimerfdSettime(w.timer, 0, &unix.ItimerSpec{Interval: every, Value: every}, nil)
+	}
+	if paced {
+		var expirations [8]byte
+		_, _ = rawio.Read(w.timer, expirations[:]) // the timer fires again only after a read
+	}
+}
