@@ -7,19 +7,59 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The hand-written encoding and decoding of the messages between homes in an accepted call; see writer and reader.
+// The hand-written encoding and decoding of the messages between homes in an accepted call, and the encoding of
+// registrations; see writer and reader.
 
 func (w *writer) home(m *facts.Message) {
-	if m.Sync == nil || m.Register != nil || m.Registered != nil {
-		w.Fallback = true
-		return
-	}
 	w.address(1, &m.From)
 	w.address(2, &m.To)
 	w.Number(3, uint64(m.Route))
 	w.Number(4, uint64(left(m.SentAt, w.now)))
-	s := m.Sync
-	at := w.Begin(7)
+	switch {
+	case m.Register != nil:
+		w.register(5, m.Register)
+	case m.Registered != nil:
+		w.registered(6, m.Registered)
+	case m.Sync != nil:
+		w.sync(7, m.Sync)
+	default:
+		w.Fallback = true
+	}
+}
+
+func (w *writer) register(field protowire.Number, r *facts.Register) {
+	at := w.Begin(field)
+	w.place(1, &r.Place)
+	w.Number(2, r.Round)
+	w.time(3, r.ConnectedAt)
+	w.time(4, r.LoginAt)
+	w.Flag(5, r.FindCallers)
+	w.time(6, r.Busy.Until)
+	w.Raw(7, r.Busy.Response)
+	w.End(at)
+}
+
+func (w *writer) registered(field protowire.Number, r *facts.Registered) {
+	at := w.Begin(field)
+	w.Number(1, r.Number)
+	w.place(2, &r.Place)
+	w.Number(3, r.Round)
+	w.time(4, r.LoginAt)
+	w.Flag(5, r.Raise)
+	w.Number(6, uint64(r.End))
+	w.Fallback = w.Fallback || len(r.Callers) > 0
+	w.End(at)
+}
+
+// time encodes a point in time, unless it is 0.
+func (w *writer) time(field protowire.Number, at invitation.Time) {
+	if at != 0 {
+		w.Always(field, uint64(left(at, w.now)))
+	}
+}
+
+func (w *writer) sync(field protowire.Number, s *facts.Sync) {
+	at := w.Begin(field)
 	w.id(1, &s.ID)
 	w.Number(2, uint64(s.Side))
 	w.facts(3, &s.Facts)
@@ -97,9 +137,7 @@ func (w *writer) facts(field protowire.Number, f *facts.Facts) {
 		w.End(at)
 	}
 	for i, at := range f.Deadlines {
-		if at != 0 {
-			w.Always(protowire.Number(8+i), uint64(left(at, w.now)))
-		}
+		w.time(protowire.Number(8+i), at)
 	}
 	w.End(begin)
 }
