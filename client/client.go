@@ -51,8 +51,7 @@ func (o Options) shared() *Options {
 	if o.Observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 && o.MaxBackoff == 0 {
 		return &defaults
 	}
-	o = o.withDefaults()
-	return &o
+	return new(o.withDefaults())
 }
 
 func (o Options) withDefaults() Options {
