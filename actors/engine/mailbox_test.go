@@ -193,7 +193,7 @@ func TestMailboxWithManyProducers(t *testing.T) {
 	})
 }
 
-func TestPoolOverItsBoundStartsAGoroutine(t *testing.T) {
+func TestPoolCountsOverflow(t *testing.T) {
 	inPool(t, 1, 1, func(t *testing.T, p *pool) {
 		gate := make(chan struct{})
 		var ran atomic.Int32
@@ -206,7 +206,7 @@ func TestPoolOverItsBoundStartsAGoroutine(t *testing.T) {
 		}
 		p.Schedule(func() { ran.Add(1) })
 		synctest.Wait()
-		if ran.Load() != 1 || p.overflow.Load() != 1 {
+		if ran.Load() != 0 || p.overflow.Load() != 1 {
 			t.Errorf("over the bound: ran %d, overflow %d", ran.Load(), p.overflow.Load())
 		}
 		close(gate)

@@ -16,9 +16,9 @@ const throughput = 64
 // closure of actor.Dispatcher.
 type task interface{ run() }
 
-// pool is the dispatcher of all actors of a System: a fixed number of workers that take mailboxes from one bounded queue. When
-// the queue is full, a task gets its own goroutine. So scheduling never blocks, and an actor that sends cannot wait for itself. A
-// mailbox is queued at most once, so the live actors limit the number of extra goroutines.
+// pool is the dispatcher of all actors of a System: a fixed number of workers that take mailboxes from one queue. Scheduling
+// never blocks, so an actor that sends cannot wait for itself. A mailbox is queued at most once, so the live actors limit the
+// length of the queue.
 //
 // Waking a worker costs more than most tasks. So while few tasks wait, they are left to the active goroutines: workers, and
 // callers of help. Each of these looks for tasks before it rests. If an actor blocks one of them, a watchdog wakes another
@@ -26,7 +26,8 @@ type task interface{ run() }
 //
 // protoactor's own dispatcher starts a goroutine for each run of a mailbox; docs/adr/0005-protoactor-engine.md has the cost.
 type pool struct {
-	queue         chan task
+	queue         taskQueue
+	backlog       int           // see Options.Backlog
 	flush         func()        // called by each active goroutine before it rests
 	wake          chan struct{} // one value for each worker that was counted as active and is yet to wake up
 	active        atomic.Int32  // workers and callers of help that will look for tasks
@@ -54,7 +55,7 @@ var _ actor.Dispatcher = (*pool)(nil)
 
 func newPool(workers, backlog int, flush func()) *pool {
 	p := &pool{
-		queue: make(chan task, backlog), flush: flush, wake: make(chan struct{}, workers),
+		backlog: backlog, flush: flush, wake: make(chan struct{}, workers),
 		quit: make(chan struct{}),
 	}
 	p.watchdog = time.AfterFunc(time.Hour, p.onWatchdog)
@@ -84,12 +85,11 @@ func (p *pool) work() {
 // run runs up to limit waiting tasks, and returns how many it ran.
 func (p *pool) run(limit int) (n int) {
 	for n < limit {
-		select {
-		case t := <-p.queue:
-			t.run()
-		default:
+		t := p.queue.pop()
+		if t == nil {
 			return n
 		}
+		t.run()
 		if n++; n%flushEvery == 0 {
 			p.flush()
 		}
@@ -101,7 +101,7 @@ func (p *pool) run(limit int) (n int) {
 func (p *pool) deactivate() {
 	p.active.Add(-1)
 	p.flush()
-	if len(p.queue) > 0 {
+	if p.queue.len() > 0 {
 		p.ensureWorker()
 	}
 }
@@ -116,18 +116,15 @@ func (p *pool) help(deliver func()) {
 
 // submit runs t soon. It never blocks.
 func (p *pool) submit(t task) {
-	select {
-	case p.queue <- t:
-		p.ensureWorker()
-	default:
+	if p.queue.push(t) > p.backlog {
 		p.overflow.Add(1)
-		go t.run()
 	}
+	p.ensureWorker()
 }
 
 // ensureWorker makes sure that the waiting tasks will run.
 func (p *pool) ensureWorker() {
-	if active := p.active.Load(); active == 0 || len(p.queue) > tasksPerWorker*int(active) {
+	if active := p.active.Load(); active == 0 || p.queue.len() > tasksPerWorker*int(active) {
 		p.wakeWorker()
 	} else {
 		p.startWatchdog()
@@ -164,14 +161,14 @@ func (p *pool) startWatchdog() {
 // onWatchdog wakes a worker for tasks that still wait.
 func (p *pool) onWatchdog() {
 	p.watchdogArmed.Store(false)
-	if len(p.queue) > 0 {
+	if p.queue.len() > 0 {
 		p.wakeWorker()
 	}
 	p.flush()
 }
 
-// backlogged reports whether the queue is more than half full, so that work which can wait should.
-func (p *pool) backlogged() bool { return len(p.queue) > cap(p.queue)/2 }
+// backlogged reports whether more than half of the backlog waits, so that work which can wait should.
+func (p *pool) backlogged() bool { return p.queue.len() > p.backlog/2 }
 
 // stop ends the workers after they have run the queued tasks. Later tasks may never run, so the caller stops the actors first.
 func (p *pool) stop() {

@@ -71,8 +71,8 @@ func TestPoolGathers(t *testing.T) {
 				}))
 			}
 		})
-		if settled != 2 || len(p.queue) != 0 {
-			t.Errorf("flushed %d times for one batch of tasks; %d are left", settled-1, len(p.queue))
+		if settled != 2 || p.queue.len() != 0 {
+			t.Errorf("flushed %d times for one batch of tasks; %d are left", settled-1, p.queue.len())
 		}
 	})
 }

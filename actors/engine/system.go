@@ -26,7 +26,8 @@ type Options struct {
 	Clock Clock
 	// Workers is how many goroutines run the actors. The default is 4 × GOMAXPROCS.
 	Workers int
-	// Backlog is how many actors may wait for a worker; further ones get their own goroutine. The default is 16,384.
+	// Backlog is how many actors may wait for a worker before Stats.Overflow counts them. From half of it on, deadlines wait. The
+	// default is 16,384.
 	Backlog int
 	// Flush sends the messages that the actors have queued; see [System.WillFlush]. A goroutine that runs actors calls it before it
 	// rests, and now and then while it runs. It must not block. The default does nothing.
@@ -233,13 +234,13 @@ type Stats struct {
 	Timers   int    // armed deadlines
 	Panics   uint64 // panics of behaviors, Activate and Miss since the start
 	Queued   int    // actors that wait for a worker
-	Overflow uint64 // how many times an actor got its own goroutine because the backlog was full
+	Overflow uint64 // how many times an actor had to wait behind Options.Backlog others
 }
 
 // Stats returns the counts.
 func (s *System) Stats() Stats {
 	return Stats{
 		Live: int(s.live.Load()), Timers: s.wheel.Armed(), Panics: s.panics.Load(),
-		Queued: len(s.pool.queue), Overflow: s.pool.overflow.Load(),
+		Queued: s.pool.queue.len(), Overflow: s.pool.overflow.Load(),
 	}
 }

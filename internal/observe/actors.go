@@ -22,7 +22,7 @@ var actorDescs = struct {
 	refused: prometheus.NewDesc("ringfleet_actor_messages_refused_total",
 		"Messages refused because the actor's mailbox, or the node, was full, by kind.", []string{"kind"}, nil),
 	queued:   prometheus.NewDesc("ringfleet_actors_queued", "Actors that wait for a worker.", nil, nil),
-	overflow: prometheus.NewDesc("ringfleet_worker_overflow_total", "Times the queue of the workers was full.", nil, nil),
+	overflow: prometheus.NewDesc("ringfleet_worker_overflow_total", "Times an actor waited behind 16,384 others.", nil, nil),
 	timers:   prometheus.NewDesc("ringfleet_timers", "Pending deadlines.", nil, nil),
 	panics:   prometheus.NewDesc("ringfleet_actor_panics_total", "Panics of actors; each ended at most one invitation.", nil, nil),
 }
