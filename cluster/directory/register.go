@@ -39,7 +39,7 @@ func (r *request) register() {
 		d.place, d.connectedAt = in.Place, in.ConnectedAt
 	}
 	if newer || in.Place == d.place && in.Round >= d.busyRound {
-		d.busy, d.busyRound = in.Busy, in.Round
+		d.busy, d.busyRound = in.Busy.OrNil(), in.Round
 	}
 	if in.Place.Login() == d.place.Login() && d.loginAt == 0 {
 		d.loginAt = in.LoginAt
@@ -162,8 +162,8 @@ func (r *request) displace(d *device) (over, displaces bool) {
 		if other.place.Login() >= d.place.Login() {
 			last, earlier = other, d
 		}
-		earlier.busy = facts.Busy{} // its login has ended
-		if earlier.place.Lost {     // it is informed when it connects
+		earlier.busy = nil      // its login has ended
+		if earlier.place.Lost { // it is informed when it connects
 			continue
 		}
 		order, known := earlier.compareLogin(last)

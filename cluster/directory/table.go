@@ -53,8 +53,8 @@ type device struct {
 	connectedAt  Time
 	loginAt      Time // 0: unknown
 	registeredAt Time
-	busy         facts.Busy
-	busyRound    uint64 // the round of the Register with busy
+	busy         *facts.Busy // nil: the user takes calls
+	busyRound    uint64      // the round of the Register with busy
 }
 
 // caller is an invitation to the user. It is sent the places of devices that connect.

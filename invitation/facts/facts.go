@@ -11,8 +11,8 @@ type Facts struct {
 	Invite *invitation.Terms // nil: unknown. Immutable
 
 	Caller    Place                 // where the caller's device is connected
-	Cancel    invitation.Reason     // why the caller's device, or its home after a logout, canceled
 	Confirmed invitation.Device     // the recipient whose accept the caller's device has confirmed; it never confirms another one
+	Cancel    invitation.Reason     // why the caller's device, or its home after a logout, canceled
 	CallerEnd invitation.LocalState // the terminal state that the caller's device has reported
 
 	Recipients []Recipient // the callee's devices, ascending by name

@@ -51,9 +51,25 @@ type Busy struct {
 	Response string // sent to the callers
 }
 
-// Refuses reports whether the invitation is refused: no device has shown it yet, and it is not important.
+// OrNil returns nil for the zero value, else a copy. Few users are busy, so machines keep a pointer.
+func (b Busy) OrNil() *Busy {
+	if b == (Busy{}) {
+		return nil
+	}
+	return new(b)
+}
+
+// OrZero is the inverse of [Busy.OrNil].
+func (b *Busy) OrZero() Busy {
+	if b == nil {
+		return Busy{}
+	}
+	return *b
+}
+
+// Refuses reports whether the invitation is refused: no device has shown it yet, and it is not important. b may be nil.
 func (b *Busy) Refuses(now Time, f *Facts) bool {
-	return now < b.Until && !f.Invite.Important && f.State().Stage == invitation.Offering
+	return b != nil && now < b.Until && !f.Invite.Important && f.State().Stage == invitation.Offering
 }
 
 // Registered is a message of the directory to a home about its device.

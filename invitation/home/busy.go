@@ -19,8 +19,8 @@ func busy(now Time, b *invitation.Busy) facts.Busy {
 // setBusy stores whether the user wants calls. The directory learns it with the next registration, and refuses calls for all
 // devices.
 func (h *Home) setBusy(now Time, b facts.Busy) {
-	if b != h.busy {
-		h.busy = b
+	if b != h.busy.OrZero() {
+		h.busy = b.OrNil()
 		h.registration.start(now)
 	}
 }

@@ -31,8 +31,9 @@ type Home struct {
 	closed        bool           // one of incoming is closed
 	queued        bool           // some of incoming are shown later: the device has too many to answer
 	awaitsInvites bool           // some of incoming were reported by the device only
+	newPlace      bool           // outgoing invitations are yet to be sent the place
 	registration  registration
-	busy          facts.Busy
+	busy          *facts.Busy // nil: the user takes calls
 
 	incoming    []*incoming // copies of invitations to the user, by id
 	incomingDue Time        // the earliest deadline of incoming; 0: none
@@ -40,10 +41,14 @@ type Home struct {
 	view        *View       // the view at the last update of all incoming; nil: all need an update
 	outgoing    []outgoing  // the invitations that the device has sent, by id
 	live        int         // how many of outgoing have not ended; part of senders
-	sentPlace   facts.Place // the place that outgoing invitations were sent last
-	tombstones  tombstones
-	lastGroup   string // the group of the last send that counted for the rate
-	groupSends  int    // the number of sends in that group
+	tombstones  *tombstones // nil: none
+	lastGroup   *group      // of the last send that counted for the rate; nil: it had none
+}
+
+// group counts the sends of a call to several users.
+type group struct {
+	name  string
+	sends int
 }
 
 // outgoing is a home's record of an invitation that its device has sent.
@@ -87,7 +92,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, login *invitation.Login)
 	}
 	h.place = facts.Place{Number: max(number, h.place.Number+1), Node: s.View.Self}
 	h.conn, h.since, h.connectedAt, h.logout, h.movesUntil = conn, s.Now, s.Now, 0, 0
-	h.busy = busy(s.Now, &login.Busy)
+	h.busy = busy(s.Now, &login.Busy).OrNil()
 	newLogin := h.place.Login() != before
 	if !login.Resume {
 		h.loginAt = s.Now
@@ -158,7 +163,7 @@ func (h *Home) Connected() bool { return !h.place.Lost }
 // placeChanged sends the new place to the directory and to all invitations.
 func (h *Home) placeChanged(s *Step) {
 	h.registration.start(s.Now)
-	h.view = nil
+	h.view, h.newPlace = nil, true
 	h.Update(s)
 }
 
@@ -284,7 +289,7 @@ func (h *Home) dropClosed() {
 		if c.closed {
 			c.clearUnanswered()
 			r := c.recipient()
-			h.tombstones.add(tombstone{c.id, r.End, r.HomeReason, r.Skipped}, h.config.Remember)
+			h.remember(tombstone{c.id, r.End, r.HomeReason, r.Skipped})
 		}
 		return c.closed
 	})
@@ -312,10 +317,10 @@ func (h *Home) showQueued(s *Step) {
 
 // updateInvitations sends the device's place to its outgoing invitations if it has changed.
 func (h *Home) updateInvitations(s *Step) {
-	if h.place == h.sentPlace { // every connect and disconnect changes it
+	if !h.newPlace {
 		return
 	}
-	h.sentPlace = h.place
+	h.newPlace = false
 	for _, o := range h.outgoing {
 		h.toInvitation(s, &ToInvitation{ID: o.id})
 	}

@@ -26,7 +26,7 @@ type incoming struct {
 
 	offeredAt  Time            // when the last offer was sent that allows to show it
 	reported   facts.Recipient // what was sent to the invitation last
-	reportedTo facts.Place     // and to which place of the caller
+	reportedTo uint64          // and the number of the caller's place then
 }
 
 const (
@@ -88,7 +88,7 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 		c.offeredAt = max(c.offeredAt, m.SentAt)
 	}
 	if f.Invite == nil {
-		c.reportedTo = sync.Facts.Caller
+		c.reportedTo = sync.Facts.Caller.Number
 	}
 	theirs := sync.Facts.Without(own.Name)
 	f.Merge(&theirs)
@@ -219,16 +219,16 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 	case reply:
 		due = c.retry.due(s.Now, retryReply)
 	case r.Seen && r.End == invitation.RemoteIdle:
-		due = c.pollDue(s.Now)
+		due = c.pollDue(s)
 	case r.Seen:
 		due = c.retry.due(s.Now, retrySettled)
 	default:
 		c.retry = retry{}
 	}
-	known := c.reportedTo.Number == f.Caller.Number
+	known := c.reportedTo == f.Caller.Number
 	asked := in != nil && in.Sync.WantReply || due
 	if r != c.reported || !known || asked || first {
-		c.reported, c.reportedTo = r, f.Caller
+		c.reported, c.reportedTo = r, f.Caller.Number
 		theirs := *f
 		if known && !asked && r.End == invitation.RemoteIdle { // the invitation knows the terms, unless it was recreated: then it needs them with the end
 			theirs.Invite = nil
@@ -240,12 +240,17 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 }
 
 // pollDue reports whether to ask the invitation for its state while the device shows it: rarely, and often in the last seconds
-// before the home would end it.
-func (c *incoming) pollDue(now Time) bool {
+// before the home would end it. An invitation on this node is asked only then, as its messages are never lost.
+func (c *incoming) pollDue(s *Step) bool {
+	now := s.Now
 	end, _ := c.expiry()
 	from := end.Add(-expiryMargin + time.Second)
 	if end != 0 && from <= now {
 		return c.retry.due(now, 0)
+	}
+	if end != 0 && c.facts.Caller.Node == s.View.Self {
+		c.retry = retry{at: from}
+		return false
 	}
 	due := c.retry.due(now, retryRinging)
 	if end != 0 {

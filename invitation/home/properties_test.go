@@ -105,9 +105,12 @@ func TestHomeProperties(t *testing.T) {
 					reported[d.Notice.ID] = true
 				}
 			}
-			in, out := len(h.incoming), len(h.outgoing)
-			if in > lingerFactor*config.MaxIncoming || out > lingerFactor*config.MaxOutgoing || len(h.tombstones.list) > config.Remember {
-				t.Fatalf("%d incoming, %d outgoing and %d past invitations are kept", in, out, len(h.tombstones.list))
+			in, out, past := len(h.incoming), len(h.outgoing), 0
+			if h.tombstones != nil {
+				past = len(h.tombstones.list)
+			}
+			if in > lingerFactor*config.MaxIncoming || out > lingerFactor*config.MaxOutgoing || past > config.Remember {
+				t.Fatalf("%d incoming, %d outgoing and %d past invitations are kept", in, out, past)
 			}
 			live := 0
 			for _, o := range h.outgoing {

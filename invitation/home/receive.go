@@ -18,7 +18,7 @@ func (h *Home) FromInvitation(s *Step, m *ToHome) {
 	if m.Done {
 		h.outgoing = slices.Delete(h.outgoing, i, i+1)
 		if !m.Rejected {
-			h.tombstones.add(tombstone{id: m.ID}, h.config.Remember)
+			h.remember(tombstone{id: m.ID})
 		}
 	}
 	h.finish(s)
@@ -74,7 +74,7 @@ func (h *Home) receiveSync(s *Step, m *facts.Message) {
 	end, over := h.tombstones.find(sync.ID)
 	switch {
 	case sync.Settled && !over: // a later offer would come from an earlier home of the caller
-		h.tombstones.add(tombstone{id: sync.ID}, h.config.Remember)
+		h.remember(tombstone{id: sync.ID})
 	case sync.Settled, sync.Facts.Invite == nil:
 	case over: // the invitation has not received the device's last report
 		h.reply(s, m, facts.Recipient{End: end.end, Skipped: end.end == invitation.RemoteIdle, HomeReason: end.reason})
@@ -84,7 +84,7 @@ func (h *Home) receiveSync(s *Step, m *facts.Message) {
 		h.reply(s, m, facts.Recipient{Skipped: true, Full: true})
 	default:
 		c := h.addIncoming(s, sync.ID)
-		c.reported, c.reportedTo = sync.Facts.Recipient(h.device.Name), sync.Facts.Caller
+		c.reported, c.reportedTo = sync.Facts.Recipient(h.device.Name), sync.Facts.Caller.Number
 		c.receive(s, m)
 	}
 }

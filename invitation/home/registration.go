@@ -65,7 +65,7 @@ func (h *Home) register(s *Step) {
 	}
 	r.retry.due(s.Now, 0)
 	s.send(&facts.Message{From: h.address(s), To: s.directory(h.device.User), Register: &facts.Register{
-		Place: h.place, Round: r.round, ConnectedAt: h.connectedAt, LoginAt: h.loginAt, FindCallers: callers, Busy: h.busy,
+		Place: h.place, Round: r.round, ConnectedAt: h.connectedAt, LoginAt: h.loginAt, FindCallers: callers, Busy: h.busy.OrZero(),
 	}})
 }
 

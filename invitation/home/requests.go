@@ -30,7 +30,7 @@ func (h *Home) canAddOutgoing() bool {
 		h.outgoing = slices.DeleteFunc(h.outgoing, func(o outgoing) bool {
 			over := !o.live && !o.awaitsEnd
 			if over {
-				h.tombstones.add(tombstone{id: o.id}, h.config.Remember)
+				h.remember(tombstone{id: o.id})
 			}
 			return over
 		})
@@ -133,14 +133,17 @@ func (h *Home) checkSend(now Time, call *invitation.Call) invitation.Answer {
 	if resumes {
 		return invitation.Answer{}
 	}
-	if call.Group != "" && call.Group == h.lastGroup && h.groupSends < h.config.MaxOutgoing { // a group counts as one send
-		h.groupSends++
+	if g := h.lastGroup; g != nil && g.name == call.Group && g.sends < h.config.MaxOutgoing { // a group counts as one send
+		g.sends++
 		return invitation.Answer{}
 	}
 	if wait, ok := h.senders.allow(h.device.User, now, h.config.SendRate, h.config.SendBurst); !ok {
 		return invitation.Answer{Error: invitation.LimitExceeded, RetryAfter: wait, Refusal: &invitation.Refusal{Cause: invitation.SendRate}}
 	}
-	h.lastGroup, h.groupSends = call.Group, 1
+	h.lastGroup = nil
+	if call.Group != "" {
+		h.lastGroup = &group{call.Group, 1}
+	}
 	return invitation.Answer{}
 }
 

@@ -14,16 +14,16 @@ const (
 
 // retry is the timer of repeated messages. The zero value is stopped.
 type retry struct {
-	at       Time // 0: stopped
-	tries    int
-	interval time.Duration
+	at         Time // 0: stopped
+	tries      int32
+	intervalMs int32 // of the last call of due
 }
 
 // due reports whether to repeat a message, and sets the next time: after the interval, or with 0 after a backoff from retryFirst
 // to retryLast.
 func (r *retry) due(now Time, interval time.Duration) bool {
-	due := r.at != 0 && r.at <= now
-	if due || r.at == 0 || r.interval != interval {
+	due, ms := r.at != 0 && r.at <= now, int32(interval.Milliseconds())
+	if due || r.at == 0 || r.intervalMs != ms {
 		wait := interval
 		if interval == 0 {
 			wait = min(retryFirst<<min(r.tries, 10), retryLast)
@@ -31,7 +31,7 @@ func (r *retry) due(now Time, interval time.Duration) bool {
 		} else {
 			r.tries = 0
 		}
-		r.at, r.interval = now.Add(wait), interval
+		r.at, r.intervalMs = now.Add(wait), ms
 	}
 	return due
 }

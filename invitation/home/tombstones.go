@@ -16,6 +16,14 @@ type tombstone struct {
 	skipped bool // the home has not shown it; the device may have seen it at another home
 }
 
+// remember adds a tombstone.
+func (h *Home) remember(e tombstone) {
+	if h.tombstones == nil {
+		h.tombstones = new(tombstones)
+	}
+	h.tombstones.add(e, h.config.Remember)
+}
+
 func (p *tombstones) add(e tombstone, limit int) {
 	if len(p.list) < limit {
 		p.list = append(p.list, e)
@@ -26,6 +34,9 @@ func (p *tombstones) add(e tombstone, limit int) {
 }
 
 func (p *tombstones) find(id invitation.ID) (e tombstone, known bool) {
+	if p == nil {
+		return tombstone{}, false
+	}
 	for i := range p.list {
 		if p.list[i].id == id {
 			return p.list[i], true
