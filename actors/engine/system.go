@@ -32,7 +32,7 @@ type Options struct {
 	// Flush sends the messages that the actors have queued; see [System.WillFlush]. A goroutine that runs actors calls it before it
 	// rests, and now and then while it runs. It must not block. The default does nothing.
 	Flush func()
-	// Tick is the resolution of deadlines. The default is 50 ms.
+	// Tick is the resolution of deadlines. The default is 25 ms.
 	Tick time.Duration
 	// Stall is called when the process was suspended for at least StallAfter, before the deadlines of that time expire. The
 	// default does nothing.
@@ -44,7 +44,7 @@ type Options struct {
 const (
 	workersPerCPU  = 4
 	defaultBacklog = 16_384
-	defaultTick    = 50 * time.Millisecond
+	defaultTick    = 25 * time.Millisecond
 	defaultStall   = 3 * time.Second
 )
 

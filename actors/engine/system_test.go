@@ -43,7 +43,7 @@ func TestArm(t *testing.T) {
 		tell(t, dir, "canceled", invitation.Time(0))
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
-		want := []time.Duration{30 * time.Second, 60 * time.Second, 60*time.Second + 50*time.Millisecond, 90 * time.Second}
+		want := []time.Duration{30 * time.Second, 60 * time.Second, 60*time.Second + 25*time.Millisecond, 90 * time.Second}
 		if !slices.Equal(fired, want) {
 			t.Errorf("fired after %v, want %v", fired, want)
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	slots = 4_096 // 204 s of deadlines per round at a tick of 50 ms; later ones go around
+	slots = 8_192 // 204 s of deadlines per round at a tick of 25 ms; later ones go around
 	batch = 128   // timers that are fired in a row under the lock
 )
 
