@@ -28,7 +28,7 @@ import (
 // callee, while calls are made beside them; then it lets all of them expire. It prints what that takes, and fails for
 // what breaks a promise, not for what is slow. It runs only if asked for:
 //
-//	GOGC=200 MILLION=1000000 go test -run TestMillion -timeout 30m -v .
+//	GOGC=200 MILLION=1000000 go test -run TestMillion -timeout 30m -v ./internal/node
 //
 // HOLD is how long they are held once all ring (2m), EXPIRE after what time each expires (180s; it has to be longer than
 // it takes to make them, and HOLD), RATE how many calls are made a second (1000), MAKE what time making them takes at least (as

@@ -34,6 +34,7 @@ type fleet struct {
 	starts  int
 	cuts    bool          // nodes will be cut off
 	drain   time.Duration // over which a node that ends sends its clients away
+	logins  int           // the limit of each node per second; 0: the default
 	events  events.Config
 	gossips map[string]string  // the gossip address of each node that was started last under a name
 	lines   map[string][]*line // the clients' connections to each node
@@ -119,7 +120,7 @@ func (f *fleet) start(name string) *ringfleet.Node {
 		Cluster: &ringfleet.ClusterConfig{
 			Link: memory, Gossip: ringfleet.GossipConfig{Network: f.gossip}, GossipAddress: fmt.Sprintf("10.0.0.%d:7946", f.starts), Join: f.seeds(),
 		},
-		Gateway: gateway.Config{Authenticator: auth.Development{}, DrainTime: f.drain},
+		Gateway: gateway.Config{Authenticator: auth.Development{}, DrainTime: f.drain, LoginRate: f.logins},
 		Events:  f.events,
 	})
 	if err != nil {

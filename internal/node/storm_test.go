@@ -18,9 +18,9 @@ import (
 )
 
 // BenchmarkRecoveryStorm kills one of three nodes that have STORM users, by default 9,000, spread at random,
-// all in this process over links and gossip in memory, with one SDK client each. A third of the sessions is
-// made anew by re-attaching, and a third of the clients connects to another node. Meanwhile others call each
-// other. Run it with -benchtime 1x. It reports
+// all in this process over links and gossip in memory, with one SDK client each. A third of the users registers
+// with another node's directory, and a third connects to another node. Meanwhile others call each other. LOGIN_RATE sets the
+// nodes' limit of logins. Run it with -benchtime 1x. It reports
 //
 //   - s/notice: from the kill until a living node counts the dead one out,
 //   - s/sessions: from the kill until each user has a session,
@@ -44,6 +44,7 @@ func BenchmarkRecoveryStorm(b *testing.B) {
 
 func storm(b *testing.B, users int) {
 	f := newFleet(b, peers.NetworkOptions{})
+	f.logins, _ = strconv.Atoi(os.Getenv("LOGIN_RATE"))
 	for _, name := range []string{"a", "b", "c"} {
 		f.start(name)
 	}
