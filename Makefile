@@ -150,7 +150,7 @@ deploy-test: ## Test the manifests, the Dockerfile, the alerts and the dashboard
 	cd deploy/test && go vet . && go test -count=1 . # -count=1: Go's test cache does not see changes outside of the module
 
 .PHONY: first-hour
-first-hour: ## Run the commands of "First hour" in docs/operations.md in a fresh clone
+first-hour: ## Run the commands of docs/start.md in a fresh clone
 	scripts/first-hour
 
 .PHONY: install-check

@@ -25,12 +25,12 @@ import (
 type Config struct {
 	// Name identifies the node: unique in its cluster, and the same after a restart. The default is "node".
 	Name string
-	// Authenticator decides which user a device belongs to; package [auth] has two. Required. If it has a method Ready() error,
-	// [Node.Ready] calls it.
+	// Authenticator decides which user a device belongs to: [auth.NewJWT], [auth.Development] on loopback, or your own.
+	// Required. If it has a method Ready() error, [Node.Ready] calls it.
 	Authenticator auth.Authenticator
 	// MayInvite decides whether caller may invite callee. It is called for each invitation and presence query, by several
-	// goroutines at once, and may block until ctx is done. An error that is an [*invitation.Refusal] refuses as well, and the
-	// caller receives its reason; for any other error the caller receives UNAVAILABLE. By default every user may invite every
+	// goroutines at once, and may block until ctx is done. To refuse, return false, or an [*invitation.Refusal] with a reason
+	// for the caller. For any other error the caller receives UNAVAILABLE. By default every user may invite every
 	// other one.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
 	// MultiDevice allows a user several devices: all of them ring, and the first one to accept has the call. By default a new
@@ -38,8 +38,9 @@ type Config struct {
 	MultiDevice bool
 	// Timers are the defaults for invitations. A zero timer is that of [invitation.DefaultTimers].
 	Timers invitation.Timers
-	// OnOutcome, if set, is called once for each invitation that ends on this node, by several goroutines at once. It must not
-	// block, as other invitations wait for it.
+	// OnOutcome, if set, is called on the caller's node when an invitation ends, by several goroutines at once. It must not block,
+	// as other invitations wait for it. If that node is lost, the call may be missing or come again on another node: use Events
+	// for records.
 	OnOutcome func(Outcome)
 
 	// ClientAddress is the host:port that the node listens on for devices, like "127.0.0.1:8080". The default, "", is not to
@@ -86,8 +87,8 @@ type Config struct {
 	// Trace exports traces of some invitations. The default is none.
 	Trace TraceConfig
 
-	// Gateway has further settings of connections. Settings that Config has as well may be set in either place. The node sets
-	// Node, Logger, WallClock, Scheduler and FirstConnection.
+	// Gateway has further settings of connections. A setting that Config has too, like Authenticator, may be set in either
+	// place; different values are an error. The node sets Node, Logger, WallClock, Scheduler and FirstConnection.
 	//
 	// The command ringfleet has stricter defaults: a LoginRatePerUser of 2, and a DrainTime of 3 s.
 	Gateway gateway.Config
@@ -124,8 +125,8 @@ type Outcome struct {
 	CalleeDevice invitation.Device // that answered; "" if none did
 	ChannelID    string
 	Outcome      invitation.Outcome
-	Local        invitation.LocalState
-	LocalCode    invitation.LocalError
+	Local        invitation.LocalState // the caller's final state
+	LocalCode    invitation.LocalError // the caller's error code
 	Reason       invitation.Reason
 	Duration     time.Duration // from the send to the outcome
 }

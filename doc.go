@@ -1,13 +1,12 @@
 // Package ringfleet is a self-hosted call-invitation service: the part of a calling product that makes a phone ring. A caller
 // sends an invitation; the callee's devices ring; the callee accepts or refuses, the caller cancels, or the invitation times
-// out; both sides receive the same outcome. The media of the call are not its business.
+// out; both sides agree on whether it was accepted. The media of the call are not its business.
 //
 // This package starts a node inside another Go program. The command cmd/ringfleet does the same from flags.
 //
 //	node, err := ringfleet.Start(ringfleet.Config{
-//		Authenticator: authenticator, // who a device is: see package gateway/auth
+//		Authenticator: auth.Development{}, // on loopback; in production auth.NewJWT, or your own
 //		MultiDevice:   true,
-//		Cluster:       &ringfleet.ClusterConfig{Join: []string{"nodes.example.com:7946"}}, // nil for one node
 //	})
 //	...
 //	mux.Handle("/v1/connect", node.Handler())                           // devices over WebSockets
@@ -15,6 +14,8 @@
 //	err = node.WaitReady(ctx)
 //	...
 //	err = node.Shutdown(ctx)
+//
+// In a cluster each node needs its own Name, and addresses that the others reach: see [ClusterConfig].
 //
 // # Guarantees
 //

@@ -12,7 +12,7 @@ type Status struct {
 	Node        string           `json:"node"`
 	Ready       bool             `json:"ready"`
 	Reason      string           `json:"reason,omitempty"` // why it is not ready
-	Sessions    int              `json:"sessions"`         // homes: of connected devices, and of those that may come back
+	Sessions    int              `json:"sessions"`         // devices that are connected, or may still reconnect
 	Devices     int              `json:"devices"`          // connected to this node and logged in
 	Invitations map[string]int64 `json:"invitations"`      // by stage
 	Recent      RecentStatus     `json:"recent"`

@@ -3968,7 +3968,7 @@ type Recipient struct {
 	End      RemoteState `protobuf:"varint,6,opt,name=end,proto3,enum=ringfleet.peer.v1.RemoteState" json:"end,omitempty"`
 	Skipped  bool        `protobuf:"varint,7,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	Full     bool        `protobuf:"varint,8,opt,name=full,proto3" json:"full,omitempty"`
-	// A reason, by number.
+	// facts.Recipient.HomeReason, by number: why the home has ended the invitation, for example CALLEE_BUSY.
 	Expired       uint32 `protobuf:"varint,9,opt,name=expired,proto3" json:"expired,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

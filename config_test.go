@@ -1,0 +1,25 @@
+package ringfleet_test
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/gateway/auth"
+)
+
+// TestNegativeLimits: Check names each limit of a session that is negative, new ones too.
+func TestNegativeLimits(t *testing.T) {
+	for field := range reflect.TypeOf(ringfleet.Config{}.Session).Fields() {
+		config := ringfleet.Config{Authenticator: auth.Development{}}
+		value := reflect.ValueOf(&config.Session).Elem().FieldByIndex(field.Index)
+		if !value.CanInt() && !value.CanFloat() {
+			continue
+		}
+		value.Set(reflect.ValueOf(-1).Convert(field.Type))
+		if err := config.Check(); err == nil || !strings.Contains(err.Error(), "Session."+field.Name) {
+			t.Errorf("Session.%s is -1: got %v; add its range to Check in config.go", field.Name, err)
+		}
+	}
+}
