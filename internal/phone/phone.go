@@ -1,5 +1,5 @@
 // Package phone is a client without sockets, clocks or goroutines: one device with its invitations,
-// as package client runs it, for the explorer and the simulator. It runs the same machines
+// as package client runs it, for the explorer, the simulator and the scenarios. It runs the same machines
 // (invitation/device) and does the rest of a client's work: it sends requests, repeats those that
 // are unanswered, sends reports, repeats them when it reconnects, and remembers the final reports on
 // settled invitations.
@@ -54,6 +54,11 @@ type Line struct {
 	Lost   bool            // another user of its group has answered
 	Local  *device.Local
 	Remote *device.Remote
+}
+
+// NewLine returns an outgoing invitation that is not sent yet; the call needs Key and Callee.
+func NewLine(call invitation.Call) *Line {
+	return &Line{Key: call.Key, Send: call, Local: new(device.Local)}
 }
 
 // Event is an event of the application.
@@ -144,13 +149,17 @@ func (p *Phone) GiveUp() Output {
 	var out Output
 	p.calls = nil
 	for _, l := range slices.Clone(p.lines) {
-		if l.Local != nil {
-			p.applyOutput(l, l.Local.Forget(), &out)
-		} else {
-			p.applyOutput(l, l.Remote.Forget(), &out)
-		}
+		p.forget(l, &out)
 	}
 	return out
+}
+
+func (p *Phone) forget(l *Line, out *Output) {
+	if l.Local != nil {
+		p.applyOutput(l, l.Local.Forget(), out)
+	} else {
+		p.applyOutput(l, l.Remote.Forget(), out)
+	}
 }
 
 // Logout ends the login.
@@ -161,13 +170,17 @@ func (p *Phone) Logout() Output {
 
 // Send sends an invitation; the call needs Key and Callee.
 func (p *Phone) Send(call invitation.Call) (Output, invitation.CallError) {
-	l := &Line{Key: call.Key, Local: new(device.Local)}
-	p.lines = append(p.lines, l)
-	out, err := l.Local.Send()
+	return p.send(NewLine(call))
+}
+
+func (p *Phone) send(l *Line) (Output, invitation.CallError) {
 	var o Output
-	call.Request = out.Request
-	l.Send = call
-	p.call(l, call, &o)
+	out, err := l.Local.Send()
+	if err == invitation.OK {
+		p.lines = append(p.lines, l)
+		l.Send.Request = out.Request
+		p.call(l, l.Send, &o)
+	}
 	return o, err
 }
 
@@ -233,7 +246,7 @@ func (p *Phone) Take(d *invitation.Down) Output {
 }
 
 func (p *Phone) receiveAnswer(a *invitation.Answer, out *Output) {
-	i := slices.IndexFunc(p.calls, func(c pending) bool { return c.call.RequestID == a.RequestID })
+	i := p.pendingIndex(a.RequestID)
 	if i < 0 || a.Error == invitation.Unavailable && a.Request != invitation.Send { // it is repeated
 		return
 	}
@@ -253,6 +266,11 @@ func (p *Phone) receiveAnswer(a *invitation.Answer, out *Output) {
 	if a.Error != invitation.OK {
 		p.rejected(l, a.Error, out)
 	}
+}
+
+// pendingIndex returns the index of an unanswered request in calls, or -1.
+func (p *Phone) pendingIndex(requestID uint64) int {
+	return slices.IndexFunc(p.calls, func(c pending) bool { return c.call.RequestID == requestID })
 }
 
 func side(r invitation.Request) invitation.Side {
