@@ -38,7 +38,7 @@ func playFile(t *testing.T, file string) {
 		}
 		steps[i].want = got
 	}
-	if err := w.verdict(); err != nil {
+	if err := w.unused(); err != nil {
 		t.Error(err)
 	}
 	if *rewrite {

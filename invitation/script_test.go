@@ -1,11 +1,11 @@
 package invitation_test
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/judge"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -53,9 +53,7 @@ func (w *world) do(line string) {
 	case "accept", "refuse", "query", "raw":
 		w.request(command, args)
 	case "again":
-		p := w.phone(args[0])
-		p.pending = append(p.pending, p.last)
-		p.sendCall(p.last)
+		w.phone(args[0]).repeatLast()
 	case "hold", "lose", "double":
 		once := args[len(args)-1] == "once"
 		if once {
@@ -70,8 +68,8 @@ func (w *world) do(line string) {
 	case "lost":
 		w.Kill(invitation.User(args[0]))
 		for _, p := range w.phones {
-			if p.user == invitation.User(args[0]) {
-				p.connected = false
+			if p.User == invitation.User(args[0]) {
+				p.Lose()
 			}
 		}
 	case "die":
@@ -86,20 +84,20 @@ func (w *world) do(line string) {
 	}
 }
 
-func (w *world) connection(command string, p *phone) {
+func (w *world) connection(command string, p *app) {
 	switch command {
 	case "login":
-		p.clear()
-		p.login(false)
+		p.restart()
+		p.login()
 	case "back":
-		p.login(true)
+		p.login()
 	case "drop":
 		p.drop()
 	case "crash":
 		p.drop()
-		p.clear()
+		p.restart()
 	case "logout":
-		p.logout()
+		p.handle(p.Logout(), nil)
 	}
 }
 
@@ -110,11 +108,30 @@ func (w *world) request(command string, args []string) {
 	}
 	switch command {
 	case "raw":
-		p.call(invitation.Call{Request: requests[rest[0]], ID: w.id(rest[1]), Response: text(rest[2:])})
+		p.request(invitation.Call{Request: requests[rest[0]], ID: w.id(rest[1]), Response: text(rest[2:])})
 	case "query":
-		p.call(invitation.Call{Request: invitation.Query, ID: w.id(rest[0])})
+		p.request(invitation.Call{Request: invitation.Query, ID: w.id(rest[0])})
 	default:
 		p.answer(requests[command], w.id(rest[0]), text(rest[1:]))
+	}
+}
+
+// die loses the node of a user, whose devices come back.
+func (w *world) die(user invitation.User) {
+	w.Kill(user)
+	for _, p := range w.phones {
+		if p.User == user && p.Conn != 0 {
+			p.login()
+		}
+	}
+}
+
+// abort has an invitation panic: its caller's connection is ended, and the device comes back.
+func (w *world) abort(id invitation.ID) {
+	w.Drop(id)
+	if p := w.callers[id]; p.Conn != 0 {
+		p.drop()
+		p.login()
 	}
 }
 
@@ -274,33 +291,11 @@ func (w *world) play(commands []string) []string {
 	return w.lines[from:]
 }
 
-// verdict checks what any script must leave behind: accepted on one side if and only if on the
-// other, unless a side has lost its memory or is still away.
-func (w *world) verdict() error {
-	if err := w.unused(); err != nil {
-		return err
-	}
-	for id, caller := range w.callers {
-		l := caller.locals[w.names[id]]
-		if l == nil || !l.State().Terminal() {
-			continue
-		}
-		yes := 0
-		for _, p := range w.phones {
-			r := p.remotes[id]
-			if r == nil {
-				continue
-			}
-			if r.State() == invitation.RemoteAccepted {
-				yes++
-			}
-			if l.State() == invitation.LocalAcceptedByRemote && yes == 0 && r.State() == invitation.RemoteAcceptSentToLocal {
-				return fmt.Errorf("%s: the caller says accepted, the callee is still asked", w.names[id])
-			}
-		}
-		if (yes == 1) != (l.State() == invitation.LocalAcceptedByRemote) {
-			return fmt.Errorf("%s: %s on the caller's side, accepted on %d of the callee's devices", w.names[id], l.State(), yes)
+// checkAgreement has the judge compare the two sides of an invitation. No script has an excuse.
+func (w *world) checkAgreement(id invitation.ID) {
+	for _, caller := range w.sent[id] {
+		if v := judge.CheckAgreement(caller, w.shown[id], judge.Excuse{}); v != nil {
+			w.t.Errorf("%s: %s: %v", w.clock(), w.names[id], v)
 		}
 	}
-	return nil
 }

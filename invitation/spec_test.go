@@ -74,7 +74,7 @@ func (s sentence) check(t *testing.T) {
 			}
 		}
 	}
-	if err := w.verdict(); err != nil {
+	if err := w.unused(); err != nil {
 		t.Error(err)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/homeplay"
+	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/session"
@@ -21,12 +23,14 @@ type world struct {
 
 	t       testing.TB
 	config  session.Config
-	phones  []*phone
+	phones  []*app
 	queue   []delivery
 	held    []delivery
 	filters []filter
 	names   map[invitation.ID]string // how the script calls an invitation
-	callers map[invitation.ID]*phone
+	callers map[invitation.ID]*app
+	sent    map[invitation.ID][]*judge.Record // several if a send key is used again
+	shown   map[invitation.ID][]*judge.Record // of every process that was shown it
 	conns   uint64
 	lines   []string
 	ticked  int // ticks since the clock last moved
@@ -46,7 +50,11 @@ type filter struct {
 }
 
 func newWorld(t testing.TB) *world {
-	w := &world{t: t, config: session.Config{}.WithDefaults(), names: map[invitation.ID]string{}, callers: map[invitation.ID]*phone{}}
+	w := &world{
+		t: t, config: session.Config{}.WithDefaults(),
+		names: map[invitation.ID]string{}, callers: map[invitation.ID]*app{},
+		sent: map[invitation.ID][]*judge.Record{}, shown: map[invitation.ID][]*judge.Record{},
+	}
 	w.start()
 	return w
 }
@@ -145,11 +153,11 @@ func (w *world) advance(d time.Duration) {
 	for end := w.Now.Add(d); ; {
 		next := w.deadline()
 		if next == 0 || next > end {
-			w.Now, w.ticked = end, 0
+			w.setClock(end)
 			return
 		}
 		if next > w.Now {
-			w.Now, w.ticked = next, 0
+			w.setClock(next)
 		}
 		if w.ticked++; w.ticked > 50 {
 			w.t.Fatalf("%s: a machine asks for ticks without end", w.clock())
@@ -159,13 +167,17 @@ func (w *world) advance(d time.Duration) {
 	}
 }
 
+func (w *world) setClock(now invitation.Time) {
+	w.Now, w.ticked = now, 0
+	for _, p := range w.phones {
+		p.Now = now
+	}
+}
+
 func (w *world) deadline() invitation.Time {
 	next := w.Deadline()
 	for _, p := range w.phones {
-		next = invitation.Earliest(next, p.auditAt)
-		for _, at := range p.forgetAt {
-			next = invitation.Earliest(next, at)
-		}
+		next = invitation.Earliest(next, p.Deadline())
 	}
 	return next
 }
@@ -173,17 +185,16 @@ func (w *world) deadline() invitation.Time {
 func (w *world) tick() {
 	w.Tick()
 	for _, p := range w.phones {
-		p.forgetDue()
-		p.audit()
+		p.handle(p.Tick(), nil)
 	}
 }
 
 func (w *world) toDevice(conn uint64, down invitation.Down) {
 	for _, p := range w.phones {
-		if p.conn == conn && p.connected {
+		if p.Conn == conn {
 			w.put(p.name, downName(down), func() {
-				if p.conn == conn && p.connected {
-					p.receive(down)
+				if p.Conn == conn {
+					p.receive(&down)
 				}
 			})
 		}
@@ -205,7 +216,7 @@ func downName(d invitation.Down) string {
 }
 
 // phone returns the device that a script names: "bob" is bob's device "phone", "bob.tablet" another.
-func (w *world) phone(name string) *phone {
+func (w *world) phone(name string) *app {
 	for _, p := range w.phones {
 		if p.name == name {
 			return p
@@ -215,8 +226,9 @@ func (w *world) phone(name string) *phone {
 	if !found {
 		dev = "phone"
 	}
-	p := &phone{w: w, name: name, user: invitation.User(user), device: invitation.Device(dev)}
-	p.clear()
+	p := &app{Scripted: phone.NewScripted(invitation.User(user), invitation.Device(dev)), w: w, name: name}
+	p.Now = w.Now
+	p.restart()
 	w.phones = append(w.phones, p)
 	return p
 }
