@@ -9,19 +9,27 @@ import (
 	"testing"
 )
 
-// TestGoPage: the lines of each code block of docs/go.md stand in an example that runs, in the same order.
-func TestGoPage(t *testing.T) {
-	const example = "internal/e2e/manual_test.go"
-	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(read(t, "docs/go.md"), -1)
-	if len(blocks) == 0 {
-		t.Fatal("docs/go.md has no Go code")
-	}
-	for _, block := range blocks {
-		rest := read(t, example)
-		for line := range strings.Lines(block[1]) {
-			var found bool
-			if _, rest, found = strings.Cut(rest, strings.TrimSpace(line)); !found {
-				t.Fatalf("%s lacks this line of docs/go.md: %s", example, line)
+var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
+
+// TestGoBlocks: the lines of each block of Go code in these pages stand in an example that runs, in the same order.
+func TestGoBlocks(t *testing.T) {
+	for page, example := range map[string]string{
+		"docs/go.md":      "internal/e2e/manual_test.go",
+		"docs/recipes.md": "internal/e2e/manual_recipes_test.go",
+		"docs/events.md":  "internal/e2e/manual_events_test.go",
+	} {
+		blocks := goBlock.FindAllStringSubmatch(read(t, page), -1)
+		if len(blocks) == 0 {
+			t.Errorf("%s has no Go code", page)
+		}
+		for _, block := range blocks {
+			rest := read(t, example)
+			for line := range strings.Lines(block[1]) {
+				var found bool
+				if _, rest, found = strings.Cut(rest, strings.TrimSpace(line)); !found {
+					t.Errorf("%s lacks this line of %s: %s", example, page, line)
+					break
+				}
 			}
 		}
 	}
