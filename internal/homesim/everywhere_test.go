@@ -39,8 +39,10 @@ func late(d time.Duration) func(*World, *call, *handset, *node, *facts.Message) 
 	}
 }
 
+var messageLost = mishap{"lost", func(*World, *call, *handset, *node, *facts.Message) bool { return false }}
+
 var everyMishap = []mishap{
-	{"lost", func(*World, *call, *handset, *node, *facts.Message) bool { return false }},
+	messageLost,
 	{"twice", func(_ *World, _ *call, _ *handset, n *node, m *facts.Message) bool { n.send(m); return true }},
 	{"late", late(50 * time.Millisecond)},
 	{"very-late", late(3 * time.Second)},
@@ -67,7 +69,10 @@ func (w *World) suspendNode(p *handset) {
 }
 
 // happening is a mishap at the message with a number, counted from the send of the call.
-type happening struct{ message, mishap int }
+type happening struct {
+	message int
+	mishap
+}
 
 // way is how a call goes on that alice makes to bob.
 type way struct {
@@ -103,8 +108,8 @@ func callWith(way *way, happen []happening, trace io.Writer) (messages int, f Fa
 		passes := true
 		for _, h := range happen {
 			if h.message == messages {
-				w.log("~~~ %s", everyMishap[h.mishap].what)
-				passes = everyMishap[h.mishap].do(w, c, bob, n, m) && passes
+				w.log("~~~ %s", h.what)
+				passes = h.do(w, c, bob, n, m) && passes
 			}
 		}
 		return passes
@@ -143,7 +148,7 @@ func TestEverywhere(t *testing.T) {
 		explore = func(happen []happening) {
 			name := way.what
 			for _, h := range happen {
-				name += fmt.Sprintf(",%s@%d", everyMishap[h.mishap].what, h.message)
+				name += fmt.Sprintf(",%s@%d", h.what, h.message)
 			}
 			if *only != "" && !strings.HasPrefix(*only, name) {
 				return
@@ -166,12 +171,38 @@ func TestEverywhere(t *testing.T) {
 				first = happen[len(happen)-1].message
 			}
 			for i := first; i <= messages; i++ {
-				for j := range everyMishap {
-					explore(append(happen[:len(happen):len(happen)], happening{i, j}))
+				for _, m := range everyMishap {
+					explore(append(happen[:len(happen):len(happen)], happening{i, m}))
 				}
 			}
 		}
 		explore(nil)
 	}
 	t.Logf("%d calls in %v", calls, time.Since(start).Round(time.Millisecond))
+}
+
+var logouts = []mishap{
+	{"caller-logs-out", sent(func(_ *World, c *call, _ *handset) { c.from.handle(c.from.Logout()) })},
+	{"callee-logs-out", sent(func(_ *World, _ *call, bob *handset) {
+		if bob.Conn != 0 {
+			bob.handle(bob.Logout())
+		}
+	})},
+}
+
+// TestLogoutAtAnyMoment: the caller or the callee logs out at each message of a call, and at most one message is lost.
+func TestLogoutAtAnyMoment(t *testing.T) {
+	for _, logout := range logouts {
+		for _, way := range everyWay {
+			messages, _ := callWith(&way, nil, nil)
+			for at := 1; at <= messages; at++ {
+				withLogout, _ := callWith(&way, []happening{{at, logout}}, nil)
+				for loss := range withLogout + 1 { // 0: none
+					if _, f := callWith(&way, []happening{{at, logout}, {loss, messageLost}}, nil); f.Kind != "" {
+						t.Errorf("%s,%s@%d,lost@%d: %s: %s", way.what, logout.what, at, loss, f.Kind, f.What)
+					}
+				}
+			}
+		}
+	}
 }
