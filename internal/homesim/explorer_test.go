@@ -66,6 +66,8 @@ var (
 	one        = calls([]SmallPhone{alice, bob}, anything)
 	devices    = calls([]SmallPhone{alice, bob, bobsOther}, anything)
 	loginLate  = calls([]SmallPhone{alice, bobLater}, anything)
+	lateDevice = calls([]SmallPhone{alice, bob, {User: "bob", Name: "other", Node: 2, Late: true}}, SmallCall{From: 0, To: "bob", Refuse: true})
+	oneNode    = Small{Nodes: 2, Phones: []SmallPhone{alice, {User: "bob", Name: "b", Node: 0}}, Calls: []SmallCall{anything}}
 )
 
 // inGroup returns the call of a group to one of its users, who may accept.
@@ -93,6 +95,8 @@ var smallWorlds = []struct {
 	{"one", one, []fault{nothing, loss, double, thirdLost}, []fault{three, callerLost, calleeLost}},
 	{"accepted", calls([]SmallPhone{alice, bob}, acceptOnly), []fault{loss, double, calleeLost}, []fault{callerLost, callerMoves}},
 	{"late", loginLate, []fault{nothing, loss, double}, nil},
+	{"late device", lateDevice, []fault{nothing}, nil},
+	{"both on one node", oneNode, []fault{callerLost}, nil},
 	{"two devices", devices, []fault{nothing}, []fault{double}},
 	{"one of two devices accepts", calls([]SmallPhone{alice, bob, bobsOther}, acceptOnly), []fault{double}, []fault{loss}},
 	{
