@@ -85,6 +85,23 @@ var mutants = []struct {
 		n.Verdict = n.Verdict || n.Local.Terminal()
 	})},
 	{"a phone rings no longer because its caller comes back", callerBackAtTheLast, forgetsTime},
+	{"an invitation learns that the caller's phone is away", callerStaysAway, Mutant{ToInvitation: func(_ *node, m *home.ToInvitation) {
+		m.Caller.Place.Lost = false
+	}}},
+	{"an invitation that is made again learns of the confirm", callerLostAtConfirm, Mutant{ToInvitation: func(n *node, m *home.ToInvitation) {
+		resumed(func(_ *home.ToInvitation, r *invitation.Resumed) { r.Confirmed = "" }).ToInvitation(n, m)
+		if up := m.FromDevice; n.world.faults > 0 && up != nil && up.Word != nil && up.Word.Kind == invitation.WordConfirmed {
+			m.FromDevice = nil
+		}
+	}}},
+	{"an invitation that has ended is not offered", loginAfterRefuse, Mutant{Message: func(_ *node, m *facts.Message) bool {
+		if m.Sync != nil && m.To.Device.Name == "late" && m.Sync.Facts.State().Stage == invitation.Ended && !m.Sync.Facts.Recipient("late").Seen {
+			s := *m.Sync
+			s.Facts.Decision, s.Ring = facts.Decision{}, true
+			m.Sync = &s
+		}
+		return true
+	}}},
 	{"a phone reports what it knows when it comes back", nil, Mutant{ReportsNothing: true}},
 	{"the directory waits before it says that a user is offline", directoryLost, Mutant{TrustsAtOnce: true}},
 }

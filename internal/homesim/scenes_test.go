@@ -194,6 +194,27 @@ func callerBackAtTheLast(w *World) {
 	alice.connectTo(w.nodes[2])
 }
 
+// callerStaysAway: alice's phone is away for longer than the grace, after which bob's has to stop ringing.
+func callerStaysAway(w *World) {
+	alice, bob, c := w.ringing(invitation.Timers{})
+	alice.disconnect(0, 50*time.Second)
+	w.run(config.Timers.Grace + 10*time.Second)
+	if part := c.parts[bob]; part != nil && !part.Ended() {
+		w.fail(Late, "bob's phone rings after the caller's grace")
+	}
+}
+
+// loginAfterRefuse: bob refuses while alice's phone is silent, so that the invitation lingers. Then he logs in on another device.
+func loginAfterRefuse(w *World) {
+	alice, bob, c := w.ringing(invitation.Timers{})
+	alice.Lose()
+	bob.answer(c, true)
+	w.run(2 * time.Second)
+	w.phone("bob", "late").connect()
+	w.run(2 * time.Second)
+	alice.disconnect(0, time.Second)
+}
+
 // longConnected: alice and bob have been connected for half an hour when she calls him.
 func longConnected(w *World) {
 	alice, bob := w.phone("alice", "a"), w.phone(w.anyUser(), "b")

@@ -199,6 +199,16 @@ var smallMutants = []struct {
 			f.Set(r)
 		}
 	})},
+	{"an accept wins over an earlier cancel", OneSided, one, synced(func(_ *node, m *facts.Message, f *facts.Facts) {
+		if r := f.Recipient(m.To.Device.Name); f.Decision.Outcome == invitation.Canceled && r.Reply == invitation.Accept {
+			f.Confirmed = r.Name
+		}
+	})},
+	{"an invitation that is made again ends without asking", OneSided, calls(one.Phones, acceptOnly).with(callerLost), resumed(func(m *home.ToInvitation, r *invitation.Resumed) {
+		if r.Confirmed != "" {
+			m.Facts = &facts.Facts{Decision: facts.Decision{Number: m.Caller.Place.Number, Answerer: r.Confirmed, GaveUp: true}}
+		}
+	})},
 	{"each invitation of a group has a register of its own", TwoAccept, answers(3, carol), Mutant{OneByOne: true}},
 	{"who has lost in a group is not told", Late, answers(3, carol), loserNotTold},
 }
