@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/events"
@@ -234,4 +235,28 @@ func BenchmarkCodec(b *testing.B) {
 		measure("decode", func() error { _, err := codec.Decode(peerwire.KindHome, data); return err })
 		measure("decode generated", func() error { _, err := codec.Parse(peerwire.KindHome, data); return err })
 	}
+}
+
+// FuzzBodies is FuzzDecode for what nodes ask each other: no input causes a panic or an untyped error.
+func FuzzBodies(f *testing.F) {
+	all := bodies()
+	for _, b := range all {
+		data, err := proto.Marshal(b.message)
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(data)
+	}
+	f.Add([]byte{})
+	f.Fuzz(func(t *testing.T, data []byte) {
+		for name, b := range all {
+			m := b.message.ProtoReflect().New().Interface()
+			if proto.Unmarshal(data, m) != nil {
+				continue
+			}
+			if _, err := b.read(m); err != nil && !errors.Is(err, peerwire.ErrMalformed) && !errors.Is(err, cluster.ErrUnknown) {
+				t.Errorf("%s: an untyped error: %v", name, err)
+			}
+		}
+	})
 }
