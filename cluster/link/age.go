@@ -79,9 +79,12 @@ func (s *Stream) offset(node string, boot uint64) *clockOffset {
 	return o
 }
 
-// stampLocked queues a stamp before the next envelope, unless the last one is still valid for it.
+// stampLocked is called before each frame is queued. It records the time, and queues a stamp unless the last one is still valid.
 func (p *peer) stampLocked() {
 	now := p.stream.now()
+	if p.waiting.bytes == 0 {
+		p.since = now
+	}
 	if p.stamped != 0 && now.sub(p.stamped) < stampEvery {
 		return
 	}

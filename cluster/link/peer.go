@@ -87,11 +87,7 @@ func (p *peer) send(envelope []byte, later bool) error {
 // tooSlowLocked reports whether the peer reads more slowly than this node sends. Messages that arrive much too late were repeated
 // by then, which would keep the peer overloaded.
 func (p *peer) tooSlowLocked() bool {
-	now := p.stream.now()
-	if p.waiting.bytes == 0 {
-		p.since = now
-	}
-	return now.sub(p.since) > maxQueueTime
+	return p.waiting.bytes > 0 && p.stream.now().sub(p.since) > maxQueueTime
 }
 
 // wakeWriter makes run call write.
@@ -238,10 +234,7 @@ func (p *peer) serve(conn net.Conn, reader *frameReader) error {
 		case <-p.wake:
 		case <-ping.C:
 			ping.Reset(alignedtick.Next(p.stream.config.Ping))
-			p.mu.Lock()
-			p.stampLocked()
-			p.waiting.add(framePing, nil)
-			p.mu.Unlock()
+			p.queuePing()
 		}
 		if err := p.write(conn); err != nil {
 			_ = conn.Close()
@@ -251,6 +244,13 @@ func (p *peer) serve(conn net.Conn, reader *frameReader) error {
 			return err
 		}
 	}
+}
+
+func (p *peer) queuePing() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stampLocked()
+	p.waiting.add(framePing, nil)
 }
 
 // readPongs reads the pongs of a peer until the connection ends, or nothing has arrived within the timeout.

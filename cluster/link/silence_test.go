@@ -140,6 +140,23 @@ func TestSilence(t *testing.T) {
 	})
 }
 
+// TestPingIsNoBacklog: a ping that has just been queued on an idle link does not make the peer count as slow.
+func TestPingIsNoBacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, err := Listen(StreamConfig{Node: "a", Boot: 1, listener: newPipes()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		p := newPeer(s, cluster.Member{Name: "b", Boot: 1})
+		time.Sleep(time.Minute)
+		p.queuePing()
+		if err := p.send([]byte("hello"), false); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // TestOverload: a node that works for longer than the timeout on what has come is alive, and gets all of it.
 func TestOverload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
