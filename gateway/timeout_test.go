@@ -170,6 +170,7 @@ func TestEndedClientThatTalksOn(t *testing.T) {
 			if _, err := c.nc.Write(chunk); err != nil {
 				break
 			}
+			synctest.Wait() // another goroutine closes the socket
 		}
 		if sent < 1<<20-64<<10 || sent > 2<<20 {
 			t.Errorf("cut off after %d bytes", sent)
