@@ -29,7 +29,7 @@ type members struct {
 }
 
 func newMembers(t *testing.T) members {
-	return members{t, peers.NewNetwork(peers.NetworkOptions{}), membership.NewNetwork()}
+	return members{t, peers.NewNetwork(peers.NetworkOptions{}), newGossip(t)}
 }
 
 func (m members) start(name string, join ...string) *ringfleet.Node {

@@ -85,9 +85,15 @@ func (l *line) die() {
 
 func newFleet(t testing.TB, options peers.NetworkOptions) *fleet {
 	return &fleet{
-		t: t, links: peers.NewNetwork(options), gossip: membership.NewNetwork(), rand: rand.New(rand.NewPCG(1, 2)),
+		t: t, links: peers.NewNetwork(options), gossip: newGossip(t), rand: rand.New(rand.NewPCG(1, 2)),
 		gossips: map[string]string{}, lines: map[string][]*line{},
 	}
+}
+
+// newGossip returns a network for gossip in a bubble, which cannot end before the last probe has timed out.
+func newGossip(t testing.TB) *membership.Network {
+	t.Cleanup(func() { time.Sleep(10 * time.Second) }) // in the bubble
+	return membership.NewNetwork()
 }
 
 // fleetOfThree starts nodes a, b and c, and waits until devices have registered on all of them. It returns node a.
@@ -161,7 +167,6 @@ func (f *fleet) end() {
 	for len(f.nodes) > 0 {
 		f.stop(f.nodes[0].Name())
 	}
-	time.Sleep(10 * time.Second) // until the last probe of the gossip has timed out, in the bubble
 }
 
 // Dial implements client.Carrier.
