@@ -162,7 +162,8 @@ func (n *Node) connect() {
 	}
 	n.events.Connect(n.peers, n.remote, n.outcomes)
 	n.users = &users.Users{
-		Self: c.Name, Homes: n.homes, Peers: n.peers, Remote: n.remote, Outcomes: store, Linger: c.Session.Timers.Linger, WallClock: c.WallClock,
+		Self: c.Name, Homes: n.homes, Peers: n.peers, Remote: n.remote, Outcomes: store, WallClock: c.WallClock,
+		Grace: c.Session.Timers.Grace, Linger: c.Session.Timers.Linger,
 	}
 	n.methods = methods.New(methods.Config{
 		Node: c.Name, Users: n.users, Linger: c.Session.Timers.Linger, Outcomes: store, WallClock: c.WallClock, Carrier: n,

@@ -16,6 +16,7 @@ import (
 func (p *Peers) setView(v cluster.View) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.recordChange(p.last, v)
 	if err := p.router.SetView(v); err != nil {
 		p.config.Logger.Error("failed to apply a membership update", "error", err)
 		return
@@ -32,15 +33,30 @@ func (p *Peers) setView(v cluster.View) {
 	time.AfterFunc(acceptAfter, func() { p.acceptView(v.Epoch) })
 }
 
-// membersChanged records the time of the change, and calls Config.Lost and Config.Moved.
-func (p *Peers) membersChanged(before, after cluster.View) {
+// recordChange records the time of a change. It comes before the router has the view, so that a request which reaches a new owner
+// sees it.
+func (p *Peers) recordChange(before, after cluster.View) {
 	now := int64(p.config.Homes.Now())
 	p.changedAt.Store(now)
+	if len(lostMembers(before, after)) > 0 {
+		p.goneAt.Store(now)
+	}
+}
+
+// lostMembers returns the names of the members that are gone or restarted.
+func lostMembers(before, after cluster.View) (names []string) {
 	for _, was := range before.Members {
 		if is, ok := after.Member(was.Name); !ok || is.Boot != was.Boot {
-			p.goneAt.Store(now)
-			go p.config.Lost(was.Name)
+			names = append(names, was.Name)
 		}
+	}
+	return names
+}
+
+// membersChanged calls Config.Lost and Config.Moved.
+func (p *Peers) membersChanged(before, after cluster.View) {
+	for _, name := range lostMembers(before, after) {
+		go p.config.Lost(name)
 	}
 	moved := movedShards(before, after)
 	p.moves.add(func() { p.config.Moved(&moved) })

@@ -30,6 +30,7 @@ type Users struct {
 	Remote   *remote.Nodes
 	Outcomes *outcomes.Store
 	busy     busyUsers
+	Grace    time.Duration
 	Linger   time.Duration // how long the outcomes of invitations are remembered
 
 	WallClock func() time.Time
@@ -296,13 +297,17 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 }
 
 // Answer returns the answer to a device's query for an invitation that its home does not know. It looks the invitation up at the homes of the
-// user's other devices, and returns a if they do not know it either.
+// user's other devices, and returns a if they do not know it either. For the grace after the loss of a node it returns
+// UNAVAILABLE instead, as a phone may bring the invitation back.
 func (u *Users) Answer(d facts.Device, a *invitation.Answer) *invitation.Answer {
 	ctx, cancel := context.WithTimeout(context.Background(), remote.Timeout)
 	defer cancel()
 	owner, _ := u.Peers.Owner(d.User)
 	found, err := u.queryNode(ctx, owner, &peerpb.HomeLookRequest{Device: &peerpb.DeviceName{User: string(d.User)}})
 	answer := *a
+	if err != nil || u.Peers.LostWithin(u.Grace) {
+		answer.Error, answer.RetryAfter, answer.Refusal = invitation.Unavailable, time.Second, invitation.NodeRecovering.Refusal()
+	}
 	if err == nil {
 		for i := range found.Invitations {
 			if v := &found.Invitations[i].View; v.Terms.ID == a.ID {
@@ -311,6 +316,7 @@ func (u *Users) Answer(d facts.Device, a *invitation.Answer) *invitation.Answer 
 					side = invitation.Caller
 				}
 				notice := v.Notice(side, d.Name, u.Homes.Now())
+				answer = *a
 				answer.Error, answer.Notice = invitation.OK, &notice
 			}
 		}

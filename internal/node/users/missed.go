@@ -17,14 +17,14 @@ const outcomesMove = 5 * time.Second
 // Missed returns the calls that a device has missed, from the node that has the user in its part of the directory. It implements
 // gateway.Config.Missed.
 func (u *Users) Missed(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error) {
-	if u.Peers.LostWithin(outcomesMove) {
-		return nil, errRegistering
-	}
 	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), methods.ListUserOutcomes, &apipb.ListUserOutcomesRequest{
 		User: string(user), PageSize: invitation.MaxMissedCalls, MissedBy: string(device),
 	})
 	if err != nil {
 		return nil, err
+	}
+	if u.Peers.LostWithin(outcomesMove) { // after the request, which may have waited until the loss was noticed
+		return nil, errRegistering
 	}
 	list, _ := response.(*apipb.ListUserOutcomesResponse)
 	calls := make([]invitation.MissedCall, 0, len(list.GetOutcomes()))
