@@ -22,6 +22,7 @@ type reported struct {
 	stage       invitation.Stage
 	sentKinds   uint8 // the sent events, a bit for each kind
 	provisional invitation.Outcome
+	asking      bool // the last Summary.Asking
 	offlineSent bool // EventCalleeOffline was sent, or may have been elsewhere
 }
 
@@ -55,8 +56,8 @@ func (a *invitationActor) observe(now invitation.Time) {
 			o.StageReached(stage)
 		}
 	}
-	if first || s.View.Stage != w.stage {
-		w.stage, w.reached = s.View.Stage, now
+	if first || s.View.Stage != w.stage || w.asking { // no device is late while the invitation asks for the facts
+		w.stage, w.reached, w.asking = s.View.Stage, now, s.Asking
 	}
 	a.emitEvents(&s, now)
 }

@@ -12,6 +12,7 @@ import (
 type Summary struct {
 	View          invitation.View // Terms is nil until the send is known and can no longer be rejected
 	First         bool            // the device sent it to this home first
+	Asking        bool            // it was recreated, and waits for the facts of the callee's side
 	Final         bool            // the outcome can no longer change
 	CalleeOffline bool            // no device of the callee is connected
 	CallerOffline bool            // the caller's device is not connected
@@ -55,7 +56,7 @@ func (v *Invitation) final(s *facts.State) bool {
 func (v *Invitation) Summary() Summary {
 	f, s := &v.facts, v.facts.State()
 	sum := Summary{
-		View: s.View(), First: v.sentHere, Final: v.final(&s), CallerOffline: v.caller.Place.Lost,
+		View: s.View(), First: v.sentHere, Asking: v.askUntil != 0, Final: v.final(&s), CallerOffline: v.caller.Place.Lost,
 	}
 	sum.View.Settled, sum.View.Response, sum.View.Version = v.settled, f.Recipient(s.Answerer).Response, 1
 	if v.admitted {
