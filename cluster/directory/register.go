@@ -56,6 +56,9 @@ func (r *request) register() {
 	}
 	over, displaces := r.displace(d)
 	if over {
+		if in.FindCallers && !d.place.Lost { // the device stays connected until the callers have its last reports
+			r.sendCallers(r.entry.nextCallers(), r.recipients())
+		}
 		return
 	}
 	round := in.Round

@@ -13,7 +13,7 @@ func (l *Line) remaining(now invitation.Time) time.Duration {
 	if l.Until == 0 {
 		return 0
 	}
-	return max(1, l.Until.Sub(now))
+	return max(time.Millisecond, l.Until.Sub(now))
 }
 
 // report returns what the phone says of an invitation when it resumes, or is asked.

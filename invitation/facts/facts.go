@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -82,6 +83,19 @@ func (f *Facts) Set(r Recipient) {
 		f.Recipients = slices.Clone(f.Recipients)
 		*f.recipient(r.Name) = r
 	}
+}
+
+// Trim removes the recipients over a limit of at least 3, and returns their names: disconnected ones first, and the earliest logins
+// first. It keeps own, the answerer and the confirmed one.
+func (f *Facts) Trim(limit int, own invitation.Device) (removed []invitation.Device) {
+	for len(f.Recipients) > limit {
+		others := f.with(func(r Recipient) bool { return r.Name != own && r.Name != f.Confirmed && r.Name != f.Decision.Answerer })
+		first := slices.MinFunc(others.Recipients, func(a, b Recipient) int {
+			return cmp.Or(compareBool(b.Place.Lost, a.Place.Lost), a.Place.Compare(b.Place))
+		})
+		*f, removed = f.Without(first.Name), append(removed, first.Name)
+	}
+	return removed
 }
 
 // For returns the facts without those about other recipients.

@@ -92,6 +92,7 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 	}
 	theirs := sync.Facts.Without(own.Name)
 	f.Merge(&theirs)
+	f.Trim(maxRecipients(c.home.config), own.Name)
 	c.update(s, m)
 }
 
@@ -203,7 +204,7 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 			r.HomeReason = state.Reason
 		}
 		c.notifyRefused(s)
-		if state.Stage < invitation.Ended && state.Answerer == h.device.Name { // an earlier program of the device has accepted
+		if state.Stage < invitation.Ended && state.Answerer == h.device.Name && c.connectedAfterAccept() { // an earlier program of the device has accepted
 			failAccept(&r)
 		}
 		f.Set(r)
@@ -237,6 +238,13 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 		s.sendSync(h.address(s), to, &facts.Sync{ID: c.id, Side: invitation.Caller, Facts: theirs, WantReply: due || first})
 	}
 	c.closed = c.closed || r.Skipped && !ringing
+}
+
+// connectedAfterAccept reports whether the device has connected here after the accept, so that it would have reported it. Otherwise
+// it may have accepted on a later connection, of which this home knows nothing.
+func (c *incoming) connectedAfterAccept() bool {
+	end := c.facts.Deadlines[invitation.Accepting]
+	return end != 0 && end.Add(-c.facts.Invite.Timers.AcceptWindow) < c.home.connectedAt
 }
 
 // pollDue reports whether to ask the invitation for its state while the device shows it: rarely, and often in the last seconds

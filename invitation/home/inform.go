@@ -57,7 +57,7 @@ func (v *Invitation) awaited(s *Step, t topic, r *facts.Recipient) bool {
 	case aboutQuestion:
 		return v.silent(s, r)
 	case aboutOffer:
-		return !r.Seen && !r.Skipped
+		return !r.Seen && !r.Skipped && !r.Place.Empty
 	case aboutElsewhere, aboutConfirm, aboutEnd:
 		return r.End == invitation.RemoteIdle && !r.Skipped && (r.Seen || !r.Place.Empty)
 	default:

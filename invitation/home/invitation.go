@@ -127,8 +127,14 @@ func (v *Invitation) Receive(s *Step, m *facts.Message) {
 	if f.Merge(&sync.Facts) {
 		v.retry = retry{}
 	}
+	for _, name := range f.Trim(maxRecipients(v.config), "") {
+		v.informed.remove(name)
+	}
 	v.update(s, m)
 }
+
+// maxRecipients limits the recipients in the facts. It is more than the directory has, connected and disconnected.
+func maxRecipients(config *session.Config) int { return 4 * config.MaxDevices }
 
 func (v *Invitation) receiveDirectory(m *facts.Message) {
 	c := &v.callee

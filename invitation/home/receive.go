@@ -64,6 +64,9 @@ func (h *Home) Receive(s *Step, m *facts.Message) {
 // receiveSync handles a message about an incoming invitation.
 func (h *Home) receiveSync(s *Step, m *facts.Message) {
 	sync := m.Sync
+	if p := sync.Facts.Recipient(h.device.Name).Place; p.Login() == h.place.Login() && p.Number > h.place.Number {
+		return // only the home of the later connection speaks for the device
+	}
 	h.registration.awaitedCalls = slices.DeleteFunc(h.registration.awaitedCalls, func(id invitation.ID) bool { return id == sync.ID })
 	c := h.find(sync.ID)
 	h.registration.callArrived = h.registration.callArrived || c == nil || c.awaitsInvite()

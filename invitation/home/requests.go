@@ -61,7 +61,8 @@ func (h *Home) FromDevice(s *Step, conn uint64, up *invitation.Up) {
 func (h *Home) report(s *Step, up *invitation.Up) {
 	w := up.Word
 	if h.hasEnded(w.ID) {
-		n := invitation.ForgottenNotice(w.ID, w.Side)
+		e, _ := h.tombstones.find(w.ID)
+		n := e.notice(w.Side)
 		s.toDevice(h.conn, &invitation.Down{Notice: &n})
 		return
 	}

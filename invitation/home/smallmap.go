@@ -1,5 +1,7 @@
 package home
 
+import "slices"
+
 // smallMap is a map for a few keys, searched linearly: an invitation usually has one or two recipients. The zero value is empty.
 type smallMap[K comparable, V any] []pair[K, V]
 
@@ -26,4 +28,8 @@ func (f *smallMap[K, V]) set(key K, value V) {
 		}
 	}
 	*f = append(*f, pair[K, V]{key, value})
+}
+
+func (f *smallMap[K, V]) remove(key K) {
+	*f = slices.DeleteFunc(*f, func(p pair[K, V]) bool { return p.key == key })
 }

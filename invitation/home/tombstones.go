@@ -1,6 +1,9 @@
 package home
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
 
 // tombstones are the last invitations that have ended, so that late messages do not recreate them. The zero value is empty.
 type tombstones struct {
@@ -14,6 +17,18 @@ type tombstone struct {
 	reason invitation.Reason      // why the home has ended it or has not shown it; NoReason: neither
 
 	skipped bool // the home has not shown it; the device may have seen it at another home
+}
+
+// notice returns the end for a device that may have missed it: as the home has ended the invitation, or else "forgotten".
+func (e tombstone) notice(side invitation.Side) invitation.Notice {
+	n := invitation.ForgottenNotice(e.id, side)
+	if side == invitation.Callee && e.reason != invitation.NoReason {
+		v := invitation.View{Stage: invitation.Ended, Outcome: facts.OutcomeOf(e.reason), Reason: e.reason}
+		if state, code, reason := v.Remote(""); state == e.end {
+			n.Remote, n.Code, n.Reason = state, uint8(code), reason
+		}
+	}
+	return n
 }
 
 // remember adds a tombstone.
