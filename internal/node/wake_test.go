@@ -249,13 +249,17 @@ func TestCallerKnowsThatNobodyIsThere(t *testing.T) {
 			}
 		}
 		want(true)
+		synctest.Wait()                                       // changes that the application has not seen yet are merged
 		phone := dial(t, nodes[1], client.Options{User: bob}) // it takes no calls
 		time.Sleep(100 * time.Millisecond)
 		want(false)
 		_ = phone.Close()
 		time.Sleep(100 * time.Millisecond)
 		want(true)
-		dial(t, nodes[2], client.Options{User: bob, OnRemoteInvitation: func(r *client.RemoteInvitation) { _ = r.Accept(t.Context(), "") }})
+		dial(t, nodes[2], client.Options{User: bob, OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			time.Sleep(100 * time.Millisecond) // OnCalleeOffline is not called for a call that has ended
+			_ = r.Accept(t.Context(), "")
+		}})
 		if err := call.Wait(t.Context()); err != nil || call.State() != invitation.LocalAcceptedByRemote {
 			t.Errorf("the call is %v, %v", call.State(), err)
 		}
