@@ -195,7 +195,9 @@ test("the token of docs/javascript.md opens the node that it starts", async (t) 
 test("the names in the documents exist", () => {
   const sources = readdirSync(join(root, "js/src")).map((name) => `js/src/${name}`);
   const known = new Set(
-    [...sources, "docs/codes.md", "docs/reference.md", "js/package.json"].flatMap((file) => text(file).match(/[\w-]+/g)!),
+    [...sources, "client/crossing.go", "docs/codes.md", "docs/reference.md", "js/package.json"].flatMap((file) =>
+      text(file).match(/[\w-]+/g)!,
+    ),
   );
   // Names of other packages, of platforms, and of the examples.
   const others =
