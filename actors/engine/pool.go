@@ -82,19 +82,18 @@ func (p *pool) work() {
 	}
 }
 
-// run runs up to limit waiting tasks, and returns how many it ran.
-func (p *pool) run(limit int) (n int) {
-	for n < limit {
+// run runs up to limit waiting tasks.
+func (p *pool) run(limit int) {
+	for n := range limit {
 		t := p.queue.pop()
 		if t == nil {
-			return n
+			return
 		}
 		t.run()
-		if n++; n%flushEvery == 0 {
+		if (n+1)%flushEvery == 0 {
 			p.flush()
 		}
 	}
-	return n
 }
 
 // deactivate ends the active state of the calling goroutine. Senders that relied on its flush did so before that: it flushes now.

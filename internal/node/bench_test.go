@@ -282,11 +282,11 @@ func cpuTime(b *testing.B, pid int) time.Duration {
 	if err != nil {
 		b.Skip(err)
 	}
-	var user, system time.Duration
+	var user, system int64
 	if _, err := fmt.Sscan(strings.Join(strings.Fields(string(text))[13:15], " "), &user, &system); err != nil {
 		b.Fatal(err)
 	}
-	return (user + system) * 10 * time.Millisecond
+	return time.Duration(user+system) * 10 * time.Millisecond
 }
 
 func dialMany(b *testing.B, carrier client.Carrier, prefix string, count int) []*client.Client {
