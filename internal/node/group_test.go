@@ -99,7 +99,7 @@ func TestGroup(t *testing.T) {
 // and the others stop ringing at once. For a team of 1,000 it is enough to raise the limit that is named for it.
 func TestGroupOverWebSockets(t *testing.T) {
 	often, large := ringfleet.Config{}, ringfleet.Config{}
-	often.Gateway.FrameRate, often.Session.SendRate = 10_000, 100 // the next call begins at once
+	often.Gateway.FrameBurst, often.Session.SendBurst = 1e6, 1e6 // enough for all calls, however fast the machine is
 	large.Session.MaxOutgoing = 1_000
 	t.Run("100 callees", func(t *testing.T) { callTeam(t, 100, *groupCalls, often) })
 	t.Run("1000 callees", func(t *testing.T) { callTeam(t, 1_000, 1, large) })
