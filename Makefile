@@ -211,7 +211,7 @@ benchmarks: ## Run the packages' benchmarks, BENCHTIME each
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -benchtime $(BENCHTIME) $(PKG)
 
 .PHONY: measure
-measure: ## Measure the figures of docs/performance.md (an hour, on an idle machine; QUICK=1: ten minutes)
+measure: ## Measure the figures of docs/performance.md (half an hour, on an idle machine; QUICK=1: five minutes)
 	scripts/measure $(if $(QUICK),--quick) $(RUNS)
 
 .PHONY: cluster
