@@ -106,7 +106,7 @@ var smallWorlds = []struct {
 	},
 	{"second login", secondPhone, []fault{loss, double, calleeLost}, nil},
 	{"group", calls([]SmallPhone{alice, bob, carol}, inGroup("bob"), inGroup("carol")), []fault{nothing}, []fault{loss, double}},
-	{"two of a group answer at once", answers(3, carol), []fault{loss, double}, []fault{thirdLost}},
+	{"two of a group answer at once", answers(3, carol), []fault{loss, double}, []fault{callerLost, thirdLost}},
 	{"two of a group answer at once, on one node", answers(2, SmallPhone{User: "carol", Name: "c", Node: 1}), []fault{loss, callerLost, calleeLost}, nil},
 	{"crossing", calls([]SmallPhone{alice, bob}, acceptOnly, SmallCall{From: 1, To: "alice", Accept: true}), []fault{nothing}, []fault{loss, double}},
 }
