@@ -14,8 +14,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
+// closeAll closes the phones after they have sent their last reports, without which an invitation lingers.
 func closeAll(t *testing.T, phones ...*phone) {
 	t.Helper()
+	synctest.Wait()
 	for _, p := range phones {
 		if err := p.Close(); err != nil {
 			t.Error(err)
