@@ -179,6 +179,7 @@ func (c *conn) writeAll() {
 		c.end = invitation.EndSlowReader // after part of a frame no close frame can follow
 	}
 	c.writing = false
+	c.releaseLocked()
 	gone := err != nil || c.closeReceived
 	c.mu.Unlock()
 	if gone {

@@ -79,10 +79,8 @@ func converse(t *testing.T, codec wire.Codec, data, cuts []byte) outcome {
 		t.Fatal("a frame made the gateway panic")
 	}
 	o := outcome{end: c.end, held: g.buffered.Load(), log: fmt.Sprint(r.log)}
-	c.mu.Lock()
-	c.writing = false
-	c.mu.Unlock()
 	c.endReading()
+	c.writeAll() // ends the test's turn as the writer
 	if held := g.buffered.Load(); held != 0 {
 		t.Fatalf("%d bytes are kept after the end", held)
 	}
