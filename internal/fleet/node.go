@@ -250,22 +250,7 @@ func (n *Node) signal(send func(*os.Process) error) error {
 }
 
 // Pause suspends the process. On Linux it waits until the process has stopped; on Windows it fails.
-func (n *Node) Pause() error {
-	if err := n.signal(osproc.Pause); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
-	defer cancel()
-	return Until(ctx, func(context.Context) error {
-		if pid := n.PID(); pid != 0 && !isStopped(pid) {
-			return fmt.Errorf("fleet: %s does not stop", n.name)
-		}
-		return nil
-	})
-}
-
-// stopTime is how long the kernel may take to stop a process.
-const stopTime = 10 * time.Second
+func (n *Node) Pause() error { return n.signal(osproc.Pause) }
 
 // Continue ends a pause.
 func (n *Node) Continue() error { return n.signal(osproc.Resume) }

@@ -94,10 +94,3 @@ func has(pid int, inode string) bool {
 	}
 	return false
 }
-
-// isStopped reports whether a process is stopped.
-func isStopped(pid int) bool {
-	stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	at := strings.LastIndex(string(stat), ") ") // end of the process name
-	return err != nil || at >= 0 && at+2 < len(stat) && stat[at+2] == 'T'
-}

@@ -24,6 +24,3 @@ func checkProc() error {
 func socketOf(_, _ netip.AddrPort) (string, error) { return "", checkProc() }
 
 func has(int, string) bool { return false }
-
-// isStopped returns true, as only Linux reports whether a process is stopped.
-func isStopped(int) bool { return true }

@@ -37,8 +37,14 @@ func Group() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 // Stop sends SIGTERM to a process.
 func Stop(p *os.Process) error { return p.Signal(syscall.SIGTERM) }
 
-// Pause suspends a process until Resume.
-func Pause(p *os.Process) error { return p.Signal(syscall.SIGSTOP) }
+// Pause suspends a child process until Resume. On Linux it has stopped when Pause returns; elsewhere it may run a moment longer.
+func Pause(p *os.Process) error {
+	if err := p.Signal(syscall.SIGSTOP); err != nil {
+		return err
+	}
+	waitStopped(p)
+	return nil
+}
 
 // Resume continues a process after Pause.
 func Resume(p *os.Process) error { return p.Signal(syscall.SIGCONT) }
