@@ -1,6 +1,7 @@
 package fleet_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -17,29 +18,74 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
+// TestBurst sends a node more calls at once than it takes. It refuses some with a time to retry, completes all others for
+// both sides, and then takes calls again. The node is paused while they are sent, so the speed of the clients does not matter.
+func TestBurst(t *testing.T) {
+	if *size != "overload-short" {
+		t.Skip("make overload-smoke runs this")
+	}
+	s := newStrain(t, "--max-queue-delay", "10ms")
+	for calls := 5_000; s.refused.Load() == 0; calls *= 2 {
+		if calls > 80_000 {
+			t.Fatalf("none of %d calls was refused", s.sent.Load())
+		}
+		s.burst(calls)
+	}
+	t.Logf("of %d calls %d were refused", s.sent.Load(), s.refused.Load())
+	completed := s.completed.Load()
+	if completed == 0 {
+		t.Error("no call was completed")
+	}
+	err := fleet.Until(within(t, limit), func(context.Context) error {
+		s.offer.call(time.Now())
+		if s.drained(t); s.completed.Load() == completed {
+			return errors.New("it still refuses calls")
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
+	}
+	s.wantNothingLost()
+}
+
+// burst makes calls while the node is paused, and waits until they have ended.
+func (s *strain) burst(calls int) {
+	s.Helper()
+	if err := s.node.Pause(); err != nil {
+		s.Fatal(err)
+	}
+	for range calls {
+		s.offer.call(time.Now())
+	}
+	if err := s.node.Continue(); err != nil {
+		s.Fatal(err)
+	}
+	s.drained(s.T)
+}
+
 // TestOverload sends a node twice the calls that it can handle. It must continue to complete calls, reject the others
 // soon and with a time to retry, and recover soon after. Without its limit calls wait for seconds, or few of them
 // complete.
 //
 // The node has one processor and the clients another, but other programs run, too. So the node's work is compared with
-// the time for which it could have run.
+// the time for which it could have run. This is a measurement, which needs a quiet machine.
 func TestOverload(t *testing.T) {
-	if *size != "overload" && *size != "overload-short" {
+	if *size != "overload" {
 		t.Skip("make overload runs this")
 	}
 	if runtime.NumCPU() < 2 {
 		t.Skip("the node and its clients need a processor each")
 	}
-	long := *size == "overload"
 	keepTo(t, 2)
 	unbounded := newStrain(t, "--max-queue-delay", "-1s")
-	most := unbounded.most(pick(long, 10*time.Second, 3*time.Second))
+	most := unbounded.most(10 * time.Second)
 	t.Logf("at most: %v", most)
 	bounded := newStrain(t)
 	bounded.closed(t.Context(), 100, time.Second) // warm up
 	bounded.drained(t)
 	for range 3 { // a full queue makes larger batches, so the capacity may be higher than in a closed loop
-		more := bounded.overload(most, pick(long, 5*time.Second, 2*time.Second))
+		more := bounded.overload(most, 5*time.Second)
 		bounded.drained(t)
 		if more.capacity() <= 1.05*most.capacity() {
 			break
@@ -47,17 +93,15 @@ func TestOverload(t *testing.T) {
 		most = more
 		t.Logf("and even more: %v", most)
 	}
-	got := bounded.overload(most, pick(long, 20*time.Second, 6*time.Second))
+	got := bounded.overload(most, 20*time.Second)
 	t.Logf("offered twice of that: %v", got)
 	bounded.want(got, most)
 	took := bounded.recovered(got, most)
-	if long && (got.refusals[1] > soon || took > recoverTime) { // wall-clock times, so only on a quiet machine
+	if got.refusals[1] > soon || took > recoverTime {
 		t.Errorf("99 of 100 refusals came within %v, want %v; refused until %v after the end of the load, want %v", got.refusals[1], soon, took, recoverTime)
 	}
+	bounded.wantNothingLost()
 	bounded.Close()
-	if !long {
-		return
-	}
 	without := unbounded.overload(most, 20*time.Second)
 	t.Logf("with --max-queue-delay -1s: %v; %.0f %% of the most", without, 100*without.share(most))
 	if without.share(most) >= leastShare && without.setUps[0] < 5*got.setUps[0] {
@@ -222,7 +266,24 @@ func (s *strain) want(got, most *work) {
 	if got.refused == 0 {
 		s.Error("nothing was refused: it was not offered too much")
 	}
-	for code := range got.codes {
+}
+
+// wantNothingLost checks that each call was completed for both sides, or refused and may be sent again.
+func (s *strain) wantNothingLost() {
+	s.Helper()
+	err := fleet.Until(within(s.T, limit), func(context.Context) error { // a callee may be told after its caller
+		if s.failed.Load()+s.lost.Load() == 0 && s.completed.Load()+s.refused.Load() == s.sent.Load() && s.told.Load() == s.completed.Load() {
+			return nil
+		}
+		return fmt.Errorf("of %d calls %d were refused, %d were completed for their caller and %d for their callee, %d failed; %d connections were lost",
+			s.sent.Load(), s.refused.Load(), s.completed.Load(), s.told.Load(), s.failed.Load(), s.lost.Load())
+	})
+	if err != nil {
+		s.Error(err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for code := range s.codes {
 		if !code.Row().Retryable {
 			s.Errorf("refused with %v, which may not come again", code)
 		}
@@ -249,10 +310,6 @@ func (s *strain) recovered(got, most *work) time.Duration {
 	s.drained(s.T)
 	took := last.Sub(got.end)
 	s.Logf("then a quarter: %v; up to %v after the end, more than one of 20 was refused", after, round(took))
-	if s.failed.Load()+s.lost.Load() > 0 || s.completed.Load()+s.refused.Load() != s.sent.Load() || s.told.Load() != s.completed.Load() {
-		s.Errorf("of %d calls %d were refused, %d were completed for their caller and %d for their callee, %d failed; %d connections were lost",
-			s.sent.Load(), s.refused.Load(), s.completed.Load(), s.told.Load(), s.failed.Load(), s.lost.Load())
-	}
 	return took
 }
 
