@@ -3,6 +3,7 @@
 package osproc
 
 import (
+	"fmt"
 	"math"
 	"os"
 	"syscall"
@@ -37,13 +38,24 @@ func Group() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 // Stop sends SIGTERM to a process.
 func Stop(p *os.Process) error { return p.Signal(syscall.SIGTERM) }
 
+const pauseTimeout = 10 * time.Second
+
 // Pause suspends a child process until Resume. On Linux it has stopped when Pause returns; elsewhere it may run a moment longer.
 func Pause(p *os.Process) error {
 	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
-	waitStopped(p)
-	return nil
+	stopped := make(chan struct{})
+	go func() { // ends with the process at the latest
+		waitStopped(p)
+		close(stopped)
+	}()
+	select {
+	case <-stopped:
+		return nil
+	case <-time.After(pauseTimeout):
+		return fmt.Errorf("process %d has not stopped after %v", p.Pid, pauseTimeout)
+	}
 }
 
 // Resume continues a process after Pause.
