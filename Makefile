@@ -23,6 +23,7 @@ SEED ?= 1
 IDLE ?= 3m
 HOLD ?= 20000
 TAGS ?=
+VERBOSE ?= -v
 
 # Build tags for everything that a run builds, the nodes included: make chaos-smoke TAGS=brokenrecovery.
 export GOFLAGS := $(strip $(GOFLAGS) $(if $(TAGS),-tags=$(TAGS)))
@@ -47,8 +48,10 @@ test: ## Run every test (what CI and the README run)
 # These packages have no goroutines, or their tests only start other processes.
 RACELESS = /(invitation(/.*)?|internal/homesim|deploy/test)$$
 
+# -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
+# fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.
 race: ## Run the tests of concurrent packages with the race detector
-	go test -race -short -timeout 20m $$(go list $(PKG) | grep -vE '$(RACELESS)')
+	go test -race -short -cpu 1 -timeout 20m $$(go list $(PKG) | grep -vE '$(RACELESS)')
 
 .PHONY: lint
 lint: ## go vet, golangci-lint and buf's rules for the messages
@@ -117,12 +120,12 @@ sim: ## Simulate 100,000 random clusters (minutes); SIMFLAGS='-homes.from N -hom
 
 .PHONY: cluster-test
 cluster-test: ## Test clusters of real processes: restarts, partitions, bad peers, upgrades (FULL=1: for longer)
-	go test ./internal/fleet -count=1 -v -timeout 30m -skip 'TestOlderPrograms$$|TestReplaceCluster$$' -fleet.size $(if $(FULL),full,short)
+	go test ./internal/fleet -count=1 $(VERBOSE) -timeout 30m -skip 'TestOlderPrograms$$|TestReplaceCluster$$' -fleet.size $(if $(FULL),full,short)
 
 .PHONY: compat
 compat: ## Check that programs, settings and clients of commit 1337613 work with this one
 	cd compat && go vet . && go test -count=1 .
-	go test ./internal/fleet -count=1 -v -timeout 20m -run 'TestOlderPrograms$$|TestReplaceCluster$$' -fleet.size short
+	go test ./internal/fleet -count=1 $(VERBOSE) -timeout 20m -run 'TestOlderPrograms$$|TestReplaceCluster$$' -fleet.size short
 
 .PHONY: trace-demo
 trace-demo: ## Trace a call between two nodes, and print the trace
@@ -137,12 +140,12 @@ overload: ## Send a node twice the calls that it can handle (two processors, thr
 	go test ./internal/fleet -count=1 -v -timeout 15m -run TestOverload -fleet.size overload
 
 .PHONY: overload-smoke
-overload-smoke: ## The same in half a minute, without limits on latency
-	go test ./internal/fleet -count=1 -v -timeout 10m -run TestOverload -fleet.size overload-short
+overload-smoke: ## Send a node more calls at once than it takes, and check that none is lost
+	go test ./internal/fleet -count=1 -v -timeout 10m -run TestBurst -fleet.size overload-short
 
 .PHONY: rolling-test
 rolling-test: ## Restart three nodes under load as Kubernetes does, from the manifests (FULL=1: for longer)
-	cd deploy/test && go test -count=1 -v -timeout 20m -run TestRolling -rolling $(if $(FULL),full,short) .
+	cd deploy/test && go test -count=1 $(VERBOSE) -timeout 20m -run TestRolling -rolling $(if $(FULL),full,short) .
 
 .PHONY: deploy-test
 deploy-test: ## Test the manifests, the Dockerfile, the alerts and the dashboard
