@@ -331,6 +331,36 @@ func TestBoundsOfDevices(t *testing.T) {
 	limited("sends of two devices at once", *two[config.SendBurst%2].answers[uint64(config.SendBurst+1)], invitation.SendRate)
 }
 
+// TestRepeatedSendEndsInTime: a call that has not rung ends at its deadline (P2), also when its device repeats the send while
+// the directory cannot say yet that the callee is offline.
+func TestRepeatedSendEndsInTime(t *testing.T) {
+	const noResponse = 2 * time.Second
+	for name, resumed := range map[string]invitation.Resumed{
+		"not answered":          {},
+		"without the time left": {Local: invitation.LocalSentToRemote},
+		"with the time left":    {Local: invitation.LocalSentToRemote, Remaining: noResponse},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := quietWorld()
+			d := w.open(0, "alice", "phone", invitation.Login{})
+			for _, n := range w.nodes {
+				n.directory.MembersChanged(n.now())
+			}
+			d.say(invitation.Up{Call: &invitation.Call{
+				Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob", Timers: invitation.Timers{NoResponse: noResponse}, Resumed: &resumed,
+			}})
+			w.run(noResponse - time.Millisecond)
+			if got := d.last().Local; got.Terminal() {
+				t.Errorf("before the deadline: %v", got)
+			}
+			w.run(time.Second)
+			if got := d.last().Local; got != invitation.LocalFailure {
+				t.Errorf("a second after the deadline: %v, want %v", got, invitation.LocalFailure)
+			}
+		})
+	}
+}
+
 // TestLogins: who may be logged in beside whom.
 func TestLogins(t *testing.T) {
 	w := quietWorld()

@@ -87,9 +87,11 @@ func (v *Invitation) send(now Time, call *invitation.Call) {
 	case r.Remaining == 0:
 	case r.Local == invitation.LocalSentToRemote:
 		f.Deadlines[invitation.Offering] = now.Add(min(r.Remaining, t.NoResponse))
-		v.askUntil = min(v.askUntil, max(f.Deadlines[invitation.Offering], now.Add(leastAskTime)))
 	case r.Local == invitation.LocalReceivedByRemote:
 		f.Deadlines[invitation.Ringing] = now.Add(min(r.Remaining, t.Expire))
+	}
+	if r.Local != invitation.LocalReceivedByRemote {
+		v.askUntil = min(v.askUntil, max(f.Deadlines[invitation.Offering], now.Add(leastAskTime)))
 	}
 }
 
