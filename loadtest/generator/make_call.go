@@ -28,7 +28,7 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 		return
 	case s.callee == busy:
 		a.callee = r.guest(ctx, "busy", lateStream+uint64(a.draw), func(c *client.Client) error { return c.SetBusy(time.Hour, "") })
-		defer r.logout(a.callee)
+		defer r.dismiss(a.callee)
 		a.intended = time.Now()
 	}
 	c := r.newCall(a)
@@ -39,7 +39,7 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 	case late:
 		c.peer = r.newUser(invitation.User(fmt.Sprintf("%s-late-%d", r.prefix, c.number)), lateStream+uint64(a.draw))
 		c.callee = c.peer.name
-		defer r.logout(c.peer)
+		defer r.dismiss(c.peer)
 	}
 	r.calls.Store(c.tag, c)
 	begun(c)
@@ -219,6 +219,9 @@ func (c *call) due() time.Time {
 // judge checks the call after settleTime, or later if the callee still has to be told of the end.
 func (r *Run) judge(c *call) {
 	r.judging.Add(1)
+	if c.peer != nil {
+		c.peer.unjudged.Add(1)
+	}
 	var verdict func()
 	verdict = func() {
 		if c.ringsLate() {
@@ -227,6 +230,9 @@ func (r *Run) judge(c *call) {
 		}
 		defer r.judging.Done()
 		c.forget()
+		if c.peer != nil {
+			c.peer.unjudged.Done()
+		}
 		now := time.Now()
 		cond := c.conditions(now)
 		c.mu.Lock()

@@ -103,7 +103,7 @@ func (r *Run) makeCrossing(ctx context.Context, a attempt) {
 			return nil
 		}
 		users[i] = r.guest(ctx, fmt.Sprintf("crossing-%d", i), lateStream*uint64(2+i)+uint64(a.draw), join)
-		defer r.logout(users[i])
+		defer r.dismiss(users[i])
 	}
 	a.intended, a.together = time.Now(), &together{}
 	var calls sync.WaitGroup
@@ -124,4 +124,12 @@ func (r *Run) guest(ctx context.Context, kind string, number uint64, prepare fun
 		u.fail(fmt.Errorf("a guest: %w", err))
 	}
 	return u
+}
+
+// dismiss logs a guest out once the calls to it are judged: until then a late offer may make it ring.
+func (r *Run) dismiss(u *user) {
+	r.judging.Go(func() {
+		u.unjudged.Wait()
+		r.logout(u)
+	})
 }

@@ -20,7 +20,8 @@ type user struct {
 	carrier  *rotatingCarrier
 	client   *client.Client
 	absences absences
-	left     atomic.Bool // it has logged out, or is about to
+	left     atomic.Bool    // it has logged out, or is about to
+	unjudged sync.WaitGroup // calls to the user that have ended, and wait for their verdict
 
 	// Used by observe only, which the client calls with its lock held.
 	connectedTo  *node // the node of its session; nil: it has none
