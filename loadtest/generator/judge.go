@@ -141,7 +141,11 @@ func (h *history) timer(reason invitation.Reason) (from, until time.Time, limit 
 	case invitation.Expired:
 		return h.offeredAt, later(h.offeredAt, h.ringingAt), h.timers.Expire
 	case invitation.CallerOffline, invitation.AcceptNotConfirmed:
-		return h.acceptRequested, later(h.acceptRequested, h.acceptAnswered), h.timers.AcceptWindow
+		until = later(h.acceptRequested, h.acceptAnswered)
+		if h.acceptAnswered.IsZero() { // no node may have recorded the accept: then the call lasts as long as it would have rung
+			until = later(until, later(h.offeredAt, h.ringingAt).Add(h.timers.Expire-h.timers.AcceptWindow))
+		}
+		return h.acceptRequested, until, h.timers.AcceptWindow
 	default:
 		return time.Time{}, time.Time{}, 0
 	}

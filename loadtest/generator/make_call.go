@@ -160,10 +160,10 @@ func (u *user) request(do func(context.Context) error) error {
 	}
 }
 
-// requestTimeout is how long a request may take. It allows for a reconnect, and for the grace, during which a node that
-// replaces a lost one may not know the call yet.
+// requestTimeout is how long a request may take. It allows for a reconnect, and for the time that a call rings: nodes that
+// replace lost ones may look for the other side that long.
 func (r *Run) requestTimeout() time.Duration {
-	return max(invitation.DefaultTimers.Grace+15*time.Second, 2*r.options.reconnectTimeout)
+	return max(invitation.DefaultTimers.Expire+invitation.DefaultTimers.Grace, 2*r.options.reconnectTimeout)
 }
 
 // comeLate logs in a callee who is late.

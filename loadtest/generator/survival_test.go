@@ -71,6 +71,13 @@ func TestSurvivalBites(t *testing.T) {
 		return []client.Observation{told(at, client.LocalInvitationFailure), told(at, client.RemoteInvitationFailure)}
 	}
 	kinds := []client.Observation{told(2*s, client.LocalInvitationCanceled), told(2*s, client.RemoteInvitationRefused)}
+	accepts := []client.Observation{{Step: client.StepRequested, Request: invitation.Accept, Side: callee, At: epoch}}
+	answered := []client.Observation{accepts[0], {Step: client.StepAnswered, Request: invitation.Accept, Side: callee, At: epoch}}
+	noCaller := func(at time.Duration) []client.Observation {
+		o := told(at, client.RemoteInvitationFailure)
+		o.RemoteCode, o.Reason = invitation.RemoteLocalOffline, invitation.CallerOffline
+		return []client.Observation{told(s, client.LocalInvitationCanceled), o}
+	}
 	otherID, otherContent := notice(2*s, callee, true, 58*s), notice(2*s, callee, true, 58*s)
 	otherID.ID, otherContent.Notice.Content = secondID, "contents"
 	accept, expire, race := scenarioNamed("accept"), scenarioNamed("long-expire"), scenarioNamed("race")
@@ -103,6 +110,9 @@ func TestSurvivalBites(t *testing.T) {
 		{"two kinds of no call, apart", race, cut, nil, kinds, "", true},
 		{"two kinds of no call, together", race, nil, nil, kinds, "P1", false},
 		{"accepted on one side, apart", race, cut, nil, []client.Observation{told(2*s, client.LocalInvitationCanceled), told(2*s, client.RemoteInvitationAccepted)}, "P1", false},
+		{"a lost accept ends with the ringing", race, kill, accepts, noCaller(60 * s), "", true},
+		{"a lost accept ends later", race, kill, accepts, noCaller(70 * s), "P2", true},
+		{"an answered accept ends with the ringing", race, kill, answered, noCaller(60 * s), "P2", true},
 		{"no end, though there was a fault", accept, kill, nil, nil, "P2", false},
 	} {
 		observed := append([]client.Observation{shown, ringing}, test.middle...)
