@@ -361,6 +361,37 @@ func TestRepeatedSendEndsInTime(t *testing.T) {
 	}
 }
 
+// TestSearchForCallerEndsInTime: a callee's new home looks for a caller that no node knows only until soon after the deadline
+// that the device reports. Otherwise each further loss of a node would begin another grace (P2).
+func TestSearchForCallerEndsInTime(t *testing.T) {
+	const remaining, margin = 8 * time.Second, 5 * time.Second
+	for name, tt := range map[string]struct {
+		word    invitation.WordKind
+		request invitation.Request
+		want    invitation.Reason
+	}{
+		"it rings":        {invitation.WordSeen, invitation.Query, invitation.Expired},
+		"it has refused":  {invitation.WordSeen, invitation.Refuse, invitation.Expired},
+		"it accepts now":  {invitation.WordSeen, invitation.Accept, invitation.CallerOffline},
+		"it has accepted": {invitation.WordAccepting, invitation.Accept, invitation.CallerOffline},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, id := quietWorld(), invitation.NewID("alice", "phone", "k")
+			d := w.open(0, "bob", "phone", invitation.Login{})
+			d.say(invitation.Up{Word: &invitation.Word{ID: id, Side: invitation.Callee, Kind: tt.word, Remaining: remaining}})
+			d.say(invitation.Up{Call: &invitation.Call{Request: tt.request, RequestID: 1, ID: id}})
+			w.run(remaining + margin - time.Millisecond)
+			if got := d.last().Remote; got.Terminal() {
+				t.Errorf("too early: %v", got)
+			}
+			w.run(time.Second)
+			if got := d.last().Reason; got != tt.want || d.answers[1] == nil {
+				t.Errorf("ended by %q, want %v; answer: %v", got, tt.want, d.answers[1])
+			}
+		})
+	}
+}
+
 // TestLogins: who may be logged in beside whom.
 func TestLogins(t *testing.T) {
 	w := quietWorld()

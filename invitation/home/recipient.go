@@ -1,6 +1,11 @@
 package home
 
-import "github.com/ringfleet/ringfleet/invitation"
+import (
+	"cmp"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
 
 // The messages between a recipient's home and its device.
 
@@ -129,17 +134,28 @@ func (c *incoming) endWithoutCaller(s *Step) {
 		c.forget(s)
 		return
 	}
-	n := invitation.Notice{ID: c.id, Side: invitation.Callee, Remote: invitation.RemoteCanceled, Reason: invitation.CallerGone, Settled: true}
-	if end := c.facts.Deadlines[invitation.Ringing]; r.Reply == invitation.NoRequest && end != 0 && end <= s.Now { // the outcome that the caller gets, too
-		n.Remote, n.Code, n.Reason = invitation.RemoteFailure, uint8(invitation.RemoteExpire), invitation.Expired
+	why := invitation.Expired // after a deadline: the outcome that the caller gets, too
+	switch end := c.reportedDeadline(); {
+	case end == 0 || s.Now < end:
+		why = invitation.CallerGone
+	case r.Reply == invitation.Accept:
+		why = invitation.CallerOffline
 	}
-	c.close(s, n)
+	v := invitation.View{Stage: invitation.Ended, Chosen: r.Name, Outcome: facts.OutcomeOf(why), Reason: why}
+	state, code, reason := v.Remote(r.Name)
+	c.close(s, invitation.Notice{ID: c.id, Side: invitation.Callee, Remote: state, Code: uint8(code), Reason: reason, Settled: true})
 }
 
-// callerSearchEnd returns until when the caller is searched for: for the grace, and not much longer than the device would ring.
+// reportedDeadline returns when the device's state ends, by its own report; 0: unknown.
+func (c *incoming) reportedDeadline() Time {
+	return cmp.Or(c.facts.Deadlines[invitation.Accepting], c.facts.Deadlines[invitation.Ringing])
+}
+
+// callerSearchEnd returns until when the caller is searched for: for the grace, and not long past the deadline that the device
+// has reported.
 func (c *incoming) callerSearchEnd() Time {
-	until, r := c.begun.Add(c.home.config.Timers.Grace), c.recipient()
-	if end := c.facts.Deadlines[invitation.Ringing]; end != 0 && r.Reply == invitation.NoRequest && r.End == invitation.RemoteIdle {
+	until := c.begun.Add(c.home.config.Timers.Grace)
+	if end := c.reportedDeadline(); end != 0 && c.recipient().End == invitation.RemoteIdle {
 		until = min(until, max(end, c.begun).Add(expiryMargin))
 	}
 	return until
