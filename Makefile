@@ -50,8 +50,9 @@ RACELESS = /(invitation(/.*)?|internal/homesim|deploy/test)$$
 
 # -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.
+# -parallel 1: a bubble would take that thread from tests with real sockets.
 race: ## Run the tests of concurrent packages with the race detector
-	go test -race -short -cpu 1 -timeout 20m $$(go list $(PKG) | grep -vE '$(RACELESS)')
+	go test -race -short -cpu 1 -parallel 1 -timeout 20m $$(go list $(PKG) | grep -vE '$(RACELESS)')
 
 .PHONY: lint
 lint: ## go vet, golangci-lint and buf's rules for the messages
