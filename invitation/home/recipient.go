@@ -141,9 +141,14 @@ func (c *incoming) endWithoutCaller(s *Step) {
 	case r.Reply == invitation.Accept:
 		why = invitation.CallerOffline
 	}
-	v := invitation.View{Stage: invitation.Ended, Chosen: r.Name, Outcome: facts.OutcomeOf(why), Reason: why}
-	state, code, reason := v.Remote(r.Name)
-	c.close(s, invitation.Notice{ID: c.id, Side: invitation.Callee, Remote: state, Code: uint8(code), Reason: reason, Settled: true})
+	c.close(s, endedNotice(c.id, why))
+}
+
+// endedNotice returns the last notice for a callee's device whose home has ended the invitation.
+func endedNotice(id invitation.ID, why invitation.Reason) invitation.Notice {
+	v := invitation.View{Stage: invitation.Ended, Outcome: facts.OutcomeOf(why), Reason: why}
+	state, code, reason := v.Remote("")
+	return invitation.Notice{ID: id, Side: invitation.Callee, Remote: state, Code: uint8(code), Reason: reason, Settled: true}
 }
 
 // reportedDeadline returns when the device's state ends, by its own report; 0: unknown.

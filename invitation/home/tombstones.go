@@ -1,9 +1,6 @@
 package home
 
-import (
-	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
-)
+import "github.com/ringfleet/ringfleet/invitation"
 
 // tombstones are the last invitations that have ended, so that late messages do not recreate them. The zero value is empty.
 type tombstones struct {
@@ -23,9 +20,8 @@ type tombstone struct {
 func (e tombstone) notice(side invitation.Side) invitation.Notice {
 	n := invitation.ForgottenNotice(e.id, side)
 	if side == invitation.Callee && e.reason != invitation.NoReason {
-		v := invitation.View{Stage: invitation.Ended, Outcome: facts.OutcomeOf(e.reason), Reason: e.reason}
-		if state, code, reason := v.Remote(""); state == e.end {
-			n.Remote, n.Code, n.Reason = state, uint8(code), reason
+		if ended := endedNotice(e.id, e.reason); ended.Remote == e.end {
+			n.Remote, n.Code, n.Reason = ended.Remote, ended.Code, ended.Reason
 		}
 	}
 	return n
