@@ -18,7 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestBurst sends a node more calls at once than it takes. It refuses some with a time to retry, completes all others for
+// TestBurst sends a node more calls at once than it takes. It refuses some with a retryable error, completes all others for
 // both sides, and then takes calls again. The node is paused while they are sent, so the speed of the clients does not matter.
 func TestBurst(t *testing.T) {
 	if *size != "overload-short" {
@@ -271,7 +271,7 @@ func (s *strain) want(got, most *work) {
 // wantNothingLost checks that each call was completed for both sides, or refused and may be sent again.
 func (s *strain) wantNothingLost() {
 	s.Helper()
-	err := fleet.Until(within(s.T, limit), func(context.Context) error { // a callee may be told after its caller
+	err := fleet.Until(within(s.T, limit), func(context.Context) error { // a callee may receive the outcome after its caller
 		if s.failed.Load()+s.lost.Load() == 0 && s.completed.Load()+s.refused.Load() == s.sent.Load() && s.told.Load() == s.completed.Load() {
 			return nil
 		}

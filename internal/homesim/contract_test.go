@@ -361,8 +361,8 @@ func TestRepeatedSendEndsInTime(t *testing.T) {
 	}
 }
 
-// TestSearchForCallerEndsInTime: a callee's new home looks for a caller that no node knows only until soon after the deadline
-// that the device reports. Otherwise each further loss of a node would begin another grace (P2).
+// TestSearchForCallerEndsInTime: if no node knows the caller, the callee's new home ends the call 5 s after the deadline that
+// the device reports. Otherwise each further loss of a node would restart the grace.
 func TestSearchForCallerEndsInTime(t *testing.T) {
 	const remaining, margin = 8 * time.Second, 5 * time.Second
 	for name, tt := range map[string]struct {

@@ -142,7 +142,7 @@ func (h *history) timer(reason invitation.Reason) (from, until time.Time, limit 
 		return h.offeredAt, later(h.offeredAt, h.ringingAt), h.timers.Expire
 	case invitation.CallerOffline, invitation.AcceptNotConfirmed:
 		until = later(h.acceptRequested, h.acceptAnswered)
-		if h.acceptAnswered.IsZero() { // no node may have recorded the accept: then the call lasts as long as it would have rung
+		if h.acceptAnswered.IsZero() { // the accept may be lost: then the call lasts as long as it would have rung
 			until = later(until, later(h.offeredAt, h.ringingAt).Add(h.timers.Expire-h.timers.AcceptWindow))
 		}
 		return h.acceptRequested, until, h.timers.AcceptWindow

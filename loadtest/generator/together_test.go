@@ -11,17 +11,18 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// slowCallees is the way to a node whose notices reach callees late.
-type slowCallees struct{ door }
+// slowCarrier is a carrier that delays notices to callees.
+type slowCarrier struct{ door }
 
-func (s *slowCallees) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
-	return s.door.Dial(ctx, login, slowCallee{receiver})
+func (s *slowCarrier) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
+	return s.door.Dial(ctx, login, slowReceiver{receiver})
 }
 
-type slowCallee struct{ client.Receiver }
+type slowReceiver struct{ client.Receiver }
 
-// Receive delays offers until their sends are answered, by times that differ a little, and a cancel until the other call is over.
-func (s slowCallee) Receive(down invitation.Down) {
+// Receive delays an offer until its send is answered, plus 0 to 3 ms so that one of two crossing offers comes first. It delays a
+// cancel until the other call has ended.
+func (s slowReceiver) Receive(down invitation.Down) {
 	n := down.Notice
 	if n == nil || n.Side != invitation.Callee {
 		s.Receiver.Receive(down)
@@ -38,11 +39,11 @@ func (s slowCallee) Receive(down invitation.Down) {
 	time.AfterFunc(delay, func() { s.Receiver.Receive(down) })
 }
 
-// TestGuestsStayForLateOffers: of two calls that cross, the canceled one may ring after its end. Its callee must not log out
-// before it is told of the cancel, which would count as a broken promise.
+// TestGuestsStayForLateOffers: of two calls that cross, the canceled one may ring after its end. Its callee must stay logged
+// in until the cancel arrives, or the generator reports a false violation.
 func TestGuestsStayForLateOffers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		node := &slowCallees{door{node: startNodes(t, []string{"a"}, "")[0]}}
+		node := &slowCarrier{door{node: startNodes(t, []string{"a"}, "")[0]}}
 		o, err := parseOptions([]string{"--target", "a", "--users", "4", "--mix", "crossing=1", "--calls", "40", "--rate", "10"}, io.Discard)
 		if err != nil {
 			t.Fatal(err)
