@@ -126,7 +126,7 @@ type Client struct {
 
 // lazyState is what a client needs only while it connects, is away, ends, or a method waits for it.
 type lazyState struct {
-	cancelConnect context.CancelFunc // cancels the Login or the reconnecting that is under way
+	cancelConnect context.CancelFunc // cancels the reconnecting, or the wait between two attempts of Login
 	failures      uint32             // failed attempts to connect in a row
 	gaveUpAt      time.Duration      // when an attempt to connect was abandoned; 0: never
 	forgetAt      time.Duration      // when to give up on live invitations; 0: never

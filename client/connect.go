@@ -25,7 +25,7 @@ type connection struct {
 	// Guarded by the client's mutex.
 	link     Link                  // nil while dialing
 	out      *batch[invitation.Up] // messages to send; nil: none
-	ready    chan struct{}         // closed when the Welcome has come or the connection has failed; nil from then on
+	cancel   context.CancelFunc    // ends the attempt to connect; nil after it
 	err      error                 // why there is no Welcome
 	since    time.Duration         // when the Welcome came
 	next     *connection           // in lazyState.stale
@@ -67,15 +67,17 @@ func (conn *connection) Lost(err error) {
 
 // fail ends the wait for the Welcome with err.
 func (conn *connection) fail(err error) {
-	if conn.ready != nil {
+	if !conn.welcomed && conn.err == nil {
 		conn.err = err
-		conn.closeReady()
+		conn.wake()
 	}
 }
 
-func (conn *connection) closeReady() {
-	close(conn.ready)
-	conn.ready = nil
+// wake wakes connect if it waits for the Welcome. It does not interrupt the carrier's Dial.
+func (conn *connection) wake() {
+	if conn.link != nil && conn.cancel != nil {
+		conn.cancel()
+	}
 }
 
 // dropConnection gives up a connection. unlockAndFlush closes its link; a link that is still being opened is closed by
@@ -152,8 +154,7 @@ func (c *Client) flush(conn *connection) {
 func (c *Client) connect(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, c.options.DialTimeout)
 	defer cancel()
-	ready := make(chan struct{})
-	conn := &connection{c: c, ready: ready}
+	conn := &connection{c: c, cancel: cancel}
 	c.mu.Lock()
 	if c.phase != connecting && c.phase != away {
 		c.unlockAndFlush()
@@ -166,29 +167,20 @@ func (c *Client) connect(ctx context.Context) error {
 
 	link, err := c.carrier.Dial(ctx, login, conn)
 	if err == nil {
-		c.mu.Lock()
-		conn.link = link
-		lost := c.conn != conn
-		c.unlockAndFlush()
-		if lost {
-			_ = link.Close() // lost while it was being opened
-		}
-		select {
-		case <-ready:
-			err = conn.err // final once ready is closed
-		case <-ctx.Done():
-			err = fmt.Errorf("client: no welcome: %w", context.Cause(ctx))
-		}
-	}
-	if err == nil {
-		return nil
+		conn.awaitWelcome(ctx, link)
 	}
 	c.mu.Lock()
 	defer c.unlockAndFlush()
-	if conn.welcomed { // the Welcome came just before the timeout
+	conn.cancel = nil
+	switch {
+	case conn.welcomed:
 		return nil
+	case err != nil:
+	case conn.err != nil:
+		err = conn.err
+	default:
+		err = fmt.Errorf("client: no welcome: %w", context.Cause(ctx))
 	}
-	conn.fail(err)
 	if link != nil || ctx.Err() != nil {
 		c.writeLazy().gaveUpAt = c.now()
 	}
@@ -196,6 +188,21 @@ func (c *Client) connect(ctx context.Context) error {
 		c.dropConnection(conn)
 	}
 	return err
+}
+
+// awaitWelcome adopts the link, and waits until the Welcome has come, the connection has failed, or the attempt's ctx ends.
+func (conn *connection) awaitWelcome(ctx context.Context, link Link) {
+	c := conn.c
+	c.mu.Lock()
+	conn.link = link
+	lost, welcomed := c.conn != conn, conn.welcomed
+	c.unlockAndFlush()
+	switch {
+	case lost:
+		_ = link.Close() // lost while it was being opened
+	case !welcomed:
+		<-ctx.Done()
+	}
 }
 
 // newLogin returns the login for a new connection.
@@ -217,12 +224,13 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	switch {
 	case !conn.welcomed:
 		conn.welcomed = true
-		conn.closeReady()
+		conn.wake()
 		c.sendBusy()
 		c.phase, conn.since = online, c.now()
-		r := c.writeLazy()
-		r.cancelConnect, r.forgetAt = nil, 0
-		c.freeLazy()
+		if r := c.lazy; r != nil {
+			r.cancelConnect, r.forgetAt = nil, 0
+			c.freeLazy()
+		}
 		c.emitSession(SessionConnected, nil)
 	case w.Tell:
 		c.queueAllReports()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -24,8 +25,6 @@ func (c *Client) Login(ctx context.Context) error {
 			End: invitation.EndBadLogin, Refusal: invitation.DeviceID.Refusal(),
 		})
 	}
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
 	c.mu.Lock()
 	switch {
 	case c.phase == closed:
@@ -36,8 +35,9 @@ func (c *Client) Login(ctx context.Context) error {
 		return ErrLoggedIn
 	}
 	c.phase = connecting
-	r := c.writeLazy()
-	r.cancelConnect, r.failures = stop, 0
+	if c.lazy != nil {
+		c.lazy.failures = 0
+	}
 	c.unlockAndFlush()
 	var refused error // the last refusal that said "try again"
 	for {
@@ -48,7 +48,7 @@ func (c *Client) Login(ctx context.Context) error {
 		end, hasEnd := endOf(err)
 		if hasEnd && end.End.Reconnect() {
 			refused = err
-			if wait(ctx, c.backoff(end)) == nil {
+			if c.waitToLogIn(ctx, c.backoff(end)) == nil {
 				continue
 			}
 		}
@@ -66,6 +66,19 @@ func (c *Client) Login(ctx context.Context) error {
 		}
 		return fmt.Errorf("client: log in: %w", err)
 	}
+}
+
+// waitToLogIn waits between two attempts of Login. Close interrupts it.
+func (c *Client) waitToLogIn(ctx context.Context, d time.Duration) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	c.mu.Lock()
+	if c.phase == closed {
+		stop()
+	}
+	c.writeLazy().cancelConnect = stop
+	c.mu.Unlock()
+	return wait(ctx, d)
 }
 
 func (c *Client) sessionError() error {
@@ -203,6 +216,9 @@ func (c *Client) disconnect() {
 	if conn := c.conn; conn != nil {
 		c.dropConnection(conn)
 		conn.fail(ErrClosed)
+		if conn.cancel != nil {
+			conn.cancel()
+		}
 	}
 	if c.readLazy().cancelConnect != nil {
 		c.lazy.cancelConnect()

@@ -1,0 +1,65 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// dialFunc is a function as a Carrier.
+type dialFunc func(context.Context, invitation.Login, Receiver) (Link, error)
+
+func (f dialFunc) Dial(ctx context.Context, login invitation.Login, r Receiver) (Link, error) {
+	return f(ctx, login, r)
+}
+
+func TestCloseEndsLoginAtOnce(t *testing.T) {
+	for name, carrier := range map[string]Carrier{
+		"while it dials": dialFunc(func(ctx context.Context, _ invitation.Login, _ Receiver) (Link, error) {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}),
+		"before the welcome": &scriptedNode{noWelcome: true},
+		"between attempts":   &scriptedNode{refuse: []error{&EndError{End: invitation.EndOverloaded, RetryAfter: time.Minute}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c, start := New(carrier, Options{User: "alice"}), time.Now()
+				time.AfterFunc(time.Second, func() { _ = c.Close() })
+				if err := c.Login(t.Context()); !errors.Is(err, ErrClosed) || time.Since(start) != time.Second {
+					t.Errorf("%v after %v, want ErrClosed after 1s", err, time.Since(start))
+				}
+			})
+		})
+	}
+}
+
+// The node may answer a login before or after the carrier's Dial returns. Login does not wait longer, and Dial is not canceled.
+func TestLoginEndsWithTheAnswer(t *testing.T) {
+	for want, answer := range map[error]invitation.Down{
+		nil:                        {Welcome: &invitation.Welcome{Stamp: 1}},
+		invitation.EndUnauthorized: {Ending: &invitation.Ending{End: invitation.EndUnauthorized}},
+	} {
+		for _, after := range []time.Duration{time.Second, 3 * time.Second} {
+			synctest.Test(t, func(t *testing.T) {
+				const dialTime = 2 * time.Second
+				c := New(dialFunc(func(ctx context.Context, login invitation.Login, r Receiver) (Link, error) {
+					time.AfterFunc(after, func() { r.Receive(answer) })
+					if err := wait(ctx, dialTime); err != nil {
+						return nil, err
+					}
+					return (&scriptedNode{noWelcome: true}).Dial(ctx, login, r)
+				}), Options{User: "alice"})
+				defer c.Close()
+				start := time.Now()
+				if err := c.Login(t.Context()); !errors.Is(err, want) || time.Since(start) != max(after, dialTime) {
+					t.Errorf("answer %v after %v: Login returns %v after %v", want, after, err, time.Since(start))
+				}
+			})
+		}
+	}
+}
