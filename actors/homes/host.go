@@ -17,7 +17,7 @@ import (
 // Network sends the messages of machines to other nodes and to devices. Its methods must not block, must not change their
 // arguments, and may drop messages: the machines send again.
 type Network interface {
-	// Send sends a message to the node m.To.Node, which is not this one.
+	// Send sends a message to the node m.To.Node, which is not this one. With Options.Pool it must not keep m.
 	Send(m *facts.Message)
 	// Device sends a message to a connection of this node.
 	Device(conn uint64, down *invitation.Down)
@@ -46,6 +46,9 @@ type Options struct {
 	// Busy returns until when a user wants no calls, in addition to what the user's devices report. It must not block. nil:
 	// never.
 	Busy func(invitation.User) facts.Busy
+	// Pool makes the messages of the machines, and gets back all that were handled, including those passed to [Host.Receive]. It must
+	// be safe for concurrent use. nil: no message is reused.
+	Pool *facts.Pool
 	// MaxHomes and MaxInvitations limit the live actors; over them an input that needs a new one is refused with
 	// [engine.ErrFull]. The default of each is 8,388,608.
 	MaxHomes, MaxInvitations int
@@ -81,7 +84,7 @@ func New(options Options) *Host {
 	if h.options.MoveDone == nil {
 		h.options.MoveDone = func(bool) {}
 	}
-	h.steps.New = func() any { return new(home.Step) }
+	h.steps.New = func() any { return &home.Step{Pool: options.Pool} }
 	self := options.Self
 	h.members = home.View{Self: self, Members: facts.Members{self}, Owner: func(invitation.User) facts.Member { return self }}
 	h.updateView()
@@ -93,7 +96,7 @@ func New(options Options) *Host {
 	})
 	h.directory.init(h, directory.Config{
 		Single: h.config.Policy == session.Single, MaxDevices: h.config.MaxDevices,
-		MaxCallers: h.config.MaxIncoming, MaxPerCaller: h.config.MaxPerCaller, Busy: options.Busy,
+		MaxCallers: h.config.MaxIncoming, MaxPerCaller: h.config.MaxPerCaller, Busy: options.Busy, Pool: options.Pool,
 	})
 	go h.expire()
 	return h
@@ -184,6 +187,7 @@ func (h *Host) send(m *facts.Message) {
 	h.view.Load().Redirect(m)
 	if m.To.Node != h.options.Self {
 		h.options.Network.Send(m)
+		h.options.Pool.Release(m)
 		return
 	}
 	_ = h.receive(m, h.homes.TellAlways, h.invitations.TellAlways)
@@ -194,6 +198,7 @@ func (h *Host) receive(m *facts.Message, toHome func(facts.Device, any) error, t
 	switch home.TargetOf(m) {
 	case home.ForDirectory:
 		h.directory.receive(m)
+		h.options.Pool.Release(m)
 		return nil
 	case home.ForInvitation:
 		return toInvitation(m.Sync.ID, m)
@@ -228,6 +233,9 @@ func (h *Host) expire() {
 
 // Now returns the node's time.
 func (h *Host) Now() invitation.Time { return h.system.Now() }
+
+// Pool returns Options.Pool.
+func (h *Host) Pool() *facts.Pool { return h.options.Pool }
 
 // Live returns the number of homes and invitations. O(1).
 func (h *Host) Live() (homes, invitations int) { return h.homes.Len(), h.invitations.Len() }

@@ -43,6 +43,13 @@ func (h *Host) step(now invitation.Time, input func(*home.Step)) {
 	h.steps.Put(s)
 }
 
+// release returns an input that was handled to the pool, if it is a message.
+func (h *Host) release(msg any) {
+	if m, ok := msg.(*facts.Message); ok {
+		h.options.Pool.Release(m)
+	}
+}
+
 func (h *Host) carryOut(e *home.Effect) {
 	switch {
 	case e.Message != nil:
@@ -109,6 +116,7 @@ func (h *Host) noHome(_ facts.Device, msg any) {
 	switch m := msg.(type) {
 	case *facts.Message:
 		h.step(h.Now(), func(s *home.Step) { home.ReceiveWithoutHome(s, m) })
+		h.options.Pool.Release(m)
 	case inspect[home.Device]:
 		m.reply <- nil
 	case move:
@@ -158,6 +166,7 @@ func (a *homeActor) Receive(c *engine.Context, msg any) {
 		input = func(s *home.Step) { m.Undelivered(s, msg) }
 	}
 	a.host.step(now, input)
+	a.host.release(msg)
 	if moved && !m.Moving() {
 		a.host.options.MoveDone(m.Connected())
 	}
@@ -236,6 +245,7 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 		input(s)
 		a.observe(now) // before the effects are carried out
 	})
+	a.host.release(msg)
 	if m.Done() {
 		a.reportRemoval(now)
 		c.Leave()

@@ -85,6 +85,7 @@ func (w *world) start() *node {
 	n := &node{world: w, self: facts.NewMember(fmt.Sprint("n", len(w.nodes)), 1), conns: map[uint64]*conn{}}
 	n.system = engine.New(engine.Options{})
 	options := Options{Self: n.self, Network: n, Session: w.config, System: n.system}
+	options.Pool = facts.NewPool(func() facts.Store { return new(sync.Pool) })
 	if w.seen != nil {
 		options.Observer = w.seen
 	}
@@ -208,7 +209,7 @@ func (w *world) travels(from, to *node, m *facts.Message) *facts.Message {
 	if err != nil {
 		w.t.Error(err)
 	}
-	arrived, err := peerwire.Codec{Now: to.host.Now}.Decode(peerwire.KindHome, data)
+	arrived, err := peerwire.Codec{Now: to.host.Now, Pool: to.host.Pool()}.Decode(peerwire.KindHome, data)
 	if err != nil {
 		w.t.Errorf("%+v does not arrive: %v", m, err)
 	}

@@ -37,9 +37,9 @@ func (r *request) offer() {
 	// Send the invitation the places of the devices if the forwarded message may have been lost, if no device is connected, or if
 	// the user is busy.
 	if online && sync.WantReply || offline || refused {
-		r.send(r.in.From, facts.Message{Sync: &facts.Sync{
+		r.sendSync(r.in.From, &facts.Sync{
 			ID: sync.ID, Side: invitation.Caller, Facts: places, CalleeOffline: !online && !refused, CalleeFull: full,
-		}})
+		})
 	}
 }
 

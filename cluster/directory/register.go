@@ -26,7 +26,7 @@ func (r *request) register() {
 	before, newer := d.place, in.Place.Compare(d.place) > 0
 	switch {
 	case !newer && before != in.Place && !in.Place.Lost && in.ConnectedAt > d.connectedAt: // the later connection has the lower number
-		r.send(r.in.From, facts.Message{Registered: &facts.Registered{Number: in.Place.Number, Place: before, Raise: true}})
+		r.sendRegistered(r.in.From, &facts.Registered{Number: in.Place.Number, Place: before, Raise: true})
 		return
 	case newer && !before.Lost && in.ConnectedAt < d.connectedAt && before.Node != in.Place.Node: // the earlier connection has the higher number
 		r.sendHome(d, facts.Registered{Place: in.Place, Raise: true})
@@ -77,10 +77,12 @@ func (r *request) register() {
 	if !d.place.Lost && (d.place != before || in.FindCallers) {
 		next = r.entry.nextCallers()
 	}
-	r.send(r.in.From, facts.Message{Registered: &facts.Registered{
+	r.sendRegistered(r.in.From, &facts.Registered{
 		Number: in.Place.Number, Place: d.place, Round: round, LoginAt: d.loginAt, Callers: r.callers(),
-	}})
-	r.sendCallers(next, r.recipients())
+	})
+	if len(next) > 0 {
+		r.sendCallers(next, r.recipients())
+	}
 }
 
 // evictDisconnected makes room for a device: at most limit disconnected devices are kept, as all places are sent to every caller.
@@ -105,7 +107,7 @@ func (e *entry) evictDisconnected(limit int) {
 // sendHome sends a message to the home at a device's place.
 func (r *request) sendHome(d *device, m facts.Registered) {
 	m.Number = d.place.Number
-	r.send(facts.Address{Node: d.place.Node, Device: facts.Device{User: r.in.To.Device.User, Name: d.name}}, facts.Message{Registered: &m})
+	r.sendRegistered(facts.Address{Node: d.place.Node, Device: facts.Device{User: r.in.To.Device.User, Name: d.name}}, &m)
 }
 
 // recipients returns the user's devices with their places.
@@ -144,9 +146,9 @@ func (r *request) sendCallers(callers []*caller, recipients []facts.Recipient) {
 		if c.until <= r.now {
 			continue
 		}
-		r.send(c.home, facts.Message{Sync: &facts.Sync{
+		r.sendSync(c.home, &facts.Sync{
 			ID: c.id, Side: invitation.Caller, Facts: facts.Facts{Recipients: recipients}, WantReply: r.in.Register.FindCallers,
-		}})
+		})
 	}
 }
 
@@ -176,7 +178,7 @@ func (r *request) displace(d *device) (over, displaces bool) {
 		}
 		if earlier == d {
 			m.Number = r.in.Register.Place.Number
-			r.send(r.in.From, facts.Message{Registered: &m})
+			r.sendRegistered(r.in.From, &m)
 			return true, false
 		}
 		r.sendHome(earlier, m)

@@ -19,6 +19,7 @@ type Config struct {
 	MaxPerCaller int  // the limit of these from one caller
 	// Busy returns until when a user wants no calls, in addition to what the user's devices report. nil: never.
 	Busy func(invitation.User) facts.Busy
+	Pool *facts.Pool // makes the messages; may be nil
 }
 
 const (
@@ -150,20 +151,25 @@ type request struct {
 	out     []*facts.Message
 }
 
-func (r *request) send(to facts.Address, m facts.Message) {
+func (r *request) send(to facts.Address, m *facts.Message) {
 	m.From, m.To, m.SentAt = r.in.To, to, r.now
-	r.out = append(r.out, &m)
+	r.out = append(r.out, m)
+}
+
+func (r *request) sendRegistered(to facts.Address, m *facts.Registered) {
+	r.send(to, r.table.config.Pool.NewRegistered(m))
+}
+
+func (r *request) sendSync(to facts.Address, sync *facts.Sync) {
+	r.send(to, r.table.config.Pool.NewSync(sync))
 }
 
 // forwardTo forwards the current message to the home of a device. SentAt stays.
 func (r *request) forwardTo(d *device, sync *facts.Sync) {
-	m := &struct { // one allocation instead of two
-		facts.Message
-		sync facts.Sync
-	}{*r.in, *sync}
-	m.Route, m.Sync = facts.Forwarded, &m.sync
+	m := r.table.config.Pool.NewSync(sync)
+	m.From, m.Route, m.SentAt = r.in.From, facts.Forwarded, r.in.SentAt
 	m.To = facts.Address{Node: d.place.Node, Device: facts.Device{User: r.in.To.Device.User, Name: d.name}}
-	r.out = append(r.out, &m.Message)
+	r.out = append(r.out, m)
 }
 
 // forward forwards a message to the node of the device.

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"sync"
+
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/ask"
@@ -18,6 +20,7 @@ func (n *Node) newHomes() *homes.Host {
 			go func() { network{n}.Device(conn, &invitation.Down{Answer: n.users.Answer(d, a)}) }()
 		},
 		Busy:     func(u invitation.User) facts.Busy { return n.users.Busy(u) },
+		Pool:     facts.NewPool(func() facts.Store { return new(sync.Pool) }),
 		MaxHomes: n.config.MaxHomes, MaxInvitations: n.config.MaxInvitations,
 	}
 	if n.events != nil {

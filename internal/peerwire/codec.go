@@ -37,6 +37,8 @@ func unknown(what string) error { return fmt.Errorf("peerwire: %w: %s", cluster.
 type Codec struct {
 	// Now returns the time of the node's clock, the same as that of its actors. Required.
 	Now func() invitation.Time
+	// Pool makes the decoded messages between homes. It may be nil.
+	Pool *facts.Pool
 }
 
 var _ cluster.AgedDecoder = Codec{}
@@ -96,7 +98,7 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 func (c Codec) Decode(kind cluster.Kind, data []byte) (any, error) {
 	if kind == KindHome {
 		r := newReader(data, c.Now())
-		if m := r.home(); !r.Fallback {
+		if m := r.home(c.Pool); !r.Fallback {
 			return m, nil
 		}
 	}
@@ -129,7 +131,7 @@ func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 // DecodeAged is [Codec.Decode] for a message that was written so long ago. It implements [cluster.AgedDecoder].
 func (c Codec) DecodeAged(kind cluster.Kind, data []byte, age time.Duration) (any, error) {
 	written := c.Now().Add(-age)
-	payload, err := Codec{Now: func() invitation.Time { return written }}.Decode(kind, data)
+	payload, err := Codec{Now: func() invitation.Time { return written }, Pool: c.Pool}.Decode(kind, data)
 	if err != nil {
 		return nil, err
 	}

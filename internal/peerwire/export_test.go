@@ -17,6 +17,6 @@ func (c Codec) Parse(kind cluster.Kind, data []byte) (any, error) { return c.par
 func (c Codec) Ours(m *facts.Message, data []byte) (writes, reads bool) {
 	w, r := writer{now: c.Now()}, newReader(data, c.Now())
 	w.home(m)
-	r.home()
+	r.home(c.Pool)
 	return !w.Fallback, !r.Fallback
 }

@@ -156,12 +156,9 @@ func (w *writer) recipient(field protowire.Number, r *facts.Recipient) {
 	w.End(at)
 }
 
-func (r *reader) home() *facts.Message {
-	both := &struct { // one allocation instead of two
-		facts.Message
-		sync facts.Sync
-	}{Message: facts.Message{SentAt: max(r.Now, 1)}}
-	m := &both.Message
+func (r *reader) home(pool *facts.Pool) *facts.Message {
+	m := pool.NewSync(&facts.Sync{})
+	m.SentAt = max(r.Now, 1)
 	var seen [8]bool
 	for tag := r.Next(); tag != 0; tag = r.Next() {
 		field := tag >> 3
@@ -178,13 +175,12 @@ func (r *reader) home() *facts.Message {
 		case 4<<3 | isNumber:
 			m.SentAt = r.deadline()
 		case 7<<3 | isBytes:
-			m.Sync = &both.sync
 			r.sync(m.Sync)
 		default:
 			r.Fallback = true
 		}
 	}
-	r.Fallback = r.Fallback || m.Sync == nil || m.From.Device.User == "" || m.To.Device.User == ""
+	r.Fallback = r.Fallback || !seen[7] || m.From.Device.User == "" || m.To.Device.User == ""
 	return m
 }
 

@@ -14,5 +14,5 @@
 // [Message] carries facts between nodes. The machines that exchange them are in invitation/home and cluster/directory; design:
 // docs/adr/0015-homes.md.
 //
-// All types are values: copies of [Facts] share their slices, and no function changes a slice in place.
+// [Facts] are values: copies share their slices, and no function changes a slice in place.
 package facts

@@ -161,8 +161,9 @@ func ReceiveWithoutHome(s *Step, m *facts.Message) {
 		s.sendSync(m.To, m.From, &facts.Sync{ID: m.Sync.ID, Side: invitation.Caller, Facts: f})
 	}
 	if m.Route == facts.Direct {
-		found := *m
-		found.Route, found.To.Node = facts.Lookup, s.View.Owner(m.To.Device.User)
-		s.Out = append(s.Out, Effect{Message: &found}) // with its original SentAt
+		lookup := s.Pool.NewSync(m.Sync)
+		lookup.From, lookup.Route, lookup.SentAt = m.From, facts.Lookup, m.SentAt
+		lookup.To = facts.Address{Node: s.View.Owner(m.To.Device.User), Device: m.To.Device}
+		s.Out = append(s.Out, Effect{Message: lookup})
 	}
 }

@@ -64,9 +64,9 @@ func (h *Home) register(s *Step) {
 		r.callArrived, r.retry.tries = false, 0
 	}
 	r.retry.due(s.Now, 0)
-	s.send(&facts.Message{From: h.address(s), To: s.directory(h.device.User), Register: &facts.Register{
+	s.send(h.address(s), s.directory(h.device.User), s.Pool.NewRegister(&facts.Register{
 		Place: h.place, Round: r.round, ConnectedAt: h.connectedAt, LoginAt: h.loginAt, FindCallers: callers, Busy: h.busy.OrZero(),
-	}})
+	}))
 }
 
 // receiveRegistered handles the directory's answer, or its message that the device is connected to another node.
@@ -106,9 +106,9 @@ func (h *Home) receiveRegistered(s *Step, m *facts.Registered) {
 
 // unregister informs the directory that a place has no home on this node.
 func unregister(s *Step, d facts.Device, number uint64) {
-	s.send(&facts.Message{From: facts.Address{Node: s.View.Self, Device: d}, To: s.directory(d.User), Register: &facts.Register{
+	s.send(facts.Address{Node: s.View.Self, Device: d}, s.directory(d.User), s.Pool.NewRegister(&facts.Register{
 		Place: facts.Place{Number: number, Node: s.View.Self, Lost: true, Empty: true},
-	}})
+	}))
 }
 
 // raise raises the number of this place or login above that of an earlier one. It was too low because the wall clock of this node

@@ -62,6 +62,7 @@ func TargetOf(m *facts.Message) Target {
 type Step struct {
 	Now  Time
 	View *View
+	Pool *facts.Pool // makes the messages; may be nil
 	Out  []Effect
 }
 
@@ -122,7 +123,7 @@ func (s *Step) toDevice(conn uint64, d *invitation.Down) {
 
 // notify sends a notice to a connection.
 func (s *Step) notify(conn uint64, n *invitation.Notice) {
-	m := &struct { // one allocation instead of two, as in answer and sendSync: these are most allocations of a call
+	m := &struct { // one allocation instead of two, as in answer: these are most allocations of a call
 		invitation.Down
 		notice invitation.Notice
 	}{notice: *n}
@@ -141,18 +142,13 @@ func (s *Step) answer(conn uint64, a *invitation.Answer, n *invitation.Notice) {
 	s.toDevice(conn, &m.Down)
 }
 
-func (s *Step) send(m *facts.Message) {
-	m.SentAt = s.Now
+func (s *Step) send(from, to facts.Address, m *facts.Message) {
+	m.From, m.To, m.SentAt = from, to, s.Now
 	s.Out = append(s.Out, Effect{Message: m})
 }
 
 func (s *Step) sendSync(from, to facts.Address, sync *facts.Sync) {
-	m := &struct {
-		facts.Message
-		sync facts.Sync
-	}{facts.Message{From: from, To: to}, *sync}
-	m.Sync = &m.sync
-	s.send(&m.Message)
+	s.send(from, to, s.Pool.NewSync(sync))
 }
 
 // directory returns the address of a user's entry in the directory.

@@ -117,7 +117,8 @@ func (p *Peers) Start() error {
 		}
 	}
 	router, err := cluster.NewRouter(cluster.Config{
-		Self: p.config.Self.Name(), Codec: peerwire.Codec{Now: p.config.Homes.Now}, Deliver: p.config.Receive, Link: p.link, Logger: p.config.Logger,
+		Self: p.config.Self.Name(), Deliver: p.config.Receive, Link: p.link, Logger: p.config.Logger,
+		Codec: peerwire.Codec{Now: p.config.Homes.Now, Pool: p.config.Homes.Pool()},
 	})
 	if err != nil {
 		return err
