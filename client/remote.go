@@ -12,9 +12,9 @@ import (
 type RemoteInvitation struct {
 	common
 	machine  device.Remote
-	response string
 	withheld bool // it crosses an outgoing call, so OnRemoteInvitation's function was not called at once
 	shown    bool // the function was called later
+	response string
 }
 
 func newRemote(c *Client, n *invitation.Notice) *RemoteInvitation {

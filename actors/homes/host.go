@@ -68,6 +68,7 @@ type Host struct {
 	senders     *home.Senders
 	directory   directoryParts
 	steps       sync.Pool // of *home.Step
+	connects    sync.Pool // of *connect
 	halted      chan struct{}
 	halt        sync.Once
 }
@@ -85,6 +86,7 @@ func New(options Options) *Host {
 		h.options.MoveDone = func(bool) {}
 	}
 	h.steps.New = func() any { return &home.Step{Pool: options.Pool} }
+	h.connects.New = func() any { return new(connect) }
 	self := options.Self
 	h.members = home.View{Self: self, Members: facts.Members{self}, Owner: func(invitation.User) facts.Member { return self }}
 	h.updateView()
@@ -160,7 +162,9 @@ func (h *Host) updateAll() {
 
 // Connect handles a device's authenticated connection. Messages to the device are sent through [Network].Device.
 func (h *Host) Connect(conn uint64, login *invitation.Login) error {
-	return h.homes.Tell(facts.Device{User: login.User, Name: login.Device}, &connect{conn, login, h.system.Now()})
+	m := h.connects.Get().(*connect)
+	*m = connect{conn, *login, h.system.Now()}
+	return h.homes.Tell(facts.Device{User: login.User, Name: login.Device}, m)
 }
 
 // FromDevice handles a message of a device. Messages that the device does not repeat are never refused.

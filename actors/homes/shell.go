@@ -11,7 +11,7 @@ import (
 type (
 	connect struct {
 		conn  uint64
-		login *invitation.Login
+		login invitation.Login
 		at    invitation.Time
 	}
 	deviceInput struct {
@@ -43,10 +43,14 @@ func (h *Host) step(now invitation.Time, input func(*home.Step)) {
 	h.steps.Put(s)
 }
 
-// release returns an input that was handled to the pool, if it is a message.
+// release returns an input that was handled to its pool, if it has one.
 func (h *Host) release(msg any) {
-	if m, ok := msg.(*facts.Message); ok {
+	switch m := msg.(type) {
+	case *facts.Message:
 		h.options.Pool.Release(m)
+	case *connect:
+		*m = connect{}
+		h.connects.Put(m)
 	}
 }
 
@@ -89,8 +93,7 @@ func (h *Host) rejectInvitation(m *home.ToInvitation) {
 // homeActor is the actor of a home.
 type homeActor struct {
 	host    *Host
-	machine *home.Home
-	conn    uint64
+	machine home.Home
 	timer   invitation.Time
 }
 
@@ -104,7 +107,7 @@ func (h *Host) newHome(d facts.Device, msg any) engine.Behavior {
 	if m, ok := msg.(*connect); !ok || h.stale(m) {
 		return nil
 	}
-	return &homeActor{host: h, machine: home.New(d, &h.config, h.senders)}
+	return &homeActor{host: h, machine: *home.New(d, &h.config, h.senders)}
 }
 
 // stale reports whether a login was waiting while the process was suspended: the device may have connected to another node
@@ -141,19 +144,18 @@ func (a *homeActor) Receive(c *engine.Context, msg any) {
 		l.reply <- &found
 		return
 	}
-	now, m := c.Now(), a.machine
+	now, m := c.Now(), &a.machine
 	input, moved := m.Update, m.Moving()
 	switch msg := msg.(type) {
 	case move:
-		input = func(s *home.Step) { msg.reply <- msg.may(a.conn) && m.Move(s) }
+		input = func(s *home.Step) { msg.reply <- msg.may(m.Conn()) && m.Move(s) }
 	case *connect:
 		if a.host.stale(msg) {
 			a.host.endInternal(msg.conn)
 			break
 		}
-		a.conn = msg.conn
 		wallClock := uint64(max(a.host.options.WallClock().UnixMilli(), 1))
-		input = func(s *home.Step) { m.Connect(s, wallClock, msg.conn, msg.login) }
+		input = func(s *home.Step) { m.Connect(s, wallClock, msg.conn, &msg.login) }
 	case *deviceInput:
 		input = func(s *home.Step) { m.FromDevice(s, msg.conn, &msg.up) }
 	case disconnect:
@@ -166,15 +168,15 @@ func (a *homeActor) Receive(c *engine.Context, msg any) {
 		input = func(s *home.Step) { m.Undelivered(s, msg) }
 	}
 	a.host.step(now, input)
-	a.host.release(msg)
 	if moved && !m.Moving() {
 		a.host.options.MoveDone(m.Connected())
 	}
 	if m.Done(now) {
 		c.Leave()
-		return
+	} else {
+		arm(c, &a.timer, m.Deadline(), msg)
 	}
-	arm(c, &a.timer, m.Deadline(), msg)
+	a.host.release(msg) // last, as OnPanic reads msg
 }
 
 // arm sets an actor's timer if the deadline has changed, or the timer has just expired.
@@ -186,16 +188,20 @@ func arm(c *engine.Context, timer *invitation.Time, deadline invitation.Time, ms
 }
 
 // OnPanic implements engine.Behavior.
-func (a *homeActor) OnPanic(c *engine.Context, _ any, _ []byte, _ any) {
+func (a *homeActor) OnPanic(c *engine.Context, _ any, _ []byte, msg any) {
 	a.machine.RemoveOutgoing()
-	a.host.endInternal(a.conn)
+	conn := a.machine.Conn()
+	if m, ok := msg.(*connect); ok {
+		conn = m.conn
+	}
+	a.host.endInternal(conn)
 	c.Leave()
 }
 
 // invitationActor is the actor of an invitation.
 type invitationActor struct {
 	host     *Host
-	machine  *home.Invitation
+	machine  home.Invitation
 	conn     uint64 // the connection of the caller's device
 	timer    invitation.Time
 	reported reported
@@ -207,7 +213,7 @@ func (h *Host) newInvitation(id invitation.ID, msg any) engine.Behavior {
 		return nil
 	}
 	now := h.Now()
-	return &invitationActor{host: h, machine: home.NewInvitation(now, id, &h.config), reported: reported{sent: now}}
+	return &invitationActor{host: h, machine: *home.NewInvitation(now, id, &h.config), reported: reported{sent: now}}
 }
 
 // noInvitation handles messages to an invitation that does not exist here.
@@ -228,7 +234,7 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 		l.reply <- &Invitation{a.machine.Summary(), a.reported.sent, a.reported.reached}
 		return
 	}
-	now, m := c.Now(), a.machine
+	now, m := c.Now(), &a.machine
 	input := m.Update
 	switch msg := msg.(type) {
 	case *home.ToInvitation:
@@ -245,13 +251,13 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 		input(s)
 		a.observe(now) // before the effects are carried out
 	})
-	a.host.release(msg)
 	if m.Done() {
 		a.reportRemoval(now)
 		c.Leave()
-		return
+	} else {
+		arm(c, &a.timer, invitation.Earliest(m.Deadline(), a.answerDeadline(now)), msg)
 	}
-	arm(c, &a.timer, invitation.Earliest(m.Deadline(), a.answerDeadline(now)), msg)
+	a.host.release(msg)
 }
 
 // OnPanic implements engine.Behavior.

@@ -11,7 +11,7 @@ import (
 // offer forwards a message of an invitation to all devices of the user, and stores the caller.
 func (r *request) offer() {
 	sync, e := *r.in.Sync, r.entry
-	if c := e.caller(sync.ID); c != nil && c.place.Number > sync.Facts.Caller.Number {
+	if c := e.caller(sync.ID); c != nil && c.number > sync.Facts.Caller.Number {
 		return // the message comes from an earlier home of the caller
 	}
 	places := facts.Facts{Recipients: r.recipients()}
@@ -104,7 +104,7 @@ func (r *request) remember(online bool) (full bool) {
 		e.add(c)
 	}
 	t := &sync.Facts.Invite.Timers
-	c.home, c.place, c.waiting = r.in.From, sync.Facts.Caller, waits
+	c.home, c.number, c.waiting = r.in.From, sync.Facts.Caller.Number, waits
 	c.until = r.now.Add(t.NoResponse + t.Expire + t.AcceptWindow + t.Grace)
 	e.setCounts(c, waits)
 	return false

@@ -46,10 +46,10 @@ func (r *request) register() {
 	}
 	d.registeredAt = r.now
 	switch {
-	case in.Place.Node == d.earlier.Node:
-		d.earlier = facts.Place{}
-	case newer && before.Node != d.place.Node && !before.Empty:
-		d.earlier = before
+	case d.earlier != nil && in.Place.Node == d.earlier.Node:
+		d.earlier = nil
+	case newer && before != (facts.Place{}) && before.Node != d.place.Node && !before.Empty:
+		d.earlier = new(before)
 	}
 	if in.Round == 0 {
 		return
@@ -62,8 +62,8 @@ func (r *request) register() {
 		return
 	}
 	round := in.Round
-	if r.members.Has(d.earlier.Node) {
-		moved := device{name: d.name, place: d.earlier}
+	if d.earlier != nil && r.members.Has(d.earlier.Node) {
+		moved := device{name: d.name, place: *d.earlier}
 		r.sendHome(&moved, facts.Registered{Place: d.place})
 		displaces = true
 	}

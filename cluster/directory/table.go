@@ -50,7 +50,7 @@ type entry struct {
 type device struct {
 	name         invitation.Device
 	place        facts.Place
-	earlier      facts.Place // the place of the previous home, which has not reported its end yet
+	earlier      *facts.Place // the place of the previous home, which has not reported its end yet; nil: none
 	connectedAt  Time
 	loginAt      Time // 0: unknown
 	registeredAt Time
@@ -62,7 +62,7 @@ type device struct {
 type caller struct {
 	id      invitation.ID
 	home    facts.Address
-	place   facts.Place
+	number  uint64 // of the caller's place
 	until   Time
 	waiting bool // no device was connected at its last offer
 

@@ -37,10 +37,10 @@ type Home struct {
 
 	incoming    []*incoming // copies of invitations to the user, by id
 	incomingDue Time        // the earliest deadline of incoming; 0: none
-	unanswered  int         // how many of incoming, by weight, the device was shown and has not answered
 	view        *View       // the view at the last update of all incoming; nil: all need an update
 	outgoing    []outgoing  // the invitations that the device has sent, by id
-	live        int         // how many of outgoing have not ended; part of senders
+	live        int32       // how many of outgoing have not ended; part of senders
+	unanswered  int32       // how many of incoming, by weight, the device was shown and has not answered
 	tombstones  *tombstones // nil: none
 	lastGroup   *group      // of the last send that counted for the rate; nil: it had none
 }
@@ -236,9 +236,9 @@ func (h *Home) RemoveOutgoing() {
 }
 
 // addLive counts live outgoing invitations for the user's limits.
-func (h *Home) addLive(n int) {
+func (h *Home) addLive(n int32) {
 	h.live += n
-	h.senders.addLive(h.device.User, n)
+	h.senders.addLive(h.device.User, int(n))
 }
 
 // Update does what is due. Call it at Deadline, and when the members have changed.
@@ -355,6 +355,9 @@ func (h *Home) Done(now Time) bool {
 
 // agent reports whether this home serves a request of the API: it is not in the directory and gets no calls.
 func (h *Home) agent() bool { return h.device.Name == invitation.Agent }
+
+// Conn returns the device's last connection, even if that has ended.
+func (h *Home) Conn() uint64 { return h.conn }
 
 // connection returns the device's connection, 0 if it has none.
 func (h *Home) connection() uint64 {

@@ -21,8 +21,8 @@ type incoming struct {
 	endedAt      Time // when it ended for this device
 	settled      bool
 	closed       bool
-	due          Time // when to call update; 0: never
-	unanswered   int  // this copy's part of Home.unanswered
+	due          Time  // when to call update; 0: never
+	unanswered   int32 // this copy's part of Home.unanswered
 
 	offeredAt  Time            // when the last offer was sent that allows to show it
 	reported   facts.Recipient // what was sent to the invitation last

@@ -106,7 +106,7 @@ func (c *incoming) show(s *Step) {
 			h.queued = true
 			return
 		}
-		c.unanswered = 1 + len(n.Content)/contentUnit
+		c.unanswered = int32(1 + len(n.Content)/contentUnit)
 		h.unanswered += c.unanswered
 	}
 	c.display.show(s, conn, &n)

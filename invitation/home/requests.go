@@ -128,7 +128,7 @@ func (h *Home) checkSend(now Time, call *invitation.Call) invitation.Answer {
 		return invitation.Answer{Error: invitation.InvalidArgument}
 	}
 	resumes := call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle // the first send was counted, maybe by another node
-	if h.live >= h.config.MaxOutgoing || !resumes && h.senders.live(h.device.User) >= h.config.MaxOutgoing || !h.canAddOutgoing() {
+	if int(h.live) >= h.config.MaxOutgoing || !resumes && h.senders.live(h.device.User) >= h.config.MaxOutgoing || !h.canAddOutgoing() {
 		return invitation.Answer{Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.OutgoingLimit}}
 	}
 	if resumes {
