@@ -107,34 +107,35 @@ type Client struct {
 	finalReports *finalReports
 
 	// Requests (request.go).
-	requestID      uint64
-	pending        index[uint64, pending]
-	freeWaiters    *waiter // waiters for reuse
-	timer          *time.Timer
-	timerAt        time.Duration // when the timer fires, if armed
-	fastRetryUntil time.Duration // until then the retry interval does not double
-	auditAt        time.Duration // when to query the invitations that await a notice; 0: never
-	checkAt        time.Duration // the earliest checkAt of an invitation; 0: none
+	requestID   uint64
+	pending     index[uint64, pending]
+	freeWaiters *waiter // waiters for reuse
+	timer       *time.Timer
+	timerAt     time.Duration // when the timer fires, if armed
+	checkAt     time.Duration // the earliest checkAt of an invitation; 0: none
 
 	// Events (event.go).
 	onRemote func(*RemoteInvitation)
 	onEvent  func(Event)
-	joined   func(*RemoteInvitation, *LocalInvitation)
-	channel  chan Event
 	events   *batch[Event] // queued; nil: none
 }
 
-// lazyState is what a client needs only while it connects, is away, ends, or a method waits for it.
+// lazyState is what a client needs only to reconnect, to end, while a method waits for it, or for optional features.
 type lazyState struct {
-	cancelConnect context.CancelFunc // cancels the reconnecting, or the wait between two attempts of Login
-	failures      uint32             // failed attempts to connect in a row
-	gaveUpAt      time.Duration      // when an attempt to connect was abandoned; 0: never
-	forgetAt      time.Duration      // when to give up on live invitations; 0: never
-	unsentReports *reportQueue       // reports to send (recover.go)
-	stale         *connection        // to be closed when the mutex is released
-	progress      chan struct{}      // closed when something changes that Logout or Presence waits for
-	closed        chan struct{}      // closed by Close
-	busy          *busy              // what SetBusy set (busy.go); nil: not called
+	cancelConnect  context.CancelFunc // cancels the reconnecting, or the wait between two attempts of Login
+	failures       uint32             // failed attempts to connect in a row
+	gaveUpAt       time.Duration      // when an attempt to connect was abandoned; 0: never
+	forgetAt       time.Duration      // when to give up on live invitations; 0: never
+	unsentReports  *reportQueue       // reports to send (recover.go)
+	stale          *connection        // to be closed when the mutex is released
+	progress       chan struct{}      // closed when something changes that Logout or Presence waits for
+	closed         chan struct{}      // closed by Close
+	busy           *busy              // what SetBusy set (busy.go); nil: not called
+	fastRetryUntil time.Duration      // until then the retry interval does not double
+	auditAt        time.Duration      // when to query the invitations that await a notice; 0: never
+	channel        chan Event         // see Events
+
+	joined func(*RemoteInvitation, *LocalInvitation) // see JoinCrossing
 }
 
 // emptyLazyState is what readLazy returns for a client without a lazyState. It is never written.
@@ -159,7 +160,8 @@ func (c *Client) writeLazy() *lazyState {
 // freeLazy frees the lazy state if it is all zero.
 func (c *Client) freeLazy() {
 	if r := c.readLazy(); r.cancelConnect == nil && r.failures == 0 && r.gaveUpAt == 0 && r.forgetAt == 0 && r.unsentReports == nil &&
-		r.stale == nil && r.progress == nil && r.closed == nil && r.busy == nil {
+		r.stale == nil && r.progress == nil && r.closed == nil && r.busy == nil &&
+		r.fastRetryUntil == 0 && r.auditAt == 0 && r.channel == nil && r.joined == nil {
 		c.lazy = nil
 	}
 }
@@ -252,13 +254,14 @@ func (c *Client) OnEvent(f func(Event)) {
 func (c *Client) Events() <-chan Event {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.channel == nil {
-		c.channel = make(chan Event, 16)
+	r := c.writeLazy()
+	if r.channel == nil {
+		r.channel = make(chan Event, 16)
 		if c.phase == closed && !c.delivering {
-			close(c.channel)
+			close(r.channel)
 		}
 	}
-	return c.channel
+	return r.channel
 }
 
 // Query asks the node for the state of an invitation that this user sent or was sent. The client

@@ -240,7 +240,7 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	c.reportAll = w.Tell
 	c.sendQueuedReports(reportBurst)
 	if c.pending.len()+c.live.n > 0 {
-		c.fastRetryUntil = c.now() + fastRetryTime
+		c.writeLazy().fastRetryUntil = c.now() + fastRetryTime
 	}
 	for _, p := range c.sortedPending() {
 		if p.call.Resumed != nil {
@@ -299,7 +299,7 @@ func (c *Client) loseConnection(conn *connection, err error) {
 func (c *Client) startReconnect(end EndError) {
 	r := c.writeLazy()
 	ctx, stop := context.WithCancel(context.Background())
-	c.phase, c.auditAt, r.cancelConnect = away, 0, stop
+	c.phase, r.auditAt, r.cancelConnect = away, 0, stop
 	if r.forgetAt == 0 {
 		r.forgetAt = c.now() + c.options.Linger
 	}

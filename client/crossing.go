@@ -23,12 +23,12 @@ const crossingTime = 2 * time.Second
 func (c *Client) JoinCrossing(joined func(call *RemoteInvitation, own *LocalInvitation)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.joined = joined
+	c.writeLazy().joined = joined
 }
 
 // findCrossing looks for a call that crosses inv, which has just begun: one with the same peer in the other direction.
 func (c *Client) findCrossing(inv *common) {
-	if c.joined == nil || inv.local != nil && inv.local.group != nil { // group calls are not joined: other callees ring, too
+	if c.readLazy().joined == nil || inv.local != nil && inv.local.group != nil { // group calls are not joined: other callees ring, too
 		return
 	}
 	for other := c.live.first; other != nil; other = other.next {

@@ -158,9 +158,9 @@ func (c *Client) deliver() {
 		eventBatches.put(batch)
 	}
 	c.undelivered, c.delivering = 0, false
-	if c.phase == closed && c.channel != nil {
-		close(c.channel)
-		c.channel = nil
+	if c.phase == closed && c.readLazy().channel != nil {
+		close(c.lazy.channel)
+		c.lazy.channel = nil
 	}
 	c.mu.Unlock()
 }
@@ -173,7 +173,7 @@ func (c *Client) handlers(ev Event) (on func(Event), onRemote func(*RemoteInvita
 	case ev.Kind == crossingShown:
 		return nil, c.onRemote, nil, nil
 	case ev.Kind == crossingJoined:
-		if joined := c.joined; joined != nil {
+		if joined := c.readLazy().joined; joined != nil {
 			on = func(ev Event) { joined(ev.Remote, ev.Local) }
 		}
 		return on, nil, nil, nil
@@ -188,7 +188,7 @@ func (c *Client) handlers(ev Event) (on func(Event), onRemote func(*RemoteInvita
 	if ev.Kind == RemoteInvitationReceived && !ev.Remote.withheld {
 		onRemote = c.onRemote
 	}
-	return on, onRemote, c.onEvent, c.channel
+	return on, onRemote, c.onEvent, c.readLazy().channel
 }
 
 func (c *Client) fire(ev Event, on func(Event), onRemote func(*RemoteInvitation), onEvent func(Event), channel chan Event) {

@@ -140,7 +140,7 @@ func (c *Client) receiveOffer(n *invitation.Notice) {
 
 // listening reports whether the application receives incoming invitations.
 func (c *Client) listening() bool {
-	return c.onRemote != nil || c.onEvent != nil || c.channel != nil
+	return c.onRemote != nil || c.onEvent != nil || c.readLazy().channel != nil
 }
 
 // receiveUnknownLocal handles a notice of an invitation that this device sent and the client does not know: an earlier

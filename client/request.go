@@ -120,7 +120,7 @@ func (p *pending) maybeReceived() *LocalInvitation {
 func (c *Client) sendRequest(p *pending) {
 	p.retryCode = invitation.OK
 	p.sentAt, p.retryAt = c.now(), c.now()+p.interval
-	if c.now() >= c.fastRetryUntil { // until then the node may still be recovering
+	if c.now() >= c.readLazy().fastRetryUntil { // until then the node may still be recovering
 		p.interval = min(2*p.interval, maxRetryInterval)
 	}
 	call := p.resumedCall
@@ -253,11 +253,11 @@ func (c *Client) onTimer() {
 		if t := c.readLazy().unsentReports; t != nil {
 			c.armTimer(t.nextAt)
 		}
-		if c.auditAt != 0 && now >= c.auditAt {
+		if at := c.readLazy().auditAt; at != 0 && now >= at {
 			c.audit()
 		}
-		if c.auditAt != 0 {
-			c.armTimer(c.auditAt)
+		if at := c.readLazy().auditAt; at != 0 {
+			c.armTimer(at)
 		}
 		if c.checkAt != 0 && now >= c.checkAt {
 			c.runChecks(now)
@@ -324,15 +324,16 @@ const auditAfter = 2 * time.Second
 
 // scheduleAudit schedules a query for the invitations that await a notice.
 func (c *Client) scheduleAudit() {
-	if c.auditAt == 0 {
-		c.auditAt = c.now() + auditAfter
-		c.armTimer(c.auditAt)
+	if r := c.writeLazy(); r.auditAt == 0 {
+		r.auditAt = c.now() + auditAfter
+		c.armTimer(r.auditAt)
 	}
 }
 
 // audit queries the live invitations that await a notice: if the node has lost one, no notice ends it.
 func (c *Client) audit() {
-	c.auditAt = 0
+	c.writeLazy().auditAt = 0
+	c.freeLazy()
 	for inv := c.live.first; inv != nil; inv = inv.next {
 		if inv.awaitsNotice && !inv.id().IsZero() {
 			c.queryState(inv)

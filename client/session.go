@@ -191,8 +191,8 @@ func (c *Client) Close() error {
 	if ended := c.readLazy().closed; ended != nil {
 		close(ended)
 	}
-	if c.channel != nil && !c.delivering {
-		close(c.channel)
+	if c.readLazy().channel != nil && !c.delivering {
+		close(c.lazy.channel)
 	}
 	c.signalProgress()
 	return nil
@@ -234,12 +234,8 @@ func (c *Client) endSession(cause error) {
 	}
 	c.disconnect()
 	c.phase, c.loggingOut, c.logoutSent, c.canResume = idle, false, false, false
-	if c.readLazy().busy != nil {
-		c.lazy.busy = nil
-	}
-	c.auditAt = 0
-	if c.readLazy().forgetAt != 0 {
-		c.lazy.forgetAt = 0
+	if r := c.lazy; r != nil {
+		r.busy, r.auditAt, r.forgetAt = nil, 0, 0
 	}
 	over := fmt.Errorf("%w: the session is over: %w", ErrNotLoggedIn, cause)
 	c.endAll(over, endAbandoned(reason))
