@@ -3,6 +3,7 @@ package homes
 import (
 	"hash/maphash"
 	"sync"
+	"time"
 
 	"github.com/ringfleet/ringfleet/cluster/directory"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -98,7 +99,23 @@ func (d *directoryParts) membersChanged() {
 
 func (d *directoryParts) started() { d.each((*directory.Table).ClusterStarted) }
 
+// expirePause is the time between two batches of expire. Without it, calls on a node with millions of users would wait for the
+// locks for tens of milliseconds.
+const expirePause = time.Millisecond
+
+// expire removes the entries that were not renewed.
 func (d *directoryParts) expire() {
-	now := d.host.Now()
-	d.each(func(t *directory.Table) { t.Expire(now) })
+	for i := range d.parts {
+		p := &d.parts[i]
+		p.mu.Lock()
+		p.table.ExpireInBatches(d.host.Now(), func() {
+			p.mu.Unlock()
+			defer p.mu.Lock()
+			select {
+			case <-time.After(expirePause):
+			case <-d.host.halted:
+			}
+		})
+		p.mu.Unlock()
+	}
 }

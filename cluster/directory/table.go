@@ -110,12 +110,23 @@ func (t *Table) Places(u invitation.User) []facts.Recipient {
 }
 
 // Expire removes entries that were not renewed in time. Call it about once a minute. O(users).
-func (t *Table) Expire(now Time) {
+func (t *Table) Expire(now Time) { t.ExpireInBatches(now, func() {}) }
+
+// expireBatch is how many users ExpireInBatches checks between two pauses.
+const expireBatch = 256
+
+// ExpireInBatches is [Table.Expire] for a table that others wait for: it calls pause after each batch of users. The table may be
+// used during pause.
+func (t *Table) ExpireInBatches(now Time, pause func()) {
+	checked := 0
 	for u, e := range t.users {
 		e.devices = slices.DeleteFunc(e.devices, func(d device) bool { return d.registeredAt.Add(placeKept) <= now })
 		e.sweep(now)
 		if len(e.devices)+len(e.callers) == 0 {
 			delete(t.users, u)
+		}
+		if checked++; checked%expireBatch == 0 {
+			pause()
 		}
 	}
 }
