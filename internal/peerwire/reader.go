@@ -35,9 +35,5 @@ func (r *reader) id() invitation.ID {
 	return id
 }
 
-func (r *reader) inner(before bool) reader { return reader{r.Inner(before)} }
-
-func (r *reader) done(inner *reader) { r.Done(&inner.Reader) }
-
 // duration decodes a duration in microseconds.
 func (r *reader) duration() time.Duration { return duration(int64(r.Number())) }

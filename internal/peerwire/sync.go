@@ -191,108 +191,108 @@ func (r *reader) deadline() invitation.Time {
 }
 
 func (r *reader) address(a *facts.Address) {
-	m := r.inner(false)
-	for tag := m.Next(); tag != 0; tag = m.Next() {
+	outer := r.Enter(false)
+	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isBytes:
-			m.node(&a.Node)
+			r.node(&a.Node)
 		case 2<<3 | isBytes:
-			m.device(&a.Device)
+			r.device(&a.Device)
 		default:
-			m.Fallback = true
+			r.Fallback = true
 		}
 	}
-	r.done(&m)
+	r.Leave(outer)
 }
 
 func (r *reader) node(n *facts.Member) {
-	m, name, start := r.inner(*n != facts.Member{}), "", uint64(0)
-	encoded, known := m.Rest(), false
+	outer, name, start := r.Enter(*n != facts.Member{}), "", uint64(0)
+	encoded, known := r.Rest(), false
 	if *n, known = decodedMembers.all()[string(encoded)]; known {
-		r.done(&m)
+		r.Leave(outer)
 		return
 	}
-	for tag := m.Next(); tag != 0; tag = m.Next() {
+	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isBytes:
-			name = m.Text()
+			name = r.Text()
 		case 2<<3 | isNumber:
-			start = m.Number()
+			start = r.Number()
 		default:
-			m.Fallback = true
+			r.Fallback = true
 		}
 	}
 	*n = facts.NewMember(name, start)
-	if !m.Fallback {
+	if !r.Fallback {
 		decodedMembers.add(string(encoded), *n)
 	}
-	r.done(&m)
+	r.Leave(outer)
 }
 
 func (r *reader) device(d *facts.Device) {
-	m := r.inner(*d != facts.Device{})
-	for tag := m.Next(); tag != 0; tag = m.Next() {
+	outer := r.Enter(*d != facts.Device{})
+	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isBytes:
-			d.User = invitation.User(m.Text())
+			d.User = invitation.User(r.Text())
 		case 2<<3 | isBytes:
-			d.Name = invitation.Device(m.Text())
+			d.Name = invitation.Device(r.Text())
 		default:
-			m.Fallback = true
+			r.Fallback = true
 		}
 	}
-	r.done(&m)
+	r.Leave(outer)
 }
 
 func (r *reader) place(p *facts.Place) {
-	m := r.inner(*p != facts.Place{})
-	for tag := m.Next(); tag != 0; tag = m.Next() {
+	outer := r.Enter(*p != facts.Place{})
+	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isNumber:
-			p.Number = m.Number()
+			p.Number = r.Number()
 		case 2<<3 | isBytes:
-			m.node(&p.Node)
+			r.node(&p.Node)
 		case 3<<3 | isNumber:
-			p.Lost = m.Flag()
+			p.Lost = r.Flag()
 		case 4<<3 | isNumber:
-			p.Empty = m.Flag()
+			p.Empty = r.Flag()
 		default:
-			m.Fallback = true
+			r.Fallback = true
 		}
 	}
-	r.done(&m)
+	r.Leave(outer)
 }
 
 func (r *reader) sync(s *facts.Sync) {
 	known := false
-	m := r.inner(false)
-	for tag := m.Next(); tag != 0; tag = m.Next() {
+	outer := r.Enter(false)
+	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isBytes:
-			s.ID = m.id()
+			s.ID = r.id()
 		case 2<<3 | isNumber:
-			s.Side = invitation.Side(m.Below(uint64(invitation.Callee) + 1))
+			s.Side = invitation.Side(r.Below(uint64(invitation.Callee) + 1))
 		case 3<<3 | isBytes:
-			f := m.inner(known)
-			f.facts(&s.Facts)
-			m.done(&f)
+			end := r.Enter(known)
+			r.facts(&s.Facts)
+			r.Leave(end)
 			known = true
 		case 4<<3 | isNumber:
-			s.WantReply = m.Flag()
+			s.WantReply = r.Flag()
 		case 5<<3 | isNumber:
-			s.Ring = m.Flag()
+			s.Ring = r.Flag()
 		case 6<<3 | isNumber:
-			s.Settled = m.Flag()
+			s.Settled = r.Flag()
 		case 7<<3 | isNumber:
-			s.CalleeOffline = m.Flag()
+			s.CalleeOffline = r.Flag()
 		case 8<<3 | isNumber:
-			s.CalleeFull = m.Flag()
+			s.CalleeFull = r.Flag()
 		default:
-			m.Fallback = true
+			r.Fallback = true
 		}
 	}
-	m.Fallback = m.Fallback || s.ID.IsZero() || s.Side == 0
-	r.done(&m)
+	r.Fallback = r.Fallback || s.ID.IsZero() || s.Side == 0
+	r.Leave(outer)
 }
 
 func (r *reader) facts(f *facts.Facts) {
@@ -325,53 +325,53 @@ func (r *reader) facts(f *facts.Facts) {
 // recipient decodes a recipient. Recipients must be in ascending order.
 func (r *reader) recipient(f *facts.Facts) {
 	var next facts.Recipient
-	m := r.inner(false)
-	for tag := m.Next(); tag != 0; tag = m.Next() {
+	outer := r.Enter(false)
+	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isBytes:
-			next.Name = invitation.Device(m.Text())
+			next.Name = invitation.Device(r.Text())
 		case 2<<3 | isBytes:
-			m.place(&next.Place)
+			r.place(&next.Place)
 		case 3<<3 | isNumber:
-			next.Seen = m.Flag()
+			next.Seen = r.Flag()
 		case 4<<3 | isNumber:
-			next.Reply = invitation.Request(m.Below(invitation.Requests))
+			next.Reply = invitation.Request(r.Below(invitation.Requests))
 		case 5<<3 | isBytes:
-			next.Response = m.Raw()
+			next.Response = r.Raw()
 		case 6<<3 | isNumber:
-			next.End = invitation.RemoteState(m.Below(invitation.RemoteStates))
+			next.End = invitation.RemoteState(r.Below(invitation.RemoteStates))
 		case 7<<3 | isNumber:
-			next.Skipped = m.Flag()
+			next.Skipped = r.Flag()
 		case 8<<3 | isNumber:
-			next.Full = m.Flag()
+			next.Full = r.Flag()
 		case 9<<3 | isNumber:
-			next.HomeReason = invitation.Reason(m.Below(1 << 8))
+			next.HomeReason = invitation.Reason(r.Below(1 << 8))
 		default:
-			m.Fallback = true
+			r.Fallback = true
 		}
 	}
-	r.done(&m)
+	r.Leave(outer)
 	r.Fallback = r.Fallback || len(f.Recipients) > 0 && f.Recipients[len(f.Recipients)-1].Name >= next.Name
 	f.Recipients = append(f.Recipients, next)
 }
 
 func (r *reader) decision(d *facts.Decision) {
-	m := r.inner(*d != facts.Decision{})
-	for tag := m.Next(); tag != 0; tag = m.Next() {
+	outer := r.Enter(*d != facts.Decision{})
+	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isNumber:
-			d.Number = m.Number()
+			d.Number = r.Number()
 		case 2<<3 | isBytes:
-			d.Answerer = invitation.Device(m.Text())
+			d.Answerer = invitation.Device(r.Text())
 		case 3<<3 | isNumber:
-			d.Outcome = invitation.Outcome(m.Below(invitation.Outcomes))
+			d.Outcome = invitation.Outcome(r.Below(invitation.Outcomes))
 		case 4<<3 | isNumber:
-			d.Reason = invitation.Reason(m.Below(1 << 8))
+			d.Reason = invitation.Reason(r.Below(1 << 8))
 		case 5<<3 | isNumber:
-			d.GaveUp = m.Flag()
+			d.GaveUp = r.Flag()
 		default:
-			m.Fallback = true
+			r.Fallback = true
 		}
 	}
-	r.done(&m)
+	r.Leave(outer)
 }

@@ -105,52 +105,52 @@ func (w *writer) duration(field protowire.Number, d time.Duration) {
 }
 
 func (r *reader) terms(t *invitation.Terms, before bool) {
-	m := r.inner(before)
-	for tag := m.Next(); tag != 0; tag = m.Next() {
+	outer := r.Enter(before)
+	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isBytes:
-			t.ID = m.id()
+			t.ID = r.id()
 		case 2<<3 | isBytes:
-			t.Caller = invitation.User(m.Text())
+			t.Caller = invitation.User(r.Text())
 		case 3<<3 | isBytes:
-			t.Device = invitation.Device(m.Text())
+			t.Device = invitation.Device(r.Text())
 		case 4<<3 | isBytes:
-			t.Callee = invitation.User(m.Text())
+			t.Callee = invitation.User(r.Text())
 		case 5<<3 | isBytes:
-			t.Content = m.Text()
+			t.Content = r.Text()
 		case 6<<3 | isBytes:
-			t.ChannelID = m.Text()
+			t.ChannelID = r.Text()
 		case 7<<3 | isBytes:
-			m.timers(&t.Timers)
+			r.timers(&t.Timers)
 		case 8<<3 | isBytes:
-			t.Group = m.Text()
+			t.Group = r.Text()
 		case 9<<3 | isNumber:
-			t.Important = m.Number() != 0
+			t.Important = r.Number() != 0
 		default:
-			m.Fallback = true
+			r.Fallback = true
 		}
 	}
-	m.Fallback = m.Fallback || t.ID.IsZero()
-	r.done(&m)
+	r.Fallback = r.Fallback || t.ID.IsZero()
+	r.Leave(outer)
 }
 
 func (r *reader) timers(t *invitation.Timers) {
-	m := r.inner(*t != invitation.Timers{})
-	for tag := m.Next(); tag != 0; tag = m.Next() {
+	outer := r.Enter(*t != invitation.Timers{})
+	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isNumber:
-			t.NoResponse = m.duration()
+			t.NoResponse = r.duration()
 		case 2<<3 | isNumber:
-			t.Expire = m.duration()
+			t.Expire = r.duration()
 		case 3<<3 | isNumber:
-			t.AcceptWindow = m.duration()
+			t.AcceptWindow = r.duration()
 		case 4<<3 | isNumber:
-			t.Grace = m.duration()
+			t.Grace = r.duration()
 		case 5<<3 | isNumber:
-			t.Linger = m.duration()
+			t.Linger = r.duration()
 		default:
-			m.Fallback = true
+			r.Fallback = true
 		}
 	}
-	r.done(&m)
+	r.Leave(outer)
 }

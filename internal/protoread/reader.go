@@ -108,13 +108,14 @@ func (r *Reader) Text() string {
 	return s
 }
 
-// Inner returns a reader of a nested message, and skips that message. before reports whether the field was present before: the two
+// Enter limits the reader to a nested message. Pass the result to Leave. before reports whether the field was present before: the two
 // would have to be merged.
-func (r *Reader) Inner(before bool) Reader {
+func (r *Reader) Enter(before bool) (outerEnd int) {
+	outerEnd = len(r.data)
 	begin, end := r.span()
-	r.Fallback = r.Fallback || before
-	return Reader{data: r.data[:end], at: begin, string: r.string, Fallback: r.Fallback, Now: r.Now}
+	r.data, r.at, r.Fallback = r.data[:end], begin, r.Fallback || before
+	return outerEnd
 }
 
-// Done adopts Fallback of a nested reader that has reached its end.
-func (r *Reader) Done(inner *Reader) { r.Fallback = r.Fallback || inner.Fallback }
+// Leave skips the rest of a nested message, and continues with the outer one.
+func (r *Reader) Leave(outerEnd int) { r.at, r.data = len(r.data), r.data[:outerEnd] }

@@ -2,6 +2,7 @@
 package protowrite
 
 import (
+	"encoding/binary"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -22,7 +23,16 @@ func (w *Writer) Number(field protowire.Number, n uint64) {
 
 // Always encodes a number, even 0.
 func (w *Writer) Always(field protowire.Number, n uint64) {
-	w.Bytes = protowire.AppendVarint(protowire.AppendTag(w.Bytes, field, protowire.VarintType), n)
+	w.tagged(protowire.EncodeTag(field, protowire.VarintType), n)
+}
+
+// tagged appends a tag and the number or length that follows it.
+func (w *Writer) tagged(tag, n uint64) {
+	if tag|n < 0x80 { // nearly always
+		w.Bytes = append(w.Bytes, byte(tag), byte(n))
+		return
+	}
+	w.Bytes = binary.AppendUvarint(binary.AppendUvarint(w.Bytes, tag), n)
 }
 
 // Flag encodes a bool.
@@ -35,7 +45,8 @@ func (w *Writer) Flag(field protowire.Number, set bool) {
 // Raw encodes a field of bytes.
 func (w *Writer) Raw(field protowire.Number, s string) {
 	if s != "" {
-		w.Bytes = protowire.AppendString(protowire.AppendTag(w.Bytes, field, protowire.BytesType), s)
+		w.tagged(protowire.EncodeTag(field, protowire.BytesType), uint64(len(s)))
+		w.Bytes = append(w.Bytes, s...)
 	}
 }
 
@@ -47,16 +58,19 @@ func (w *Writer) Text(field protowire.Number, s string) {
 
 // Begin starts a nested message, which is encoded even if it is empty. Pass the result to End.
 func (w *Writer) Begin(field protowire.Number) (at int) {
-	w.Bytes = append(protowire.AppendTag(w.Bytes, field, protowire.BytesType), 0)
+	w.tagged(protowire.EncodeTag(field, protowire.BytesType), 0)
 	return len(w.Bytes)
 }
 
 // End ends a nested message: it writes the length, for which Begin has reserved one byte.
 func (w *Writer) End(at int) {
 	size := len(w.Bytes) - at
-	if more := protowire.SizeVarint(uint64(size)) - 1; more > 0 {
-		w.Bytes = append(w.Bytes, make([]byte, more)...)
-		copy(w.Bytes[at+more:], w.Bytes[at:at+size])
+	if size < 0x80 {
+		w.Bytes[at-1] = byte(size)
+		return
 	}
+	more := protowire.SizeVarint(uint64(size)) - 1
+	w.Bytes = append(w.Bytes, make([]byte, more)...)
+	copy(w.Bytes[at+more:], w.Bytes[at:at+size])
 	protowire.AppendVarint(w.Bytes[:at-1], uint64(size))
 }

@@ -15,23 +15,24 @@ const (
 
 // decodeQuickly decodes the most frequent frames. For the others ok is false, and the caller uses [decodeUp].
 func decodeQuickly(data []byte) (frame ClientFrame, ok bool) {
-	f := protoread.New(data, "")
-	tag := f.Next()
+	r := reader{protoread.New(data, "")}
+	tag := r.Next()
 	if tag&7 != isBytes {
 		return ClientFrame{}, false
 	}
-	body := reader{f.Inner(false)}
+	outer := r.Enter(false)
 	switch tag >> 3 {
 	case 2:
-		frame.Up.Call = body.call(invitation.Send)
+		frame.Up.Call = r.call(invitation.Send)
 	case 4:
-		frame.Up.Call = body.call(invitation.Accept)
+		frame.Up.Call = r.call(invitation.Accept)
 	case 7:
-		frame.Up.Word = body.word()
+		frame.Up.Word = r.word()
 	default:
 		return ClientFrame{}, false
 	}
-	return frame, !body.Fallback && f.Next() == 0 && !f.Fallback
+	r.Leave(outer)
+	return frame, r.Next() == 0 && !r.Fallback
 }
 
 // id reads the id of an invitation.
@@ -80,34 +81,36 @@ func (r *reader) word() *invitation.Word {
 			r.Fallback = true
 			continue
 		}
-		inner := r.Inner(false)
+		outer := r.Enter(false)
 		switch tag >> 3 {
 		case 2:
 			w.Side, w.Kind = invitation.Callee, invitation.WordSeen
 		case 3:
 			w.Side, w.Kind = invitation.Caller, invitation.WordConfirmed
-			if inner.Next() == 1<<3|isBytes {
-				w.Named = invitation.Device(inner.Text())
+			if r.Next() == 1<<3|isBytes {
+				w.Named = invitation.Device(r.Text())
 			}
-			inner.Fallback = inner.Fallback || !w.Named.Valid()
+			r.Fallback = r.Fallback || !w.Named.Valid()
 		case 4:
-			w.Side, w.Kind, w.Local = invitation.Caller, invitation.WordDone, invitation.LocalState(state(&inner, invitation.LocalStates))
-			inner.Fallback = inner.Fallback || !w.Local.Terminal()
+			w.Side, w.Kind, w.Local = invitation.Caller, invitation.WordDone, invitation.LocalState(r.state(invitation.LocalStates))
+			r.Fallback = r.Fallback || !w.Local.Terminal()
 		case 5:
-			w.Side, w.Kind, w.Remote = invitation.Callee, invitation.WordDone, invitation.RemoteState(state(&inner, invitation.RemoteStates))
-			inner.Fallback = inner.Fallback || !w.Remote.Terminal()
+			w.Side, w.Kind, w.Remote = invitation.Callee, invitation.WordDone, invitation.RemoteState(r.state(invitation.RemoteStates))
+			r.Fallback = r.Fallback || !w.Remote.Terminal()
 		default:
 			r.Fallback = true
 		}
-		r.Fallback = r.Fallback || inner.Next() != 0 // as the time that remains, which few reports have
-		r.Done(&inner)
+		if r.Next() != 0 { // as the time that remains, which few reports have
+			r.Fallback = true
+		}
+		r.Leave(outer)
 	}
 	r.Fallback = r.Fallback || w.Kind == invitation.NoWord || w.ID.IsZero()
 	return w
 }
 
 // state reads a message that is one of so many states.
-func state(r *protoread.Reader, states uint64) uint64 {
+func (r *reader) state(states uint64) uint64 {
 	if r.Next() != 1<<3|isNumber {
 		return 0
 	}
