@@ -129,6 +129,8 @@ type Stream struct {
 	peers        atomic.Pointer[map[string]*peer] // by name; replaced as a whole, under mu
 	flushPending atomic.Bool                      // Flush has something to write
 	batchPending atomic.Bool                      // flushBatched is scheduled
+	batchSince   atomic.Int64                     // when it was scheduled, in ticks
+	batchTimer   *time.Timer                      // calls it
 	counts       streamCounts
 	clockStart   time.Time // the origin of the clock for stamps
 
@@ -163,6 +165,8 @@ func Listen(config StreamConfig) (*Stream, error) {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.peers.Store(&map[string]*peer{})
+	s.batchTimer = time.AfterFunc(time.Hour, s.flushBatched)
+	s.batchTimer.Stop() // until scheduleBatch resets it
 	return s, nil
 }
 
@@ -228,7 +232,8 @@ func (s *Stream) send(to cluster.Member, envelope []byte, later bool) error {
 // scheduleBatch makes sure that batched envelopes are written within batchDelay.
 func (s *Stream) scheduleBatch() {
 	if !s.batchPending.Load() && s.batchPending.CompareAndSwap(false, true) {
-		time.AfterFunc(batchDelay, s.flushBatched)
+		s.batchSince.Store(int64(s.now()))
+		s.batchTimer.Reset(batchDelay)
 	}
 }
 
@@ -251,6 +256,9 @@ func (s *Stream) Flush() {
 	}
 	for _, p := range *s.peers.Load() {
 		p.flush(false)
+	}
+	if s.batchPending.Load() && s.now().sub(ticks(s.batchSince.Load())) >= batchDelay/2 && s.batchTimer.Stop() {
+		s.flushBatched() // a little early, which saves the timer's wake-up
 	}
 }
 
