@@ -2,23 +2,20 @@ package peerwire
 
 import (
 	"time"
+	"unicode/utf8"
 
 	"github.com/ringfleet/ringfleet/internal/protoread"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // reader decodes the messages of a normal call without the generated code.
-type reader struct{ protoread.Reader }
-
-// shared is the largest payload whose texts share one string. With larger ones, a short text would keep much unused memory alive.
-const shared = 512
+type reader struct {
+	protoread.Reader
+	names [4]string // the first ones of the message: the users and devices of sender and receiver
+}
 
 func newReader(data []byte, now invitation.Time) reader {
-	text := ""
-	if len(data) <= shared {
-		text = string(data)
-	}
-	r := reader{protoread.New(data, text)}
+	r := reader{Reader: protoread.New(data)}
 	r.Now = now
 	return r
 }
@@ -37,3 +34,20 @@ func (r *reader) id() invitation.ID {
 
 // duration decodes a duration in microseconds.
 func (r *reader) duration() time.Duration { return duration(int64(r.Number())) }
+
+// name decodes the name of a user or device. A message repeats these, so equal ones share a string.
+func (r *reader) name() string {
+	b := r.Bytes()
+	i := 0
+	for ; i < len(r.names) && r.names[i] != ""; i++ {
+		if r.names[i] == string(b) {
+			return r.names[i]
+		}
+	}
+	name := string(b)
+	r.Fallback = r.Fallback || !utf8.Valid(b)
+	if i < len(r.names) {
+		r.names[i] = name
+	}
+	return name
+}

@@ -234,9 +234,9 @@ func (r *reader) device(d *facts.Device) {
 	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isBytes:
-			d.User = invitation.User(r.Text())
+			d.User = invitation.User(r.name())
 		case 2<<3 | isBytes:
-			d.Name = invitation.Device(r.Text())
+			d.Name = invitation.Device(r.name())
 		default:
 			r.Fallback = true
 		}
@@ -307,7 +307,7 @@ func (r *reader) facts(f *facts.Facts) {
 		case 3<<3 | isNumber:
 			f.Cancel = invitation.Reason(r.Below(1 << 8))
 		case 4<<3 | isBytes:
-			f.Confirmed = invitation.Device(r.Text())
+			f.Confirmed = invitation.Device(r.name())
 		case 5<<3 | isNumber:
 			f.CallerEnd = invitation.LocalState(r.Below(invitation.LocalStates))
 		case 6<<3 | isBytes:
@@ -329,7 +329,7 @@ func (r *reader) recipient(f *facts.Facts) {
 	for tag := r.Next(); tag != 0; tag = r.Next() {
 		switch tag {
 		case 1<<3 | isBytes:
-			next.Name = invitation.Device(r.Text())
+			next.Name = invitation.Device(r.name())
 		case 2<<3 | isBytes:
 			r.place(&next.Place)
 		case 3<<3 | isNumber:
@@ -362,7 +362,7 @@ func (r *reader) decision(d *facts.Decision) {
 		case 1<<3 | isNumber:
 			d.Number = r.Number()
 		case 2<<3 | isBytes:
-			d.Answerer = invitation.Device(r.Text())
+			d.Answerer = invitation.Device(r.name())
 		case 3<<3 | isNumber:
 			d.Outcome = invitation.Outcome(r.Below(invitation.Outcomes))
 		case 4<<3 | isNumber:

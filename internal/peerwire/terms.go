@@ -111,11 +111,11 @@ func (r *reader) terms(t *invitation.Terms, before bool) {
 		case 1<<3 | isBytes:
 			t.ID = r.id()
 		case 2<<3 | isBytes:
-			t.Caller = invitation.User(r.Text())
+			t.Caller = invitation.User(r.name())
 		case 3<<3 | isBytes:
-			t.Device = invitation.Device(r.Text())
+			t.Device = invitation.Device(r.name())
 		case 4<<3 | isBytes:
-			t.Callee = invitation.User(r.Text())
+			t.Callee = invitation.User(r.name())
 		case 5<<3 | isBytes:
 			t.Content = r.Text()
 		case 6<<3 | isBytes:

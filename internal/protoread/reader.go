@@ -15,13 +15,12 @@ type Reader struct {
 	Fallback bool
 	Now      invitation.Time // for the times in the message, which are relative; not used here
 
-	data   []byte // up to the end of the message
-	at     int
-	string string // data as a string
+	data []byte // up to the end of the message
+	at   int
 }
 
-// New returns a reader of a message. shared is data as a string, of which decoded texts become parts; "": each text is copied.
-func New(data []byte, shared string) Reader { return Reader{data: data, string: shared} }
+// New returns a reader of a message.
+func New(data []byte) Reader { return Reader{data: data} }
 
 // The wire types of fields, in the low bits of a tag.
 const (
@@ -93,13 +92,7 @@ func (r *Reader) Bytes() []byte {
 }
 
 // Raw reads a field of bytes as a string.
-func (r *Reader) Raw() string {
-	begin, end := r.span()
-	if r.string != "" {
-		return r.string[begin:end]
-	}
-	return string(r.data[begin:end])
-}
+func (r *Reader) Raw() string { return string(r.Bytes()) }
 
 // Text reads a string.
 func (r *Reader) Text() string {

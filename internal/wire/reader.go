@@ -15,7 +15,7 @@ const (
 
 // decodeQuickly decodes the most frequent frames. For the others ok is false, and the caller uses [decodeUp].
 func decodeQuickly(data []byte) (frame ClientFrame, ok bool) {
-	r := reader{protoread.New(data, "")}
+	r := reader{protoread.New(data)}
 	tag := r.Next()
 	if tag&7 != isBytes {
 		return ClientFrame{}, false
