@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
@@ -127,5 +128,25 @@ func TestStreamFlushAtOnce(t *testing.T) {
 	}
 	if s := a.Stats(); s.Dropped != 0 {
 		t.Errorf("%d envelopes were dropped", s.Dropped)
+	}
+}
+
+// TestStreamBatchedWhileBusy: flushes for another peer, which postpone the timer, do not keep a batched envelope waiting.
+func TestStreamBatchedWhileBusy(t *testing.T) {
+	promise := new(scheduler)
+	promise.promise.Store(true)
+	noPings := func(c *link.StreamConfig) { c.Scheduler, c.Ping, c.Timeout = promise, time.Hour, 2*time.Hour }
+	a, b, c := open(t, "a", 1, noPings), open(t, "b", 2, noPings), open(t, "c", 3, noPings)
+	a.SetPeers([]cluster.Member{b.member, c.member})
+	eventually(t, "connected", connected(a, 2))
+	for sent := 1; sent <= 3; sent++ {
+		if err := a.SendBatched(b.member, []byte("later")); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "arrived", func() bool {
+			sendAll(t, a, c.member, "now")
+			a.Flush()
+			return len(b.received()) == sent
+		})
 	}
 }

@@ -128,9 +128,9 @@ type Stream struct {
 	running      sync.WaitGroup
 	peers        atomic.Pointer[map[string]*peer] // by name; replaced as a whole, under mu
 	flushPending atomic.Bool                      // Flush has something to write
-	batchPending atomic.Bool                      // flushBatched is scheduled
-	batchSince   atomic.Int64                     // when it was scheduled, in ticks
-	batchTimer   *time.Timer                      // calls it
+	batchPending atomic.Bool                      // batchTimer is armed
+	batchSince   atomic.Int64                     // since when, in ticks
+	batchTimer   *time.Timer                      // calls onBatchTimer
 	counts       streamCounts
 	clockStart   time.Time // the origin of the clock for stamps
 
@@ -165,7 +165,7 @@ func Listen(config StreamConfig) (*Stream, error) {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.peers.Store(&map[string]*peer{})
-	s.batchTimer = time.AfterFunc(time.Hour, s.flushBatched)
+	s.batchTimer = time.AfterFunc(time.Hour, s.onBatchTimer)
 	s.batchTimer.Stop() // until scheduleBatch resets it
 	return s, nil
 }
@@ -232,14 +232,22 @@ func (s *Stream) send(to cluster.Member, envelope []byte, later bool) error {
 // scheduleBatch makes sure that batched envelopes are written within batchDelay.
 func (s *Stream) scheduleBatch() {
 	if !s.batchPending.Load() && s.batchPending.CompareAndSwap(false, true) {
-		s.batchSince.Store(int64(s.now()))
-		s.batchTimer.Reset(batchDelay)
+		s.armBatchTimer()
 	}
 }
 
-// flushBatched writes the batched envelopes that no other envelope has taken along.
-func (s *Stream) flushBatched() {
+func (s *Stream) armBatchTimer() {
+	s.batchSince.Store(int64(s.now()))
+	s.batchTimer.Reset(batchDelay)
+}
+
+func (s *Stream) onBatchTimer() {
 	s.batchPending.Store(false)
+	s.writeBatched()
+}
+
+// writeBatched writes the batched envelopes that no other envelope has taken along.
+func (s *Stream) writeBatched() {
 	for _, p := range *s.peers.Load() {
 		if queued, up := p.load(); up && queued > 0 {
 			if !p.flush(true) {
@@ -257,8 +265,9 @@ func (s *Stream) Flush() {
 	for _, p := range *s.peers.Load() {
 		p.flush(false)
 	}
-	if s.batchPending.Load() && s.now().sub(ticks(s.batchSince.Load())) >= batchDelay/2 && s.batchTimer.Stop() {
-		s.flushBatched() // a little early, which saves the timer's wake-up
+	if s.batchPending.Load() && s.now().sub(ticks(s.batchSince.Load())) >= batchDelay/2 {
+		s.armBatchTimer() // on a busy node it never fires, which saves wake-ups
+		s.writeBatched()
 	}
 }
 
