@@ -154,6 +154,19 @@ type Scheduler interface {
 	WillFlush() bool
 }
 
+// BatchScheduler is a [Scheduler] whose actors have other frequent input, as from the nodes of a cluster. While the gateway has
+// frequent input and has to wait for processors, it lets all input collect for up to 10 ms, and at most a tenth of Config.MaxDelay.
+// That takes fewer wake-ups and writes.
+type BatchScheduler interface {
+	Scheduler
+	// HasPeers reports whether there can be such input now. Without it batches save too little for their delay.
+	HasPeers() bool
+	// Hold lets actors and writes wait for a call of Release. There may be several holds at a time.
+	Hold()
+	// Release ends one hold, runs the waiting actors and flushes.
+	Release()
+}
+
 const (
 	reservedFiles   = 512 // for listeners, other nodes, logs and what the embedding program opens
 	mostConnections = 1_000_000

@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"syscall"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/rawio"
 )
@@ -20,6 +21,9 @@ type poller struct {
 	fd    int
 	waker *waker
 	pace  pace
+
+	batcher BatchScheduler // Config.Scheduler, if it is one
+	holds   bool           // the poller holds batcher
 
 	handleFn func() // handle, as a value that is allocated once
 
@@ -55,6 +59,9 @@ func newPoller(g *Gateway) (*poller, error) {
 		return nil, errors.Join(err, p.closeFiles())
 	}
 	p.handleFn = p.handle
+	if s, ok := g.config.Scheduler.(BatchScheduler); ok {
+		p.batcher, p.pace.longest = s, longestInterval(g.config.MaxDelay)
+	}
 	go p.run()
 	return p, nil
 }
@@ -125,6 +132,7 @@ func (p *poller) stop() { p.waker.stop() }
 
 func (p *poller) run() {
 	p.waker.run(p.poll)
+	p.endBatch(false)
 	_ = p.closeFiles()
 }
 
@@ -135,14 +143,19 @@ func (p *poller) closeFiles() error {
 // manyEvents is from how many events on the poller looks for more before it waits, as handling them takes a while.
 const manyEvents = 16
 
-// poll handles the events that have arrived, and reports whether to pace the poller.
-func (p *poller) poll() (paced bool) {
+// poll handles the events that have arrived, and returns the time until the next wake-up; 0: the next event causes it.
+func (p *poller) poll() (wait time.Duration) {
+	p.pace.woke(p.g.now(), p.batcher != nil && p.batcher.HasPeers())
+	many := manyEvents
+	if p.pace.batches {
+		many = len(p.events)
+	}
 	for {
 		var err error
 		if p.count, err = rawio.Events(p.fd, p.events[:]); errors.Is(err, syscall.EINTR) {
 			continue
 		}
-		paced = p.pace.add(p.g.now(), p.count)
+		p.pace.events += p.count
 		switch s := p.g.config.Scheduler; {
 		case p.count+len(p.unfinished) == 0:
 		case s != nil:
@@ -150,10 +163,22 @@ func (p *poller) poll() (paced bool) {
 		default:
 			p.handle()
 		}
-		if p.count < manyEvents && len(p.unfinished) == 0 {
-			return paced
+		p.endBatch(p.pace.batches)
+		if p.count < many && len(p.unfinished) == 0 {
+			return p.pace.next(p.g.now())
 		}
 	}
+}
+
+// endBatch runs the actors that the poller has held back, if any. more begins another batch.
+func (p *poller) endBatch(more bool) {
+	if more {
+		p.batcher.Hold() // first, so that no input runs alone in between
+	}
+	if p.holds {
+		p.batcher.Release()
+	}
+	p.holds = more
 }
 
 // handle handles the events of one epoll_wait.

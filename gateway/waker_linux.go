@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/ringfleet/ringfleet/internal/rawio"
 )
 
 // A waker wakes a poller: for each event of its epoll instance or, while it is paced, by a timer. It is another epoll instance with
@@ -39,10 +37,10 @@ func newWaker(sockets int) (*waker, error) {
 }
 
 // run calls poll at once and at each wake-up until stop is called, and then closes the waker.
-func (w *waker) run(poll func() (paced bool)) {
+func (w *waker) run(poll func() (wait time.Duration)) {
 	raw, _ := w.file.SyscallConn()    // fails only for a nil file
 	_ = raw.Read(func(uintptr) bool { // one Read for all: each new one would forget a wake-up that came during poll
-		w.setPaced(poll())
+		w.schedule(poll())
 		return false
 	})
 	_, _ = w.file.Close(), unix.Close(w.timer)
@@ -51,21 +49,19 @@ func (w *waker) run(poll func() (paced bool)) {
 // stop ends run. It does not wait for that.
 func (w *waker) stop() { _ = w.file.SetReadDeadline(time.Unix(1, 0)) }
 
-// setPaced chooses what causes the next wake-up.
-func (w *waker) setPaced(paced bool) {
+// schedule sets the next wake-up: after wait, or with 0 at the next event. Its system calls do not allocate, so they fail only for
+// invalid arguments.
+func (w *waker) schedule(wait time.Duration) {
+	paced := wait > 0
+	if paced || w.paced {
+		_ = unix.TimerfdSettime(w.timer, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(int64(wait))}, nil)
+	}
 	if paced != w.paced {
 		w.paced = paced
-		events, interval := uint32(unix.EPOLLIN), time.Duration(0)
+		events := uint32(unix.EPOLLIN)
 		if paced {
-			events, interval = 0, paceInterval
+			events = 0
 		}
-		every := unix.NsecToTimespec(int64(interval))
-		// Neither call allocates, so they fail only for invalid arguments.
 		_ = unix.EpollCtl(w.fd, unix.EPOLL_CTL_MOD, w.sockets, &unix.EpollEvent{Events: events})
-		_ = unix.TimerfdSettime(w.timer, 0, &unix.ItimerSpec{Interval: every, Value: every}, nil)
-	}
-	if paced {
-		var expirations [8]byte
-		_, _ = rawio.Read(w.timer, expirations[:]) // the timer fires again only after a read
 	}
 }

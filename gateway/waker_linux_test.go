@@ -26,13 +26,16 @@ func TestWaker(t *testing.T) {
 	defer time.AfterFunc(time.Minute, w.stop).Stop()
 	const ticks = 5
 	wakes := 0
-	w.run(func() (paced bool) {
+	w.run(func() (wait time.Duration) {
 		if wakes++; wakes == ticks {
 			_, err = unix.Write(pipe[1], []byte{0})
 		} else if wakes > ticks {
 			w.stop()
 		}
-		return wakes < ticks
+		if wakes < ticks {
+			return paceInterval
+		}
+		return 0
 	})
 	if err != nil || wakes <= ticks {
 		t.Errorf("woken %d times, want %d: %v", wakes, ticks+1, err)

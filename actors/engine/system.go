@@ -118,6 +118,13 @@ func (s *System) Now() invitation.Time { return s.clock.Now() }
 // is cheaper than to wake a worker. An actor must not call it.
 func (s *System) DeliverAndRun(deliver func()) { s.pool.help(deliver) }
 
+// Hold lets actors and Options.Flush wait for [System.Release], so that messages of many senders are handled together. They do
+// not wait if some hundred actors have messages, nor for more than 50 ms. There may be several holds at a time.
+func (s *System) Hold() { s.pool.hold() }
+
+// Release ends one hold, runs the waiting actors on this goroutine and flushes. An actor must not call it.
+func (s *System) Release() { s.pool.release() }
+
 // Enqueue calls f after the actors that are waiting for a worker now have run: to measure how long that takes. It does not
 // block. After Stop, f may never be called.
 func (s *System) Enqueue(f func()) { s.pool.submit(funcTask(f)) }

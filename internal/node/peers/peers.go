@@ -241,6 +241,9 @@ func (p *Peers) Flush() {
 // Alone reports whether the node is in no cluster.
 func (p *Peers) Alone() bool { return p.router == nil }
 
+// HasOthers reports whether the node sees another member now.
+func (p *Peers) HasOthers() bool { return !p.Alone() && len(p.router.View().Members) > 1 }
+
 // Changeable reports whether the node is in a cluster whose members may change.
 func (p *Peers) Changeable() bool { return p.cluster != nil && !p.cluster.Fixed() }
 
