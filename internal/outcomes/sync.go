@@ -95,26 +95,34 @@ func (s *Sync) retry(unsent []Outcome) {
 
 // sendToOwners sends outcomes to the nodes that have their users, and returns those that it could not send.
 func (s *Sync) sendToOwners(list []Outcome) (unsent []Outcome) {
-	byOwner := map[string][]Outcome{}
+	byOwner := map[string][]*Outcome{}
 	for i := range list {
 		owner, self := s.config.Owner(list[i].User())
 		if self {
 			s.store.Add(list[i:i+1], s.config.WallClock())
 		} else if owner != "" { // else all nodes are shutting down
-			byOwner[owner] = append(byOwner[owner], list[i])
+			byOwner[owner] = append(byOwner[owner], &list[i])
 		}
 	}
 	for owner, of := range byOwner {
 		for len(of) > 0 {
-			some := of[:min(maxSend, len(of))]
+			some := values(of[:min(maxSend, len(of))])
 			if s.send(owner, some) != nil {
 				break
 			}
 			of = of[len(some):]
 		}
-		unsent = append(unsent, of...)
+		unsent = append(unsent, values(of)...)
 	}
 	return unsent
+}
+
+func values(pointers []*Outcome) []Outcome {
+	list := make([]Outcome, len(pointers))
+	for i, o := range pointers {
+		list[i] = *o
+	}
+	return list
 }
 
 func (s *Sync) send(owner string, list []Outcome) error {
@@ -128,14 +136,15 @@ func (s *Sync) Receive(list []Outcome) error {
 	if s == nil {
 		return nil
 	}
-	here := slices.DeleteFunc(slices.Clone(list), func(o Outcome) bool {
+	elsewhere := func(o Outcome) bool {
 		_, self := s.config.Owner(o.User())
 		return !self
-	})
-	s.store.Add(here, s.config.WallClock())
-	if len(here) < len(list) {
+	}
+	if slices.ContainsFunc(list, elsewhere) {
+		s.store.Add(slices.DeleteFunc(slices.Clone(list), elsewhere), s.config.WallClock())
 		return errNotHere
 	}
+	s.store.Add(list, s.config.WallClock())
 	return nil
 }
 
@@ -160,7 +169,7 @@ func (s *Sync) AddCaller(t *invitation.Terms) {
 }
 
 func (s *Sync) add(list ...Outcome) {
-	var away []Outcome
+	away := make([]Outcome, 0, 2) // on the stack
 	for _, o := range list {
 		if _, self := s.config.Owner(o.User()); self { // at once, as the API may query it after a cancel
 			s.store.Add([]Outcome{o}, s.config.WallClock())
@@ -182,14 +191,22 @@ func (s *Sync) add(list ...Outcome) {
 	}
 }
 
+// takeUnsent returns the unsent outcomes. The next ones reuse the space of sent. If there are none, sendAll has to end.
+func (s *Sync) takeUnsent(sent []Outcome) []Outcome {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	list := s.unsent
+	if s.unsent, s.sending = sent[:0], len(list) > 0; !s.sending {
+		s.unsent = nil
+	}
+	return list
+}
+
 // sendAll sends until unsent is empty.
 func (s *Sync) sendAll() {
+	var list []Outcome
 	for {
-		s.mu.Lock()
-		list := s.unsent
-		s.unsent, s.sending = nil, len(list) > 0
-		s.mu.Unlock()
-		if len(list) == 0 {
+		if list = s.takeUnsent(list); len(list) == 0 {
 			return
 		}
 		if failed := s.sendToOwners(list); len(failed) > 0 && !s.isClosed() {
