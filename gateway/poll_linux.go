@@ -174,6 +174,7 @@ func (p *poller) poll() (wait time.Duration) {
 func (p *poller) endBatch(more bool) {
 	if more {
 		p.batcher.Hold() // first, so that no input runs alone in between
+		p.g.stats.batches.Add(1)
 	}
 	if p.holds {
 		p.batcher.Release()
