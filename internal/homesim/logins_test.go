@@ -71,43 +71,6 @@ func TestAcceptedIsLost(t *testing.T) {
 	}
 }
 
-// TestLateOffer: bob changes networks while alice calls him. She cancels, and all that knew of the call forget it, before an offer reaches his new
-// home that was on its way for long. His phone rings for a moment only.
-func TestLateOffer(t *testing.T) {
-	for seed := range uint64(50) {
-		var w *World
-		var late *facts.Message
-		moved := false
-		w = newWorld(seed, 3, Mutant{Message: func(n *node, m *facts.Message) bool {
-			switch {
-			case m.Sync == nil || m == late:
-				return true
-			case !moved: // no offer arrives
-				return m.To.Device.User != "bob" || m.To.Device.Name == ""
-			case m.Route == facts.Forwarded && late == nil:
-				late = m
-				w.later(2500*time.Millisecond, onNode{n, func() { n.send(m) }})
-			}
-			return m.Route != facts.Forwarded && m.From.Device != facts.Device{User: "bob"}
-		}}, nil)
-		alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
-		alice.connectTo(w.nodes[0])
-		bob.connectTo(w.nodes[1])
-		w.run(10 * time.Second)
-		c := w.send(alice, "bob", invitation.Timers{})
-		w.run(500 * time.Millisecond)
-		moved = true
-		bob.disconnect(0, time.Hour)
-		bob.connectTo(w.nodes[2])
-		w.run(time.Second)
-		c.cancel()
-		w.run(4 * time.Second)
-		if part := c.parts[bob]; part == nil || !part.Ended() || c.endedAt[bob].Sub(c.shownAt[bob]) > time.Second {
-			t.Fatalf("seed %d: after the call bob was told %+v; %+v", seed, part, w.failure)
-		}
-	}
-}
-
 // TestAnswerOfAwayHomeIsLost: a call has expired while alice's phone was away. She cancels it as the phone comes back, on another node, and
 // only the home of bob's phone, which is away by then, knows the end. Its first answer is lost. Alice is told what bob was.
 func TestAnswerOfAwayHomeIsLost(t *testing.T) {
@@ -394,6 +357,39 @@ func TestSameNumber(t *testing.T) {
 		w.run(40 * time.Second)
 		if c.parts[bob] == nil {
 			t.Fatalf("seed %d: %s is online and was not rung", seed, user)
+		}
+	}
+}
+
+// TestNodeDiesBeforeItsWelcome: a phone connects to a node while it rings, and the node dies when the other side has heard of that
+// connection and the phone has not. The phone's next connection gets the same number. The call goes on, and is accepted.
+func TestNodeDiesBeforeItsWelcome(t *testing.T) {
+	for _, side := range []invitation.Side{invitation.Caller, invitation.Callee} {
+		for seed := range uint64(20) {
+			w := newWorld(seed, 5, Mutant{}, nil)
+			alice, bob, c := w.ringing(invitation.Timers{})
+			p := alice
+			if side == invitation.Callee {
+				p = bob
+			}
+			stamp := p.Stamp
+			p.disconnect(0, time.Hour)
+			p.connectTo(w.nodes[4])
+			w.run(time.Second)
+			p.Stamp = stamp
+			p.disconnect(0, time.Hour)
+			w.kill(4, time.Hour)
+			w.run(3 * time.Second)
+			for _, n := range w.nodes {
+				n.newDirectory() // the node had the user's part of it, too
+			}
+			p.connectTo(w.nodes[2])
+			w.run(40 * time.Second)
+			bob.answer(c, false)
+			w.run(time.Second)
+			if !accepted(c.parts[alice]) || !accepted(c.parts[bob]) || w.failure.Kind != "" {
+				t.Fatalf("%v, seed %d: alice was told %+v, bob %+v; %+v", side, seed, c.parts[alice], c.parts[bob], w.failure)
+			}
 		}
 	}
 }

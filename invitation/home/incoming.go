@@ -35,6 +35,9 @@ const (
 	expiryMargin = 5 * time.Second
 	// maxOfferAge is the largest age of an offer that makes a phone ring. Older ones come from a suspended process.
 	maxOfferAge = 3 * time.Second
+	// maxFirstOfferAge is the same for the offer that creates the copy. If that is older, the call may have ended meanwhile: the
+	// home asks for another offer.
+	maxFirstOfferAge = 500 * time.Millisecond
 )
 
 func newIncoming(h *Home, now Time, id invitation.ID) *incoming {
@@ -84,7 +87,7 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 	case f.Caller.Node != sync.Facts.Caller.Node && f.Caller.Number > sync.Facts.Caller.Number: // the message comes from an earlier home of the caller
 		return
 	}
-	if sync.Ring && !s.View.Quiet && s.Now.Sub(m.SentAt) < maxOfferAge {
+	if sync.Ring && !s.View.Quiet && s.Now.Sub(m.SentAt) < maxOfferAge && c.begun.Sub(m.SentAt) < maxFirstOfferAge {
 		c.offeredAt = max(c.offeredAt, m.SentAt)
 	}
 	if f.Invite == nil {
@@ -93,6 +96,9 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 	theirs := sync.Facts.Without(own.Name)
 	f.Merge(&theirs)
 	f.Trim(maxRecipients(c.home.config), own.Name)
+	if f.Caller.Number == theirs.Caller.Number && !s.View.Members.Has(f.Caller.Node) {
+		f.Caller = theirs.Caller // a node that died before its Welcome arrived has used the same number
+	}
 	c.update(s, m)
 }
 

@@ -64,8 +64,11 @@ func (h *Home) Receive(s *Step, m *facts.Message) {
 // receiveSync handles a message about an incoming invitation.
 func (h *Home) receiveSync(s *Step, m *facts.Message) {
 	sync := m.Sync
-	if p := sync.Facts.Recipient(h.device.Name).Place; p.Login() == h.place.Login() && p.Number > h.place.Number {
+	switch p := sync.Facts.Recipient(h.device.Name).Place; {
+	case p.Login() == h.place.Login() && p.Number > h.place.Number:
 		return // only the home of the later connection speaks for the device
+	case p.Number == h.place.Number && !s.View.Members.Has(p.Node): // that node died before its Welcome arrived
+		h.raise(s, &facts.Registered{Place: p})
 	}
 	h.registration.awaitedCalls = slices.DeleteFunc(h.registration.awaitedCalls, func(id invitation.ID) bool { return id == sync.ID })
 	c := h.find(sync.ID)
@@ -156,7 +159,7 @@ func ReceiveWithoutHome(s *Step, m *facts.Message) {
 	}
 	if r := m.Sync.Facts.Recipient(m.To.Device.Name); m.Sync.Side == invitation.Callee && r.Place.Node == s.View.Self && !r.Place.Empty {
 		r.Place.Lost, r.Place.Empty = true, true
-		f := facts.Facts{}
+		f := facts.Facts{Recipients: m.Sync.Facts.Recipients} // the sender has to await the user's other devices
 		f.Set(facts.Recipient{Name: r.Name, Place: r.Place})
 		s.sendSync(m.To, m.From, &facts.Sync{ID: m.Sync.ID, Side: invitation.Caller, Facts: f})
 	}

@@ -21,7 +21,7 @@ type registration struct {
 	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
 	findCallers  bool            // the directory is asked for the callers
 	callArrived  bool            // an invitation has arrived since the last question
-	wasQuiet     bool            // the last View.Quiet
+	doubted      bool            // the node is quiet, and a round was started for that
 	retry        retry
 }
 
@@ -40,10 +40,11 @@ func (h *Home) register(s *Step) {
 		r.owner = owner
 		r.start(s.Now)
 	}
-	if s.View.Quiet && !r.wasQuiet && len(h.outgoing) > 0 { // the device may have connected to another node meanwhile
+	doubted := s.View.Quiet && len(h.outgoing) > 0 // the caller's device may have connected to another node meanwhile
+	if doubted && !r.doubted {
 		r.start(s.Now)
 	}
-	r.wasQuiet = s.View.Quiet
+	r.doubted = doubted
 	if callers != r.findCallers {
 		r.findCallers, r.retry = callers, retry{at: s.Now}
 		if !callers && r.done() {
