@@ -41,7 +41,7 @@ func (w *World) judgeBusy(c *call, p *handset) {
 	for _, o := range w.phones {
 		if o.User == p.User && !o.Over && o.busyAt != 0 && w.now < o.busy.Until && o.node != nil &&
 			max(o.busyAt, o.since).Add(time.Second) < c.sentAt {
-			w.fail(Disturbed, "%s/%s, for %s/%s", p.User, p.Device, o.User, o.Device)
+			w.failFor(c, p, Disturbed, "%s/%s, for %s/%s", p.User, p.Device, o.User, o.Device)
 		}
 	}
 }

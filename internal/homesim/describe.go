@@ -29,7 +29,7 @@ func describe(m *facts.Message) string {
 		flag(m.Registered.End != 0, m.Registered.End.String())
 	case m.Sync != nil:
 		s, f := m.Sync, &m.Sync.Facts
-		fmt.Fprintf(&b, " %s", s.ID.String()[20:])
+		fmt.Fprintf(&b, " %s", shortID(s.ID))
 		if f.Invite != nil {
 			state := f.State()
 			fmt.Fprintf(&b, " %v %v %v", state.Stage, state.Outcome, state.Reason)
@@ -56,6 +56,9 @@ func describe(m *facts.Message) string {
 	}
 	return b.String()
 }
+
+// shortID returns the end of an id, which is enough to tell the calls of a world apart.
+func shortID(id invitation.ID) string { return id.String()[20:] }
 
 func address(a facts.Address) string {
 	if a.Device.Name == "" {

@@ -27,11 +27,12 @@ type Mutant struct {
 
 // Result is the result of a world.
 type Result struct {
-	Failure Failure
-	Calls   int
-	Ends    map[string]int // endings that the callers were told, with their number
-	Loss    float64        // rate at which messages between nodes are lost
-	Faults  int            // number of faults of nodes
+	Failure  Failure   // the first one
+	Findings []Finding // all failures, with their causes
+	Calls    int
+	Ends     map[string]int // endings that the callers were told, with their number
+	Loss     float64        // rate at which messages between nodes are lost
+	Faults   int            // number of faults of nodes
 }
 
 // maxFaults is the maximum number of faults of nodes in a world.
@@ -41,10 +42,8 @@ const maxFaults = 2
 func Run(seed uint64, m Mutant, trace io.Writer) Result {
 	w := draw(seed, m, trace)
 	w.run(12 * time.Minute)
-	if w.failure.Kind == "" {
-		w.judgeAll()
-	}
-	r := Result{Failure: w.failure, Calls: len(w.calls), Ends: map[string]int{}, Loss: w.loss, Faults: w.faults}
+	w.judgeAll()
+	r := Result{Failure: w.failure, Findings: w.history.findings, Calls: len(w.calls), Ends: map[string]int{}, Loss: w.loss, Faults: w.faults}
 	for _, c := range w.calls {
 		part := c.parts[c.from]
 		r.Ends[fmt.Sprint(part.End, " ", part.Reason)]++
@@ -57,6 +56,7 @@ func draw(seed uint64, m Mutant, trace io.Writer) *World {
 	r := rand.New(rand.NewPCG(seed, 3))
 	faults := r.IntN(maxFaults + 1)
 	w := newWorld(seed, 3+r.IntN(3), m, trace)
+	w.history = &history{world: w}
 	w.single = w.IntN(4) == 0
 	w.loss = float64(w.IntN(4)) * 0.1
 	for _, n := range w.nodes {
@@ -174,7 +174,7 @@ func (p *handset) answer(c *call, refuse bool) {
 		return
 	}
 	p.Now = p.world.now
-	p.world.log("%s/%s answers, refuses: %v", p.User, p.Device, refuse)
+	p.world.log("%s/%s answers %s, refuses: %v", p.User, p.Device, shortID(c.id), refuse)
 	if refuse {
 		out, _ := p.Refuse(l, "no")
 		p.handle(out)
@@ -188,7 +188,7 @@ func (p *handset) answer(c *call, refuse bool) {
 func (c *call) cancel() {
 	p := c.from
 	if l := p.outgoing(c.id); l != nil {
-		p.world.log("%s/%s cancels", p.User, p.Device)
+		p.world.log("%s/%s cancels %s", p.User, p.Device, shortID(c.id))
 		out, _ := p.Cancel(l)
 		p.handle(out)
 	}

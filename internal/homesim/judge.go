@@ -1,6 +1,7 @@
 package homesim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -43,10 +44,19 @@ type Failure struct {
 	What string
 }
 
-func (w *World) fail(k Kind, format string, a ...any) {
-	if w.failure.Kind == "" {
-		w.failure = Failure{k, fmt.Sprintf(format, a...)}
-		w.log("!!! %s: %s", k, w.failure.What)
+// fail records a failure that no [Cause] explains.
+func (w *World) fail(k Kind, format string, a ...any) { w.failFor(nil, nil, k, format, a...) }
+
+// failFor records a failure that concerns a phone, and a call unless c is nil.
+func (w *World) failFor(c *call, p *handset, k Kind, format string, a ...any) {
+	if w.failure.Kind != "" && (w.history == nil || w.history.has(k, c, p)) {
+		return
+	}
+	f := Failure{k, fmt.Sprintf(format, a...)}
+	w.failure = cmp.Or(w.failure, f)
+	w.log("!!! %s: %s", f.Kind, f.What)
+	if w.history != nil {
+		w.history.add(f, c, p)
 	}
 }
 
@@ -83,7 +93,7 @@ func (w *World) sendIn(group string, p *handset, to invitation.User, timers invi
 	w.calls = append(w.calls, c)
 	c.parts[p].Sent()
 	p.Now = w.now
-	w.log("%s/%s calls %s", p.User, p.Device, to)
+	w.log("%s/%s calls %s: %s", p.User, p.Device, to, shortID(c.id))
 	if w.mutant.OneByOne {
 		group = ""
 	}
@@ -114,6 +124,7 @@ func (w *World) noteEnded(n *node, id invitation.ID) {
 	for _, c := range w.calls {
 		if c.id == id && c.overAt == 0 && c.from.node == n {
 			c.overAt = w.now
+			w.log("%s has ended on %s", shortID(id), n.name())
 		}
 	}
 }
@@ -153,7 +164,7 @@ func (c *call) chosenAgain() bool {
 
 // judge checks an event of an application.
 func (w *World) judge(p *handset, e *phone.Event) {
-	w.log("*** %s/%s: %v", p.User, p.Device, e.Event)
+	w.log("*** %s/%s: %s %v", p.User, p.Device, shortID(e.ID), e.Event)
 	i := slices.IndexFunc(w.calls, func(c *call) bool {
 		return c.id == e.ID || c.from == p && c.id == invitation.NewID(p.User, p.Device, e.Key)
 	})
@@ -178,22 +189,22 @@ func (w *World) judge(p *handset, e *phone.Event) {
 		c.shownAt[p] = w.now
 		w.judgeBusy(c, p)
 		if c.overAt != 0 && c.overAt < p.since {
-			w.fail(Ghost, "%s/%s was shown an invitation that had ended before it connected", p.User, p.Device)
+			w.failFor(c, p, Ghost, "%s/%s was shown an invitation that had ended before it connected", p.User, p.Device)
 		}
 	case e.Event.Event.Terminal():
 		c.endedAt[p] = w.now
 		if shown := c.shownAt[p]; shown != 0 && c.overAt != 0 && shown > c.overAt.Add(500*time.Millisecond) && w.now.Sub(shown) > 2*time.Second {
-			w.fail(Ghost, "%s/%s rang for %v after the end", p.User, p.Device, w.now.Sub(shown))
+			w.failFor(c, p, Ghost, "%s/%s rang for %v after the end", p.User, p.Device, w.now.Sub(shown))
 		}
 		w.judgeRang(c, p, e)
 		if c.won[p] && (e.Reason == invitation.AnsweredElsewhere || e.Reason == invitation.RejectedElsewhere) && !c.chosenAgain() {
 			w.fail(Unfair, "%s/%s had accepted first, and is told %v", p.User, p.Device, e.Reason)
 		}
 		if e.Reason == invitation.CallerGone && (p == c.from || c.overAt == 0) && c.from.Conn != 0 && !c.from.Over && w.now.Sub(c.from.since) >= steady {
-			w.fail(Abandoned, "%s/%s was told so", p.User, p.Device)
+			w.failFor(c, p, Abandoned, "%s/%s was told so", p.User, p.Device)
 		}
 	}
-	w.agree(c)
+	w.agree(c, p)
 	w.judgeGroup(c)
 	w.joinCrossings()
 }
@@ -208,13 +219,13 @@ func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 	}
 	for _, c := range w.calls {
 		if c.id == n.ID && c.endedAt[p] != 0 {
-			w.fail(Again, "%s/%s", p.User, p.Device)
+			w.failFor(c, p, Again, "%s/%s: %s", p.User, p.Device, shortID(c.id))
 		}
 	}
 }
 
-// agree checks that both sides agree on the end.
-func (w *World) agree(c *call) {
+// agree checks that both sides agree on the end, after an event of the phone last.
+func (w *World) agree(c *call, last *handset) {
 	var callees []*judge.Record
 	for _, p := range w.phones {
 		if part := c.parts[p]; part != nil && p != c.from {
@@ -227,7 +238,7 @@ func (w *World) agree(c *call) {
 	case slices.ContainsFunc(callees, accepted) != accepted(c.parts[c.from]):
 		w.fail(OneSided, "%v", v)
 	default:
-		w.fail(OtherKind, "%v", v)
+		w.failFor(c, last, OtherKind, "%v", v)
 	}
 }
 
@@ -246,7 +257,7 @@ func (w *World) judgeRang(c *call, p *handset, e *phone.Event) {
 	}
 	for _, o := range w.phones {
 		if o.User == c.to && o.Conn != 0 && !o.Over && w.now.Sub(o.since) >= steady {
-			w.fail(NotRung, "%s/%s", o.User, o.Device)
+			w.failFor(c, o, NotRung, "%s/%s", o.User, o.Device)
 		}
 	}
 }
@@ -259,7 +270,7 @@ func (w *World) judgeNobody(n *node, u invitation.User) {
 	}
 	for _, p := range w.phones {
 		if p.User == u && p.Conn != 0 && !p.Over && w.now.Sub(p.since) >= steady && n.view.Members.Has(p.node.view.Self) {
-			w.fail(Needless, "%s/%s", p.User, p.Device)
+			w.failFor(nil, p, Needless, "%s/%s", p.User, p.Device)
 		}
 	}
 }
@@ -278,7 +289,7 @@ func (w *World) judgeEnd(p *handset, end invitation.End) {
 	}) {
 		return
 	}
-	w.fail(OldLogin, "%s/%s", p.User, p.Device)
+	w.failFor(nil, p, OldLogin, "%s/%s", p.User, p.Device)
 }
 
 const (
@@ -309,7 +320,7 @@ func (w *World) judgeAll() {
 			case part.Open():
 				w.fail(Late, "%s/%s was never told how %v ended", p.User, p.Device, c.id)
 			case part.Ended() && c.endedAt[p] > w.latest(c, part):
-				w.fail(Late, "%s/%s was told after %v", p.User, p.Device, c.endedAt[p].Sub(c.sentAt).Round(time.Second))
+				w.failFor(c, p, Late, "%s/%s was told after %v", p.User, p.Device, c.endedAt[p].Sub(c.sentAt).Round(time.Second))
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package homesim
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -35,6 +36,12 @@ var mutants = []struct {
 	{"only a fresh offer makes a phone ring", nil, Mutant{Message: func(_ *node, m *facts.Message) bool {
 		if m.Sync != nil && m.Sync.Ring {
 			m.SentAt = m.SentAt.Add(1 << 50)
+		}
+		return true
+	}}},
+	{"a late offer is confirmed before a phone rings", offerDelayed, Mutant{Message: func(n *node, m *facts.Message) bool {
+		if m.Sync != nil && m.Route == facts.Forwarded {
+			m.SentAt = n.now()
 		}
 		return true
 	}}},
@@ -106,33 +113,35 @@ var mutants = []struct {
 	{"the directory waits before it says that a user is offline", directoryLost, Mutant{TrustsAtOnce: true}},
 }
 
-func runScene(seed uint64, scene func(*World), m Mutant) Failure {
+func runScene(seed uint64, scene func(*World), m Mutant) []Finding {
 	if scene == nil {
-		return Run(seed, m, nil).Failure
+		return Run(seed, m, nil).Findings
 	}
 	w := newWorld(seed, 4, m, nil)
+	w.history = &history{world: w}
 	w.loss = float64(seed%4) * 0.1
 	scene(w)
 	w.run(12 * time.Minute)
 	w.judgeAll()
-	return w.failure
+	return w.history.findings
 }
 
 // firstSeeds are where the search begins for what random worlds find rarely. It goes on as usual where other worlds come of these seeds.
 var firstSeeds = map[string]uint64{
-	"only a fresh offer makes a phone ring":      888,
-	"a node that is cut off makes no phone ring": 12227,
+	"only a fresh offer makes a phone ring": 1128,
 }
 
-// TestMutants shows that the simulator finds out what each rule is for.
+// TestMutants shows that the simulator finds out what each rule is for, and that no known cause hides it.
 func TestMutants(t *testing.T) {
 	const most = 1500 // seeds
 	for _, m := range mutants {
 		t.Run(m.without, func(t *testing.T) {
-			for i := range uint64(most) {
-				seed := firstSeeds[m.without] + i
-				if f := runScene(seed, m.scene, m.mutant); f.Kind != "" && runScene(seed, m.scene, Mutant{}).Kind == "" {
-					t.Logf("found with seed %d: %s: %s", seed, f.Kind, f.What)
+			for n := range uint64(most) {
+				seed := firstSeeds[m.without] + n
+				found := runScene(seed, m.scene, m.mutant)
+				i := slices.IndexFunc(found, func(f Finding) bool { return f.Cause == "" })
+				if i >= 0 && len(runScene(seed, m.scene, Mutant{})) == 0 {
+					t.Logf("found with seed %d: %s: %s", seed, found[i].Kind, found[i].What)
 					return
 				}
 			}

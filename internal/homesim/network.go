@@ -16,6 +16,7 @@ func (n *node) send(m *facts.Message) {
 	if d := m.From.Device; w.explorer == nil && m.Register != nil && m.Register.Place.Compare(w.registered[d].Place) >= 0 {
 		w.registered[d] = *m.Register
 	}
+	w.history.noteSent(n, m)
 	if w.mutant.Message != nil && !w.mutant.Message(n, m) {
 		return
 	}

@@ -215,6 +215,7 @@ func (n *node) toInvitation(m *home.ToInvitation) {
 
 // receive processes a message from another node, or from this one.
 func (n *node) receive(m *facts.Message) {
+	n.world.history.noteReceived(n, m)
 	target := home.TargetOf(m)
 	if target == home.ForDirectory {
 		for _, out := range n.directory.Receive(n.now(), n.view.Members, n.view.Owner, m) {

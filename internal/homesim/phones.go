@@ -69,6 +69,7 @@ func (p *handset) connectTo(n *node) {
 	if p.Stamp == 0 {
 		p.loggedInAt = w.now
 	}
+	w.history.noteConnected(p, n)
 	login := p.Login(conn)
 	if w.mutant.ReportsNothing {
 		login.Words = nil

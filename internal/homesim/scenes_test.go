@@ -77,7 +77,7 @@ func callerLostAtRefuse(w *World) {
 }
 
 // callerMovesFromCutOff: alice's node is cut off from all others. She connects elsewhere, which it does not notice, and cancels.
-// Bob connects to the first node, if it takes him.
+// Bob connects to the first node, which sends him to another one a second later.
 func callerMovesFromCutOff(w *World) {
 	alice, bob, c := w.callOffline()
 	w.faults++
@@ -90,11 +90,9 @@ func callerMovesFromCutOff(w *World) {
 	w.run(w.ms(3000, 4000))
 	c.cancel()
 	w.run(7 * time.Second)
-	if w.nodes[0].cutOff {
-		bob.connect()
-	} else {
-		bob.connectTo(w.nodes[0])
-	}
+	bob.connectTo(w.nodes[0])
+	w.run(time.Second)
+	bob.disconnect(0, w.ms(20, 1000))
 	w.run(10 * time.Second)
 	for _, n := range w.nodes {
 		clear(n.cutFrom)
@@ -256,4 +254,16 @@ func acceptAndLogout(w *World) {
 	}
 	w.run(w.ms(0, 30))
 	w.kill(0, time.Second)
+}
+
+// offerDelayed: the node with bob's part of the directory is suspended while alice calls him and cancels.
+func offerDelayed(w *World) {
+	alice, bob := w.phone(w.userOf(0), "a"), w.phone(w.userOf(2), "b")
+	alice.connectTo(w.nodes[0])
+	bob.connectTo(w.nodes[1])
+	w.run(10 * time.Second)
+	w.suspend(2, w.ms(1500, 2500))
+	c := w.send(alice, bob.User, invitation.Timers{})
+	w.run(w.ms(400, 600))
+	c.cancel()
 }

@@ -1,9 +1,15 @@
 package homesim
 
 import (
+	"cmp"
 	"flag"
+	"maps"
 	"os"
+	"runtime"
 	"runtime/debug"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -14,7 +20,11 @@ var (
 	trace  = flag.Bool("homes.trace", false, "print what happens in the first one, and run no other")
 )
 
-// TestWorlds runs many worlds and lists their failures by kind (make sim).
+// worldsPerFailure limits the failures that have a known cause: of this many worlds one may fail.
+const worldsPerFailure = 20_000
+
+// TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails for each failure without a known
+// cause, and if too many worlds fail.
 func TestWorlds(t *testing.T) {
 	if *trace {
 		r := Run(*from, Mutant{}, os.Stdout)
@@ -22,25 +32,88 @@ func TestWorlds(t *testing.T) {
 		return
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // worlds allocate much and keep little
-	start := time.Now()
-	kinds, lossless, calls, ends := map[Kind][]uint64{}, map[Kind]int{}, 0, map[string]int{}
-	for seed := *from; seed < *from+*worlds; seed++ {
-		r := Run(seed, Mutant{}, nil)
-		calls += r.Calls
-		for end, n := range r.Ends {
-			ends[end] += n
-		}
-		if k := r.Failure.Kind; k != "" {
-			kinds[k] = append(kinds[k], seed)
-			if r.Loss == 0 {
-				lossless[k]++
+	start, all := time.Now(), tally{ends: map[string]int{}, rows: map[explained]*row{}}
+	var next atomic.Uint64
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for i := next.Add(1) - 1; i < *worlds; i = next.Add(1) - 1 {
+				all.add(*from+i, Run(*from+i, Mutant{}, nil))
 			}
+		})
+	}
+	workers.Wait()
+	for _, e := range slices.SortedFunc(maps.Keys(all.rows), explained.compare) {
+		r, report := all.rows[e], t.Logf
+		if e.cause == "" {
+			report = t.Errorf
+		}
+		slices.Sort(r.seeds)
+		report("%s; %s: %d worlds, %d of them without lost messages, %d of these with at most one fault (-homes.trace -homes.from %v)",
+			e.kind, cmp.Or(e.cause, "NO KNOWN CAUSE"), len(r.seeds), r.lossless, r.mild, r.seeds[:min(len(r.seeds), 10)])
+	}
+	if all.failed > *worlds/worldsPerFailure {
+		t.Errorf("%d worlds have failed: more than one in %d", all.failed, worldsPerFailure)
+	}
+	t.Logf("%d worlds, %d failed, %d calls, %.0f worlds/s; callers were told: %v",
+		*worlds, all.failed, all.calls, float64(*worlds)/time.Since(start).Seconds(), all.ends)
+}
+
+// tally adds up the results of worlds.
+type tally struct {
+	mu     sync.Mutex
+	calls  int
+	failed uint64 // worlds
+	ends   map[string]int
+	rows   map[explained]*row
+}
+
+type explained struct {
+	kind  Kind
+	cause Cause
+}
+
+func (e explained) compare(o explained) int {
+	return cmp.Or(cmp.Compare(e.kind, o.kind), cmp.Compare(e.cause, o.cause))
+}
+
+// row has the worlds with one kind of failure and one cause.
+type row struct {
+	seeds    []uint64
+	lossless int
+	mild     int // without lost messages, and with at most one fault
+}
+
+func (t *tally) add(seed uint64, r Result) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.calls += r.Calls
+	for end, n := range r.Ends {
+		t.ends[end] += n
+	}
+	if len(r.Findings) > 0 {
+		t.failed++
+	}
+	for _, f := range r.Findings {
+		e := explained{f.Kind, f.Cause}
+		if t.rows[e] == nil {
+			t.rows[e] = &row{}
+		}
+		t.rows[e].add(seed, r)
+	}
+}
+
+func (w *row) add(seed uint64, r Result) {
+	if len(w.seeds) > 0 && w.seeds[len(w.seeds)-1] == seed {
+		return
+	}
+	w.seeds = append(w.seeds, seed)
+	if r.Loss == 0 {
+		w.lossless++
+		if r.Faults <= 1 {
+			w.mild++
 		}
 	}
-	for kind, seeds := range kinds {
-		t.Errorf("%d worlds, %d of them without lost messages: %s (-homes.trace -homes.from %v)", len(seeds), lossless[kind], kind, seeds[:min(len(seeds), 10)])
-	}
-	t.Logf("%d worlds, %d calls, %.0f worlds/s; callers were told: %v", *worlds, calls, float64(*worlds)/time.Since(start).Seconds(), ends)
 }
 
 // TestAnsweredElsewhereWhileAway: the caller's phone changes networks while it cancels the calls of a group that it does not need any longer.

@@ -42,7 +42,8 @@ type World struct {
 	cuts         int     // nodes that are cut off from others, or were until recently
 	peerMessages int     // messages between nodes
 	mutant       Mutant
-	failure      Failure
+	failure      Failure   // the first one
+	history      *history  // nil: the world ends at its first failure
 	trace        io.Writer // nil: none
 }
 
@@ -118,10 +119,10 @@ func (w *World) startNodes(nodes int) {
 	}
 }
 
-// run simulates the world for a time, or until it has failed.
+// run simulates the world for a time. Without a history it stops at the first failure.
 func (w *World) run(d time.Duration) {
 	end := w.now.Add(d)
-	for len(w.queue) > 0 && w.queue[0].at <= end && w.failure.Kind == "" {
+	for len(w.queue) > 0 && w.queue[0].at <= end && (w.failure.Kind == "" || w.history != nil) {
 		e := w.queue.pop()
 		w.now = e.at
 		e.arrive(w)
