@@ -64,7 +64,7 @@ func (e *entry) setCounts(c *caller, counts bool) {
 		by = -1
 	}
 	c.counts = counts
-	e.count += by
+	e.count += int32(by)
 	if e.index != nil {
 		from := c.home.Device.User
 		if e.index.counted[from] += by; e.index.counted[from] == 0 {

@@ -2,7 +2,6 @@ package directory
 
 import (
 	"slices"
-	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -14,7 +13,7 @@ func (r *request) offer() {
 	if c := e.caller(sync.ID); c != nil && c.number > sync.Facts.Caller.Number {
 		return // the message comes from an earlier home of the caller
 	}
-	places := facts.Facts{Recipients: r.recipients()}
+	places := facts.Facts{Recipients: e.places()}
 	sync.Facts.Merge(&places)
 	refused := sync.Ring && r.refuseIfBusy(&sync.Facts, &places)
 	// The invitation may know a connected device that has not registered here yet.
@@ -69,15 +68,9 @@ func (r *request) refuseIfBusy(f, places *facts.Facts) bool {
 	return true
 }
 
-// sweepEvery is how often callers that do not repeat their offers are removed. O(callers).
-const sweepEvery = time.Second
-
 // remember stores the caller. If the user is offline and the limit of waiting callers is reached, it does not, and returns true.
 func (r *request) remember(online bool) (full bool) {
 	sync, e, config := r.in.Sync, r.entry, &r.table.config
-	if r.now >= e.sweptAt.Add(sweepEvery) {
-		e.sweep(r.now)
-	}
 	if online && e.count > 0 {
 		for _, c := range e.callers {
 			e.setCounts(c, false)
@@ -88,7 +81,7 @@ func (r *request) remember(online bool) (full bool) {
 		e.setCounts(c, false)
 	}
 	waits := !online && sync.Facts.State().Stage < invitation.Ended
-	if waits && (e.count >= config.MaxCallers || e.countedFrom(from) >= config.MaxPerCaller) {
+	if waits && (int(e.count) >= config.MaxCallers || e.countedFrom(from) >= config.MaxPerCaller) {
 		if c != nil {
 			c.waiting = false
 		}
@@ -107,20 +100,6 @@ func (r *request) remember(online bool) (full bool) {
 	c.home, c.number, c.waiting = r.in.From, sync.Facts.Caller.Number, waits
 	c.until = r.now.Add(t.NoResponse + t.Expire + t.AcceptWindow + t.Grace)
 	e.setCounts(c, waits)
+	r.sweepAt = min(r.sweepAt, c.until)
 	return false
-}
-
-// sweep removes the callers that did not repeat their offers in time.
-func (e *entry) sweep(now Time) {
-	e.sweptAt = now
-	e.callers = slices.DeleteFunc(e.callers, func(c *caller) bool {
-		over := c.until <= now
-		if over {
-			e.forget(c)
-		}
-		return over
-	})
-	if len(e.callers) == 0 { // free the memory: most users have no callers
-		e.callers, e.index = nil, nil
-	}
 }

@@ -57,7 +57,7 @@ func (r *request) register() {
 	over, displaces := r.displace(d)
 	if over {
 		if in.FindCallers && !d.place.Lost { // the device stays connected until the callers have its last reports
-			r.sendCallers(r.entry.nextCallers(), r.recipients())
+			r.sendCallers(r.entry.nextCallers(), r.entry.places())
 		}
 		return
 	}
@@ -81,7 +81,7 @@ func (r *request) register() {
 		Number: in.Place.Number, Place: d.place, Round: round, LoginAt: d.loginAt, Callers: r.callers(),
 	})
 	if len(next) > 0 {
-		r.sendCallers(next, r.recipients())
+		r.sendCallers(next, r.entry.places())
 	}
 }
 
@@ -110,26 +110,24 @@ func (r *request) sendHome(d *device, m facts.Registered) {
 	r.sendRegistered(facts.Address{Node: d.place.Node, Device: facts.Device{User: r.in.To.Device.User, Name: d.name}}, &m)
 }
 
-// recipients returns the user's devices with their places.
-func (r *request) recipients() []facts.Recipient { return r.table.Places(r.in.To.Device.User) }
-
 // callersAtOnce is how many callers are sent a place at once, the oldest first. The home asks for the others every 300 ms: some
 // 1,000 a second, so that a user with very many callers overloads neither the node nor the device's connection.
 const callersAtOnce = 300
 
 // nextCallers returns the callers that are sent the place next. After the last one it starts again.
 func (e *entry) nextCallers() []*caller {
-	if e.informed >= len(e.callers) {
+	count := int32(len(e.callers))
+	if e.informed >= count {
 		e.informed = 0
 	}
 	from := e.informed
-	e.informed = min(from+callersAtOnce, len(e.callers))
+	e.informed = min(from+callersAtOnce, count)
 	return e.callers[from:e.informed]
 }
 
 // callers returns the invitations that wait for the user, and those that are yet to be sent the place, at most callersAtOnce.
 func (r *request) callers() (ids []invitation.ID) {
-	all, informed := r.entry.callers, r.entry.informed
+	all, informed := r.entry.callers, int(r.entry.informed)
 	for i := range all {
 		i = (informed + i) % len(all)
 		c, next := all[i], i >= informed && len(all) > callersAtOnce

@@ -31,20 +31,25 @@ const (
 // Table is a part of the directory. Create it with [New].
 type Table struct {
 	config     Config
-	users      map[invitation.User]*entry
+	users      map[invitation.User]slot
 	completeAt Time // when all connected devices have registered
 	started    bool // the cluster has just started
 
 	out []*facts.Message // empty: the space of the last result of Receive
 }
 
+// slot has the time beside the pointer, so that Expire reads only the entries that are due.
+type slot struct {
+	*entry
+	sweepAt Time // when to look for devices and callers that were not renewed
+}
+
 type entry struct {
 	devices  []device
 	callers  []*caller    // the oldest first
-	count    int          // how many of callers count for the user's limits
 	index    *callerIndex // nil: the callers are searched linearly
-	sweptAt  Time         // when sweep was called last
-	informed int          // how many of callers were sent the current place
+	count    int32        // how many of callers count for the user's limits
+	informed int32        // how many of callers were sent the current place
 }
 
 type device struct {
@@ -71,7 +76,7 @@ type caller struct {
 
 // New returns an empty table.
 func New(now Time, config Config) *Table {
-	t := &Table{config: config, users: map[invitation.User]*entry{}}
+	t := &Table{config: config, users: map[invitation.User]slot{}}
 	t.MembersChanged(now)
 	return t
 }
@@ -88,7 +93,7 @@ func (t *Table) Complete(now Time) bool { return t.started || now >= t.completeA
 
 // Presence reports whether a user has a device connected.
 func (t *Table) Presence(now Time, members facts.Members, u invitation.User) invitation.Presence {
-	e := t.users[u]
+	e := t.users[u].entry
 	switch {
 	case e != nil && slices.ContainsFunc(e.devices, func(d device) bool { return members.Reach(d.place) }):
 		return invitation.PresenceOnline
@@ -99,9 +104,12 @@ func (t *Table) Presence(now Time, members facts.Members, u invitation.User) inv
 }
 
 // Places returns a user's devices with their places.
-func (t *Table) Places(u invitation.User) []facts.Recipient {
+func (t *Table) Places(u invitation.User) []facts.Recipient { return t.users[u].places() }
+
+// places returns the devices with their places. e may be nil.
+func (e *entry) places() []facts.Recipient {
 	var f facts.Facts
-	if e := t.users[u]; e != nil {
+	if e != nil {
 		for _, d := range e.devices {
 			f.Set(facts.Recipient{Name: d.name, Place: d.place})
 		}
@@ -119,11 +127,10 @@ const expireBatch = 256
 // used during pause.
 func (t *Table) ExpireInBatches(now Time, pause func()) {
 	checked := 0
-	for u, e := range t.users {
-		e.devices = slices.DeleteFunc(e.devices, func(d device) bool { return d.registeredAt.Add(placeKept) <= now })
-		e.sweep(now)
-		if len(e.devices)+len(e.callers) == 0 {
-			delete(t.users, u)
+	for u, s := range t.users {
+		if s.sweepAt <= now {
+			s.sweep(now)
+			t.store(u, s)
 		}
 		if checked++; checked%expireBatch == 0 {
 			pause()
@@ -131,13 +138,50 @@ func (t *Table) ExpireInBatches(now Time, pause func()) {
 	}
 }
 
+// store stores the slot of a user, or removes it if it is empty.
+func (t *Table) store(u invitation.User, s slot) {
+	if len(s.devices)+len(s.callers) == 0 {
+		delete(t.users, u)
+	} else {
+		t.users[u] = s
+	}
+}
+
+// sweepEvery is the shortest time between two sweeps of an entry, which take O(callers).
+const sweepEvery = time.Second
+
+// sweep removes the devices and callers that were not renewed in time.
+func (s *slot) sweep(now Time) {
+	next := now.Add(placeKept)
+	expired := func(at Time) bool {
+		if at > now {
+			next = min(next, at)
+		}
+		return at <= now
+	}
+	s.devices = slices.DeleteFunc(s.devices, func(d device) bool { return expired(d.registeredAt.Add(placeKept)) })
+	s.callers = slices.DeleteFunc(s.callers, func(c *caller) bool {
+		over := expired(c.until)
+		if over {
+			s.forget(c)
+		}
+		return over
+	})
+	if len(s.callers) == 0 { // free the memory: most users have no callers
+		s.callers, s.index = nil, nil
+	}
+	s.sweepAt = max(next, now.Add(sweepEvery))
+}
+
 // Receive handles a message to the directory and returns the messages to send. The next call reuses their slice. members are the members
 // that the node reaches, and owner returns the one that has a user's part of the directory.
 func (t *Table) Receive(now Time, members facts.Members, owner func(invitation.User) facts.Member, m *facts.Message) []*facts.Message {
-	r := request{table: t, now: now, members: members, owner: owner, in: m, entry: t.users[m.To.Device.User], out: t.out}
+	stored := t.users[m.To.Device.User]
+	r := request{table: t, now: now, members: members, owner: owner, in: m, slot: stored, out: t.out}
 	if r.entry == nil {
-		r.entry = &entry{}
-		t.users[m.To.Device.User] = r.entry
+		r.slot = slot{&entry{}, now.Add(placeKept)}
+	} else if r.sweepAt <= now {
+		r.sweep(now)
 	}
 	switch {
 	case m.Route == facts.Lookup:
@@ -146,6 +190,9 @@ func (t *Table) Receive(now Time, members facts.Members, owner func(invitation.U
 		r.register()
 	case m.Sync != nil && m.Sync.Facts.Invite != nil:
 		r.offer()
+	}
+	if r.slot != stored {
+		t.store(m.To.Device.User, r.slot)
 	}
 	t.out = r.out[:0]
 	return r.out
@@ -158,8 +205,8 @@ type request struct {
 	members facts.Members
 	owner   func(invitation.User) facts.Member
 	in      *facts.Message
-	entry   *entry
-	out     []*facts.Message
+	slot
+	out []*facts.Message
 }
 
 func (r *request) send(to facts.Address, m *facts.Message) {

@@ -3,6 +3,7 @@ package directory
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -51,5 +52,32 @@ func TestManyDevices(t *testing.T) {
 				t.Errorf("single %v, empty %v: %d places are remembered", single, empty, n)
 			}
 		}
+	}
+}
+
+// TestExpire: callers and devices are removed when their own time is over, whichever came first.
+func TestExpire(t *testing.T) {
+	node := facts.NewMember("a", 1)
+	table := New(1, Config{MaxDevices: 1, MaxCallers: 2, MaxPerCaller: 1})
+	receive := func(at time.Duration, m *facts.Message) {
+		table.Receive(Time(at), facts.Members{node}, func(invitation.User) facts.Member { return node }, m)
+	}
+	receive(time.Minute, &facts.Message{
+		From: facts.Address{Node: node, Device: facts.Device{User: "support", Name: "desk"}}, To: offer(node, 0).To,
+		Register: &facts.Register{Place: facts.Place{Number: 1, Node: node}, Round: 1},
+	})
+	receive(2*time.Minute, offer(node, 0)) // a caller is kept for 135 s
+	receive(3*time.Minute, offer(node, 1))
+	for _, want := range []struct {
+		at               time.Duration
+		devices, callers int
+	}{{4 * time.Minute, 1, 2}, {5 * time.Minute, 1, 1}, {6 * time.Minute, 1, 0}, {25 * time.Minute, 1, 0}} {
+		table.Expire(Time(want.at))
+		if e := table.users["support"]; len(e.devices) != want.devices || len(e.callers) != want.callers {
+			t.Errorf("after %v: %d devices and %d callers, want %d and %d", want.at, len(e.devices), len(e.callers), want.devices, want.callers)
+		}
+	}
+	if table.Expire(Time(26 * time.Minute)); len(table.users) != 0 {
+		t.Error("the user is kept 25 minutes after the last registration")
 	}
 }
