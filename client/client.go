@@ -101,14 +101,14 @@ type Client struct {
 	undelivered int32 // events of the batch in delivery that were not delivered yet
 
 	// Invitations (state.go).
-	byID         index[invitation.ID, common]
+	byID         index[invitation.ID, *common]
 	live         list // sent or shown, not ended
 	ended        list // ended, kept to repeat the final report
 	finalReports *finalReports
 
 	// Requests (request.go).
 	requestID   uint64
-	pending     index[uint64, pending]
+	pending     index[uint64, *pending]
 	freeWaiters *waiter // waiters for reuse
 	timer       *time.Timer
 	timerAt     time.Duration // when the timer fires, if armed

@@ -25,12 +25,17 @@ type connection struct {
 	// Guarded by the client's mutex.
 	link     Link                  // nil while dialing
 	out      *batch[invitation.Up] // messages to send; nil: none
-	cancel   context.CancelFunc    // ends the attempt to connect; nil after it
-	err      error                 // why there is no Welcome
+	attempt  *attempt              // nil after the attempt to connect
 	since    time.Duration         // when the Welcome came
 	next     *connection           // in lazyState.stale
 	flushing bool
 	welcomed bool
+}
+
+// attempt is an attempt to connect and log in.
+type attempt struct {
+	cancel context.CancelFunc
+	err    error // why there is no Welcome
 }
 
 // Receive implements [Receiver].
@@ -67,16 +72,16 @@ func (conn *connection) Lost(err error) {
 
 // fail ends the wait for the Welcome with err.
 func (conn *connection) fail(err error) {
-	if !conn.welcomed && conn.err == nil {
-		conn.err = err
+	if a := conn.attempt; a != nil && !conn.welcomed && a.err == nil {
+		a.err = err
 		conn.wake()
 	}
 }
 
 // wake wakes connect if it waits for the Welcome. It does not interrupt the carrier's Dial.
 func (conn *connection) wake() {
-	if conn.link != nil && conn.cancel != nil {
-		conn.cancel()
+	if conn.link != nil && conn.attempt != nil {
+		conn.attempt.cancel()
 	}
 }
 
@@ -154,7 +159,8 @@ func (c *Client) flush(conn *connection) {
 func (c *Client) connect(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, c.options.DialTimeout)
 	defer cancel()
-	conn := &connection{c: c, cancel: cancel}
+	a := &attempt{cancel: cancel}
+	conn := &connection{c: c, attempt: a}
 	c.mu.Lock()
 	if c.phase != connecting && c.phase != away {
 		c.unlockAndFlush()
@@ -171,13 +177,13 @@ func (c *Client) connect(ctx context.Context) error {
 	}
 	c.mu.Lock()
 	defer c.unlockAndFlush()
-	conn.cancel = nil
+	conn.attempt = nil
 	switch {
 	case conn.welcomed:
 		return nil
 	case err != nil:
-	case conn.err != nil:
-		err = conn.err
+	case a.err != nil:
+		err = a.err
 	default:
 		err = fmt.Errorf("client: no welcome: %w", context.Cause(ctx))
 	}

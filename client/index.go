@@ -6,51 +6,64 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
+// keyed is a pointer to a value that has its own key. The key must not change while the value is in an index.
+type keyed[K comparable] interface {
+	comparable
+	indexKey() K
+}
+
 // index is a map that needs no allocation for its first entry. The zero value is empty.
-type index[K comparable, T any] struct {
-	key    K
-	first  *T
-	others map[K]*T
+type index[K comparable, V keyed[K]] struct {
+	first  V
+	others map[K]V
+}
+
+func (x *index[K, V]) hasFirst() bool {
+	var none V
+	return x.first != none
 }
 
 // get returns the value of key, nil if there is none.
-func (x *index[K, T]) get(key K) *T {
-	if x.first != nil && x.key == key {
+func (x *index[K, V]) get(key K) V {
+	if x.hasFirst() && x.first.indexKey() == key {
 		return x.first
 	}
 	return x.others[key]
 }
 
-// put sets the value of key.
-func (x *index[K, T]) put(key K, value *T) {
+// put adds a value, or replaces the one with the same key.
+func (x *index[K, V]) put(value V) {
+	key := value.indexKey()
+	_, other := x.others[key]
 	switch {
-	case x.first != nil && x.key == key, x.first == nil && x.others[key] == nil:
-		x.key, x.first = key, value
+	case !other && (!x.hasFirst() || x.first.indexKey() == key):
+		x.first = value
 	case x.others == nil:
-		x.others = map[K]*T{key: value}
+		x.others = map[K]V{key: value}
 	default:
 		x.others[key] = value
 	}
 }
 
-func (x *index[K, T]) remove(key K) {
-	if x.first != nil && x.key == key {
-		x.first = nil
+func (x *index[K, V]) remove(key K) {
+	if x.hasFirst() && x.first.indexKey() == key {
+		var none V
+		x.first = none
 		return
 	}
 	delete(x.others, key)
 }
 
-func (x *index[K, T]) len() int {
-	if x.first != nil {
+func (x *index[K, V]) len() int {
+	if x.hasFirst() {
 		return 1 + len(x.others)
 	}
 	return len(x.others)
 }
 
 // all yields the values, in no order.
-func (x *index[K, T]) all(yield func(*T) bool) {
-	if x.first != nil && !yield(x.first) {
+func (x *index[K, V]) all(yield func(V) bool) {
+	if x.hasFirst() && !yield(x.first) {
 		return
 	}
 	for _, value := range x.others {

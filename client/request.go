@@ -32,6 +32,8 @@ type pending struct {
 	refusal     *invitation.Refusal  // with retryCode
 }
 
+func (p *pending) indexKey() uint64 { return p.call.RequestID }
+
 // waiter is a method that waits for an answer. Only the same client reuses it: its channel would tie the clients of
 // different synctest bubbles together.
 type waiter struct {
@@ -76,7 +78,7 @@ func (c *Client) startRequest(p *pending) {
 		c.requestID++
 	}
 	p.call.RequestID = c.requestID
-	c.pending.put(c.requestID, p)
+	c.pending.put(p)
 	p.interval = minRetryInterval
 	if c.options.Observer != nil {
 		step := StepRequested

@@ -216,8 +216,8 @@ func (c *Client) disconnect() {
 	if conn := c.conn; conn != nil {
 		c.dropConnection(conn)
 		conn.fail(ErrClosed)
-		if conn.cancel != nil {
-			conn.cancel()
+		if conn.attempt != nil {
+			conn.attempt.cancel()
 		}
 	}
 	if c.readLazy().cancelConnect != nil {

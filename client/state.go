@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -68,6 +69,8 @@ func (inv *common) id() invitation.ID {
 	return inv.remote.machine.ID()
 }
 
+func (inv *common) indexKey() invitation.ID { return inv.id() }
+
 func (inv *common) terminal() bool {
 	if inv.local != nil {
 		return inv.local.machine.State().Terminal()
@@ -77,31 +80,28 @@ func (inv *common) terminal() bool {
 
 // list is a linked list of invitations. An invitation is in one list at most.
 type list struct {
-	first, last *common
-	n           int
+	first *common // its prev is the last one, whose next is nil
+	n     int
 }
 
 func (l *list) push(inv *common) {
-	inv.list, inv.prev, inv.next = l, l.last, nil
-	if l.last != nil {
-		l.last.next = inv
-	} else {
+	inv.list, inv.next = l, nil
+	if l.first == nil {
 		l.first = inv
+	} else {
+		inv.prev = l.first.prev
+		inv.prev.next = inv
 	}
-	l.last = inv
+	l.first.prev = inv
 	l.n++
 }
 
 func (l *list) remove(inv *common) {
-	if inv.prev != nil {
-		inv.prev.next = inv.next
-	} else {
+	cmp.Or(inv.next, l.first).prev = inv.prev
+	if inv == l.first {
 		l.first = inv.next
-	}
-	if inv.next != nil {
-		inv.next.prev = inv.prev
 	} else {
-		l.last = inv.prev
+		inv.prev.next = inv.next
 	}
 	inv.list, inv.prev, inv.next = nil, nil, nil
 	l.n--
@@ -165,7 +165,7 @@ func (c *Client) register(inv *common) {
 		return
 	}
 	inv.registered = true
-	c.byID.put(inv.id(), inv)
+	c.byID.put(inv)
 }
 
 // moveToEnded moves an invitation from the live to the ended ones.
