@@ -14,11 +14,11 @@ const answerTimeout = time.Second
 
 // reported is what Options.Observer and Options.Events have received about an invitation.
 type reported struct {
-	known       bool
 	sent        invitation.Time // when it was sent or, if that is unknown, when it came to this node
 	reached     invitation.Time // when the last reported stage was reached
 	rang        invitation.Time
 	answered    invitation.Time
+	known       bool
 	stage       invitation.Stage
 	sentKinds   uint8 // the sent events, a bit for each kind
 	provisional invitation.Outcome

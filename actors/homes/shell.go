@@ -202,7 +202,6 @@ func (a *homeActor) OnPanic(c *engine.Context, _ any, _ []byte, msg any) {
 type invitationActor struct {
 	host     *Host
 	machine  home.Invitation
-	conn     uint64 // the connection of the caller's device
 	timer    invitation.Time
 	reported reported
 }
@@ -238,7 +237,6 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 	input := m.Update
 	switch msg := msg.(type) {
 	case *home.ToInvitation:
-		a.conn = msg.Caller.Conn
 		input = func(s *home.Step) { m.FromHome(s, msg) }
 	case *facts.Message:
 		input = func(s *home.Step) { m.Receive(s, msg) }
@@ -261,7 +259,11 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 }
 
 // OnPanic implements engine.Behavior.
-func (a *invitationActor) OnPanic(c *engine.Context, _ any, _ []byte, _ any) {
-	a.host.endInternal(a.conn)
+func (a *invitationActor) OnPanic(c *engine.Context, _ any, _ []byte, msg any) {
+	conn := a.machine.Conn()
+	if m, ok := msg.(*home.ToInvitation); ok {
+		conn = m.Caller.Conn
+	}
+	a.host.endInternal(conn)
 	c.Leave()
 }

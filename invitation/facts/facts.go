@@ -53,14 +53,14 @@ type Decision struct {
 
 // Recipient returns the facts about a device of the callee.
 func (f *Facts) Recipient(name invitation.Device) Recipient {
-	if r := f.recipient(name); r != nil {
+	if r := f.Find(name); r != nil {
 		return *r
 	}
 	return Recipient{Name: name}
 }
 
-// recipient is Recipient without a copy; nil: there are no facts. It is the most frequent call, and the list is short.
-func (f *Facts) recipient(name invitation.Device) *Recipient {
+// Find is Recipient without a copy; nil: there are no facts. The result never changes, and must not be changed.
+func (f *Facts) Find(name invitation.Device) *Recipient {
 	for i := range f.Recipients {
 		if f.Recipients[i].Name == name {
 			return &f.Recipients[i]
@@ -71,7 +71,7 @@ func (f *Facts) recipient(name invitation.Device) *Recipient {
 
 // Set replaces the facts about a device.
 func (f *Facts) Set(r Recipient) {
-	known := f.recipient(r.Name)
+	known := f.Find(r.Name)
 	switch {
 	case known == nil:
 		i := 0
@@ -81,7 +81,7 @@ func (f *Facts) Set(r Recipient) {
 		f.Recipients = slices.Insert(slices.Clip(f.Recipients), i, r)
 	case *known != r:
 		f.Recipients = slices.Clone(f.Recipients)
-		*f.recipient(r.Name) = r
+		*f.Find(r.Name) = r
 	}
 }
 

@@ -51,20 +51,12 @@ type Busy struct {
 	Response string // sent to the callers
 }
 
-// OrNil returns nil for the zero value, else a copy. Few users are busy, so machines keep a pointer.
+// OrNil returns nil for the zero value, else a copy. Few users are busy, so the directory keeps a pointer.
 func (b Busy) OrNil() *Busy {
 	if b == (Busy{}) {
 		return nil
 	}
 	return new(b)
-}
-
-// OrZero is the inverse of [Busy.OrNil].
-func (b *Busy) OrZero() Busy {
-	if b == nil {
-		return Busy{}
-	}
-	return *b
 }
 
 // Refuses reports whether the invitation is refused: no device has shown it yet, and it is not important. b may be nil.

@@ -19,15 +19,15 @@ func busy(now Time, b *invitation.Busy) facts.Busy {
 // setBusy stores whether the user wants calls. The directory learns it with the next registration, and refuses calls for all
 // devices.
 func (h *Home) setBusy(now Time, b facts.Busy) {
-	if b != h.busy.OrZero() {
-		h.busy = b.OrNil()
+	if b != h.readLazy().busy {
+		h.writeLazy().busy = b
 		h.registration.start(now)
 	}
 }
 
 // refuseIfBusy refuses an invitation that was in flight when the user became busy.
 func (c *incoming) refuseIfBusy(now Time) {
-	r, b := c.recipient(), c.home.busy
+	r, b := c.recipient(), &c.home.readLazy().busy
 	if b.Refuses(now, &c.facts) && !r.Seen && !c.display.shown.any && r.End == invitation.RemoteIdle {
 		r.HomeReason, r.Response = invitation.CalleeBusy, b.Response
 		c.facts.Set(r)

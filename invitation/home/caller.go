@@ -97,7 +97,7 @@ func (v *Invitation) send(now Time, call *invitation.Call) {
 
 // connection returns the device's connection, 0 if it has none.
 func (v *Invitation) connection() uint64 {
-	if v.caller.Place.Lost {
+	if v.facts.Caller.Lost {
 		return 0
 	}
 	return v.caller.Conn

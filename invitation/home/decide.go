@@ -138,14 +138,14 @@ func (v *Invitation) full() bool {
 // disconnects or logs out.
 func (v *Invitation) updateWait(s *Step, state facts.State) {
 	r := v.facts.Recipient(state.Answerer)
-	now := wait{r.Place.Number, r.Skipped || !s.View.Members.Reach(r.Place), v.wait.since}
+	now, away := wait{r.Place.Number, v.wait.since}, r.Skipped || !s.View.Members.Reach(r.Place)
 	switch {
 	case state.Stage != invitation.Confirmed:
-		now = wait{}
-	case now != v.wait || now.since == 0:
+		now, away = wait{}, false
+	case now != v.wait || away != v.awaitedAway || now.since == 0:
 		now.since = s.Now
 	}
-	v.wait = now
+	v.wait, v.awaitedAway = now, away
 }
 
 // expiry returns when the invitation ends without further input, and with which decision; 0: never.
@@ -161,7 +161,7 @@ func (v *Invitation) expiry() (Time, facts.Decision) {
 		why = invitation.Expired
 	case invitation.Accepting:
 		why = invitation.AcceptNotConfirmed
-		if v.caller.Place.Lost {
+		if v.facts.Caller.Lost {
 			why = invitation.CallerOffline
 		}
 	case invitation.Confirmed:
@@ -170,7 +170,7 @@ func (v *Invitation) expiry() (Time, facts.Decision) {
 		return 0, facts.Decision{}
 	}
 	at, d := state.Deadline, facts.Decision{Answerer: f.Decision.Answerer, Outcome: facts.OutcomeOf(why), Reason: why}
-	if gone := v.caller.Since.Add(grace); v.caller.Place.Lost && gone < at {
+	if gone := v.caller.Since.Add(grace); v.facts.Caller.Lost && gone < at {
 		at, d.Outcome, d.Reason = gone, invitation.Canceled, invitation.CallerGone
 	}
 	return at, d

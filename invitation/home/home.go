@@ -19,13 +19,10 @@ type Home struct {
 
 	conn        uint64
 	place       facts.Place
-	raised      uint64 // the login number of place before the directory raised it; 0: not raised
-	since       Time   // when the device connected or disconnected
+	since       Time // when the device connected or disconnected
 	connectedAt Time
 	loginAt     Time // 0: the device logged in at another home, and the directory has not returned the time yet
 
-	logoutAt      Time
-	movesUntil    Time           // the device was sent to another node, and counts as connected until then; 0: not moving
 	logout        invitation.End // why the login has ended: the connection stays until the device has sent its last reports; 0: logged in
 	left          bool           // the device is connected to another node
 	closed        bool           // one of incoming is closed
@@ -33,7 +30,6 @@ type Home struct {
 	awaitsInvites bool           // some of incoming were reported by the device only
 	newPlace      bool           // outgoing invitations are yet to be sent the place
 	registration  registration
-	busy          *facts.Busy // nil: the user takes calls
 
 	incoming    []*incoming // copies of invitations to the user, by id
 	incomingDue Time        // the earliest deadline of incoming; 0: none
@@ -42,13 +38,7 @@ type Home struct {
 	live        int32       // how many of outgoing have not ended; part of senders
 	unanswered  int32       // how many of incoming, by weight, the device was shown and has not answered
 	tombstones  *tombstones // nil: none
-	lastGroup   *group      // of the last send that counted for the rate; nil: it had none
-}
-
-// group counts the sends of a call to several users.
-type group struct {
-	name  string
-	sends int
+	lazy        *lazyState  // nil: all zero
 }
 
 // outgoing is a home's record of an invitation that its device has sent.
@@ -79,7 +69,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, login *invitation.Login)
 	number, before := login.Stamp+1, h.place.Login()
 	if h.conn != 0 && !h.place.Lost {
 		last := facts.Place{Number: login.Stamp}.Login()
-		if last != 0 && last == h.raised { // the device has not received the raised number
+		if last != 0 && last == h.readLazy().raised { // the device has not received the raised number
 			last = before
 		}
 		endReplaced(s, h.conn, login.Resume && last == before)
@@ -91,8 +81,9 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, login *invitation.Login)
 		number = facts.LoginNumber(max(wallClock, before+1))
 	}
 	h.place = facts.Place{Number: max(number, h.place.Number+1), Node: s.View.Self}
-	h.conn, h.since, h.connectedAt, h.logout, h.movesUntil = conn, s.Now, s.Now, 0, 0
-	h.busy = busy(s.Now, &login.Busy).OrNil()
+	h.conn, h.since, h.connectedAt, h.logout = conn, s.Now, s.Now, 0
+	h.endMove()
+	h.setBusy(s.Now, busy(s.Now, &login.Busy))
 	newLogin := h.place.Login() != before
 	if !login.Resume {
 		h.loginAt = s.Now
@@ -131,7 +122,8 @@ func (h *Home) Disconnect(s *Step, conn uint64) {
 
 // markLost notes that the device is disconnected.
 func (h *Home) markLost(s *Step) {
-	h.place.Lost, h.since, h.movesUntil = true, s.Now, 0
+	h.place.Lost, h.since = true, s.Now
+	h.endMove()
 	h.placeChanged(s)
 }
 
@@ -150,12 +142,18 @@ func (h *Home) Move(s *Step) bool {
 		return false
 	}
 	s.toDevice(h.conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndShutdown, RetryAfter: moveWait}})
-	h.movesUntil = s.Now.Add(moveTime)
+	h.writeLazy().movesUntil = s.Now.Add(moveTime)
 	return true
 }
 
 // Moving reports whether the device was sent to another node and has not connected yet.
-func (h *Home) Moving() bool { return h.movesUntil != 0 }
+func (h *Home) Moving() bool { return h.readLazy().movesUntil != 0 }
+
+func (h *Home) endMove() {
+	if h.Moving() {
+		h.lazy.movesUntil = 0
+	}
+}
 
 // Connected reports whether the device is connected here.
 func (h *Home) Connected() bool { return !h.place.Lost }
@@ -180,7 +178,7 @@ func (h *Home) logOut(s *Step, why invitation.End) {
 	if h.logout != 0 {
 		return
 	}
-	h.logout, h.logoutAt = why, s.Now
+	h.logout, h.writeLazy().logoutAt = why, s.Now
 	h.setBusy(s.Now, facts.Busy{})
 	h.cancelAll(s, invitation.LocalIdle)
 }
@@ -192,7 +190,7 @@ func (h *Home) endConnection(s *Step) {
 	}
 	awaited := slices.ContainsFunc(h.outgoing, func(o outgoing) bool { return o.awaitsEnd }) ||
 		slices.ContainsFunc(h.incoming, (*incoming).awaitsEnd)
-	if awaited && s.Now < h.logoutAt.Add(h.config.Timers.Grace) {
+	if awaited && s.Now < h.readLazy().logoutAt.Add(h.config.Timers.Grace) {
 		return
 	}
 	s.toDevice(h.conn, &invitation.Down{Ending: &invitation.Ending{End: h.logout}})
@@ -217,7 +215,8 @@ func (h *Home) leave(s *Step, to facts.Place) {
 		h.leaveOutgoing(s)
 	}
 	h.RemoveOutgoing()
-	h.incoming, h.left, h.movesUntil = nil, true, 0
+	h.incoming, h.left = nil, true
+	h.endMove()
 }
 
 // leaveOutgoing removes the outgoing invitations from this node: the device reports them to its next home.
@@ -243,7 +242,7 @@ func (h *Home) addLive(n int32) {
 
 // Update does what is due. Call it at Deadline, and when the members have changed.
 func (h *Home) Update(s *Step) {
-	if h.Moving() && h.movesUntil <= s.Now {
+	if h.Moving() && h.lazy.movesUntil <= s.Now {
 		h.markLost(s)
 		return
 	}
@@ -280,6 +279,7 @@ func (h *Home) finish(s *Step) {
 	}
 	h.register(s)
 	h.updateInvitations(s)
+	h.freeLazy()
 }
 
 // dropClosed removes the closed copies, and remembers how they ended.
@@ -337,12 +337,12 @@ func (h *Home) caller() Caller {
 
 // Deadline returns when to call Update; 0: never.
 func (h *Home) Deadline() Time {
-	d := invitation.Earliest(invitation.Earliest(h.registration.retry.at, h.movesUntil), h.incomingDue)
+	d := invitation.Earliest(invitation.Earliest(h.registration.retry.at, h.readLazy().movesUntil), h.incomingDue)
 	switch {
 	case h.place.Lost && len(h.outgoing) == 0:
 		d = invitation.Earliest(d, h.since.Add(h.config.Timers.Linger))
 	case !h.place.Lost && h.logout != 0:
-		d = invitation.Earliest(d, h.logoutAt.Add(h.config.Timers.Grace))
+		d = invitation.Earliest(d, h.readLazy().logoutAt.Add(h.config.Timers.Grace))
 	}
 	return d
 }

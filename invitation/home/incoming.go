@@ -17,16 +17,16 @@ type incoming struct {
 	retry   retry
 
 	begun        Time
-	callerGoneAt Time // when the caller's node became unreachable; 0: reachable
-	endedAt      Time // when it ended for this device
-	settled      bool
-	closed       bool
+	callerGoneAt Time  // when the caller's node became unreachable; 0: reachable
+	endedAt      Time  // when it ended for this device
 	due          Time  // when to call update; 0: never
 	unanswered   int32 // this copy's part of Home.unanswered
+	settled      bool
+	closed       bool
 
-	offeredAt  Time            // when the last offer was sent that allows to show it
-	reported   facts.Recipient // what was sent to the invitation last
-	reportedTo uint64          // and the number of the caller's place then
+	offeredAt  Time             // when the last offer was sent that allows to show it
+	reported   *facts.Recipient // what was sent to the invitation last; nil: nothing
+	reportedTo uint64           // and the number of the caller's place then
 }
 
 const (
@@ -234,8 +234,8 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 	}
 	known := c.reportedTo == f.Caller.Number
 	asked := in != nil && in.Sync.WantReply || due
-	if r != c.reported || !known || asked || first {
-		c.reported, c.reportedTo = r, f.Caller.Number
+	if c.reported == nil || r != *c.reported || !known || asked || first {
+		c.reported, c.reportedTo = f.Find(r.Name), f.Caller.Number
 		theirs := *f
 		if known && !asked && r.End == invitation.RemoteIdle { // the invitation knows the terms, unless it was recreated: then it needs them with the end
 			theirs.Invite = nil

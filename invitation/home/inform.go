@@ -80,7 +80,7 @@ func (v *Invitation) finishAsking(s *Step) {
 }
 
 // mayRing reports whether phones may ring: the caller's device is connected to this node.
-func (v *Invitation) mayRing(s *Step) bool { return !v.caller.Place.Lost && !s.View.Quiet }
+func (v *Invitation) mayRing(s *Step) bool { return !v.facts.Caller.Lost && !s.View.Quiet }
 
 // allReported reports whether every device has reported its end, so that the invitation can be removed everywhere.
 func (v *Invitation) allReported(s *Step) bool {

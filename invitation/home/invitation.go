@@ -14,21 +14,22 @@ import (
 type Invitation struct {
 	config *session.Config
 	id     invitation.ID
-	caller Caller
-	facts  facts.Facts
+	caller callerDevice
+	facts  facts.Facts // Caller is always the place of this node's home, whatever messages say
 
-	begun      Time
-	endedAt    Time
-	settled    bool // all devices have reported their end
-	closed     bool
-	left       bool // the caller's device is connected to another node
-	expiryHeld bool // a deadline has passed while the node was quiet; it takes effect after that
+	begun       Time
+	endedAt     Time
+	settled     bool // all devices have reported their end
+	closed      bool
+	left        bool // the caller's device is connected to another node
+	awaitedAway bool // with wait: the confirmed device is disconnected, or has logged out
+	expiryHeld  bool // a deadline has passed while the node was quiet; it takes effect after that
 
-	display    display    // for the caller's device
 	sentStatus homeStatus // what the caller's home was sent last
 	sentHere   bool       // the device sent it to this home first, not to an earlier one
 	admitted   bool       // the send can no longer be rejected
 	rejected   bool       // the send was rejected
+	display    display    // for the caller's device
 
 	askUntil Time // until when recipients are asked for their facts; see finishAsking
 	informed smallMap[invitation.Device, sentTopic]
@@ -37,10 +38,16 @@ type Invitation struct {
 	retry    retry
 }
 
+// callerDevice is a [Caller] without the place, which is one of the facts.
+type callerDevice struct {
+	Device facts.Device
+	Conn   uint64
+	Since  Time
+}
+
 // wait describes the connection of the confirmed device, whose report is awaited. The zero value is none.
 type wait struct {
 	number uint64 // the number of the device's place
-	away   bool
 	since  Time
 }
 
@@ -88,7 +95,7 @@ func (v *Invitation) FromHome(s *Step, m *ToInvitation) {
 	if m.Caller.Conn != v.caller.Conn {
 		v.display = display{firstID: v.display.firstID}
 	}
-	v.caller = m.Caller
+	v.caller, v.facts.Caller = callerDevice{m.Caller.Device, m.Caller.Conn, m.Caller.Since}, m.Caller.Place
 	v.left = m.Left
 	if v.left && v.facts.State().Stage < invitation.Ended {
 		v.closed = true
@@ -124,9 +131,11 @@ func (v *Invitation) Receive(s *Step, m *facts.Message) {
 		from.answered = true
 		v.informed.set(m.From.Device.Name, from)
 	}
+	place := f.Caller
 	if f.Merge(&sync.Facts) {
 		v.retry = retry{}
 	}
+	f.Caller = place
 	for _, name := range f.Trim(maxRecipients(v.config), "") {
 		v.informed.remove(name)
 	}
@@ -157,7 +166,6 @@ func (v *Invitation) update(s *Step, in *facts.Message) {
 	case v.full() && !v.admitted:
 		v.rejectSend(s)
 	default:
-		f.Caller = v.caller.Place
 		v.finishAsking(s)
 		for v.decide(s) {
 		}
@@ -222,6 +230,9 @@ func (v *Invitation) address(s *Step) facts.Address {
 func (v *Invitation) reached(s *Step) bool {
 	return slices.ContainsFunc(v.facts.Recipients, func(r facts.Recipient) bool { return s.View.Members.Reach(r.Place) })
 }
+
+// Conn returns the last connection of the caller's device, even if that has ended.
+func (v *Invitation) Conn() uint64 { return v.caller.Conn }
 
 // State returns the stage and outcome.
 func (v *Invitation) State() facts.State { return v.facts.State() }

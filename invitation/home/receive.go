@@ -70,7 +70,9 @@ func (h *Home) receiveSync(s *Step, m *facts.Message) {
 	case p.Number == h.place.Number && !s.View.Members.Has(p.Node): // that node died before its Welcome arrived
 		h.raise(s, &facts.Registered{Place: p})
 	}
-	h.registration.awaitedCalls = slices.DeleteFunc(h.registration.awaitedCalls, func(id invitation.ID) bool { return id == sync.ID })
+	if l := h.lazy; l != nil {
+		l.awaitedCalls = slices.DeleteFunc(l.awaitedCalls, func(id invitation.ID) bool { return id == sync.ID })
+	}
 	c := h.find(sync.ID)
 	h.registration.callArrived = h.registration.callArrived || c == nil || c.awaitsInvite()
 	if c != nil {
@@ -90,7 +92,7 @@ func (h *Home) receiveSync(s *Step, m *facts.Message) {
 		h.reply(s, m, facts.Recipient{Skipped: true, Full: true})
 	default:
 		c := h.addIncoming(s, sync.ID)
-		c.reported, c.reportedTo = sync.Facts.Recipient(h.device.Name), sync.Facts.Caller.Number
+		c.reported, c.reportedTo = sync.Facts.Find(h.device.Name), sync.Facts.Caller.Number
 		c.receive(s, m)
 	}
 }

@@ -15,14 +15,13 @@ const registrationInterval = 10 * time.Minute
 // registration keeps the directory informed of a home's place. Each event after which the directory may disagree starts a new
 // round. The directory's answer names the round, so that answers to earlier rounds are ignored.
 type registration struct {
-	round        uint64
-	confirmed    uint64 // the latest round that the directory has answered
-	owner        facts.Member
-	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
-	findCallers  bool            // the directory is asked for the callers
-	callArrived  bool            // an invitation has arrived since the last question
-	doubted      bool            // the node is quiet, and a round was started for that
-	retry        retry
+	round       uint32
+	confirmed   uint32 // the latest round that the directory has answered
+	owner       facts.Member
+	findCallers bool // the directory is asked for the callers
+	callArrived bool // an invitation has arrived since the last question
+	doubted     bool // the node is quiet, and a round was started for that
+	retry       retry
 }
 
 // start starts a new round.
@@ -66,7 +65,8 @@ func (h *Home) register(s *Step) {
 	}
 	r.retry.due(s.Now, 0)
 	s.send(h.address(s), s.directory(h.device.User), s.Pool.NewRegister(&facts.Register{
-		Place: h.place, Round: r.round, ConnectedAt: h.connectedAt, LoginAt: h.loginAt, FindCallers: callers, Busy: h.busy.OrZero(),
+		Place: h.place, Round: uint64(r.round), ConnectedAt: h.connectedAt, LoginAt: h.loginAt, FindCallers: callers,
+		Busy: h.readLazy().busy,
 	}))
 }
 
@@ -85,11 +85,15 @@ func (h *Home) receiveRegistered(s *Step, m *facts.Registered) {
 		return
 	case m.Round != 0 && m.Place == h.place:
 		r := &h.registration
-		r.confirmed, r.awaitedCalls = max(r.confirmed, m.Round), nil
+		r.confirmed = max(r.confirmed, uint32(m.Round))
+		var awaited []invitation.ID
 		if s.Now < h.connectedAt.Add(h.config.Timers.Grace) { // after that no caller can be waiting
-			r.awaitedCalls = slices.DeleteFunc(slices.Clone(m.Callers), h.knows)
+			awaited = slices.DeleteFunc(slices.Clone(m.Callers), h.knows)
 		}
-		if len(r.awaitedCalls) > 0 && !r.findCallers { // the callers are about to send their invitations
+		if len(awaited) > 0 || h.lazy != nil {
+			h.writeLazy().awaitedCalls = awaited
+		}
+		if len(awaited) > 0 && !r.findCallers { // the callers are about to send their invitations
 			r.findCallers, r.retry = true, retry{at: s.Now.Add(retryFirst)}
 		}
 		if r.done() && !r.findCallers {
@@ -122,7 +126,7 @@ func (h *Home) raise(s *Step, m *facts.Registered) {
 	case sameLogin && m.End == 0:
 		h.place.Number = m.Place.Number + 1
 	default:
-		h.raised = h.place.Login()
+		h.writeLazy().raised = h.place.Login()
 		h.place.Number = facts.LoginNumber(m.Place.Login() + 1)
 	}
 	s.toDevice(h.conn, &invitation.Down{Welcome: &invitation.Welcome{Stamp: h.place.Number}})
@@ -132,5 +136,5 @@ func (h *Home) raise(s *Step, m *facts.Registered) {
 // awaitsCallers reports whether the device or the directory has reported an invitation that the caller has not sent yet.
 func (h *Home) awaitsCallers() bool {
 	h.awaitsInvites = h.awaitsInvites && slices.ContainsFunc(h.incoming, (*incoming).awaitsInvite)
-	return len(h.registration.awaitedCalls) > 0 || h.awaitsInvites
+	return len(h.readLazy().awaitedCalls) > 0 || h.awaitsInvites
 }

@@ -134,16 +134,17 @@ func (h *Home) checkSend(now Time, call *invitation.Call) invitation.Answer {
 	if resumes {
 		return invitation.Answer{}
 	}
-	if g := h.lastGroup; g != nil && g.name == call.Group && g.sends < h.config.MaxOutgoing { // a group counts as one send
-		g.sends++
+	if g := h.readLazy().lastGroup; g.name != "" && g.name == call.Group && g.sends < h.config.MaxOutgoing { // a group counts as one send
+		h.lazy.lastGroup.sends++
 		return invitation.Answer{}
 	}
 	if wait, ok := h.senders.allow(h.device.User, now, h.config.SendRate, h.config.SendBurst); !ok {
 		return invitation.Answer{Error: invitation.LimitExceeded, RetryAfter: wait, Refusal: &invitation.Refusal{Cause: invitation.SendRate}}
 	}
-	h.lastGroup = nil
 	if call.Group != "" {
-		h.lastGroup = &group{call.Group, 1}
+		h.writeLazy().lastGroup = group{call.Group, 1}
+	} else if h.lazy != nil {
+		h.lazy.lastGroup = group{}
 	}
 	return invitation.Answer{}
 }

@@ -56,7 +56,7 @@ func (v *Invitation) final(s *facts.State) bool {
 func (v *Invitation) Summary() Summary {
 	f, s := &v.facts, v.facts.State()
 	sum := Summary{
-		View: s.View(), First: v.sentHere, Asking: v.askUntil != 0, Final: v.final(&s), CallerOffline: v.caller.Place.Lost,
+		View: s.View(), First: v.sentHere, Asking: v.askUntil != 0, Final: v.final(&s), CallerOffline: v.facts.Caller.Lost,
 	}
 	sum.View.Settled, sum.View.Response, sum.View.Version = v.settled, f.Recipient(s.Answerer).Response, 1
 	if v.admitted {

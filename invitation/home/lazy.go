@@ -1,0 +1,49 @@
+package home
+
+import (
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// lazyState is the state that most homes do not have. A node has millions of homes, so it is allocated on demand.
+type lazyState struct {
+	raised       uint64          // the login number of the place before the directory raised it; 0: not raised
+	logoutAt     Time            // of the last logout
+	movesUntil   Time            // the device was sent to another node, and counts as connected until then; 0: not moving
+	busy         facts.Busy      // the zero value: the user takes calls
+	lastGroup    group           // of the last send that counted for the rate; the zero value: it had none
+	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
+}
+
+// group counts the sends of a call to several users.
+type group struct {
+	name  string
+	sends int
+}
+
+// emptyLazyState is what readLazy returns for a home without a lazyState. It is never written.
+var emptyLazyState lazyState
+
+// readLazy returns the lazy state for reading.
+func (h *Home) readLazy() *lazyState {
+	if h.lazy == nil {
+		return &emptyLazyState
+	}
+	return h.lazy
+}
+
+// writeLazy returns the lazy state for writing, and allocates it if needed.
+func (h *Home) writeLazy() *lazyState {
+	if h.lazy == nil {
+		h.lazy = new(lazyState)
+	}
+	return h.lazy
+}
+
+// freeLazy frees the lazy state if it is all zero.
+func (h *Home) freeLazy() {
+	if l := h.lazy; l != nil && l.raised == 0 && l.logoutAt == 0 && l.movesUntil == 0 && l.busy == (facts.Busy{}) &&
+		l.lastGroup == (group{}) && len(l.awaitedCalls) == 0 {
+		h.lazy = nil
+	}
+}
