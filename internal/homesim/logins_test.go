@@ -393,3 +393,23 @@ func TestNodeDiesBeforeItsWelcome(t *testing.T) {
 		}
 	}
 }
+
+// TestLoginWhileTheCallersNodeIsSuspended: bob connects while alice's node is suspended, and the directory cannot tell it so. His
+// phone rings soon after the node continues.
+func TestLoginWhileTheCallersNodeIsSuspended(t *testing.T) {
+	for seed := range uint64(50) {
+		w := newWorld(seed, 3, Mutant{}, nil)
+		alice, bob := w.phone("alice", "a"), w.phone(w.userOf(1), "b")
+		alice.connectTo(w.nodes[0])
+		w.run(10 * time.Second)
+		c := w.send(alice, bob.User, invitation.Timers{})
+		w.run(time.Second)
+		w.suspend(0, 12*time.Second)
+		w.run(8 * time.Second)
+		bob.connectTo(w.nodes[2])
+		w.run(7 * time.Second)
+		if c.parts[bob] == nil {
+			t.Fatalf("seed %d: bob's phone does not ring 3 s after the node has continued; %+v", seed, w.failure)
+		}
+	}
+}

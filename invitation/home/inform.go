@@ -102,7 +102,7 @@ func (v *Invitation) allReported(s *Step) bool {
 func (v *Invitation) inform(s *Step, in *facts.Message) {
 	f, state, mayRing := &v.facts, v.facts.State(), v.mayRing(s)
 	ringing, asking := state.Stage <= invitation.Ringing, v.askUntil != 0
-	v.followDirectory(s)
+	v.followDirectory(s, ringing && !asking)
 	due := v.due(s, &state, mayRing)
 	sync := facts.Sync{
 		ID: v.id, Side: invitation.Callee, WantReply: due || asking, Ring: ringing && !asking && mayRing, Settled: v.settled,
@@ -128,7 +128,7 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 		}
 	}
 	if ringing && !asking && !mayRing {
-		return // the directory would forward an offer that makes no phone ring
+		return                                             // the directory would forward an offer that makes no phone ring
 	}
 	c, directory := &v.callee, s.directory(f.Invite.Callee)
 	release := state.Stage == invitation.Ended && c.counted && !c.released
@@ -140,10 +140,12 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 	c.directory = directory.Node
 }
 
-// followDirectory starts again with the directory if another member owns the callee's part of it.
-func (v *Invitation) followDirectory(s *Step) {
+// followDirectory starts again with the directory if another member owns the callee's part of it, or if this node is quiet while it
+// offers: it may have missed that an offline callee has connected.
+func (v *Invitation) followDirectory(s *Step, offers bool) {
 	c := &v.callee
-	if c.directory != (facts.Member{}) && c.directory != s.View.Owner(v.facts.Invite.Callee) && !c.unconfirmed {
+	moved := c.directory != (facts.Member{}) && c.directory != s.View.Owner(v.facts.Invite.Callee)
+	if (moved || offers && c.offline && s.View.Quiet) && !c.unconfirmed {
 		c.unconfirmed, v.retry = true, retry{at: s.Now}
 	}
 }
