@@ -18,6 +18,7 @@ const (
 	OfferUnderWay    Cause = "the offer was on its way at the end, and the end did not arrive"
 	Silence          Cause = "a phone reconnected, and no message with the other side's end arrived for 5 s"
 	CalleeLeft       Cause = "the caller's phone came back after the callee's had been told the end and logged out"
+	LogoutAtConfirm  Cause = "the caller logged out while it confirmed the accept of another device"
 	MissedWelcome    Cause = "a phone missed a Welcome, so that its homes have different logins"
 	LoginTimeLost    Cause = "the time of a login had not reached the directory, so wall clocks decided"
 	NeverArrived     Cause = "every message that could have prevented it was lost"
@@ -34,17 +35,22 @@ var causes = []struct {
 	{Ghost, EndNotTold, (*history).endNotTold},
 	{Ghost, EarlierHome, (*history).offeredByEarlierHome},
 	{Ghost, OfferUnderWay, (*history).offerUnderWay},
+	{Ghost, MissedWelcome, (*history).missedWelcome},
 	{Again, EndNotTold, (*history).endNotTold},
 	{Again, EarlierHome, (*history).offeredByEarlierHome},
 	{Again, OfferUnderWay, (*history).offerUnderWay},
+	{Again, MissedWelcome, (*history).missedWelcome},
+	{OtherKind, LogoutAtConfirm, (*history).logoutAtConfirm},
 	{OtherKind, MissedWelcome, (*history).missedWelcome},
 	{OtherKind, Silence, (*history).silence},
 	{OtherKind, CalleeLeft, (*history).calleeLeft},
+	{OtherKind, NeverArrived, (*history).ringNotHeard},
 	{OldLogin, MissedWelcome, (*history).missedRaise},
 	{OldLogin, LoginTimeLost, (*history).loginTimeLost},
 	{Needless, NeverArrived, (*history).registrationsLost},
 	{Needless, LoginTimeLost, (*history).earlierLoginOutranks},
 	{NotRung, EarlierHome, (*history).settledByEarlierHome},
+	{NotRung, LoginTimeLost, (*history).earlierCallerOutranks},
 	{NotRung, NeverArrived, (*history).offersLost},
 	{Abandoned, NeverArrived, (*history).callerNotHeard},
 	{Disturbed, RefusalOvertaken, (*history).refusalOvertaken},
@@ -88,8 +94,8 @@ func (h *history) left(c *call, m record) bool {
 		}
 	}
 	return leftAt != 0 && !slices.ContainsFunc(h.received, func(r record) bool {
-		moved := r.Registered != nil && !r.Registered.Raise && r.Registered.Place.Node != home.Node
-		return moved && r.To == home && r.at > leftAt && r.at.Add(reaction) < m.sentAt
+		moved := r.Registered != nil && !r.Registered.Raise && r.Registered.Place.Node != home.Node && r.Registered.Place.Number >= r.Registered.Number
+		return moved && r.To == home && r.at > leftAt && r.at.Add(reaction) < m.sentAt && r.Registered.Number == h.numberAt(home, r.at)
 	})
 }
 
@@ -171,6 +177,27 @@ func (h *history) calleeLeft(c *call, p *handset) bool {
 	return p == c.from && !h.endArrived(c, p)
 }
 
+func (h *history) logoutAtConfirm(c *call, _ *handset) bool {
+	return accepted(c.parts[c.from]) && !c.unknown && slices.ContainsFunc(h.sent, func(r record) bool {
+		return r.about(c) && r.Sync.Facts.Decision.Reason == invitation.CallerLoggedOut && r.Sync.Facts.Decision.Answerer == "" &&
+			r.Sync.Facts.CallerEnd == invitation.LocalIdle
+	})
+}
+
+func (h *history) ringNotHeard(c *call, p *handset) bool {
+	namesIt := func(r record) bool {
+		return r.about(c) && r.Sync.Side == invitation.Caller && r.Sync.Facts.Find(p.Device) != nil && r.at <= c.overAt
+	}
+	return p != c.from && h.lost(namesIt) && !slices.ContainsFunc(h.received, namesIt) && !h.endArrived(c, p)
+}
+
+func (h *history) earlierCallerOutranks(c *call, _ *handset) bool {
+	return slices.ContainsFunc(h.received, func(r record) bool {
+		return r.about(c) && r.Sync.Facts.Caller.Login() > facts.Place{Number: c.from.Stamp}.Login() &&
+			!c.from.node.view.Members.Has(r.Sync.Facts.Caller.Node)
+	})
+}
+
 func (h *history) loginTimeLost(_ *call, p *handset) bool {
 	i := slices.IndexFunc(h.received, func(r record) bool {
 		return r.Registered != nil && r.Registered.End == invitation.EndRemoteLogin && !r.Registered.Raise && r.reaches(p) && r.at > p.loggedInAt
@@ -180,9 +207,10 @@ func (h *history) loginTimeLost(_ *call, p *handset) bool {
 	}
 	end := h.received[i]
 	return slices.ContainsFunc(h.world.phones, func(o *handset) bool {
-		return o.User == p.User && o.since > o.loggedInAt && !slices.ContainsFunc(h.received, func(r record) bool {
+		resumed := facts.Place{Number: h.connectionAt(o.device(), end.sentAt).stamp}.Login()
+		return o.User == p.User && resumed != 0 && !slices.ContainsFunc(h.received, func(r record) bool {
 			return r.Register != nil && r.From.Device == o.device() && r.To.Node == end.From.Node && r.at <= end.sentAt &&
-				r.Register.LoginAt.Add(-r.node.clock) >= o.loggedInAt && r.Register.LoginAt != 0
+				r.Register.Place.Login() == resumed && r.Register.LoginAt != 0
 		})
 	})
 }

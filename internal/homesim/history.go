@@ -87,6 +87,16 @@ func (h *history) connectionAt(d facts.Device, at Time) (last connection) {
 	return last
 }
 
+// numberAt returns the number of a home's place at a time.
+func (h *history) numberAt(home facts.Address, at Time) (number uint64) {
+	for _, r := range h.sent {
+		if r.Register != nil && r.From == home && r.at < at {
+			number = r.Register.Place.Number
+		}
+	}
+	return number
+}
+
 // lost reports whether a message that matches was sent and has not arrived.
 func (h *history) lost(matches func(record) bool) bool {
 	return slices.ContainsFunc(h.sent, func(s record) bool {
