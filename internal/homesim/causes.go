@@ -1,6 +1,7 @@
 package homesim
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -19,6 +20,8 @@ const (
 	Silence          Cause = "a phone reconnected, and no message with the other side's end arrived for 5 s"
 	CalleeLeft       Cause = "the caller's phone came back after the callee's had been told the end and logged out"
 	LogoutAtConfirm  Cause = "the caller logged out while it confirmed the accept of another device"
+	TwoDecisions     Cause = "the caller's phone changed nodes, a message was lost, and the two nodes decided differently"
+	SecondGrace      Cause = "the caller's phone changed nodes after its confirm, so that the grace for a lost callee began again"
 	MissedWelcome    Cause = "a phone missed a Welcome, so that its homes have different logins"
 	LoginTimeLost    Cause = "the time of a login had not reached the directory, so wall clocks decided"
 	NeverArrived     Cause = "every message that could have prevented it was lost"
@@ -45,6 +48,8 @@ var causes = []struct {
 	{OtherKind, Silence, (*history).silence},
 	{OtherKind, CalleeLeft, (*history).calleeLeft},
 	{OtherKind, NeverArrived, (*history).ringNotHeard},
+	{OtherKind, TwoDecisions, (*history).twoDecisions},
+	{Late, SecondGrace, (*history).secondGrace},
 	{OldLogin, MissedWelcome, (*history).missedRaise},
 	{OldLogin, LoginTimeLost, (*history).loginTimeLost},
 	{Needless, NeverArrived, (*history).registrationsLost},
@@ -52,6 +57,7 @@ var causes = []struct {
 	{NotRung, EarlierHome, (*history).settledByEarlierHome},
 	{NotRung, LoginTimeLost, (*history).earlierCallerOutranks},
 	{NotRung, NeverArrived, (*history).offersLost},
+	{Abandoned, MissedWelcome, (*history).missedWelcome},
 	{Abandoned, NeverArrived, (*history).callerNotHeard},
 	{Disturbed, RefusalOvertaken, (*history).refusalOvertaken},
 }
@@ -195,6 +201,22 @@ func (h *history) earlierCallerOutranks(c *call, _ *handset) bool {
 	return slices.ContainsFunc(h.received, func(r record) bool {
 		return r.about(c) && r.Sync.Facts.Caller.Login() > facts.Place{Number: c.from.Stamp}.Login() &&
 			!c.from.node.view.Members.Has(r.Sync.Facts.Caller.Node)
+	})
+}
+
+func (h *history) twoDecisions(c *call, _ *handset) bool {
+	decisions := map[facts.Member]invitation.Outcome{}
+	for _, r := range h.sent {
+		if r.about(c) && r.From.Device == c.from.device() && r.Sync.Facts.Decision.Outcome != invitation.NoOutcome {
+			decisions[r.From.Node] = r.Sync.Facts.Decision.Outcome
+		}
+	}
+	return len(slices.Compact(slices.Sorted(maps.Values(decisions)))) > 1 && h.lost(func(r record) bool { return r.about(c) })
+}
+
+func (h *history) secondGrace(c *call, p *handset) bool {
+	return p == c.from && c.endedAt[p] <= p.since.Add(config.Timers.Grace+time.Second) && slices.ContainsFunc(h.sent, func(r record) bool {
+		return r.about(c) && r.Sync.Facts.Confirmed != "" && r.at < p.since
 	})
 }
 
