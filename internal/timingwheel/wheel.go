@@ -11,6 +11,9 @@ import (
 const (
 	slots = 8_192 // 204 s of deadlines per round at a tick of 25 ms; later ones go around
 	batch = 128   // timers that are fired in a row under the lock
+	// maxSleep is how many ticks the wheel sleeps at most while their slots are empty. Waking an idle process costs far more than
+	// a tick's work, but only a wheel that wakes notices a stall.
+	maxSleep = 4
 )
 
 // Wheel is a hashed timing wheel (Varghese and Lauck, 1987, scheme 6). A timer is embedded in its owner, so arming, moving and
@@ -32,6 +35,8 @@ type Wheel[T any] struct {
 	turning bool             // the next tick comes, or is at work
 	stopped bool             // no more timers fire
 	rested  invitation.Time  // since when the next tick is waited for
+	next    int64            // that tick
+	alarm   *time.Timer      // calls turn at that tick
 	slots   [slots]*Timer[T] // by their tick
 	due     *Timer[T]        // taken from their slots, about to fire
 }
@@ -46,7 +51,8 @@ type Config[T any] struct {
 	// Between is called without the lock after each batch of timers that have fired, never twice at a time. While it returns true, the wheel
 	// waits, so that the owners can catch up.
 	Between func() bool
-	// Stall is called when the process stood still for StallAfter or longer, before the timers that came due meanwhile fire. nil: no call.
+	// Stall is called when the process stood still for StallAfter or longer, before the timers that came due meanwhile fire. It may
+	// be called for up to four ticks less. nil: no call.
 	Stall      func(time.Duration)
 	StallAfter time.Duration
 }
@@ -97,9 +103,13 @@ func (w *Wheel[T]) arm(t *Timer[T], deadline invitation.Time) {
 	t.tick = tick
 	t.link(&w.slots[tick%slots])
 	w.armed++
-	if !w.turning && !w.stopped {
-		w.turning = true
-		w.await()
+	switch {
+	case w.stopped:
+	case !w.turning:
+		w.turning, w.rested = true, w.config.Now()
+		w.await(w.rested, 0)
+	case tick < w.next && w.alarm.Stop(): // otherwise turn runs, and finds the timer
+		w.await(w.config.Now(), tick)
 	}
 }
 
@@ -126,10 +136,19 @@ func (w *Wheel[T]) Stop() {
 	w.stopped = true
 }
 
-// await lets the next tick come.
-func (w *Wheel[T]) await() {
-	w.rested = w.config.Now()
-	time.AfterFunc(w.config.Tick-time.Duration(w.rested)%w.config.Tick, w.turn)
+// await lets a tick come, or the first one after now if that has passed.
+func (w *Wheel[T]) await(now invitation.Time, tick int64) {
+	w.next = max(tick, int64(now)/int64(w.config.Tick)+1)
+	w.alarm = time.AfterFunc(time.Duration(w.next)*w.config.Tick-time.Duration(now), w.turn)
+}
+
+// nextUsed returns the next tick whose slot has timers, within maxSleep.
+func (w *Wheel[T]) nextUsed() int64 {
+	tick := w.cursor + 1
+	for tick < w.cursor+maxSleep && w.slots[tick%slots] == nil {
+		tick++
+	}
+	return tick
 }
 
 // turn is a tick.
@@ -145,7 +164,8 @@ func (w *Wheel[T]) turn() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.turning = w.armed > 0 && !w.stopped; w.turning {
-		w.await()
+		w.rested = w.config.Now()
+		w.await(w.rested, w.nextUsed())
 	}
 }
 

@@ -307,3 +307,28 @@ func TestArmIdle(t *testing.T) {
 		t.Errorf("it fired %d times", fired)
 	}
 }
+
+// While no timer is near, the wheel wakes at every fourth tick. A timer that is armed meanwhile fires in time.
+func TestWheelSkipsEmptySlots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		clock := newClock()
+		var reads atomic.Int64
+		w := newWheel(func() invitation.Time { reads.Add(1); return clock() }, usualTick, never)
+		defer w.Stop()
+		w.Arm(&newOwned(func() {}).Timer, clock().Add(time.Hour))
+		time.Sleep(400 * usualTick)
+		if n := reads.Load(); n > 2*(400/maxSleep+2) { // twice for each turn
+			t.Errorf("the clock was read %d times in 400 ticks", n)
+		}
+		fired := make(chan invitation.Time, 1)
+		o := newOwned(func() { fired <- clock() })
+		for i := range time.Duration(40) {
+			time.Sleep(i * usualTick / 7)
+			due := clock().Add(i % 5 * usualTick / 2)
+			w.Arm(&o.Timer, due)
+			if late := (<-fired).Sub(due); late < 0 || late > usualTick {
+				t.Errorf("timer %d fired %v late", i, late)
+			}
+		}
+	})
+}
