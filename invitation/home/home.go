@@ -284,14 +284,16 @@ func (h *Home) finish(s *Step) {
 
 // dropClosed removes the closed copies, and remembers how they ended.
 func (h *Home) dropClosed() {
-	h.closed = false
+	h.closed, h.incomingDue = false, 0
 	h.incoming = slices.DeleteFunc(h.incoming, func(c *incoming) bool {
-		if c.closed {
-			c.clearUnanswered()
-			r := c.recipient()
-			h.remember(tombstone{c.id, r.End, r.HomeReason, r.Skipped})
+		if !c.closed {
+			h.incomingDue = invitation.Earliest(h.incomingDue, c.due)
+			return false
 		}
-		return c.closed
+		c.clearUnanswered()
+		r := c.recipient()
+		h.remember(tombstone{c.id, r.End, r.HomeReason, r.Skipped})
+		return true
 	})
 }
 
