@@ -20,6 +20,8 @@ const (
 	sendCountEvery = 10 * time.Second // between two messages to the others with the number of connections
 	// maxMoveTries is the greatest number of devices to try in a second. Those with a call are not moved.
 	maxMoveTries = 1_000
+	// restAfterPass is the pause after all devices were tried in vain, as in the first minutes after they have connected.
+	restAfterPass = 30 * time.Second
 )
 
 // balancer sends idle devices to other nodes while this one has more than its share of connections.
@@ -36,8 +38,10 @@ type balancer struct {
 	mu     sync.Mutex
 	decide balance.Balancer
 
-	next func() (facts.Device, bool) // iterates over the devices; nil: start again
-	stop func()
+	next        func() (facts.Device, bool) // iterates over the devices; nil: start again
+	stop        func()
+	movedBefore uint64 // moved, when next was started
+	restUntil   time.Time
 }
 
 // run balances until ctx is done.
@@ -59,7 +63,7 @@ func (b *balancer) run(ctx context.Context) {
 			counted = time.Now()
 			gossip.SendConnections(b.gateway.Remote())
 		}
-		if b.enabled && b.ready() == nil {
+		if b.enabled && b.ready() == nil && !time.Now().Before(b.restUntil) {
 			b.move(b.excess(gossip.Connections()))
 		}
 	}
@@ -100,9 +104,13 @@ func (b *balancer) move(n int) {
 func (b *balancer) device() (d facts.Device, ok bool) {
 	if b.next == nil {
 		b.next, b.stop = iter.Pull(b.homes.Devices())
+		b.movedBefore = b.moved.Load()
 	}
 	if d, ok = b.next(); !ok {
 		b.next = nil
+		if b.moved.Load() == b.movedBefore {
+			b.restUntil = time.Now().Add(restAfterPass)
+		}
 	}
 	return d, ok
 }
