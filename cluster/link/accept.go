@@ -205,11 +205,14 @@ func (s *Stream) readFrames(conn net.Conn, reader *frameReader, in *inbound) err
 		}
 		switch t {
 		case frameEnvelope:
-			batch.first = body
+			batch.firstType, batch.first = t, body
 			if s.config.Scheduler != nil {
 				s.config.Scheduler.DeliverAndRun(deliver)
 			} else {
 				deliver()
+			}
+			if batch.err == nil {
+				s.park(in, &batch)
 			}
 			if batch.err != nil {
 				return batch.err
@@ -230,14 +233,15 @@ func (s *Stream) readFrames(conn net.Conn, reader *frameReader, in *inbound) err
 
 // inboundBatch delivers the envelopes that arrive together from a peer.
 type inboundBatch struct {
-	stream *Stream
-	conn   net.Conn
-	reader *frameReader
-	from   string
-	ages   ageMeter
-	ponged ticks // when the last pong was sent
-	first  []byte
-	err    error
+	stream    *Stream
+	conn      net.Conn
+	reader    *frameReader
+	from      string
+	ages      ageMeter
+	ponged    ticks     // when the last pong was sent
+	firstType frameType // an envelope or a stamp
+	first     []byte
+	err       error
 }
 
 // pong answers a ping.
@@ -252,9 +256,9 @@ func (a *inboundBatch) pong(now ticks) error {
 	return nil
 }
 
-// deliver delivers the first envelope, and those that have arrived completely after it.
+// deliver handles the first frame, and the envelopes and stamps that have arrived completely after it.
 func (a *inboundBatch) deliver() {
-	t, body := frameEnvelope, a.first
+	t, body := a.firstType, a.first
 	for a.err == nil {
 		if now := a.stream.now(); t == frameStamp {
 			a.err = a.ages.read(now, body)

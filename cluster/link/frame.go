@@ -23,6 +23,9 @@ const (
 	frameStamp    frameType = 6
 )
 
+// delivered reports whether frames of this type are handled in batches.
+func (t frameType) delivered() bool { return t == frameEnvelope || t == frameStamp }
+
 const (
 	frameHeader = 4
 	maxHello    = 4 << 10   // bytes of a hello or an answer
@@ -92,8 +95,23 @@ func (f *frameReader) ready() bool {
 	}
 	b, _ := f.r.Peek(f.skip + frameHeader) // is there
 	word := binary.BigEndian.Uint32(b[f.skip:])
-	t := frameType(word >> 24)
-	return (t == frameEnvelope || t == frameStamp) && frameHeader+int(word&maxFrame) <= rest
+	return frameType(word>>24).delivered() && frameHeader+int(word&maxFrame) <= rest
+}
+
+// errOtherFrame means that the next frame is neither an envelope nor a stamp.
+var errOtherFrame = errors.New("another type of frame")
+
+// fill reads once into the buffer. It returns errOtherFrame or bufio.ErrBufferFull if that cannot make ready true.
+func (f *frameReader) fill() error {
+	if _, err := f.r.Discard(f.skip); err != nil {
+		return err
+	}
+	f.skip = 0
+	if head, _ := f.r.Peek(min(f.r.Buffered(), 1)); len(head) > 0 && !frameType(head[0]).delivered() {
+		return errOtherFrame
+	}
+	_, err := f.r.Peek(f.r.Buffered() + 1)
+	return err
 }
 
 // ended returns io.ErrUnexpectedEOF instead of io.EOF if the connection ended within a frame.

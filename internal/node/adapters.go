@@ -84,11 +84,17 @@ func (s scheduler) HasPeers() bool {
 	return p != nil && p.HasOthers()
 }
 
-// Hold implements gateway.BatchScheduler.
-func (s scheduler) Hold() { s.node.system.Hold() }
+// Hold implements gateway.BatchScheduler. It is called only after HasPeers was true, so the link is open.
+func (s scheduler) Hold() {
+	s.node.system.Hold()
+	s.node.linked.Load().Hold()
+}
 
 // Release implements gateway.BatchScheduler.
-func (s scheduler) Release() { s.node.system.Release() }
+func (s scheduler) Release() {
+	s.node.linked.Load().Release()
+	s.node.system.Release()
+}
 
 // openLink opens the link to the other nodes.
 func (n *Node) openLink() error {

@@ -238,6 +238,20 @@ func (p *Peers) Flush() {
 	}
 }
 
+// Hold lets messages of other nodes wait for [Peers.Release], if the link is one over TCP.
+func (p *Peers) Hold() {
+	if p.stream != nil {
+		p.stream.Hold()
+	}
+}
+
+// Release ends one hold, and receives the messages that wait.
+func (p *Peers) Release() {
+	if p.stream != nil {
+		p.stream.Release()
+	}
+}
+
 // Alone reports whether the node is in no cluster.
 func (p *Peers) Alone() bool { return p.router == nil }
 
