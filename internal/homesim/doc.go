@@ -6,7 +6,8 @@
 // lost or duplicated. Nodes are killed, drained, suspended and partitioned; phones change networks, apps restart, users
 // log out, clocks differ.
 //
-// TestWorlds runs random worlds. TestEverywhere injects each fault at each message of a call, or each pair of faults.
+// TestWorlds runs random worlds, and looks for the [Cause] of each failure in the world's messages. TestEverywhere injects
+// each fault at each message of a call, or each pair of faults.
 //
 // [Explore] visits every state of a [Small] world, with the same nodes, phones and checks, and chooses itself what
 // arrives next. It must copy and compare what is in flight between nodes, so that is data (an arrival), not a function.
