@@ -322,9 +322,9 @@ func TestWheelSkipsEmptySlots(t *testing.T) {
 		}
 		fired := make(chan invitation.Time, 1)
 		o := newOwned(func() { fired <- clock() })
-		for i := range time.Duration(40) {
-			time.Sleep(i * usualTick / 7)
-			due := clock().Add(i % 5 * usualTick / 2)
+		for i := range 40 {
+			time.Sleep(time.Duration(i) * usualTick / 7)
+			due := clock().Add(time.Duration(i%5) * usualTick / 2)
 			w.Arm(&o.Timer, due)
 			if late := (<-fired).Sub(due); late < 0 || late > usualTick {
 				t.Errorf("timer %d fired %v late", i, late)

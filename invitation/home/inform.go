@@ -128,7 +128,7 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 		}
 	}
 	if ringing && !asking && !mayRing {
-		return                                             // the directory would forward an offer that makes no phone ring
+		return // the directory would forward an offer that makes no phone ring
 	}
 	c, directory := &v.callee, s.directory(f.Invite.Callee)
 	release := state.Stage == invitation.Ended && c.counted && !c.released
