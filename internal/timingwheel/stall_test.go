@@ -47,3 +47,21 @@ func TestStall(t *testing.T) {
 		}
 	})
 }
+
+// A turn that is due is not postponed by arming a timer whose deadline has passed.
+func TestOverdueTimerPostponesNoTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		clock := &jumpy{clock: newClock()}
+		w := newWheel(clock.Now, usualTick, never)
+		defer w.Stop()
+		w.Arm(&newOwned(func() {}).Timer, clock.Now().Add(time.Hour))
+		time.Sleep(5*usualTick - time.Millisecond) // the wheel sleeps from the first tick to the fifth
+		clock.ahead.Store(int64(2 * time.Millisecond))
+		var fired atomic.Bool
+		w.Arm(&newOwned(func() { fired.Store(true) }).Timer, clock.Now().Add(-2*usualTick))
+		time.Sleep(2 * time.Millisecond)
+		if !fired.Load() {
+			t.Error("the turn was postponed")
+		}
+	})
+}

@@ -51,8 +51,8 @@ type Config[T any] struct {
 	// Between is called without the lock after each batch of timers that have fired, never twice at a time. While it returns true, the wheel
 	// waits, so that the owners can catch up.
 	Between func() bool
-	// Stall is called when the process stood still for StallAfter or longer, before the timers that came due meanwhile fire. It may
-	// be called for up to four ticks less. nil: no call.
+	// Stall is called when the process stood still for StallAfter or longer, before the timers that came due meanwhile fire. A stall
+	// that is up to four ticks shorter may cause a call, too. nil: no call.
 	Stall      func(time.Duration)
 	StallAfter time.Duration
 }
@@ -108,8 +108,11 @@ func (w *Wheel[T]) arm(t *Timer[T], deadline invitation.Time) {
 	case !w.turning:
 		w.turning, w.rested = true, w.config.Now()
 		w.await(w.rested, 0)
-	case tick < w.next && w.alarm.Stop(): // otherwise turn runs, and finds the timer
-		w.await(w.config.Now(), tick)
+	case tick < w.next:
+		now := w.config.Now()
+		if w.tickAfter(now) < w.next && w.alarm.Stop() { // otherwise the next turn is the earliest possible one
+			w.await(now, tick)
+		}
 	}
 }
 
@@ -136,9 +139,12 @@ func (w *Wheel[T]) Stop() {
 	w.stopped = true
 }
 
-// await lets a tick come, or the first one after now if that has passed.
+// tickAfter returns the first tick after a time.
+func (w *Wheel[T]) tickAfter(t invitation.Time) int64 { return int64(t)/int64(w.config.Tick) + 1 }
+
+// await schedules the next turn for a tick, at the earliest for the first one after now.
 func (w *Wheel[T]) await(now invitation.Time, tick int64) {
-	w.next = max(tick, int64(now)/int64(w.config.Tick)+1)
+	w.next = max(tick, w.tickAfter(now))
 	w.alarm = time.AfterFunc(time.Duration(w.next)*w.config.Tick-time.Duration(now), w.turn)
 }
 
