@@ -23,8 +23,8 @@ const (
 	frameStamp    frameType = 6
 )
 
-// delivered reports whether frames of this type are handled in batches.
-func (t frameType) delivered() bool { return t == frameEnvelope || t == frameStamp }
+// batched reports whether frames of this type are handled in batches.
+func (t frameType) batched() bool { return t == frameEnvelope || t == frameStamp }
 
 const (
 	frameHeader = 4
@@ -95,23 +95,25 @@ func (f *frameReader) ready() bool {
 	}
 	b, _ := f.r.Peek(f.skip + frameHeader) // is there
 	word := binary.BigEndian.Uint32(b[f.skip:])
-	return frameType(word>>24).delivered() && frameHeader+int(word&maxFrame) <= rest
+	return frameType(word>>24).batched() && frameHeader+int(word&maxFrame) <= rest
 }
 
 // errOtherFrame means that the next frame is neither an envelope nor a stamp.
 var errOtherFrame = errors.New("another type of frame")
 
-// fill reads once into the buffer. It returns errOtherFrame or bufio.ErrBufferFull if that cannot make ready true.
-func (f *frameReader) fill() error {
+// fill reads once into the buffer, and returns the number of bytes. It returns errOtherFrame if the next frame is not one for a
+// batch, and bufio.ErrBufferFull if it is larger than the buffer.
+func (f *frameReader) fill() (int, error) {
 	if _, err := f.r.Discard(f.skip); err != nil {
-		return err
+		return 0, err
 	}
 	f.skip = 0
-	if head, _ := f.r.Peek(min(f.r.Buffered(), 1)); len(head) > 0 && !frameType(head[0]).delivered() {
-		return errOtherFrame
+	if head, _ := f.r.Peek(min(f.r.Buffered(), 1)); len(head) > 0 && !frameType(head[0]).batched() {
+		return 0, errOtherFrame
 	}
-	_, err := f.r.Peek(f.r.Buffered() + 1)
-	return err
+	before := f.r.Buffered()
+	_, err := f.r.Peek(before + 1)
+	return f.r.Buffered() - before, err
 }
 
 // ended returns io.ErrUnexpectedEOF instead of io.EOF if the connection ended within a frame.

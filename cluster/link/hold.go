@@ -12,12 +12,12 @@ import (
 // A node that works in batches handles envelopes only when a batch begins. Waking up earlier to read them would be wasted. So during
 // a hold the readers of connections are parked, and the goroutine that runs the batch reads for them.
 
-const (
-	// maxParked is after how long without input a reader reads for itself again. So it notices a silent peer, and a hold that is not released.
-	maxParked = 250 * time.Millisecond
-	// maxFills is how often a batch fills the buffer of one connection. The reader takes what is left.
-	maxFills = 4
-)
+// maxBatchBytes is how much a Release reads from one connection. The connection's reader takes the rest.
+const maxBatchBytes = 4 * readBuffer
+
+// maxParked is how long a reader stays parked without input. Then it reads for itself, and so notices a silent peer, or a hold
+// that is not released.
+func (s *Stream) maxParked() time.Duration { return s.config.Ping / 4 }
 
 // holds are the calls of Hold without a Release, and the readers that are parked for them.
 type holds struct {
@@ -34,7 +34,8 @@ type parkedReader struct {
 	timer  *time.Timer   // runs for maxParked
 }
 
-// Hold lets incoming envelopes wait for [Stream.Release], for 250 ms at most. There may be several holds at a time.
+// Hold lets incoming envelopes wait for [Stream.Release], for a quarter of StreamConfig.Ping at most. There may be several
+// holds at a time.
 func (s *Stream) Hold() {
 	s.holds.mu.Lock()
 	defer s.holds.mu.Unlock()
@@ -67,20 +68,21 @@ func (p *parkedReader) read() bool {
 	if b == nil {
 		return true
 	}
-	for range maxFills {
+	for read := 0; ; {
 		if b.err == nil && b.reader.ready() {
 			b.firstType, b.first, b.err = b.reader.next(b.stream.config.MaxEnvelope)
 			b.deliver()
-			p.timer.Reset(maxParked)
+			p.timer.Reset(b.stream.maxParked())
 		}
-		if b.err != nil {
+		if b.err != nil || read >= maxBatchBytes {
 			return false
 		}
-		if err := b.reader.fill(); err != nil {
-			return errors.Is(err, rawio.ErrNoInput) // the reader's next read gets any other error again
+		n, err := b.reader.fill()
+		if err != nil {
+			return errors.Is(err, rawio.ErrNoInput) // if the connection is broken, the reader's next read fails, too
 		}
+		read += n
 	}
-	return false
 }
 
 // park parks the reader of a connection if there is a hold, and returns when it has to read for itself again.
@@ -92,7 +94,7 @@ func (s *Stream) park(in *inbound, batch *inboundBatch) {
 		return
 	}
 	conn.SetPolled(true)
-	p := &parkedReader{batch: batch, resume: make(chan struct{}, 1), timer: time.NewTimer(maxParked)}
+	p := &parkedReader{batch: batch, resume: make(chan struct{}, 1), timer: time.NewTimer(s.maxParked())}
 	defer p.timer.Stop()
 	s.holds.parked = append(slices.Clip(s.holds.parked), p)
 	s.holds.mu.Unlock()
