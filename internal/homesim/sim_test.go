@@ -20,7 +20,7 @@ var (
 	trace  = flag.Bool("homes.trace", false, "print what happens in the first one, and run no other")
 )
 
-// worldsPerFailure limits the failures that have a known cause: of this many worlds one may fail.
+// worldsPerFailure limits the failures that have a known cause: at most one world in this many may fail.
 const worldsPerFailure = 20_000
 
 // TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails for each failure without a known

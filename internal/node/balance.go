@@ -20,7 +20,7 @@ const (
 	sendCountEvery = 10 * time.Second // between two messages to the others with the number of connections
 	// maxMoveTries is the greatest number of devices to try in a second. Those with a call are not moved.
 	maxMoveTries = 1_000
-	// restAfterPass is the pause after all devices were tried in vain, as in the first minutes after they have connected.
+	// restAfterPass is the pause after a pass over all devices has moved none, for example because all have just connected.
 	restAfterPass = 30 * time.Second
 )
 

@@ -25,14 +25,14 @@ type shown struct {
 	reason             invitation.Reason
 	final, settled     bool
 	calleeOffline, any bool
-	response           bool // there is one: it changes only with the state or with confirm
+	hasResponse        bool // the text changes only together with the state or with confirm
 	confirm            invitation.Device
 }
 
 func shownBy(n *invitation.Notice) shown {
 	return shown{
 		local: n.Local, remote: n.Remote, code: n.Code, reason: n.Reason, final: n.Verdict, settled: n.Settled, calleeOffline: n.CalleeOffline,
-		any: true, response: n.Response != "", confirm: n.Confirm,
+		any: true, hasResponse: n.Response != "", confirm: n.Confirm,
 	}
 }
 

@@ -35,8 +35,8 @@ const (
 	expiryMargin = 5 * time.Second
 	// maxOfferAge is the largest age of an offer that makes a phone ring. Older ones come from a suspended process.
 	maxOfferAge = 3 * time.Second
-	// maxFirstOfferAge is the same for the offer that creates the copy. If that is older, the call may have ended meanwhile: the
-	// home asks for another offer.
+	// maxFirstOfferAge is how long before the copy was created an offer may have been sent. The call of an older one may have
+	// ended meanwhile, so the home asks for another offer.
 	maxFirstOfferAge = 500 * time.Millisecond
 )
 
@@ -97,7 +97,7 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 	f.Merge(&theirs)
 	f.Trim(maxRecipients(c.home.config), own.Name)
 	if f.Caller.Number == theirs.Caller.Number && !s.View.Members.Has(f.Caller.Node) {
-		f.Caller = theirs.Caller // a node that died before its Welcome arrived has used the same number
+		f.Caller = theirs.Caller // the caller missed the Welcome of that lost node, so the number was given twice
 	}
 	c.update(s, m)
 }

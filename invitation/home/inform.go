@@ -140,8 +140,8 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 	c.directory = directory.Node
 }
 
-// followDirectory starts again with the directory if another member owns the callee's part of it, or if this node is quiet while it
-// offers: it may have missed that an offline callee has connected.
+// followDirectory starts again with the directory if another member owns the callee's part of it. It also does if an offline
+// callee is being called and the node is quiet: the node may have missed that the callee has connected.
 func (v *Invitation) followDirectory(s *Step, offers bool) {
 	c := &v.callee
 	moved := c.directory != (facts.Member{}) && c.directory != s.View.Owner(v.facts.Invite.Callee)

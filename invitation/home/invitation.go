@@ -22,7 +22,7 @@ type Invitation struct {
 	settled     bool // all devices have reported their end
 	closed      bool
 	left        bool // the caller's device is connected to another node
-	awaitedAway bool // with wait: the confirmed device is disconnected, or has logged out
+	awaitedAway bool // the confirmed device is disconnected, or has logged out; see updateWait
 	expiryHeld  bool // a deadline has passed while the node was quiet; it takes effect after that
 
 	sentStatus homeStatus // what the caller's home was sent last

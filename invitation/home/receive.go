@@ -67,7 +67,7 @@ func (h *Home) receiveSync(s *Step, m *facts.Message) {
 	switch p := sync.Facts.Recipient(h.device.Name).Place; {
 	case p.Login() == h.place.Login() && p.Number > h.place.Number:
 		return // only the home of the later connection speaks for the device
-	case p.Number == h.place.Number && !s.View.Members.Has(p.Node): // that node died before its Welcome arrived
+	case p.Number == h.place.Number && !s.View.Members.Has(p.Node): // the device missed the Welcome of that lost node, so the number was given twice
 		h.raise(s, &facts.Registered{Place: p})
 	}
 	if l := h.lazy; l != nil {

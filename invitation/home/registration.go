@@ -20,7 +20,7 @@ type registration struct {
 	owner       facts.Member
 	findCallers bool // the directory is asked for the callers
 	callArrived bool // an invitation has arrived since the last question
-	doubted     bool // the node is quiet, and a round was started for that
+	verifying   bool // the node is quiet, and a round was started to verify the place
 	retry       retry
 }
 
@@ -39,11 +39,11 @@ func (h *Home) register(s *Step) {
 		r.owner = owner
 		r.start(s.Now)
 	}
-	doubted := s.View.Quiet && len(h.outgoing) > 0 // the caller's device may have connected to another node meanwhile
-	if doubted && !r.doubted {
+	verifying := s.View.Quiet && len(h.outgoing) > 0 // the caller's device may have connected to another node meanwhile
+	if verifying && !r.verifying {
 		r.start(s.Now)
 	}
-	r.doubted = doubted
+	r.verifying = verifying
 	if callers != r.findCallers {
 		r.findCallers, r.retry = callers, retry{at: s.Now}
 		if !callers && r.done() {
