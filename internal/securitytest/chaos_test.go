@@ -277,7 +277,9 @@ func (b *book) judge() {
 			if p.end()-client.RemoteInvitationAccepted != c.end()-client.LocalInvitationAccepted {
 				kinds[fmt.Sprintf("KIND caller %v(%v) callee %v(%v)", c.end(), c.reason, p.end(), p.reason)]++
 				own := c.reason == invitation.CallerLoggedOut || c.reason == invitation.OutcomeForgotten // the device may have decided this alone, while disconnected
-				if p.reason != invitation.OutcomeForgotten && !own && !mute {
+				// The caller's logout overtook its confirm, and the callee's report was lost: see TestLogoutOvertakesConfirm.
+				unreported := c.reason == invitation.CalleeLost && p.reason == invitation.CallerLoggedOut
+				if p.reason != invitation.OutcomeForgotten && !own && !mute && !unreported {
 					bad("other kinds: caller %v %v, callee %v %v", c.end(), c.reason, p.end(), p.reason)
 				}
 			}
