@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// logoutOvertakesConfirm: alice logs out while she is asked to confirm. Bob loses his connection as soon as he is told the end, so
-// his report is lost. It returns what both have been told a minute later.
+// logoutOvertakesConfirm runs a call in which alice logs out just after bob's accept. Bob disconnects for bobAway as soon as he
+// receives the outcome, so his report is lost. It returns the records of both phones a minute later.
 func logoutOvertakesConfirm(seed uint64, bobAway time.Duration) (caller, callee *judge.Record) {
 	w := newWorld(seed, 3, Mutant{}, nil)
 	alice, bob, c := w.ringing(invitation.Timers{})
