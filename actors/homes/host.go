@@ -127,10 +127,10 @@ func (h *Host) SetView(v home.View) {
 	before := h.members
 	h.members = v
 	h.viewMu.Unlock()
-	h.updateView()
 	if slices.ContainsFunc(before.Members, func(m facts.Member) bool { return !v.Members.Has(m) }) {
-		h.directory.membersChanged() // a new member only takes users over from this node
+		h.directory.membersChanged() // before the directory sees the view. A new member only takes users over from this node
 	}
+	h.updateView()
 	h.updateAll()
 }
 
@@ -147,8 +147,9 @@ func (h *Host) updateView() {
 // ClusterStarted is to be called on a node that is alone or the first of its cluster: users without a connection are offline, not unknown.
 func (h *Host) ClusterStarted() { h.directory.started() }
 
-// BeforeJoin is to be called before this node joins a cluster: devices of other nodes are yet to register in its part of the directory.
-func (h *Host) BeforeJoin() { h.directory.membersChanged() }
+// BeforeTakeover is to be called before this node's part of the directory gets more users, because it joins a cluster or another
+// node gives up its part. Their devices are yet to register here.
+func (h *Host) BeforeTakeover() { h.directory.membersChanged() }
 
 // updateAll makes every machine look at the new view. If a mailbox is full, its next input does that.
 func (h *Host) updateAll() {

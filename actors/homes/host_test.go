@@ -140,7 +140,7 @@ func TestPresenceAfterJoining(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		sleep(time.Minute)
 		host := w.nodes[0].host
-		host.BeforeJoin()
+		host.BeforeTakeover()
 		if got := host.Presence("bob"); got != invitation.PresenceUnknown {
 			t.Errorf("at first a user is %v", got)
 		}

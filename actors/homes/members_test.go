@@ -114,7 +114,7 @@ func TestMembersChange(t *testing.T) {
 		defer c.end()
 		sleep(settled)
 		late := w.start()
-		late.host.BeforeJoin()
+		late.host.BeforeTakeover()
 		w.updateMembers()
 		c.answers("a node joins", within)
 		sleep(settled)
@@ -154,7 +154,7 @@ func TestJoinerIsLost(t *testing.T) {
 		defer c.end()
 		sleep(settled)
 		joiner := w.start()
-		joiner.host.BeforeJoin()
+		joiner.host.BeforeTakeover()
 		w.updateMembers()
 		c.join(w.nodes[0], 10) // some of them register with it only
 		synctest.Wait()
@@ -200,7 +200,7 @@ func TestLoginsBeforeTheDirectoryBegan(t *testing.T) {
 			later = append(later, b.phone(p.User(), "phone"))
 		}
 		sleep(time.Minute)
-		w.start().host.BeforeJoin()
+		w.start().host.BeforeTakeover()
 		w.updateMembers()
 		sleep(settled)
 		for i := range later {

@@ -3,6 +3,7 @@ package node_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -75,4 +76,64 @@ func TestDrainWhileCallsEnd(t *testing.T) {
 		}
 		f.end()
 	})
+}
+
+// TestNobodyIsOfflineInADrain: a node is drained, and another one learns of it late, so that users are looked up where their homes have not
+// registered yet. No user who is connected is reported as offline, to a client or to the back end.
+func TestNobodyIsOfflineInADrain(t *testing.T) {
+	for _, late := range []string{"a", "b"} { // the users are connected to a, the one who asks and calls to b
+		t.Run(late+" learns late", func(t *testing.T) {
+			inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
+				back := &backEnd{}
+				f.events = back.config()
+				a, b, c := f.start("a"), f.start("b"), f.start("c")
+				watcher := dial(t, b, client.Options{User: "watcher"})
+				clients := []*client.Client{watcher}
+				var users []invitation.User
+				for i := range 60 {
+					users = append(users, invitation.User(fmt.Sprint("user", i)))
+					callee := dial(t, a, client.Options{User: users[i], OnRemoteInvitation: func(*client.RemoteInvitation) {}})
+					clients = append(clients, callee, dial(t, b, client.Options{User: "caller of " + users[i]}))
+				}
+				time.Sleep(time.Minute)
+				for _, from := range f.gossips {
+					f.gossip.Cut(from, f.gossips[late])
+				}
+				var running sync.WaitGroup
+				running.Go(func() {
+					if err := c.Drain(t.Context()); err != nil {
+						t.Error(err)
+					}
+				})
+				time.Sleep(400 * time.Millisecond)
+				for i, user := range users {
+					running.Go(func() {
+						if err := clients[2+2*i].NewLocalInvitation(user).Send(t.Context()); err != nil {
+							t.Error(err)
+						}
+					})
+				}
+				time.AfterFunc(100*time.Millisecond, func() { f.mend(late) })
+				got, err := watcher.Presence(t.Context(), users...)
+				if err != nil {
+					t.Error(err)
+				}
+				for user, presence := range got {
+					if presence == invitation.PresenceOffline {
+						t.Errorf("%s is offline", user)
+					}
+				}
+				running.Wait()
+				time.Sleep(10 * time.Second)
+				kinds := back.kinds()
+				if offline, rung := strings.Count(kinds, "callee_offline"), strings.Count(kinds, "ringing"); offline > 0 || rung != len(users) {
+					t.Errorf("the back end was told of %d callees who are offline, and of %d of %d phones that ring", offline, rung, len(users))
+				}
+				for _, cl := range clients {
+					_ = cl.Close()
+				}
+				f.end()
+			})
+		})
+	}
 }

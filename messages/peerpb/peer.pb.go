@@ -1383,7 +1383,10 @@ func (x *StatusResponse) GetStatus() []byte {
 type PresenceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 256.
-	Users         []string `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
+	Users []string `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
+	// The asking node has just taken these users over from the node that it asks. Without this, a node reports only its own users as
+	// offline.
+	TakenOver     bool `protobuf:"varint,2,opt,name=taken_over,json=takenOver,proto3" json:"taken_over,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1423,6 +1426,13 @@ func (x *PresenceRequest) GetUsers() []string {
 		return x.Users
 	}
 	return nil
+}
+
+func (x *PresenceRequest) GetTakenOver() bool {
+	if x != nil {
+		return x.TakenOver
+	}
+	return false
 }
 
 // PresenceResponse answers a PresenceRequest. Users in neither list have no session on the node, or are not known there
@@ -4194,9 +4204,11 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x12TakeEventsResponse\"\x0f\n" +
 	"\rStatusRequest\"(\n" +
 	"\x0eStatusResponse\x12\x16\n" +
-	"\x06status\x18\x01 \x01(\fR\x06status\"'\n" +
+	"\x06status\x18\x01 \x01(\fR\x06status\"F\n" +
 	"\x0fPresenceRequest\x12\x14\n" +
-	"\x05users\x18\x01 \x03(\tR\x05users\"D\n" +
+	"\x05users\x18\x01 \x03(\tR\x05users\x12\x1d\n" +
+	"\n" +
+	"taken_over\x18\x02 \x01(\bR\ttakenOver\"D\n" +
 	"\x10PresenceResponse\x12\x16\n" +
 	"\x06online\x18\x01 \x03(\tR\x06online\x12\x18\n" +
 	"\aoffline\x18\x02 \x03(\tR\aoffline\"m\n" +

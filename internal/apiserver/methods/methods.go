@@ -36,7 +36,8 @@ type Config struct {
 	// Status returns more of this node's state than State does, as JSON, for operators.
 	Status func() ([]byte, error)
 	// Presence returns the users that are online and those that are offline. Users that this node does not know are in neither list.
-	Presence func(ctx context.Context, users []string) (online, offline []string)
+	// takenOver: the asking node has just taken the users over from this one.
+	Presence func(users []string, takenOver bool) (online, offline []string)
 	// SetBusy sets a user busy on all nodes. KeepBusy and CopyBusy do so on this node, for another one. CopyBusy does not
 	// replace what this node has already.
 	SetBusy, KeepBusy, CopyBusy func(context.Context, *apipb.SetUserBusyRequest) (*apipb.SetUserBusyResponse, error)
@@ -255,11 +256,11 @@ func (d *Dispatcher) getStatus(context.Context, *peerpb.StatusRequest) (*peerpb.
 	return &peerpb.StatusResponse{Status: status}, nil
 }
 
-func (d *Dispatcher) getPresence(ctx context.Context, r *peerpb.PresenceRequest) (*peerpb.PresenceResponse, error) {
+func (d *Dispatcher) getPresence(_ context.Context, r *peerpb.PresenceRequest) (*peerpb.PresenceResponse, error) {
 	if n := len(r.GetUsers()); n > invitation.MaxPresenceUsers {
 		return nil, apierror.Call(invitation.InvalidArgument, "%d users: want at most %d", n, invitation.MaxPresenceUsers)
 	}
-	online, offline := d.config.Presence(ctx, r.GetUsers())
+	online, offline := d.config.Presence(r.GetUsers(), r.GetTakenOver())
 	return &peerpb.PresenceResponse{Online: online, Offline: offline}, nil
 }
 

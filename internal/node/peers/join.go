@@ -71,7 +71,7 @@ func (p *Peers) startDirectory() {
 		return
 	}
 	p.joinedAt.Store(int64(p.config.Homes.Now()))
-	p.config.Homes.BeforeJoin()
+	p.config.Homes.BeforeTakeover()
 }
 
 // isAccepted reports whether this node is serving by the view of the members.

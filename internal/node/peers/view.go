@@ -33,14 +33,24 @@ func (p *Peers) setView(v cluster.View) {
 	time.AfterFunc(acceptAfter, func() { p.acceptView(v.Epoch) })
 }
 
-// recordChange records the time of a change. It comes before the router has the view, so that a request which reaches a new owner
-// sees it.
+// recordChange records the time of a change, and prepares the directory for more users. It comes before the router has the view, so
+// that a request which reaches a new owner sees it.
 func (p *Peers) recordChange(before, after cluster.View) {
 	now := int64(p.config.Homes.Now())
 	p.changedAt.Store(now)
 	if len(lostMembers(before, after)) > 0 {
 		p.goneAt.Store(now)
 	}
+	if takesOver(p.config.Self.Name(), before.Owners(), after.Owners()) {
+		p.config.Homes.BeforeTakeover()
+	}
+}
+
+// takesOver reports whether the node called self may get shards of other nodes when the owners change: an owner is lost or
+// drained, or self becomes one.
+func takesOver(self string, before, after []string) bool {
+	lost := slices.ContainsFunc(before, func(name string) bool { return !slices.Contains(after, name) })
+	return lost || len(before) > 0 && !slices.Contains(before, self) && slices.Contains(after, self)
 }
 
 // lostMembers returns the names of the members that are gone or restarted.

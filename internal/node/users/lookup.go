@@ -149,7 +149,7 @@ func (u *Users) wasOffline(ctx context.Context, user invitation.User) bool {
 	if !ok {
 		return false
 	}
-	response, err := u.Remote.DoAt(ctx, owner, methods.GetPresence, &peerpb.PresenceRequest{Users: []string{string(user)}})
+	response, err := u.Remote.DoAt(ctx, owner, methods.GetPresence, &peerpb.PresenceRequest{Users: []string{string(user)}, TakenOver: true})
 	answer, ok := response.(*peerpb.PresenceResponse)
 	return ok && err == nil && len(answer.GetOffline()) > 0
 }

@@ -62,7 +62,7 @@ func (u *Users) lookUpPresence(ctx context.Context, users []invitation.User, fou
 			}
 		})
 	}
-	online, offline := u.PresenceHere(ctx, here)
+	online, offline := u.PresenceHere(here, false)
 	add(online, invitation.PresenceOnline)
 	add(offline, invitation.PresenceOffline)
 	group.Wait()
@@ -82,15 +82,18 @@ func (u *Users) byOwner(users []invitation.User) (here []string, elsewhere map[s
 	return here, elsewhere
 }
 
-// PresenceHere implements methods.Config.Presence, for users in this node's part of the directory. Other users are in neither
-// list, and so are users that may not have registered yet as the members have just changed.
-func (u *Users) PresenceHere(_ context.Context, users []string) (online, offline []string) {
+// PresenceHere implements methods.Config.Presence. It does not report a user as offline who may not have registered here yet:
+// the members have just changed, or only the asking node knows of the change so far.
+func (u *Users) PresenceHere(users []string, takenOver bool) (online, offline []string) {
 	for _, user := range users {
+		_, owned := u.Peers.Owner(invitation.User(user)) // read first: a takeover resets the directory before the owner changes
 		switch u.Homes.Presence(invitation.User(user)) {
 		case invitation.PresenceOnline:
 			online = append(online, user)
 		case invitation.PresenceOffline:
-			offline = append(offline, user)
+			if owned || takenOver {
+				offline = append(offline, user)
+			}
 		case invitation.PresenceUnknown:
 		}
 	}
