@@ -36,6 +36,7 @@ func (r *request) offer() {
 	// Send the invitation the places of the devices if the forwarded message may have been lost, if no device is connected, or if
 	// the user is busy.
 	if online && sync.WantReply || offline || refused {
+		places.Caller, places.Cancel = r.in.Sync.Facts.Caller, r.in.Sync.Facts.Cancel // the answer may reach the caller's next home
 		r.sendSync(r.in.From, &facts.Sync{
 			ID: sync.ID, Side: invitation.Caller, Facts: places, CalleeOffline: !online && !refused, CalleeFull: full,
 		})
@@ -97,7 +98,7 @@ func (r *request) remember(online bool) (full bool) {
 		e.add(c)
 	}
 	t := &sync.Facts.Invite.Timers
-	c.home, c.number, c.waiting = r.in.From, sync.Facts.Caller.Number, waits
+	c.home, c.number, c.cancel, c.waiting = r.in.From, sync.Facts.Caller.Number, sync.Facts.Cancel, waits
 	c.until = r.now.Add(t.NoResponse + t.Expire + t.AcceptWindow + t.Grace)
 	e.setCounts(c, waits)
 	r.sweepAt = min(r.sweepAt, c.until)

@@ -138,15 +138,15 @@ func (r *request) callers() (ids []invitation.ID) {
 	return ids
 }
 
-// sendCallers sends recipients to callers of the user.
+// sendCallers sends recipients to callers of the user. The message may reach the caller's next home, which does not have the
+// invitation: so it says which login has sent it, and whether it was canceled.
 func (r *request) sendCallers(callers []*caller, recipients []facts.Recipient) {
 	for _, c := range callers {
 		if c.until <= r.now {
 			continue
 		}
-		r.sendSync(c.home, &facts.Sync{
-			ID: c.id, Side: invitation.Caller, Facts: facts.Facts{Recipients: recipients}, WantReply: r.in.Register.FindCallers,
-		})
+		f := facts.Facts{Caller: facts.Place{Number: c.number, Node: c.home.Node}, Cancel: c.cancel, Recipients: recipients}
+		r.sendSync(c.home, &facts.Sync{ID: c.id, Side: invitation.Caller, Facts: f, WantReply: r.in.Register.FindCallers})
 	}
 }
 

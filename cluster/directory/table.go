@@ -69,7 +69,8 @@ type caller struct {
 	home    facts.Address
 	number  uint64 // of the caller's place
 	until   Time
-	waiting bool // no device was connected at its last offer
+	cancel  invitation.Reason // as of its last message
+	waiting bool              // no device was connected at its last offer
 
 	counts bool // counts for the user's limits: it waits, and no device has connected since, whose home would count it
 }

@@ -16,6 +16,7 @@ const (
 	MissedWelcome    Cause = "a phone missed a Welcome, so that its homes have different logins"
 	LoginTimeLost    Cause = "the time of a login had not reached the directory, so wall clocks decided"
 	NeverArrived     Cause = "every message that could have prevented it was lost"
+	OutcomeLost      Cause = "the caller's phone has reconnected since the end, and its new home does not know the outcome"
 	RefusalOvertaken Cause = "a later message of the directory overtook its refusal"
 )
 
@@ -40,6 +41,8 @@ var causes = []struct {
 	{OtherKind, CalleeLeft, (*history).calleeLeft},
 	{OtherKind, NeverArrived, (*history).ringNotHeard},
 	{OtherKind, TwoDecisions, (*history).twoDecisions},
+	{Forgotten, EarlierHome, (*history).forgottenByEarlierHome},
+	{Forgotten, OutcomeLost, (*history).outcomeLost},
 	{Late, SecondGrace, (*history).secondGrace},
 	{OldLogin, MissedWelcome, (*history).missedRaise},
 	{OldLogin, LoginTimeLost, (*history).loginTimeLost},

@@ -100,6 +100,18 @@ func (h *history) twoDecisions(c *call, _ *handset) bool {
 	return len(slices.Compact(slices.Sorted(maps.Values(decisions)))) > 1 && h.lost(func(r record) bool { return r.about(c) })
 }
 
+// forgottenByEarlierHome: the answer without an outcome came from a node that the caller's phone had left.
+func (h *history) forgottenByEarlierHome(c *call, p *handset) bool {
+	answer, conn, found := h.answerWithoutOutcome(c, p)
+	return found && conn.node.view.Self != answer.From.Node && h.left(c, answer)
+}
+
+// outcomeLost: the answer without an outcome came from a home to which the caller's phone had connected after the end.
+func (h *history) outcomeLost(c *call, p *handset) bool {
+	answer, conn, found := h.answerWithoutOutcome(c, p)
+	return found && conn.node.view.Self == answer.From.Node && c.overAt != 0 && conn.at > c.overAt
+}
+
 // secondGrace: the caller's phone reconnected after its confirm, and was told within the grace from then.
 func (h *history) secondGrace(c *call, p *handset) bool {
 	return p == c.from && c.endedAt[p] <= p.since.Add(config.Timers.Grace+time.Second) && slices.ContainsFunc(h.sent, func(r record) bool {
@@ -215,6 +227,17 @@ func (h *history) offer(c *call, p *handset) (offer record, found bool) {
 		}
 	}
 	return offer, found
+}
+
+// answerWithoutOutcome returns the first message that has settled a call at a phone's home and did not say how it ended, with the
+// last connection of the caller's device then.
+func (h *history) answerWithoutOutcome(c *call, p *handset) (answer record, caller connection, found bool) {
+	for _, r := range h.received {
+		if r.about(c) && r.reaches(p) && r.Sync.Settled && r.Sync.Facts.State().Stage != invitation.Ended {
+			return r, h.connectionAt(c.from.device(), r.sentAt), true
+		}
+	}
+	return record{}, connection{}, false
 }
 
 // left reports whether the caller's phone has left the home that sent a message, and no message had told the home so.

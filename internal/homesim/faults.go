@@ -42,7 +42,7 @@ func (n *node) crash() {
 	}
 }
 
-// drain sends a node's phones to other nodes, and then ends it.
+// drain leaves a node's part of the directory to the others, sends its phones to them, and then ends it.
 func (w *World) drain(i int) {
 	n := w.nodes[i]
 	if !n.up || n.refuses {
@@ -50,7 +50,9 @@ func (w *World) drain(i int) {
 	}
 	w.log("%s drains", n.name())
 	w.faults++
-	n.refuses = true
+	n.refuses, n.draining = true, true
+	n.checkMembers()
+	w.checkMembersSoon(0, 0)
 	for _, p := range w.phones {
 		if p.node == n {
 			w.after(w.ms(0, 2000), func() {

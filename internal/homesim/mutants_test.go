@@ -111,6 +111,13 @@ var mutants = []struct {
 	}}},
 	{"a phone reports what it knows when it comes back", nil, Mutant{ReportsNothing: true}},
 	{"the directory waits before it says that a user is offline", directoryLost, Mutant{TrustsAtOnce: true}},
+	{"it also waits when a node is drained", canceledAsDrainBegins, Mutant{TrustsAtOnce: true}},
+	{"a home remembers how its device's invitations ended", nil, Mutant{Message: func(_ *node, m *facts.Message) bool {
+		if m.Sync != nil && m.Sync.Settled {
+			m.Sync = &facts.Sync{ID: m.Sync.ID, Side: m.Sync.Side, Settled: true}
+		}
+		return true
+	}}},
 }
 
 func runScene(seed uint64, scene func(*World), m Mutant) []Finding {

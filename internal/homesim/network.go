@@ -88,27 +88,33 @@ func (n *node) checkMembers() {
 	if !n.up {
 		return
 	}
-	members := w.members[:0]
+	members, serving := w.members[:0], w.serving[:0]
 	for _, o := range w.nodes {
 		if o == n || o.up && !o.suspended && !n.cutFrom[o.name()] && !o.cutFrom[n.name()] {
 			members = append(members, o.view.Self)
+			if !o.draining {
+				serving = append(serving, o.view.Self)
+			}
 		}
 	}
 	slices.SortFunc(members, facts.Member.Compare)
-	w.members = members
-	if slices.Equal(members, n.view.Members) {
+	w.members, w.serving = members, serving
+	if len(serving) == 0 { // as in cluster.View.Owners
+		serving = members
+	}
+	if slices.Equal(members, n.view.Members) && len(serving) == n.owners {
 		return
 	}
-	members = slices.Clone(members)
-	w.log("%s reaches %v", n.name(), members)
+	members, serving = slices.Clone(members), slices.Clone(serving)
+	w.log("%s reaches %v, and %v own the directory", n.name(), members, serving)
 	n.do(func() {
-		n.seen = max(n.seen, len(members))
+		n.seen, n.owners = max(n.seen, len(members)), len(serving)
 		v := *n.view
 		v.Members = members
 		owners := map[invitation.User]facts.Member{}
 		v.Owner = func(u invitation.User) facts.Member {
 			if _, known := owners[u]; !known {
-				owners[u] = owner(members, u)
+				owners[u] = owner(serving, u)
 			}
 			return owners[u]
 		}

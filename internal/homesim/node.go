@@ -14,9 +14,10 @@ import (
 
 // node is a process with its machines.
 type node struct {
-	world *World
-	view  *home.View
-	seen  int // the largest number of members in its view so far
+	world  *World
+	view   *home.View
+	seen   int // the largest number of members in its view so far
+	owners int // how many members in its view have a part of the directory
 
 	homes       []*actor[*home.Home, facts.Device]
 	invitations []*actor[*home.Invitation, invitation.ID]
@@ -25,6 +26,7 @@ type node struct {
 
 	up         bool
 	refuses    bool      // it accepts no clients, as it starts or drains
+	draining   bool      // it has given up its part of the directory
 	cutOff     bool      // it reaches less than half of the members
 	suspended  bool      // its process is paused
 	waiting    []arrival // what arrived while it was suspended
@@ -55,7 +57,7 @@ var config = session.Config{}.WithDefaults()
 const maxClockError = time.Second
 
 func (w *World) start(name string, start uint64) *node {
-	n := &node{world: w, up: true, cutFrom: map[string]bool{}}
+	n := &node{world: w, owners: 1, up: true, cutFrom: map[string]bool{}}
 	if w.explorer == nil {
 		n.senders = home.NewSenders(new(sync.Mutex))
 		n.clock, n.wallClock = w.ms(0, 3600_000), w.ms(0, int(maxClockError/time.Millisecond))

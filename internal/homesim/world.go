@@ -32,8 +32,8 @@ type World struct {
 	arrivals    map[pair]Time                   // last arrival between two parties whose messages stay in order
 	registered  map[facts.Device]facts.Register // the latest registration of each device
 
-	members  facts.Members                     // buffer of checkMembers
-	scripted map[uint64]func(*invitation.Down) // handlers for devices that a test controls
+	members, serving facts.Members                     // buffers of checkMembers
+	scripted         map[uint64]func(*invitation.Down) // handlers for devices that a test controls
 
 	single       bool    // a user may be logged in on one device only
 	loss         float64 // rate at which messages between nodes are lost

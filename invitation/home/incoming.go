@@ -82,7 +82,7 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 	case sync.Settled && f.Invite != nil && own.End != invitation.RemoteIdle:
 		c.settled = true
 	case sync.Settled:
-		c.forget(s)
+		c.endUnawaited(s, &sync.Facts)
 		return
 	case f.Caller.Node != sync.Facts.Caller.Node && f.Caller.Number > sync.Facts.Caller.Number: // the message comes from an earlier home of the caller
 		return

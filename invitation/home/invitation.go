@@ -186,15 +186,29 @@ func (v *Invitation) update(s *Step, in *facts.Message) {
 // homeStatus is the state of the invitation that its home keeps.
 type homeStatus struct{ live, awaitsEnd, done, rejected bool }
 
+// reasonsByCallerEnd is what the callee's devices are told if only the end that the caller's device has reported is known.
+var reasonsByCallerEnd = map[invitation.LocalState]invitation.Reason{
+	invitation.LocalAcceptedByRemote: invitation.AnsweredElsewhere,
+	invitation.LocalRefusedByRemote:  invitation.RejectedElsewhere,
+	invitation.LocalCanceled:         invitation.CallerGone,
+	invitation.LocalFailure:          invitation.Expired,
+}
+
 // updateHome sends the home the state if it has changed.
 func (v *Invitation) updateHome(s *Step) {
 	n := homeStatus{live: v.endedAt == 0, awaitsEnd: v.facts.CallerEnd == invitation.LocalIdle, done: v.closed, rejected: v.rejected}
-	if n != v.sentStatus {
-		v.sentStatus = n
-		s.Out = append(s.Out, Effect{ToHome: &ToHome{
-			ID: v.id, Device: v.caller.Device, Live: n.live, AwaitsEnd: n.awaitsEnd, Done: n.done, Rejected: n.rejected,
-		}})
+	if n == v.sentStatus {
+		return
 	}
+	v.sentStatus = n
+	m := &ToHome{ID: v.id, Device: v.caller.Device, Live: n.live, AwaitsEnd: n.awaitsEnd, Done: n.done, Rejected: n.rejected}
+	switch {
+	case v.settled:
+		m.Reason = endReason(&v.facts, "")
+	case v.facts.Invite == nil:
+		m.Reason = reasonsByCallerEnd[v.facts.CallerEnd]
+	}
+	s.Out = append(s.Out, Effect{ToHome: m})
 }
 
 // Done reports whether the host can drop the invitation.

@@ -18,7 +18,7 @@ func (h *Home) FromInvitation(s *Step, m *ToHome) {
 	if m.Done {
 		h.outgoing = slices.Delete(h.outgoing, i, i+1)
 		if !m.Rejected {
-			h.remember(tombstone{id: m.ID})
+			h.remember(tombstone{id: m.ID, reason: m.Reason})
 		}
 	}
 	h.finish(s)
@@ -130,7 +130,10 @@ func (h *Home) full(id invitation.ID, caller invitation.User) bool {
 // receiveForOutgoing handles a message for an invitation of the device that does not exist on this node.
 func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	sync := m.Sync
-	_, over := h.tombstones.find(sync.ID)
+	end, over := h.tombstones.find(sync.ID)
+	if !over {
+		end.reason = h.canceledElsewhere(&sync.Facts)
+	}
 	_, known := h.findOutgoing(sync.ID)
 	switch {
 	case known: // it is about to be created or removed: the sender asks again
@@ -138,17 +141,27 @@ func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	case m.From.Device.Name == "": // a recipient has connected that may have missed the end
 		for _, r := range sync.Facts.Recipients {
 			if s.View.Members.Reach(r.Place) {
-				h.sendSettled(s, sync.ID, facts.Address{Node: r.Place.Node, Device: facts.Device{User: m.From.Device.User, Name: r.Name}})
+				h.sendSettled(s, sync.ID, end.reason, facts.Address{Node: r.Place.Node, Device: facts.Device{User: m.From.Device.User, Name: r.Name}})
 			}
 		}
 	default:
-		h.sendSettled(s, sync.ID, m.From)
+		h.sendSettled(s, sync.ID, end.reason, m.From)
 	}
 }
 
-// sendSettled makes a recipient's home forget an invitation that the caller's side has forgotten.
-func (h *Home) sendSettled(s *Step, id invitation.ID, to facts.Address) {
-	s.sendSync(h.address(s), to, &facts.Sync{ID: id, Side: invitation.Callee, Settled: true})
+// canceledElsewhere returns why an invitation of the device that this home has never had was canceled; NoReason: unknown.
+func (h *Home) canceledElsewhere(f *facts.Facts) invitation.Reason {
+	if login := f.Caller.Login(); f.Cancel == invitation.NoReason && login != 0 && login < h.place.Login() {
+		return invitation.CallerGone // the program that has sent it
+	}
+	return f.Cancel
+}
+
+// sendSettled makes a recipient's home end an invitation that the caller's side has removed. why is NoReason if the outcome is
+// forgotten.
+func (h *Home) sendSettled(s *Step, id invitation.ID, why invitation.Reason, to facts.Address) {
+	f := facts.Facts{Decision: facts.Decision{Outcome: facts.OutcomeOf(why), Reason: why}}
+	s.sendSync(h.address(s), to, &facts.Sync{ID: id, Side: invitation.Callee, Facts: f, Settled: true})
 }
 
 // ReceiveWithoutHome answers a message for a device that has no home on this node, and forwards it to the directory.

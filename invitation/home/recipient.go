@@ -148,7 +148,22 @@ func (c *incoming) endWithoutCaller(s *Step) {
 func endedNotice(id invitation.ID, why invitation.Reason) invitation.Notice {
 	v := invitation.View{Stage: invitation.Ended, Outcome: facts.OutcomeOf(why), Reason: why}
 	state, code, reason := v.Remote("")
+	if why == invitation.RejectedElsewhere { // the outcome is "refused", but not by this device
+		state = invitation.RemoteCanceled
+	}
 	return invitation.Notice{ID: id, Side: invitation.Callee, Remote: state, Code: uint8(code), Reason: reason, Settled: true}
+}
+
+// endReason returns the reason with which an invitation has ended for a device of the callee. It is NoReason if the invitation
+// has not ended, or has ended by the answer of that device.
+func endReason(f *facts.Facts, d invitation.Device) invitation.Reason {
+	state := f.State()
+	if state.Stage != invitation.Ended {
+		return invitation.NoReason
+	}
+	v := state.View()
+	_, _, why := v.Remote(d)
+	return why
 }
 
 // reportedDeadline returns when the device's state ends, by its own report; 0: unknown.
@@ -164,6 +179,18 @@ func (c *incoming) callerSearchEnd() Time {
 		until = min(until, max(end, c.begun).Add(expiryMargin))
 	}
 	return until
+}
+
+// endUnawaited ends an invitation that the caller's side has removed without waiting for this device. theirs is what that side
+// still knows.
+func (c *incoming) endUnawaited(s *Step, theirs *facts.Facts) {
+	r := c.recipient()
+	why := cmp.Or(endReason(theirs, r.Name), endReason(&c.facts, r.Name))
+	if why == invitation.NoReason || r.End != invitation.RemoteIdle {
+		c.forget(s)
+		return
+	}
+	c.close(s, endedNotice(c.id, why))
 }
 
 // forget ends an invitation that the caller's side has forgotten.

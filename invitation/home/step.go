@@ -111,6 +111,8 @@ type ToHome struct {
 	AwaitsEnd bool
 	Done      bool // the invitation was removed
 	Rejected  bool // with Done: the send was rejected
+	// Reason is, with Done, the end for a device of the callee that reports later. NoReason: it is told "forgotten".
+	Reason invitation.Reason
 }
 
 // toDevice sends to a connection; 0 drops it.

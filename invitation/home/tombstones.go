@@ -9,9 +9,10 @@ type tombstones struct {
 }
 
 type tombstone struct {
-	id     invitation.ID
-	end    invitation.RemoteState // the end that a callee's device has reported; RemoteIdle: none, or a caller's invitation
-	reason invitation.Reason      // why the home has ended it or has not shown it; NoReason: neither
+	id  invitation.ID
+	end invitation.RemoteState // the end that a callee's device has reported; RemoteIdle: none, or a caller's invitation
+	// reason is why the home has ended it or has not shown it; for a caller's invitation, see [ToHome.Reason]. NoReason: none.
+	reason invitation.Reason
 
 	skipped bool // the home has not shown it; the device may have seen it at another home
 }
