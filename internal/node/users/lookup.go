@@ -140,7 +140,7 @@ func (u *Users) User(ctx context.Context, user invitation.User) (*peerwire.Known
 }
 
 // errRegistering is returned for 5 s after the members have changed, while devices reconnect and homes register.
-var errRegistering = apierror.Unavailable("a node has joined or left less than 5 s ago, and devices are still registering: retry")
+var errRegistering = apierror.Unavailable("a node has joined, left or been drained less than 5 s ago, and devices are still registering: retry")
 
 // wasOffline reports whether a user was offline when this node joined. It asks the node that had the user in its part of the directory until
 // then.
