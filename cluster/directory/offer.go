@@ -36,9 +36,9 @@ func (r *request) offer() {
 	// Send the invitation the places of the devices if the forwarded message may have been lost, if no device is connected, or if
 	// the user is busy.
 	if online && sync.WantReply || offline || refused {
-		places.Caller, places.Cancel = r.in.Sync.Facts.Caller, r.in.Sync.Facts.Cancel // the answer may reach the caller's next home
 		r.sendSync(r.in.From, &facts.Sync{
-			ID: sync.ID, Side: invitation.Caller, Facts: places, CalleeOffline: !online && !refused, CalleeFull: full,
+			ID: sync.ID, Side: invitation.Caller, Facts: r.in.Sync.Facts.Reply(places.Recipients),
+			CalleeOffline: !online && !refused, CalleeFull: full,
 		})
 	}
 }

@@ -138,8 +138,7 @@ func (r *request) callers() (ids []invitation.ID) {
 	return ids
 }
 
-// sendCallers sends recipients to callers of the user. The message may reach the caller's next home, which does not have the
-// invitation: so it says which login has sent it, and whether it was canceled.
+// sendCallers sends recipients to callers of the user, with the facts of [facts.Facts.Reply].
 func (r *request) sendCallers(callers []*caller, recipients []facts.Recipient) {
 	for _, c := range callers {
 		if c.until <= r.now {

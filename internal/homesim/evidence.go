@@ -55,6 +55,15 @@ func (h *history) missedWelcome(c *call, _ *handset) bool {
 	})
 }
 
+// missedFirstWelcome: the caller's phone had sent the call before its first Welcome, and lost that connection. So its next one was a
+// new login.
+func (h *history) missedFirstWelcome(c *call, p *handset) bool {
+	first := slices.IndexFunc(h.connections, func(conn connection) bool { return conn.phone == p })
+	return p == c.from && slices.ContainsFunc(h.connections[first+1:], func(conn connection) bool {
+		return conn.phone == p && conn.stamp == 0 && conn.at > c.sentAt
+	})
+}
+
 // logoutAtConfirm: the invitation decided "canceled" for a logout, and the confirm made it "accepted".
 func (h *history) logoutAtConfirm(c *call, _ *handset) bool {
 	return accepted(c.parts[c.from]) && !c.unknown && slices.ContainsFunc(h.sent, func(r record) bool {
@@ -100,16 +109,15 @@ func (h *history) twoDecisions(c *call, _ *handset) bool {
 	return len(slices.Compact(slices.Sorted(maps.Values(decisions)))) > 1 && h.lost(func(r record) bool { return r.about(c) })
 }
 
-// forgottenByEarlierHome: the answer without an outcome came from a node that the caller's phone had left.
-func (h *history) forgottenByEarlierHome(c *call, p *handset) bool {
-	answer, conn, found := h.answerWithoutOutcome(c, p)
-	return found && conn.node.view.Self != answer.From.Node && h.left(c, answer)
-}
-
-// outcomeLost: the answer without an outcome came from a home to which the caller's phone had connected after the end.
+// outcomeLost: a home of the caller has answered without an outcome, and the caller's phone had connected to it after the end.
 func (h *history) outcomeLost(c *call, p *handset) bool {
-	answer, conn, found := h.answerWithoutOutcome(c, p)
-	return found && conn.node.view.Self == answer.From.Node && c.overAt != 0 && conn.at > c.overAt
+	return c.overAt != 0 && slices.ContainsFunc(h.received, func(r record) bool {
+		if !r.about(c) || !r.reaches(p) || !r.Sync.Settled || r.Sync.Facts.State().Stage == invitation.Ended {
+			return false
+		}
+		conn := h.connectionAt(c.from.device(), r.sentAt)
+		return conn.at > c.overAt && conn.node.view.Self == r.From.Node
+	})
 }
 
 // secondGrace: the caller's phone reconnected after its confirm, and was told within the grace from then.
@@ -167,13 +175,6 @@ func (h *history) earlierLoginOutranks(_ *call, p *handset) bool {
 	return known.Login() > facts.Place{Number: p.Stamp}.Login() && !offer.node.view.Members.Has(known.Node)
 }
 
-// settledByEarlierHome: a home that the caller's phone had left has made the callee's home forget the call.
-func (h *history) settledByEarlierHome(c *call, p *handset) bool {
-	return slices.ContainsFunc(h.received, func(r record) bool {
-		return r.about(c) && r.Sync.Settled && r.reaches(p) && h.left(c, r)
-	})
-}
-
 // earlierCallerOutranks: the call was first sent by a login with a higher number, on a node that is lost.
 func (h *history) earlierCallerOutranks(c *call, _ *handset) bool {
 	return slices.ContainsFunc(h.received, func(r record) bool {
@@ -227,17 +228,6 @@ func (h *history) offer(c *call, p *handset) (offer record, found bool) {
 		}
 	}
 	return offer, found
-}
-
-// answerWithoutOutcome returns the first message that has settled a call at a phone's home and did not say how it ended, with the
-// last connection of the caller's device then.
-func (h *history) answerWithoutOutcome(c *call, p *handset) (answer record, caller connection, found bool) {
-	for _, r := range h.received {
-		if r.about(c) && r.reaches(p) && r.Sync.Settled && r.Sync.Facts.State().Stage != invitation.Ended {
-			return r, h.connectionAt(c.from.device(), r.sentAt), true
-		}
-	}
-	return record{}, connection{}, false
 }
 
 // left reports whether the caller's phone has left the home that sent a message, and no message had told the home so.

@@ -19,7 +19,7 @@ type Kind string
 const (
 	OneSided   Kind = "P1: accepted on one side only"
 	OtherKind  Kind = "P1: endings of another kind"
-	Forgotten  Kind = "P1: a callee is not told the outcome"
+	Forgotten  Kind = "P1: a phone is not told the outcome"
 	Late       Kind = "P2: told too late, or never"
 	Order      Kind = "P3: events out of order"
 	Again      Kind = "a phone is sent an invitation that has ended there, which it ignores"
@@ -198,7 +198,7 @@ func (w *World) judge(p *handset, e *phone.Event) {
 			w.failFor(c, p, Ghost, "%s/%s rang for %v after the end", p.User, p.Device, w.now.Sub(shown))
 		}
 		w.judgeRang(c, p, e)
-		if e.Reason == invitation.OutcomeForgotten && p != c.from && !p.Over {
+		if e.Reason == invitation.OutcomeForgotten && !p.Over { // no phone is away for the linger
 			w.failFor(c, p, Forgotten, "%s/%s", p.User, p.Device)
 		}
 		if c.won[p] && (e.Reason == invitation.AnsweredElsewhere || e.Reason == invitation.RejectedElsewhere) && !c.chosenAgain() {

@@ -122,3 +122,18 @@ func TestCanceledAsDrainBegins(t *testing.T) {
 		}
 	}
 }
+
+// TestRareOutcomes: random worlds in which a phone depends on one rule to be told the outcome.
+func TestRareOutcomes(t *testing.T) {
+	for what, seed := range map[string]uint64{
+		"an earlier home of the caller is asked about a call that goes on":        1001037407,
+		"a node without the callee's home answers the caller's next home":         1001973817,
+		"the directory answers the caller's next home":                            1000056591,
+		"the callee has refused, and only the failure that it reported is known":  1001222920,
+		"an invitation that has left ends as the caller's phone comes back to it": 1004424084,
+	} {
+		if f := Run(seed, Mutant{}, nil).Failure; f.Kind != "" {
+			t.Errorf("%s: %s: %s", what, f.Kind, f.What)
+		}
+	}
+}

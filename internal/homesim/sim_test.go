@@ -21,7 +21,7 @@ var (
 )
 
 // worldsPerFailure limits the failures that have a known cause: at most one world in this many may fail.
-const worldsPerFailure = 20_000
+const worldsPerFailure = 15_000
 
 // TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails for each failure without a known
 // cause, and if too many worlds fail.

@@ -193,7 +193,7 @@ var smallMutants = []struct {
 			f.Confirmed = r.Name
 		}
 	})},
-	{"a home says that its phone has failed, which has not reported anything", Forgotten, one.with(calleeMoves), synced(func(_ *node, m *facts.Message, f *facts.Facts) {
+	{"a home says that its phone has failed, which has not reported anything", OneSided, one.with(calleeMoves), synced(func(_ *node, m *facts.Message, f *facts.Facts) {
 		if r, callee := sender(m, f); callee && r.Place.Lost && r.End == invitation.RemoteIdle {
 			r.End = invitation.RemoteFailure
 			f.Set(r)

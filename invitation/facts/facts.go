@@ -98,6 +98,12 @@ func (f *Facts) Trim(limit int, own invitation.Device) (removed []invitation.Dev
 	return removed
 }
 
+// Reply returns the facts of a message to the invitation from a sender that keeps no copy. The message may reach the caller's next
+// home, which does not have the invitation: so it repeats which login has sent that, and whether it was canceled.
+func (f *Facts) Reply(recipients []Recipient) Facts {
+	return Facts{Caller: f.Caller, Cancel: f.Cancel, Recipients: recipients}
+}
+
 // For returns the facts without those about other recipients.
 func (f *Facts) For(name invitation.Device) Facts {
 	return f.with(func(r Recipient) bool { return r.Name == name })

@@ -113,7 +113,9 @@ func (v *Invitation) reportedEnd() (facts.Decision, bool) {
 			why = min(why, r.HomeReason)
 		case r.End == invitation.RemoteCanceled:
 			why = min(why, invitation.CallerGone)
-		case r.End == invitation.RemoteFailure && r.Reply == invitation.NoRequest:
+		case r.End == invitation.RemoteFailure && r.Reply == invitation.Accept:
+			why = min(why, invitation.AcceptNotConfirmed)
+		case r.End == invitation.RemoteFailure:
 			why = min(why, invitation.Expired)
 		}
 		ended = true

@@ -70,9 +70,7 @@ const (
 
 // NewInvitation returns an invitation without facts. config is as for [New].
 func NewInvitation(now Time, id invitation.ID, config *session.Config) *Invitation {
-	return &Invitation{
-		config: config, id: id, begun: now, sentStatus: homeStatus{live: true, awaitsEnd: true},
-	}
+	return &Invitation{config: config, id: id, begun: now, sentStatus: firstStatus}
 }
 
 // FromHome handles a message of the caller's home.
@@ -186,6 +184,9 @@ func (v *Invitation) update(s *Step, in *facts.Message) {
 // homeStatus is the state of the invitation that its home keeps.
 type homeStatus struct{ live, awaitsEnd, done, rejected bool }
 
+// firstStatus is what a home assumes until it is sent a state.
+var firstStatus = homeStatus{live: true, awaitsEnd: true}
+
 // reasonsByCallerEnd is what the callee's devices are told if only the end that the caller's device has reported is known.
 var reasonsByCallerEnd = map[invitation.LocalState]invitation.Reason{
 	invitation.LocalAcceptedByRemote: invitation.AnsweredElsewhere,
@@ -197,7 +198,10 @@ var reasonsByCallerEnd = map[invitation.LocalState]invitation.Reason{
 // updateHome sends the home the state if it has changed.
 func (v *Invitation) updateHome(s *Step) {
 	n := homeStatus{live: v.endedAt == 0, awaitsEnd: v.facts.CallerEnd == invitation.LocalIdle, done: v.closed, rejected: v.rejected}
-	if n == v.sentStatus {
+	if v.left { // the home has dropped it, and starts anew if the device comes back
+		v.sentStatus = firstStatus
+	}
+	if v.left || n == v.sentStatus {
 		return
 	}
 	v.sentStatus = n

@@ -137,6 +137,7 @@ func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	_, known := h.findOutgoing(sync.ID)
 	switch {
 	case known: // it is about to be created or removed: the sender asks again
+	case sync.Facts.Caller.Number > h.place.Number: // only the home of the later connection speaks for the device
 	case !over && (h.place.Lost || s.Now < h.since.Add(reportTime)): // the device may still report it
 	case m.From.Device.Name == "": // a recipient has connected that may have missed the end
 		for _, r := range sync.Facts.Recipients {
@@ -174,7 +175,7 @@ func ReceiveWithoutHome(s *Step, m *facts.Message) {
 	}
 	if r := m.Sync.Facts.Recipient(m.To.Device.Name); m.Sync.Side == invitation.Callee && r.Place.Node == s.View.Self && !r.Place.Empty {
 		r.Place.Lost, r.Place.Empty = true, true
-		f := facts.Facts{Recipients: m.Sync.Facts.Recipients} // the sender has to await the user's other devices
+		f := m.Sync.Facts.Reply(m.Sync.Facts.Recipients) // the sender has to await the user's other devices
 		f.Set(facts.Recipient{Name: r.Name, Place: r.Place})
 		s.sendSync(m.To, m.From, &facts.Sync{ID: m.Sync.ID, Side: invitation.Caller, Facts: f})
 	}
