@@ -190,9 +190,9 @@ func (d *device) compareLogin(o *device) (order int, known bool) {
 	switch {
 	case d.loginAt != 0 && o.loginAt != 0:
 		return cmp.Or(cmp.Compare(d.loginAt, o.loginAt), cmp.Compare(d.name, o.name)), true
-	case d.loginAt != 0 && o.connectedAt < d.loginAt:
+	case d.loginAt != 0 && o.connectedAt != 0 && o.connectedAt < d.loginAt:
 		return 1, true
-	case o.loginAt != 0 && d.connectedAt < o.loginAt:
+	case o.loginAt != 0 && d.connectedAt != 0 && d.connectedAt < o.loginAt:
 		return -1, true
 	}
 	return 0, false

@@ -56,7 +56,7 @@ type device struct {
 	name         invitation.Device
 	place        facts.Place
 	earlier      *facts.Place // the place of the previous home, which has not reported its end yet; nil: none
-	connectedAt  Time
+	connectedAt  Time // 0: unknown, as only the removal of its home has arrived
 	loginAt      Time // 0: unknown
 	registeredAt Time
 	busy         *facts.Busy // nil: the user takes calls
