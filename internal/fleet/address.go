@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"net/netip"
@@ -23,36 +24,41 @@ func loopback() string {
 // attempts to find free ports
 const attempts = 20
 
-// newAddresses returns free ports on an IP address for one node.
-func newAddresses() (addresses, error) {
-	var a addresses
-	var err error
+// newAddresses returns free ports on an IP address for one node. They stay taken until release is called, so that the proxy's
+// listeners on that address get other ones.
+func newAddresses() (a addresses, release func(), err error) {
 	for range attempts {
-		ip := loopback()
-		if a, err = portsOn(ip); err == nil {
-			return a, nil
+		if a, release, err = portsOn(loopback()); err == nil {
+			return a, release, nil
 		}
 	}
-	return a, fmt.Errorf("fleet: no free ports: %w", err)
+	return a, nil, fmt.Errorf("fleet: no free ports: %w", err)
 }
 
-// portsOn finds ports that are free for both TCP and UDP. It holds all of them until it has found enough.
-func portsOn(ip string) (addresses, error) {
+// portsOn takes ports that are free for both TCP and UDP.
+func portsOn(ip string) (addresses, func(), error) {
+	var held []io.Closer
+	release := func() {
+		for _, c := range held {
+			_ = c.Close()
+		}
+	}
 	var found [4]string
 	for i := range found {
 		tcp, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
 		if err != nil {
-			return addresses{}, err
+			release()
+			return addresses{}, nil, err
 		}
-		defer tcp.Close()
-		found[i] = tcp.Addr().String()
+		held, found[i] = append(held, tcp), tcp.Addr().String()
 		udp, err := net.ListenPacket("udp", found[i])
 		if err != nil {
-			return addresses{}, err
+			release()
+			return addresses{}, nil, err
 		}
-		defer udp.Close()
+		held = append(held, udp)
 	}
-	return addresses{client: found[0], admin: found[1], gossip: found[2], peer: found[3]}, nil
+	return addresses{client: found[0], admin: found[1], gossip: found[2], peer: found[3]}, release, nil
 }
 
 // sameHost returns a free port on the host of an address.

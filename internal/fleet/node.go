@@ -202,10 +202,11 @@ func (n *Node) args() []string {
 
 // move gives the node new addresses, and the proxy listeners for them.
 func (n *Node) move() error {
-	at, err := newAddresses()
+	at, release, err := newAddresses()
 	if err != nil {
 		return err
 	}
+	defer release()
 	if was := n.where(); was != (addresses{}) {
 		at.client, at.admin = was.client, was.admin
 	}
