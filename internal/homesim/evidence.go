@@ -64,6 +64,25 @@ func (h *history) missedFirstWelcome(c *call, p *handset) bool {
 	})
 }
 
+// numberGivenTwice: homes on two nodes have registered the caller's device with one number, so that neither is the later one.
+func (h *history) numberGivenTwice(c *call, _ *handset) bool {
+	nodes := map[uint64]facts.Member{}
+	return slices.ContainsFunc(h.sent, func(r record) bool {
+		if r.Register == nil || r.From.Device != c.from.device() {
+			return false
+		}
+		first, known := nodes[r.Register.Place.Number]
+		nodes[r.Register.Place.Number] = r.From.Node
+		return known && first != r.From.Node
+	})
+}
+
+// endLost: the end was sent to the phone's home and lost, and the home reached its own deadline before the end was sent again.
+func (h *history) endLost(c *call, p *handset) bool {
+	return p != c.from && h.world.now.Sub(c.overAt) < time.Second && !h.endArrived(c, p) &&
+		h.lost(func(r record) bool { return r.about(c) && r.reaches(p) && r.hasEnd() })
+}
+
 // logoutAtConfirm: the invitation decided "canceled" for a logout, and the confirm made it "accepted".
 func (h *history) logoutAtConfirm(c *call, _ *handset) bool {
 	return accepted(c.parts[c.from]) && !c.unknown && slices.ContainsFunc(h.sent, func(r record) bool {
