@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// A device of the callee may report a call when the invitation has been removed, or was lost. It is still told the outcome.
+// A device of the callee may report a call when the invitation has been removed, or was lost. It still gets the outcome.
 
 // TestDeviceThatWasNotAwaited: bob's tablet rings, and the invitation hears nothing of it until the call is over and removed.
 func TestDeviceThatWasNotAwaited(t *testing.T) {
@@ -47,13 +47,13 @@ func TestDeviceThatWasNotAwaited(t *testing.T) {
 			tablet.answer(call, false)
 			w.run(200 * time.Millisecond)
 			if got := call.parts[tablet]; got.End != c.end || got.Reason != c.reason || w.failure.Kind != "" {
-				t.Errorf("the tablet was told %v %v, want %v %v; %+v", got.End, got.Reason, c.end, c.reason, w.failure)
+				t.Errorf("the tablet got %v %v, want %v %v; %+v", got.End, got.Reason, c.end, c.reason, w.failure)
 			}
 		})
 	}
 }
 
-// TestCallOfAnEarlierLogin: alice's node is lost with her call, and her app is restarted. Bob is told that the call is canceled,
+// TestCallOfAnEarlierLogin: alice's node is lost with her call, and her app is restarted. Bob gets CANCELED,
 // also if his phone has changed nodes, so that only the directory knows who called.
 func TestCallOfAnEarlierLogin(t *testing.T) {
 	for _, bobMoves := range []bool{false, true} {
@@ -73,7 +73,7 @@ func TestCallOfAnEarlierLogin(t *testing.T) {
 			}
 			w.run(20 * time.Second)
 			if got := c.parts[bob]; got.End != device.Canceled || got.Reason != invitation.CallerGone {
-				t.Errorf("seed %d, bob moves: %v: he was told %v %v", seed, bobMoves, got.End, got.Reason)
+				t.Errorf("seed %d, bob moves: %v: he got %v %v", seed, bobMoves, got.End, got.Reason)
 			}
 		}
 	}
@@ -96,7 +96,7 @@ func TestOutcomeFromTheCallersReport(t *testing.T) {
 		w.kill(0, time.Hour)
 		w.run(time.Minute)
 		if got := c.parts[bob]; got.End != device.Canceled || w.failure.Kind != "" {
-			t.Errorf("seed %d: bob was told %v %v; %+v", seed, got.End, got.Reason, w.failure)
+			t.Errorf("seed %d: bob got %v %v; %+v", seed, got.End, got.Reason, w.failure)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func canceledAsDrainBegins(w *World) {
 	c.cancel()
 }
 
-// TestCanceledAsDrainBegins: no promise is broken, and a phone that has rung is told of the cancel.
+// TestCanceledAsDrainBegins: no promise is broken, and a phone that has rung gets CANCELED.
 func TestCanceledAsDrainBegins(t *testing.T) {
 	for i := range uint64(500) {
 		if found := runScene(4*i, canceledAsDrainBegins, Mutant{}); len(found) > 0 { // these seeds lose no messages
@@ -123,7 +123,7 @@ func TestCanceledAsDrainBegins(t *testing.T) {
 	}
 }
 
-// TestRareOutcomes: random worlds in which a phone depends on one rule to be told the outcome.
+// TestRareOutcomes: random worlds in which a phone depends on one rule to get the outcome.
 func TestRareOutcomes(t *testing.T) {
 	for what, seed := range map[string]uint64{
 		"an earlier home of the caller is asked about a call that goes on":        1001037407,

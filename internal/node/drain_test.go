@@ -127,7 +127,7 @@ func TestNobodyIsOfflineInADrain(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				kinds := back.kinds()
 				if offline, rung := strings.Count(kinds, "callee_offline"), strings.Count(kinds, "ringing"); offline > 0 || rung != len(users) {
-					t.Errorf("the back end was told of %d callees who are offline, and of %d of %d phones that ring", offline, rung, len(users))
+					t.Errorf("the back end got %d callee_offline and %d ringing events, want 0 and %d", offline, rung, len(users))
 				}
 				for _, cl := range clients {
 					_ = cl.Close()

@@ -187,7 +187,7 @@ type homeStatus struct{ live, awaitsEnd, done, rejected bool }
 // firstStatus is what a home assumes until it is sent a state.
 var firstStatus = homeStatus{live: true, awaitsEnd: true}
 
-// reasonsByCallerEnd is what the callee's devices are told if only the end that the caller's device has reported is known.
+// reasonsByCallerEnd is the reason for the callee's devices if only the caller's terminal state is known.
 var reasonsByCallerEnd = map[invitation.LocalState]invitation.Reason{
 	invitation.LocalAcceptedByRemote: invitation.AnsweredElsewhere,
 	invitation.LocalRefusedByRemote:  invitation.RejectedElsewhere,
@@ -198,7 +198,7 @@ var reasonsByCallerEnd = map[invitation.LocalState]invitation.Reason{
 // updateHome sends the home the state if it has changed.
 func (v *Invitation) updateHome(s *Step) {
 	n := homeStatus{live: v.endedAt == 0, awaitsEnd: v.facts.CallerEnd == invitation.LocalIdle, done: v.closed, rejected: v.rejected}
-	if v.left { // the home has dropped it, and starts anew if the device comes back
+	if v.left { // the home has dropped it, and assumes firstStatus if the device reconnects there
 		v.sentStatus = firstStatus
 	}
 	if v.left || n == v.sentStatus {

@@ -153,7 +153,7 @@ func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 // canceledElsewhere returns why an invitation of the device that this home has never had was canceled; NoReason: unknown.
 func (h *Home) canceledElsewhere(f *facts.Facts) invitation.Reason {
 	if login := f.Caller.Login(); f.Cancel == invitation.NoReason && login != 0 && login < h.place.Login() {
-		return invitation.CallerGone // the program that has sent it
+		return invitation.CallerGone // an earlier login has sent it
 	}
 	return f.Cancel
 }

@@ -111,7 +111,7 @@ type ToHome struct {
 	AwaitsEnd bool
 	Done      bool // the invitation was removed
 	Rejected  bool // with Done: the send was rejected
-	// Reason is, with Done, the end for a device of the callee that reports later. NoReason: it is told "forgotten".
+	// Reason is set with Done: what a device of the callee gets if it reports later. NoReason: OUTCOME_FORGOTTEN.
 	Reason invitation.Reason
 }
 
