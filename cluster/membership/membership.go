@@ -33,6 +33,7 @@ type Membership struct {
 	changed     chan struct{}  // signals that roster has changed
 	alone       chan struct{}  // signals that no other member is left
 	keysChanged chan struct{}  // signals that the keys have changed
+	differs     chan string    // the gossip address of a node that has other members
 
 	mu       sync.Mutex
 	roster   *roster
@@ -71,7 +72,7 @@ func Start(config Config) (*Membership, error) {
 	m := &Membership{
 		config: config, once: logsample.New(config.Logger), gossip: gossipName(config.Name, config.Boot),
 		changed: make(chan struct{}, 1), alone: make(chan struct{}, 1), keysChanged: make(chan struct{}, 1),
-		probing: map[string]bool{}, waiting: map[uint64]chan bool{},
+		differs: make(chan string), probing: map[string]bool{}, waiting: map[uint64]chan bool{},
 		roster: newRoster(cluster.Member{
 			Name: config.Name, Boot: config.Boot, Peer: config.Peer, Gateway: config.Gateway, Build: config.Build,
 			Lifecycle: config.Lifecycle,
@@ -88,6 +89,7 @@ func Start(config Config) (*Membership, error) {
 	m.publish()
 	m.running.Go(m.follow)
 	m.running.Go(m.join)
+	m.running.Go(m.catchUp)
 	return m, nil
 }
 
@@ -103,6 +105,7 @@ func (m *Membership) create() error {
 	c.EnableCompression = false // the packets are small
 	c.LogOutput = memberlistLog(m.config.Logger, m.once)
 	c.Delegate, c.Events, c.Alive, c.Merge = (*delegate)(m), (*events)(m), (*admission)(m), (*admission)(m)
+	c.Ping = (*acks)(m)
 	var err error
 	if c.BindAddr, c.BindPort, err = splitAddress("the gossip's address", m.config.Bind); err != nil {
 		return err

@@ -2,6 +2,8 @@ package membership
 
 import (
 	"cmp"
+	"encoding/binary"
+	"hash/fnv"
 	"maps"
 	"slices"
 	"time"
@@ -163,4 +165,22 @@ func (r *roster) members() (members []cluster.Member, contested []string) {
 	slices.SortFunc(members, func(a, b cluster.Member) int { return cmp.Compare(a.Name, b.Name) })
 	slices.Sort(contested)
 	return members, contested
+}
+
+// checksum returns a checksum of the nodes in the gossip and their lifecycles. The results of this node's own probes are left out:
+// comparing lists does not change them.
+func (r *roster) checksum() []byte {
+	of := func(m cluster.Member) uint32 {
+		if m.Lifecycle == cluster.Left {
+			return 0
+		}
+		h := fnv.New32a()
+		h.Write(append([]byte{byte(m.Lifecycle)}, gossipName(m.Name, m.Boot)...))
+		return h.Sum32()
+	}
+	sum := of(r.self)
+	for _, e := range r.others {
+		sum += of(e.member)
+	}
+	return binary.BigEndian.AppendUint32(nil, sum)
 }

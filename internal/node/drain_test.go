@@ -125,9 +125,10 @@ func TestNobodyIsOfflineInADrain(t *testing.T) {
 				}
 				running.Wait()
 				time.Sleep(10 * time.Second)
-				kinds := back.kinds()
-				if offline, rung := strings.Count(kinds, "callee_offline"), strings.Count(kinds, "ringing"); offline > 0 || rung != len(users) {
-					t.Errorf("the back end got %d callee_offline and %d ringing events, want 0 and %d", offline, rung, len(users))
+				// A callee who does not ring within a second is reported with another reason, NO_RESPONSE.
+				offline, rung := back.withReason(invitation.CalleeOffline), strings.Count(back.kinds(), "ringing")
+				if offline > 0 || rung != len(users) {
+					t.Errorf("the back end got %d events about offline callees and %d ringing events, want 0 and %d", offline, rung, len(users))
 				}
 				for _, cl := range clients {
 					_ = cl.Close()

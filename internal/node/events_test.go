@@ -68,6 +68,18 @@ func (b *backEnd) kinds() string {
 	return strings.Join(list, " ")
 }
 
+// withReason returns how many of the recorded events have a reason.
+func (b *backEnd) withReason(reason invitation.Reason) (n int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, m := range b.taken {
+		if m.Data.Reason == reason.String() {
+			n++
+		}
+	}
+	return n
+}
+
 // last returns the newest event of a kind.
 func (b *backEnd) last(t *testing.T, kind invitation.EventKind) events.Message {
 	t.Helper()

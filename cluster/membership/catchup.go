@@ -1,0 +1,53 @@
+package membership
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+)
+
+// Gossip repeats news for less than a second, so a short outage makes a node miss it. Until the next Timing.Sync that node would
+// see other owners than the rest, and calls would not find some of its users. So each answer to a probe has a checksum of the
+// sender's members, and a node that has other members compares lists with the sender at once.
+
+// catchUpInterval is the shortest time between two of these comparisons.
+const catchUpInterval = time.Second
+
+// acks adds the checksum to the answers to probes, and checks it.
+type acks Membership
+
+var _ memberlist.PingDelegate = (*acks)(nil)
+
+func (a *acks) AckPayload() []byte {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.roster.checksum()
+}
+
+func (a *acks) NotifyPingComplete(other *memberlist.Node, _ time.Duration, checksum []byte) {
+	if len(checksum) == 0 || bytes.Equal(checksum, a.AckPayload()) { // earlier releases send none
+		return
+	}
+	select {
+	case a.differs <- other.Address():
+	default: // catchUp is busy; a later probe finds what still differs
+	}
+}
+
+// catchUp compares lists with nodes that have other members.
+func (m *Membership) catchUp() {
+	for {
+		select {
+		case <-m.ctx.Done():
+			return
+		case address := <-m.differs:
+			_, _ = m.list.Join([]string{address}) // after an error a later probe finds the difference again
+		}
+		select {
+		case <-m.ctx.Done():
+			return
+		case <-time.After(catchUpInterval):
+		}
+	}
+}
