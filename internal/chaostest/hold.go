@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -66,6 +67,7 @@ func (c *chaosRun) hold(ctx context.Context, r *generator.Run) *holding {
 	var calls sync.WaitGroup
 	h.sendAll(ctx, &calls)
 	h.awaitRinging(ctx)
+	runtime.GC() // now, and not while the nodes need the processors to recover
 	var hurting sync.WaitGroup
 	began := make(chan struct{})
 	hurting.Go(func() { h.injectFault(ctx, began) })
