@@ -8,8 +8,8 @@ import (
 )
 
 // Gossip repeats news for less than a second, so a short outage makes a node miss it. Until the next Timing.Sync that node would
-// see other owners than the rest, and calls would not find some of its users. So each answer to a probe has a checksum of the
-// sender's members, and a node that has other members compares lists with the sender at once.
+// disagree with the others about who owns a shard, and calls would not find some of its users. So each answer to a probe has a
+// checksum of the sender's member list, and a node whose own checksum differs compares lists with the sender at once.
 
 // catchUpInterval is the shortest time between two of these comparisons.
 const catchUpInterval = time.Second
@@ -35,7 +35,7 @@ func (a *acks) NotifyPingComplete(other *memberlist.Node, _ time.Duration, check
 	}
 }
 
-// catchUp compares lists with nodes that have other members.
+// catchUp compares lists with nodes whose checksum differs.
 func (m *Membership) catchUp() {
 	for {
 		select {

@@ -33,7 +33,7 @@ type Membership struct {
 	changed     chan struct{}  // signals that roster has changed
 	alone       chan struct{}  // signals that no other member is left
 	keysChanged chan struct{}  // signals that the keys have changed
-	differs     chan string    // the gossip address of a node that has other members
+	differs     chan string    // the gossip address of a node whose member list differs
 
 	mu       sync.Mutex
 	roster   *roster
