@@ -70,8 +70,8 @@ type child struct {
 type group struct {
 	settings *settings
 	args     []string // of this command
-	mu       sync.Mutex
-	stderr   io.Writer // guarded by mu
+	printing sync.Mutex
+	stderr   io.Writer
 	children []*child
 }
 
@@ -91,7 +91,8 @@ func (s *settings) serveMany(ctx context.Context, args []string, stdout, stderr 
 
 // start starts the nodes one after the other, each joining the first, and prints their addresses.
 func (g *group) start(ctx context.Context, stdout io.Writer) error {
-	table := tabwriter.NewWriter(stdout, 0, 0, 2, ' ', 0)
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tCLIENTS\tOPERATOR\tGOSSIP\tPEERS\tAPI")
 	join, page := g.settings.cluster.join, ""
 	for i := range g.settings.nodes {
@@ -113,13 +114,19 @@ func (g *group) start(ctx context.Context, stdout io.Writer) error {
 		}
 		fmt.Fprintf(table, "%s\t%s\n", c.name, strings.Join(addresses, "\t"))
 	}
-	if err := table.Flush(); err != nil {
-		return err
-	}
+	_ = table.Flush() // a strings.Builder returns no error
 	if g.settings.node.DemoPage {
-		fmt.Fprintf(stdout, phonesPageLine, strings.Replace(page, "ws", "http", 1))
+		fmt.Fprintf(&text, phonesPageLine, strings.Replace(page, "ws", "http", 1))
 	}
-	return nil
+	return g.print(stdout, text.String())
+}
+
+// print writes text in one piece. The table and the nodes' logs usually go to the same terminal, and must not mix.
+func (g *group) print(w io.Writer, text string) error {
+	g.printing.Lock()
+	defer g.printing.Unlock()
+	_, err := io.WriteString(w, text)
+	return err
 }
 
 // child prepares node number i.
@@ -138,11 +145,7 @@ func (g *group) child(i int, join string) *child {
 	c.cmd = exec.Command(self, args...) //nolint:gosec // runs this program
 	c.cmd.SysProcAttr = endsWithParent()
 	c.cmd.Stdout = &lineWriter{onLine: c.addressParser(s.node.API != nil)}
-	c.cmd.Stderr = &lineWriter{onLine: func(line string) {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		fmt.Fprintf(g.stderr, "%s | %s\n", c.name, line)
-	}}
+	c.cmd.Stderr = &lineWriter{onLine: func(line string) { _ = g.print(g.stderr, c.name+" | "+line+"\n") }}
 	return c
 }
 

@@ -86,6 +86,39 @@ func TestNodes(t *testing.T) {
 	}
 }
 
+// writerFunc is a function as an io.Writer.
+type writerFunc func(text string)
+
+// Write implements io.Writer.
+func (f writerFunc) Write(p []byte) (int, error) {
+	f(string(p))
+	return len(p), nil
+}
+
+// TestNodesTableIsWhole: the table is printed in one write, as the nodes log to the same terminal meanwhile.
+func TestNodesTableIsWhole(t *testing.T) {
+	t.Setenv(asNode, "1")
+	args := slices.Concat(freePorts, []string{"--name", "n", "--nodes", "2"})
+	s, err := parse(args, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var writes []string
+	stdout := writerFunc(func(text string) {
+		writes = append(writes, text)
+		cancel()
+	})
+	var stderr outputBuffer
+	if err := s.serveMany(ctx, args, stdout, &stderr, func() {}); err != nil {
+		t.Fatalf("%v; %s", err, stderr.String())
+	}
+	if len(writes) != 1 || !regexp.MustCompile(`^NODE .*\nn-0 .*\nn-1 .*\nopen .*\n$`).MatchString(writes[0]) {
+		t.Errorf("the writes are %q", writes)
+	}
+}
+
 // TestNodesEndWithParent kills the command: its nodes end, too.
 func TestNodesEndWithParent(t *testing.T) {
 	if runtime.GOOS != "linux" {
