@@ -46,11 +46,13 @@ func start(t *testing.T, lines []*regexp.Regexp, name string, args ...string) []
 	killer := time.AfterFunc(time.Minute, func() { _ = cmd.Process.Kill() })
 	defer killer.Stop()
 	var found []string
+	var output strings.Builder
 	scanner := bufio.NewScanner(reader)
 	for i := 0; i < len(lines); {
 		if !scanner.Scan() {
-			t.Fatalf("%s ended: %v", name, scanner.Err())
+			t.Fatalf("%s printed no line like %s, and ended with %v. Its output:\n%s", name, lines[i], scanner.Err(), &output)
 		}
+		fmt.Fprintln(&output, scanner.Text())
 		if m := lines[i].FindStringSubmatch(scanner.Text()); m != nil {
 			found = append(found, m[1:]...)
 			i++
