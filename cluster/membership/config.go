@@ -35,8 +35,9 @@ type Timing struct {
 	Gossip time.Duration
 	// Sync is how often the complete list is compared with that of another member. The default value is 15 s.
 	Sync time.Duration
-	// Rejoin is how often a node with others tries to join its seeds and lost members. A node that is alone starts with 200 ms
-	// and doubles that up to Rejoin. The default value is 10 s.
+	// Rejoin is how often a node with others tries to join its seeds and lost members. After a member was lost it waits only
+	// a twentieth of the time since then, but at least a tenth of Rejoin. A node that is alone starts with 200 ms and doubles that
+	// up to the same time. The default value is 10 s.
 	Rejoin time.Duration
 }
 

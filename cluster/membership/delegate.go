@@ -47,9 +47,13 @@ func (e *events) NotifyLeave(n *memberlist.Node) {
 	m := (*Membership)(e)
 	m.mu.Lock()
 	known := m.roster.remove(n.Name, time.Now())
+	_, lost := m.roster.lost[n.Address()]
 	m.mu.Unlock()
 	if known {
 		signal(m.changed)
+	}
+	if lost {
+		signal(m.joinNow)
 	}
 }
 

@@ -31,7 +31,7 @@
 // only, until memberlist agrees. The member is probed again every second, and returns to the view when it answers.
 //
 // A node keeps trying to join its seeds and, for a day, the last addresses of lost members, so that a cluster heals after a
-// partition.
+// partition. It tries most often right after the loss; see [Timing].Rejoin.
 //
 // # Concurrency
 //

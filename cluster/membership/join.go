@@ -35,7 +35,7 @@ func (m *Membership) Seeds() Seeds {
 	return m.seeds
 }
 
-// join keeps joining other nodes: often while no other node serves, rarely while one does.
+// join keeps joining other nodes: often while no other node serves or after a member was lost, otherwise rarely.
 func (m *Membership) join() {
 	backoff := time.Duration(0) // 0 while another node serves
 	timer := time.NewTimer(0)
@@ -48,11 +48,11 @@ func (m *Membership) join() {
 			if backoff != 0 {
 				continue // already retrying
 			}
-		case <-m.keysChanged:
+		case <-m.joinNow:
 		case <-timer.C:
 		}
 		m.joinOnce()
-		wait := m.config.Timing.Rejoin
+		wait := m.rejoinInterval()
 		if m.othersServe() {
 			backoff = 0
 		} else {
@@ -61,6 +61,19 @@ func (m *Membership) join() {
 		}
 		timer.Reset(wait*3/4 + rand.N(wait/2+1))
 	}
+}
+
+// rejoinInterval returns the time until the next round. It is short after a loss, as calls wait for the end of a partition, and
+// grows with the age of the loss.
+func (m *Membership) rejoinInterval() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	longest := m.config.Timing.Rejoin
+	wait := longest
+	for _, lostAt := range m.roster.lost {
+		wait = min(wait, time.Since(lostAt)/20)
+	}
+	return max(wait, longest/10)
 }
 
 // othersServe reports whether another member serves. Its list has all other members.

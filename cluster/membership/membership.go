@@ -27,13 +27,13 @@ type Membership struct {
 	list   *memberlist.Memberlist
 	ring   *memberlist.Keyring // nil: the gossip is plain
 
-	ctx         context.Context // canceled by Stop
-	cancel      context.CancelFunc
-	running     sync.WaitGroup // the loops and the probes
-	changed     chan struct{}  // signals that roster has changed
-	alone       chan struct{}  // signals that no other member is left
-	keysChanged chan struct{}  // signals that the keys have changed
-	differs     chan string    // the gossip address of a node whose member list differs
+	ctx     context.Context // canceled by Stop
+	cancel  context.CancelFunc
+	running sync.WaitGroup // the loops and the probes
+	changed chan struct{}  // signals that roster has changed
+	alone   chan struct{}  // signals that no other member is left
+	joinNow chan struct{}  // signals that the keys have changed, or that a member was lost
+	differs chan string    // the gossip address of a node whose member list differs
 
 	mu       sync.Mutex
 	roster   *roster
@@ -71,7 +71,7 @@ func Start(config Config) (*Membership, error) {
 	}
 	m := &Membership{
 		config: config, once: logsample.New(config.Logger), gossip: gossipName(config.Name, config.Boot),
-		changed: make(chan struct{}, 1), alone: make(chan struct{}, 1), keysChanged: make(chan struct{}, 1),
+		changed: make(chan struct{}, 1), alone: make(chan struct{}, 1), joinNow: make(chan struct{}, 1),
 		differs: make(chan string), probing: map[string]bool{}, waiting: map[uint64]chan bool{},
 		roster: newRoster(cluster.Member{
 			Name: config.Name, Boot: config.Boot, Peer: config.Peer, Gateway: config.Gateway, Build: config.Build,
@@ -320,7 +320,7 @@ func (m *Membership) SetKeys(keys [][]byte) error {
 			}
 		}
 	}
-	signal(m.keysChanged)
+	signal(m.joinNow)
 	return nil
 }
 
