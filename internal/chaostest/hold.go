@@ -190,13 +190,13 @@ func (h *holding) queryUntilKnown(ctx context.Context, c generator.Held) {
 const queryInterval = 100 * time.Millisecond
 
 // query queries an invitation once, and reports whether the node knows it. Any other answer than "it rings, with its
-// deadline" is a violation. While the nodes recover, an answer may be delayed and name too late a deadline; with well
-// it may not.
+// deadline" is a violation. While the nodes recover, an answer may name too late a deadline; with well it may not.
 func (h *holding) query(ctx context.Context, c generator.Held, well bool) bool {
 	from, until := c.Deadline()
+	asked := time.Now()
 	notice, err := c.Query(ctx)
 	at := time.Now()
-	deadline := at.Add(notice.Remaining)
+	earliest, latest := asked.Add(notice.Remaining), at.Add(notice.Remaining) // the node answered at some time between
 	tolerance := generator.Slack + h.run.Lag()
 	var lost string
 	switch {
@@ -204,7 +204,7 @@ func (h *holding) query(ctx context.Context, c generator.Held, well bool) bool {
 		lost = fmt.Sprintf("the caller was told %v", err)
 	case notice.Local != invitation.LocalReceivedByRemote:
 		lost = fmt.Sprintf("the caller was told that it is %v", notice.Local)
-	case deadline.Before(from.Add(-tolerance)) || well && deadline.After(until.Add(tolerance)):
+	case latest.Before(from.Add(-tolerance)) || well && earliest.After(until.Add(tolerance)):
 		lost = "the caller was told another deadline"
 	}
 	if lost == "" {
@@ -213,7 +213,8 @@ func (h *holding) query(ctx context.Context, c generator.Held, well bool) bool {
 	h.mu.Lock()
 	h.lost[lost]++
 	h.mu.Unlock()
-	c.Violate(judge.P6, "%v after the fault began %s: until %v, not %v", at.Sub(h.faultBegan), lost, deadline.Sub(from), until.Sub(from))
+	c.Violate(judge.P6, "%v after the fault began %s: %v to %v later than at first", at.Sub(h.faultBegan), lost,
+		earliest.Sub(until), latest.Sub(from))
 	return err == nil
 }
 
