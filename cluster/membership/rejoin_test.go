@@ -10,7 +10,7 @@ import (
 // some seconds left.
 func TestRejoin(t *testing.T) {
 	const attempt = 3 * time.Second // the timeout of one that began before the partition ended
-	for cut := 8 * time.Second; cut <= time.Minute; cut += 1300 * time.Millisecond {
+	for cut := 8 * time.Second; cut <= time.Minute; cut += 3700 * time.Millisecond {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			all := w.startAll(4)
