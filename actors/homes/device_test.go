@@ -368,3 +368,26 @@ func TestCallAcrossACut(t *testing.T) {
 		ends(t, l2, r2, invitation.LocalAcceptedByRemote, invitation.RemoteAccepted)
 	})
 }
+
+// TestWelcomeComesFirst: a device reports an invitation in its login. The invitation's actor must not send it anything before
+// the Welcome, however late that is: a client drops such a message, and the call would wait a second for the next one.
+func TestWelcomeComesFirst(t *testing.T) {
+	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
+		n, sent := w.nodes[0], make(chan *invitation.Down, 10)
+		n.fails = func(down *invitation.Down) bool {
+			if down.Welcome != nil {
+				time.Sleep(200 * time.Millisecond) // other workers go on meanwhile
+			}
+			sent <- down
+			return false
+		}
+		report := invitation.Word{ID: invitation.ID{1}, Side: invitation.Caller, Kind: invitation.WordSent}
+		if err := n.host.Connect(1, &invitation.Login{User: "alice", Device: "d", Resume: true, Words: []invitation.Word{report}}); err != nil {
+			t.Fatal(err)
+		}
+		if first, second := <-sent, <-sent; first.Welcome == nil || second.Retell == nil {
+			t.Errorf("got %+v and %+v, want a Welcome and a Retell", first, second)
+		}
+		sleep(time.Second)
+	})
+}

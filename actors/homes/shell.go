@@ -28,13 +28,20 @@ func (h *Host) step(now invitation.Time, input func(*home.Step)) {
 	s.Now, s.View = now, h.view.Load()
 	input(s)
 	out := s.Out
+	// Devices come second: one that was told of its login may ask this node whether it is online. Invitations come last: they
+	// send to the device from other goroutines, and must not overtake its Welcome.
 	for i := range out {
-		if out[i].ToDevice == nil {
+		if out[i].ToDevice == nil && out[i].ToInvitation == nil {
 			h.carryOut(&out[i])
 		}
 	}
-	for i := range out { // last: a device that was told of its login may ask this node whether it is online
+	for i := range out {
 		if out[i].ToDevice != nil {
+			h.carryOut(&out[i])
+		}
+	}
+	for i := range out {
+		if out[i].ToInvitation != nil {
 			h.carryOut(&out[i])
 		}
 	}
