@@ -370,7 +370,7 @@ func TestCallAcrossACut(t *testing.T) {
 }
 
 // TestWelcomeComesFirst: a device reports an invitation in its login. The invitation's actor must not send it anything before
-// the Welcome, however late that is: a client drops such a message, and the call would wait a second for the next one.
+// the Welcome, however late that is: a client cannot answer yet, so the call would wait a second for the next Retell.
 func TestWelcomeComesFirst(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		n, sent := w.nodes[0], make(chan *invitation.Down, 10)

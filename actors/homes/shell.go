@@ -28,8 +28,8 @@ func (h *Host) step(now invitation.Time, input func(*home.Step)) {
 	s.Now, s.View = now, h.view.Load()
 	input(s)
 	out := s.Out
-	// Devices come second: one that was told of its login may ask this node whether it is online. Invitations come last: they
-	// send to the device from other goroutines, and must not overtake its Welcome.
+	// The order matters. The directory gets a login before the device gets its Welcome, as the device may then query its own
+	// presence. Invitations come last: they send to the device from other goroutines, and must not overtake the Welcome.
 	for i := range out {
 		if out[i].ToDevice == nil && out[i].ToInvitation == nil {
 			h.carryOut(&out[i])

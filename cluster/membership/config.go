@@ -35,9 +35,9 @@ type Timing struct {
 	Gossip time.Duration
 	// Sync is how often the complete list is compared with that of another member. The default value is 15 s.
 	Sync time.Duration
-	// Rejoin is how often a node with others tries to join its seeds and lost members. After a member was lost it waits only
-	// a twentieth of the time since then, but at least a tenth of Rejoin. A node that is alone starts with 200 ms and doubles that
-	// up to the same time. The default value is 10 s.
+	// Rejoin is how often a node with others tries to join its seeds and lost members. The default value is 10 s. After the
+	// loss of a member the interval is a twentieth of the time since the loss, between Rejoin/10 and Rejoin. A node that is alone
+	// starts with 200 ms and doubles that up to the current interval.
 	Rejoin time.Duration
 }
 
