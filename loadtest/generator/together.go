@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -20,6 +22,7 @@ type together struct {
 
 	mu       sync.Mutex
 	accepted bool
+	judged   []*history // copies
 }
 
 // to returns the group's call to a user. Without a group it returns c; t may be nil.
@@ -36,15 +39,36 @@ func (t *together) to(u invitation.User, c *call) *call {
 
 // judge records a violation if another of these calls was accepted, too. t may be nil.
 func (t *together) judge(h *history) {
-	if t == nil || h.caller.End != device.Accepted && h.callee.End != device.Accepted {
+	if t == nil {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.judged = append(t.judged, &history{survival: survival{id: h.survival.id}, moments: slices.Clone(h.moments)})
+	if h.caller.End != device.Accepted && h.callee.End != device.Accepted {
+		return
+	}
 	if t.accepted {
 		h.violate(judge.P1, "another one of the calls that were made together is accepted, too")
 	}
 	t.accepted = true
+}
+
+// others returns the histories of the calls that were made together with h and have been judged, on h's clock. t may be nil.
+func (t *together) others(h *history) string {
+	if t == nil {
+		return ""
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var b strings.Builder
+	for _, o := range t.judged {
+		if o.survival.id != h.survival.id {
+			o.sentAt = h.sentAt
+			fmt.Fprintf(&b, "the call %v, made together with it:\n%s", o.survival.id, o)
+		}
+	}
+	return b.String()
 }
 
 // makeGroup calls two users at once, and waits until both calls have ended.
