@@ -139,10 +139,10 @@ func (r *Run) makeCrossing(ctx context.Context, a attempt) {
 	calls.Wait()
 }
 
-// guest logs in a user who takes part in one call only.
+// guest logs in a user who takes part in one call only. The call has begun, so the login goes on when the run ends.
 func (r *Run) guest(ctx context.Context, kind string, number uint64, prepare func(*client.Client) error) *user {
 	u := r.newUser(invitation.User(fmt.Sprintf("%s-%s-%d", r.prefix, kind, number%lateStream)), number)
-	ctx, cancel := context.WithTimeout(ctx, r.requestTimeout())
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.requestTimeout())
 	defer cancel()
 	if err := errors.Join(prepare(u.client), u.loginUntil(ctx)); err != nil && ctx.Err() == nil {
 		u.fail(fmt.Errorf("a guest: %w", err))
