@@ -117,6 +117,15 @@ func (g *Gateway) Remote() int {
 	return int(max(g.admission.sockets.Load()-g.admission.pending.Load(), 0))
 }
 
+// Age returns how long ago a WebSocket was opened. It is 0 for a device in process, and for a connection that does not exist.
+func (g *Gateway) Age(connection uint64) time.Duration {
+	c, ok := g.conns.get(connection).(*conn)
+	if !ok {
+		return 0
+	}
+	return g.now().Sub(c.opened)
+}
+
 // IsRemote reports whether a connection exists and is a WebSocket.
 func (g *Gateway) IsRemote(connection uint64) bool {
 	_, ok := g.conns.get(connection).(*conn)
@@ -155,10 +164,10 @@ func (c *conn) welcomeInfo() *wire.Info {
 }
 
 // startConn serves an upgraded socket. first is the input that followed the HTTP request.
-func (g *Gateway) startConn(nc net.Conn, first []byte, codec wire.Codec, hello auth.Request) {
+func (g *Gateway) startConn(nc net.Conn, opened invitation.Time, first []byte, codec wire.Codec, hello auth.Request) {
 	c := &conn{
 		g: g, id: g.lastID.Add(1), fd: -1, codec: codec, authRequest: &hello, addr: hello.Address,
-		opened: g.now(), pending: true, reading: true,
+		opened: opened, pending: true, reading: true,
 	}
 	c.lastFrameAt.Store(int64(c.opened))
 	if tcp, ok := nc.(*net.TCPConn); ok {

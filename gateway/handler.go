@@ -62,6 +62,7 @@ A token may also come in the HTTP request, as "Authorization: Bearer ...".`
 
 // connect upgrades a request and starts the connection.
 func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
+	opened := g.now() // before the answer, so that a client's next connection is later
 	from := g.config.ClientAddress(r)
 	refused := g.refuseUpgrade(r)
 	if refused == nil {
@@ -92,7 +93,7 @@ func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
 		g.checkEmpty()
 		return
 	}
-	g.startConn(nc, buffered(rw), codec, auth.Request{
+	g.startConn(nc, opened, buffered(rw), codec, auth.Request{
 		Token:     tokenfile.Token(r.Header.Get("Authorization")),
 		Address:   from,
 		Forwarded: r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "",

@@ -382,7 +382,7 @@ func TestWelcomeComesFirst(t *testing.T) {
 			return false
 		}
 		report := invitation.Word{ID: invitation.ID{1}, Side: invitation.Caller, Kind: invitation.WordSent}
-		if err := n.host.Connect(1, &invitation.Login{User: "alice", Device: "d", Resume: true, Words: []invitation.Word{report}}); err != nil {
+		if err := n.host.Connect(1, 0, &invitation.Login{User: "alice", Device: "d", Resume: true, Words: []invitation.Word{report}}); err != nil {
 			t.Fatal(err)
 		}
 		if first, second := <-sent, <-sent; first.Welcome == nil || second.Retell == nil {

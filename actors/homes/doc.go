@@ -4,7 +4,7 @@
 //
 //	host := homes.New(homes.Options{Self: self, Network: network, System: system})
 //	host.SetView(view)                              // whenever the members change
-//	err := host.Connect(conn, &login)               // from the gateway
+//	err := host.Connect(conn, age, &login)          // from the gateway
 //	err = host.FromDevice(device, conn, up)
 //	err = host.Receive(message)                     // from other nodes
 //

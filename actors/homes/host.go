@@ -161,10 +161,11 @@ func (h *Host) updateAll() {
 	}
 }
 
-// Connect handles a device's authenticated connection. Messages to the device are sent through [Network].Device.
-func (h *Host) Connect(conn uint64, login *invitation.Login) error {
+// Connect handles a device's authenticated connection. Messages to the device are sent through [Network].Device. age is how long
+// ago the connection was opened: of a device's connections the one that was opened last counts.
+func (h *Host) Connect(conn uint64, age time.Duration, login *invitation.Login) error {
 	m := h.connects.Get().(*connect)
-	*m = connect{conn, *login, h.system.Now()}
+	*m = connect{conn, *login, h.system.Now(), age}
 	return h.homes.Tell(facts.Device{User: login.User, Name: login.Device}, m)
 }
 

@@ -1,6 +1,8 @@
 package homes
 
 import (
+	"time"
+
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -13,6 +15,7 @@ type (
 		conn  uint64
 		login invitation.Login
 		at    invitation.Time
+		age   time.Duration // of the connection, at that time
 	}
 	deviceInput struct {
 		conn uint64
@@ -111,7 +114,7 @@ var (
 
 // newHome creates the home of a device that connects.
 func (h *Host) newHome(d facts.Device, msg any) engine.Behavior {
-	if m, ok := msg.(*connect); !ok || h.stale(m) {
+	if _, ok := msg.(*connect); !ok {
 		return nil
 	}
 	return &homeActor{host: h, machine: *home.New(d, &h.config, h.senders)}
@@ -131,8 +134,6 @@ func (h *Host) noHome(_ facts.Device, msg any) {
 		m.reply <- nil
 	case move:
 		m.reply <- false
-	case *connect:
-		h.endInternal(m.conn)
 	case *deviceInput: // the home was lost: the device is to connect again and report its state
 		h.endInternal(m.conn)
 	}
@@ -159,10 +160,14 @@ func (a *homeActor) Receive(c *engine.Context, msg any) {
 	case *connect:
 		if a.host.stale(msg) {
 			a.host.endInternal(msg.conn)
-			break
+			if m.Conn() == 0 { // the home was created for this login
+				c.Leave()
+			}
+			a.host.release(msg)
+			return
 		}
 		wallClock := uint64(max(a.host.options.WallClock().UnixMilli(), 1))
-		input = func(s *home.Step) { m.Connect(s, wallClock, msg.conn, &msg.login) }
+		input = func(s *home.Step) { m.Connect(s, wallClock, msg.conn, msg.age+max(now.Sub(msg.at), 0), &msg.login) }
 	case *deviceInput:
 		input = func(s *home.Step) { m.FromDevice(s, msg.conn, &msg.up) }
 	case disconnect:

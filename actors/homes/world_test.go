@@ -252,7 +252,7 @@ func (n *node) Dial(_ context.Context, login invitation.Login, receiver client.R
 	c := &conn{n, n.last, facts.Device{User: login.User, Name: login.Device}, receiver}
 	n.conns[c.number] = c
 	n.mu.Unlock()
-	return c, n.host.Connect(c.number, &login)
+	return c, n.host.Connect(c.number, 0, &login)
 }
 
 // Say implements client.Link.

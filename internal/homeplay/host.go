@@ -77,7 +77,7 @@ func (h *Host) Connect(d facts.Device, wallClock, conn uint64, login *invitation
 		h.homes = append(h.homes, m)
 	}
 	h.Now++ // no two logins are at the same time
-	h.atHome(m, func(s *home.Step) { m.Connect(s, wallClock, conn, login) })
+	h.atHome(m, func(s *home.Step) { m.Connect(s, wallClock, conn, 0, login) })
 }
 
 // Disconnect reports the end of a device's connection.

@@ -98,7 +98,7 @@ func (n *node) connect(d facts.Device, conn uint64, login *invitation.Login) {
 		n.homes = append(n.homes, h)
 	}
 	wallClock := uint64(n.world.now.Add(n.wallClock) / Time(time.Millisecond))
-	n.atHome(h, func(s *home.Step) { h.machine.Connect(s, wallClock, conn, login) })
+	n.atHome(h, func(s *home.Step) { h.machine.Connect(s, wallClock, conn, 0, login) })
 }
 
 // send sends a message from the phone to its node.

@@ -50,7 +50,7 @@ func (b backend) Attach(conn uint64, login invitation.Login) error {
 	if !b.node.peers.Joined() {
 		return invitation.EndShutdown // the device should connect to a node that has joined
 	}
-	return b.node.homes.Connect(conn, &login)
+	return b.node.homes.Connect(conn, b.node.gateway.Age(conn), &login)
 }
 
 // Say implements gateway.Backend.

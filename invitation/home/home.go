@@ -20,7 +20,8 @@ type Home struct {
 	conn        uint64
 	place       facts.Place
 	since       Time // when the device connected or disconnected
-	connectedAt Time
+	openedAt    Time // when the connection was opened
+	connectedAt Time // when its login was handled
 	loginAt     Time // 0: the device logged in at another home, and the directory has not returned the time yet
 
 	logout        invitation.End // why the login has ended: the connection stays until the device has sent its last reports; 0: logged in
@@ -64,8 +65,17 @@ func New(d facts.Device, config *session.Config, senders *Senders) *Home {
 	return &Home{config: config, senders: senders, device: d}
 }
 
-// Connect handles a new connection of the device. wallClock is in ms since 1970.
-func (h *Home) Connect(s *Step, wallClock, conn uint64, login *invitation.Login) {
+// Connect handles a new connection of the device. wallClock is in ms since 1970, age is how long ago the connection was opened.
+//
+// A device's connections are ordered by when they were opened: the login on one that the device has given up may arrive last.
+func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login *invitation.Login) {
+	opened := max(s.Now.Add(-age), 1)
+	if opened < h.openedAt { // a device that still waits on this connection opens another one
+		s.toDevice(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
+		return
+	}
+	h.openedAt = opened
+	wallClock -= min(uint64(age.Milliseconds()), wallClock-1)
 	number, before := login.Stamp+1, h.place.Login()
 	if h.conn != 0 && !h.place.Lost {
 		last := facts.Place{Number: login.Stamp}.Login()

@@ -140,7 +140,8 @@ func TestHomeProperties(t *testing.T) {
 					login.Words = append(login.Words, *drawWord(t, to, invitation.Callee), *drawWord(t, from, invitation.Caller))
 					reported[to] = true
 				}
-				step(func(s *Step) { h.Connect(s, uint64(now/Time(time.Millisecond)), conn, login) })
+				age := rapid.SampledFrom([]time.Duration{0, 0, 0, time.Second, 2 * time.Hour}).Draw(t, "age")
+				step(func(s *Step) { h.Connect(s, uint64(now/Time(time.Millisecond)), conn, age, login) })
 			case 1:
 				step(func(s *Step) { h.Disconnect(s, conn) })
 			case 2:
