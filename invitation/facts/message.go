@@ -39,9 +39,9 @@ const (
 type Register struct {
 	Place       Place
 	Round       uint64 // returned in the answer; 0: the home was removed and expects no answer
-	ConnectedAt Time // when the connection was opened
-	LoginAt     Time // 0: unknown to this home
-	FindCallers bool // callers of the user are to send their invitations to this home
+	ConnectedAt Time   // when the connection was opened
+	LoginAt     Time   // 0: unknown to this home
+	FindCallers bool   // callers of the user are to send their invitations to this home
 	Busy        Busy
 }
 
