@@ -40,7 +40,7 @@ func (w *World) open(n int, user invitation.User, name invitation.Device, login 
 		}
 	}
 	login.User, login.Device = user, name
-	d.n.connect(d.device, d.conn, &login)
+	d.n.connect(d.device, d.conn, 0, &login)
 	w.run(time.Second)
 	return d
 }

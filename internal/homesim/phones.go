@@ -90,15 +90,15 @@ func (p *handset) connectTo(n *node) {
 	}
 }
 
-// connect passes a login to the device's home.
-func (n *node) connect(d facts.Device, conn uint64, login *invitation.Login) {
+// connect passes a login to the device's home. age is how long ago its connection was opened.
+func (n *node) connect(d facts.Device, conn uint64, age time.Duration, login *invitation.Login) {
 	h := n.home(d)
 	if h == nil {
 		h = &actor[*home.Home, facts.Device]{machine: home.New(d, &config, n.senders), key: d}
 		n.homes = append(n.homes, h)
 	}
 	wallClock := uint64(n.world.now.Add(n.wallClock) / Time(time.Millisecond))
-	n.atHome(h, func(s *home.Step) { h.machine.Connect(s, wallClock, conn, 0, login) })
+	n.atHome(h, func(s *home.Step) { h.machine.Connect(s, wallClock, conn, age, login) })
 }
 
 // send sends a message from the phone to its node.

@@ -96,7 +96,7 @@ func (a loginArrives) arrive(w *World) {
 	switch {
 	case !n.ready(a):
 	case w.now.Sub(a.came) <= home.MaxPause || w.mutant.KeepWaiting:
-		n.connect(p.device(), a.conn, a.login)
+		n.connect(p.device(), a.conn, 0, a.login)
 	case p.Conn == a.conn: // the node was suspended for too long, so the phone connects again
 		p.disconnect(0, w.ms(20, 1000))
 	}
