@@ -2,6 +2,7 @@ package generator
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"testing"
 	"testing/synctest"
@@ -57,4 +58,49 @@ func TestGuestsStayForLateOffers(t *testing.T) {
 			t.Errorf("%d violations, %v, %v, %v", res.Violations, res.FailedBy, res.ErrorTexts, res.Scenarios)
 		}
 	})
+}
+
+// slowLogins is a carrier whose logins take a second.
+type slowLogins struct{ door }
+
+func (s *slowLogins) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
+	if !pause(ctx, time.Second) {
+		return nil, ctx.Err()
+	}
+	return s.door.Dial(ctx, login, receiver)
+}
+
+// TestRunEndsWhileGuestsLogIn: their calls are made all the same.
+func TestRunEndsWhileGuestsLogIn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := &slowLogins{door{node: startNodes(t, []string{"a"}, "")[0]}}
+		o, err := parseOptions([]string{"--target", "a", "--users", "4", "--mix", "crossing=1", "--duration", "3s", "--rate", "10"}, io.Discard)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.dialer = func(string) client.Carrier { return node }
+		res, err := o.run(t.Context(), io.Discard)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if res.Violations+res.Failed+res.Errors > 0 || res.Scenarios["crossing"]["accepted"] < 29 {
+			t.Errorf("%d violations, %v, %v, %v", res.Violations, res.FailedBy, res.ErrorTexts, res.Scenarios)
+		}
+	})
+}
+
+// TestHistoriesOfOthers: a call's history is followed by those of the calls that were made together with it, on its clock.
+func TestHistoriesOfOthers(t *testing.T) {
+	var both together
+	begin := time.Now()
+	first := &history{survival: survival{id: invitation.ID{1}}, moments: []moment{{begin, invitation.Caller, "the first call"}}}
+	second := &history{
+		survival: survival{id: invitation.ID{2}}, sentAt: begin.Add(time.Second), moments: []moment{{begin, invitation.Caller, "the second call"}},
+	}
+	both.judge(first)
+	both.judge(second)
+	want := fmt.Sprintf("the call %v, made together with it:\n   -1000.000 ms  caller  the first call\n", first.survival.id)
+	if got := both.others(second); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
