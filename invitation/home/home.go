@@ -20,8 +20,7 @@ type Home struct {
 	conn        uint64
 	place       facts.Place
 	since       Time // when the device connected or disconnected
-	openedAt    Time // when the connection was opened
-	connectedAt Time // when its login was handled
+	connectedAt Time // when the connection was opened
 	loginAt     Time // 0: the device logged in at another home, and the directory has not returned the time yet
 
 	logout        invitation.End // why the login has ended: the connection stays until the device has sent its last reports; 0: logged in
@@ -70,11 +69,10 @@ func New(d facts.Device, config *session.Config, senders *Senders) *Home {
 // A device's connections are ordered by when they were opened: the login on one that the device has given up may arrive last.
 func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login *invitation.Login) {
 	opened := max(s.Now.Add(-age), 1)
-	if opened < h.openedAt { // a device that still waits on this connection opens another one
+	if opened < h.connectedAt { // a device that still waits on this connection opens another one
 		s.toDevice(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
 		return
 	}
-	h.openedAt = opened
 	wallClock -= min(uint64(age.Milliseconds()), wallClock-1)
 	number, before := login.Stamp+1, h.place.Login()
 	if h.conn != 0 && !h.place.Lost {
@@ -91,7 +89,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 		number = facts.LoginNumber(max(wallClock, before+1))
 	}
 	h.place = facts.Place{Number: max(number, h.place.Number+1), Node: s.View.Self}
-	h.conn, h.since, h.connectedAt, h.logout = conn, s.Now, s.Now, 0
+	h.conn, h.since, h.connectedAt, h.logout = conn, s.Now, opened, 0
 	h.endMove()
 	h.setBusy(s.Now, busy(s.Now, &login.Busy))
 	newLogin := h.place.Login() != before
