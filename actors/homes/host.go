@@ -162,10 +162,11 @@ func (h *Host) updateAll() {
 }
 
 // Connect handles a device's authenticated connection. Messages to the device are sent through [Network].Device. age is how long
-// ago the connection was opened: of a device's connections the one that was opened last counts.
+// ago the connection was opened: a device's newest connection wins, whichever login arrives last.
 func (h *Host) Connect(conn uint64, age time.Duration, login *invitation.Login) error {
 	m := h.connects.Get().(*connect)
-	*m = connect{conn, *login, h.system.Now(), age}
+	now := h.system.Now()
+	*m = connect{conn: conn, login: *login, at: now, opened: now.Add(-age)}
 	return h.homes.Tell(facts.Device{User: login.User, Name: login.Device}, m)
 }
 

@@ -1,8 +1,6 @@
 package homes
 
 import (
-	"time"
-
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -12,10 +10,10 @@ import (
 // The inputs of a home, beside *facts.Message, *home.ToHome, and a *home.ToInvitation that could not be delivered.
 type (
 	connect struct {
-		conn  uint64
-		login invitation.Login
-		at    invitation.Time
-		age   time.Duration // of the connection, at that time
+		conn   uint64
+		login  invitation.Login
+		at     invitation.Time // when the login reached the host
+		opened invitation.Time // when its connection was opened
 	}
 	deviceInput struct {
 		conn uint64
@@ -167,7 +165,7 @@ func (a *homeActor) Receive(c *engine.Context, msg any) {
 			return
 		}
 		wallClock := uint64(max(a.host.options.WallClock().UnixMilli(), 1))
-		input = func(s *home.Step) { m.Connect(s, wallClock, msg.conn, msg.age+max(now.Sub(msg.at), 0), &msg.login) }
+		input = func(s *home.Step) { m.Connect(s, wallClock, msg.conn, now.Sub(msg.opened), &msg.login) }
 	case *deviceInput:
 		input = func(s *home.Step) { m.FromDevice(s, msg.conn, &msg.up) }
 	case disconnect:
