@@ -83,8 +83,11 @@ func lateLogin(t *testing.T, nodes int, resume, halfOpen bool) {
 		}
 	}})
 	defer alice.Close()
-	if lag.Store(!resume); !resume && alice.Login(t.Context()) == nil {
-		t.Fatal("the slow login has succeeded")
+	if !resume {
+		lag.Store(true)
+		if alice.Login(t.Context()) == nil {
+			t.Fatal("the slow login has succeeded")
+		}
 	}
 	if err := alice.Login(t.Context()); err != nil {
 		t.Fatal(err)

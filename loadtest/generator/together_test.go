@@ -40,20 +40,27 @@ func (s slowReceiver) Receive(down invitation.Down) {
 	time.AfterFunc(delay, func() { s.Receiver.Receive(down) })
 }
 
+// runCrossing makes calls that cross over a carrier, ten pairs a second. limit is the flag that ends the run, with its value.
+func runCrossing(t *testing.T, node client.Carrier, limit ...string) *Result {
+	t.Helper()
+	o, err := parseOptions(append([]string{"--target", "a", "--users", "4", "--mix", "crossing=1", "--rate", "10"}, limit...), io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.dialer = func(string) client.Carrier { return node }
+	res, err := o.run(t.Context(), io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return res
+}
+
 // TestGuestsStayForLateOffers: of two calls that cross, the canceled one may ring after its end. Its callee must stay logged
 // in until the cancel arrives, or the generator reports a false violation.
 func TestGuestsStayForLateOffers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := &slowCarrier{door{node: startNodes(t, []string{"a"}, "")[0]}}
-		o, err := parseOptions([]string{"--target", "a", "--users", "4", "--mix", "crossing=1", "--calls", "40", "--rate", "10"}, io.Discard)
-		if err != nil {
-			t.Fatal(err)
-		}
-		o.dialer = func(string) client.Carrier { return node }
-		res, err := o.run(t.Context(), io.Discard)
-		if err != nil {
-			t.Fatal(err)
-		}
+		res := runCrossing(t, node, "--calls", "40")
 		if res.Violations+res.Failed+res.Errors > 0 || res.Scenarios["crossing"]["canceled"] == 0 {
 			t.Errorf("%d violations, %v, %v, %v", res.Violations, res.FailedBy, res.ErrorTexts, res.Scenarios)
 		}
@@ -70,19 +77,11 @@ func (s *slowLogins) Dial(ctx context.Context, login invitation.Login, receiver 
 	return s.door.Dial(ctx, login, receiver)
 }
 
-// TestRunEndsWhileGuestsLogIn: their calls are made all the same.
+// TestRunEndsWhileGuestsLogIn: guests who are still logging in when the run ends make their calls.
 func TestRunEndsWhileGuestsLogIn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := &slowLogins{door{node: startNodes(t, []string{"a"}, "")[0]}}
-		o, err := parseOptions([]string{"--target", "a", "--users", "4", "--mix", "crossing=1", "--duration", "3s", "--rate", "10"}, io.Discard)
-		if err != nil {
-			t.Fatal(err)
-		}
-		o.dialer = func(string) client.Carrier { return node }
-		res, err := o.run(t.Context(), io.Discard)
-		if err != nil {
-			t.Fatal(err)
-		}
+		res := runCrossing(t, node, "--duration", "3s")
 		if res.Violations+res.Failed+res.Errors > 0 || res.Scenarios["crossing"]["accepted"] < 29 {
 			t.Errorf("%d violations, %v, %v, %v", res.Violations, res.FailedBy, res.ErrorTexts, res.Scenarios)
 		}
