@@ -62,7 +62,7 @@ A token may also come in the HTTP request, as "Authorization: Bearer ...".`
 
 // connect upgrades a request and starts the connection.
 func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
-	opened := g.now() // before the answer, so that a client's next connection is later
+	opened := g.now() // before the upgrade is answered: after that the client may open its next connection
 	from := g.config.ClientAddress(r)
 	refused := g.refuseUpgrade(r)
 	if refused == nil {

@@ -66,14 +66,14 @@ func New(d facts.Device, config *session.Config, senders *Senders) *Home {
 
 // Connect handles a new connection of the device. wallClock is in ms since 1970, age is how long ago the connection was opened.
 //
-// A device's connections are ordered by when they were opened: the login on one that the device has given up may arrive last.
+// A device's connections are ordered by when they were opened, because a login that the device has given up may arrive last.
 func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login *invitation.Login) {
 	opened := max(s.Now.Add(-age), 1)
-	if opened < h.connectedAt { // a device that still waits on this connection opens another one
+	if opened < h.connectedAt { // the device has a newer connection; if it still needs this one, it reconnects
 		s.toDevice(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
 		return
 	}
-	wallClock -= min(uint64(age.Milliseconds()), wallClock-1)
+	wallClock -= min(uint64(age.Milliseconds()), wallClock-1) // the wall clock when the connection was opened, at least 1
 	number, before := login.Stamp+1, h.place.Login()
 	if h.conn != 0 && !h.place.Lost {
 		last := facts.Place{Number: login.Stamp}.Login()

@@ -22,7 +22,7 @@ type together struct {
 
 	mu       sync.Mutex
 	accepted bool
-	judged   []*history // copies
+	judged   []*history // the id and steps of each judged call, copied so that they can be printed without its lock
 }
 
 // to returns the group's call to a user. Without a group it returns c; t may be nil.
@@ -37,7 +37,7 @@ func (t *together) to(u invitation.User, c *call) *call {
 	return c
 }
 
-// judge records a violation if another of these calls was accepted, too. t may be nil.
+// judge keeps h for [together.others], and records a violation if another of these calls was accepted, too. t may be nil.
 func (t *together) judge(h *history) {
 	if t == nil {
 		return
@@ -54,7 +54,7 @@ func (t *together) judge(h *history) {
 	t.accepted = true
 }
 
-// others returns the histories of the calls that were made together with h and have been judged, on h's clock. t may be nil.
+// others returns the histories of the other calls that have been judged, with times counted from h's send. t may be nil.
 func (t *together) others(h *history) string {
 	if t == nil {
 		return ""
