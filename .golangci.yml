@@ -135,7 +135,7 @@ linters:
 
     depguard:
       rules:
-        # The pure packages: the same list as in internal/repocheck/arch_test.go, which also prints the reasons and looks through
+        # The pure packages: the same list as in internal/verify/repocheck/arch_test.go, which also prints the reasons and looks through
         # imports of imports. Here it shows while typing.
         pure:
           list-mode: strict
@@ -212,7 +212,7 @@ linters:
         source: "\\.(Close|Shutdown|Stop)\\("
       # A command that cannot write to its terminal has nobody left to tell.
       - linters: [errcheck]
-        path: ^(cmd|internal/nodecmd|internal/chaostest|loadtest|examples)/
+        path: ^(cmd|internal/command/nodecmd|internal/verify/chaostest|loadtest|examples)/
         text: "`fmt\\.Fprint"
       # A closed connection, body or read-only file has nothing left to tell.
       - linters: [errcheck]

@@ -50,7 +50,7 @@ test: ## Run every test (what CI and the README run)
 
 .PHONY: race
 # These packages have no goroutines, or their tests only start other processes.
-RACELESS = /(invitation(/.*)?|internal/homesim|deploy/test)$$
+RACELESS = /(invitation(/.*)?|internal/verify/homesim|deploy/test)$$
 
 # -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.
@@ -135,49 +135,49 @@ fuzz: ## Run every fuzz target for 75 s, or FUZZTIME (20 minutes)
 
 .PHONY: explore-smoke
 explore-smoke: ## Visit every state of small simulated clusters (a minute); EXPLOREFLAGS='-homes.small one/loss' chooses one
-	go test ./internal/homesim -run TestExplore -v -count=1 -timeout 1h -homes.large $(EXPLOREFLAGS)
+	go test ./internal/verify/homesim -run TestExplore -v -count=1 -timeout 1h -homes.large $(EXPLOREFLAGS)
 
 .PHONY: sim
 sim: ## Simulate 100,000 random clusters (minutes); SIMFLAGS='-homes.from N -homes.trace' traces one
-	go test ./internal/homesim -run 'TestWorlds|TestEverywhere|TestSleep$$' -v -timeout 24h -homes.worlds 100000 -homes.sleeps 20000 -homes.mishaps 2 $(SIMFLAGS)
+	go test ./internal/verify/homesim -run 'TestWorlds|TestEverywhere|TestSleep$$' -v -timeout 24h -homes.worlds 100000 -homes.sleeps 20000 -homes.mishaps 2 $(SIMFLAGS)
 
-# The tests in internal/fleet that belong to `make compat`.
+# The tests in internal/verify/fleet that belong to `make compat`.
 COMPAT = TestOlder|TestReplaceCluster$$
 
 .PHONY: cluster-test
 cluster-test: ## Test clusters of real processes: restarts, partitions, bad peers, upgrades (FULL=1: for longer)
-	go test ./internal/fleet -count=1 $(VERBOSE) -timeout 30m -skip '$(COMPAT)|TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
+	go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 30m -skip '$(COMPAT)|TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
 
 .PHONY: network-test
 network-test: ## Test real nodes behind nginx and HAProxy in network namespaces (root; 20 minutes, or SCENARIO=drain)
-	go test ./internal/fleet -count=1 -v -timeout 1h -run 'TestNetwork$$/($(SCENARIO))/($(VIA))' \
+	go test ./internal/verify/fleet -count=1 -v -timeout 1h -run 'TestNetwork$$/($(SCENARIO))/($(VIA))' \
 		-fleet.network -fleet.commit '$(COMMIT)' $(NETWORKFLAGS)
 
 .PHONY: compat
 compat: js/node_modules/.package-lock.json ## Check that programs, settings and clients of the commits 1337613 and 8a54bfb work with this one
 	cd compat && go vet . && go test -count=1 .
-	go test ./internal/fleet -count=1 $(VERBOSE) -timeout 20m -run '$(COMPAT)' -fleet.size short
+	go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 20m -run '$(COMPAT)' -fleet.size short
 	$(MAKE) --no-print-directory upgrade-test
 
 .PHONY: upgrade-test
 upgrade-test: ## Upgrade a cluster of commit 8a54bfb and roll it back, under load (FULL=1: for longer)
-	go test ./internal/fleet -count=1 $(VERBOSE) -timeout 20m -run 'TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
+	go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 20m -run 'TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
 
 .PHONY: trace-demo
 trace-demo: ## Trace a call between two nodes, and print the trace
-	go test ./internal/fleet -count=1 -v -timeout 10m -run 'TestTrace$$' -fleet.size short
+	go test ./internal/verify/fleet -count=1 -v -timeout 10m -run 'TestTrace$$' -fleet.size short
 
 .PHONY: cluster-cost
 cluster-cost: ## Measure CPU, bytes and messages per call on 1, 3 and 5 nodes
-	go test ./internal/fleet -count=1 -v -timeout 15m -run TestCost -fleet.size cost
+	go test ./internal/verify/fleet -count=1 -v -timeout 15m -run TestCost -fleet.size cost
 
 .PHONY: overload
 overload: ## Send a node twice the calls that it can handle (two processors, three minutes)
-	go test ./internal/fleet -count=1 -v -timeout 15m -run TestOverload -fleet.size overload
+	go test ./internal/verify/fleet -count=1 -v -timeout 15m -run TestOverload -fleet.size overload
 
 .PHONY: overload-smoke
 overload-smoke: ## Send a node more calls at once than it takes, and check that none is lost
-	go test ./internal/fleet -count=1 -v -timeout 10m -run TestBurst -fleet.size overload-short
+	go test ./internal/verify/fleet -count=1 -v -timeout 10m -run TestBurst -fleet.size overload-short
 
 .PHONY: rolling-test
 rolling-test: ## Restart three nodes under load as Kubernetes does, from the manifests (FULL=1: for longer)
@@ -208,16 +208,16 @@ events-test: ## Test events with other libraries, a broker and a database
 
 .PHONY: chaos-smoke
 chaos-smoke: ## Make calls while faults of every kind are injected into real nodes (two minutes)
-	go run ./internal/chaostest --users 120 --rate 60 --chaos-count 12 --chaos-longest 4s --chaos-every 3s --linger 10s --seed $(SEED)
+	go run ./internal/verify/chaostest --users 120 --rate 60 --chaos-count 12 --chaos-longest 4s --chaos-every 3s --linger 10s --seed $(SEED)
 
 .PHONY: chaos-broken
 chaos-broken: ## The same on nodes whose recovery is broken: fails unless that is found within a minute
-	go run ./internal/chaostest --node-tags brokenrecovery --must-break --users 120 --rate 60 --duration 1m \
+	go run ./internal/verify/chaostest --node-tags brokenrecovery --must-break --users 120 --rate 60 --duration 1m \
 		--chaos-faults kill,crash --chaos-longest 2s --chaos-every 4s --linger 10s --seed $(SEED)
 
 .PHONY: chaos
 chaos: ## As chaos-smoke for ten minutes, with longer faults; also checks that the nodes free their memory
-	go run ./internal/chaostest --users 300 --rate 125 --duration 10m --chaos-every 8s --linger 30s --chaos-idle $(IDLE) \
+	go run ./internal/verify/chaostest --users 300 --rate 125 --duration 10m --chaos-every 8s --linger 30s --chaos-idle $(IDLE) \
 		--chaos-excused 1 --seed $(SEED)
 
 .PHONY: chaos-three
@@ -235,7 +235,7 @@ HOLDS := crash,30s,5s kill,0s,5s pause,20s,15s
 
 .PHONY: hold
 hold: ## Kill, restart and pause a node while HOLD invitations ring: each must go on, and callers be answered within 5 s (15 s)
-	@go build -o bin/ ./cmd/node ./internal/chaostest; failed=; \
+	@go build -o bin/ ./cmd/node ./internal/verify/chaostest; failed=; \
 	for hold in $(HOLDS); do \
 		IFS=, read -r fault lasts within <<< $$hold; \
 		bin/chaostest --node-binary bin/node --hold $(HOLD) --users $$(($(HOLD) * 62 / 100)) --chaos-faults $$fault \

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/internal/certs"
+	"github.com/ringfleet/ringfleet/internal/files/certs"
 )
 
 // TLS has the files of a certificate. The node reads them again after a change, for new connections. If it fails to read them,

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/exp/apidiff"
 	"golang.org/x/tools/go/packages"
 
-	"github.com/ringfleet/ringfleet/internal/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 const module = "github.com/ringfleet/ringfleet"

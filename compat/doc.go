@@ -6,5 +6,5 @@
 //   - schema_test.go does the same for the .proto files.
 //   - config_test.go is a program that sets every field of every configuration type, and makes a call.
 //
-// The checks that need real processes are in internal/fleet. `make compat` runs all of them.
+// The checks that need real processes are in internal/verify/fleet. `make compat` runs all of them.
 package compat

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/ringfleet/ringfleet/internal/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
 // TestSchemas compares the .proto files of clients, peers and the API with those of the promised commit. Buf's rules

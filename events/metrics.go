@@ -3,7 +3,7 @@ package events
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringfleet/ringfleet/internal/renamed"
+	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // The metrics of a stream.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/textfile/forms"
+	"github.com/ringfleet/ringfleet/internal/verify/forms"
 )
 
 func TestReadSecrets(t *testing.T) {

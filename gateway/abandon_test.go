@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/internal/osproc"
+	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/internal/logsample"
-	"github.com/ringfleet/ringfleet/internal/timingwheel"
+	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
+	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )

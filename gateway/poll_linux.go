@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/rawio"
+	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
 // A poller polls the sockets of its share of the connections with epoll, and reads those that have input. An idle connection costs

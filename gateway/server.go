@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/keepalive"
+	"github.com/ringfleet/ringfleet/internal/web/keepalive"
 )
 
 // The limits of the servers that [NewServer] returns.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringfleet/ringfleet/internal/renamed"
+	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/homeplay"
 	"github.com/ringfleet/ringfleet/internal/judge"
-	"github.com/ringfleet/ringfleet/internal/phone"
+	"github.com/ringfleet/ringfleet/internal/verify/homeplay"
+	"github.com/ringfleet/ringfleet/internal/verify/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/session"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/hook"
+	"github.com/ringfleet/ringfleet/internal/web/hook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

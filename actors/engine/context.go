@@ -3,7 +3,7 @@ package engine
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringfleet/ringfleet/internal/timingwheel"
+	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringfleet/ringfleet/internal/timingwheel"
+	"github.com/ringfleet/ringfleet/internal/sys/timingwheel"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -9,7 +9,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/rawio"
+	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 

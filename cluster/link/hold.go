@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/rawio"
+	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
 // A node that works in batches handles envelopes only when a batch begins. Waking up earlier to read them would be wasted. So during

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/alignedtick"
-	"github.com/ringfleet/ringfleet/internal/rawio"
+	"github.com/ringfleet/ringfleet/internal/sys/alignedtick"
+	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
 // peer is the outgoing connection to one member, in one start of that member.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/internal/osproc"
+	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 )
 
 // receiverEnv makes this test program the receiving process of BenchmarkProcesses; its value is the

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/ringfleet/ringfleet/internal/rawio"
+	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
 // The queue of a peer is written in batches, by one writer at a time: either by flush, which goroutines that run actors call and

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/logsample"
-	"github.com/ringfleet/ringfleet/internal/renamed"
+	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // The callbacks of memberlist. It holds a lock during them, so they must not call it or wait.

@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/ringfleet/ringfleet/internal/logsample"
-	"github.com/ringfleet/ringfleet/internal/renamed"
+	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
+	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // memberlistLog returns a writer for the log of memberlist, lines like "2026/11/22 20:21:22 [WARN] memberlist: what". Warnings

@@ -16,8 +16,8 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/alignedtick"
-	"github.com/ringfleet/ringfleet/internal/logsample"
+	"github.com/ringfleet/ringfleet/internal/sys/alignedtick"
+	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 )
 
 // Membership is this node's membership in the cluster. Create one with [Start].

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/textfile/forms"
+	"github.com/ringfleet/ringfleet/internal/verify/forms"
 )
 
 // names is a resolver.

@@ -4,6 +4,6 @@
 // [ringfleet]: https://pkg.go.dev/github.com/ringfleet/ringfleet/cmd/ringfleet
 package main
 
-import "github.com/ringfleet/ringfleet/internal/nodecmd"
+import "github.com/ringfleet/ringfleet/internal/command/nodecmd"
 
 func main() { nodecmd.Main("node") }

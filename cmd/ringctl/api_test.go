@@ -18,7 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/internal/textfile/forms"
+	"github.com/ringfleet/ringfleet/internal/verify/forms"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

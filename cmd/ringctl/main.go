@@ -15,9 +15,9 @@ import (
 	"syscall"
 
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/internal/flagset"
-	"github.com/ringfleet/ringfleet/internal/printable"
-	"github.com/ringfleet/ringfleet/internal/version"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/printable"
+	"github.com/ringfleet/ringfleet/internal/command/version"
 )
 
 const usage = `ringctl: a phone for a terminal, and the API on the command line.

@@ -5,6 +5,6 @@
 // Exit status: 0 after a complete shutdown, 1 after an error, 2 for wrong settings.
 package main
 
-import "github.com/ringfleet/ringfleet/internal/nodecmd"
+import "github.com/ringfleet/ringfleet/internal/command/nodecmd"
 
 func main() { nodecmd.Main("ringfleet") }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"github.com/ringfleet/ringfleet/internal/textfile"
+	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
 // The bounds of a key set.

@@ -11,7 +11,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/internal/textfile/forms"
+	"github.com/ringfleet/ringfleet/internal/verify/forms"
 )
 
 // TestSavedKeys reads keys and key sets in all forms in which people and tools save them, and web servers hand them out.

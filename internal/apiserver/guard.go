@@ -16,8 +16,8 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
 	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
-	"github.com/ringfleet/ringfleet/internal/renamed"
-	"github.com/ringfleet/ringfleet/internal/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/files/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 )

@@ -11,9 +11,9 @@ import (
 
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
-	"github.com/ringfleet/ringfleet/internal/certs"
-	"github.com/ringfleet/ringfleet/internal/observe"
-	"github.com/ringfleet/ringfleet/internal/pages"
+	"github.com/ringfleet/ringfleet/internal/files/certs"
+	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/web/pages"
 )
 
 // listeners are the HTTP servers of a node, and their certificates.

@@ -7,9 +7,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"github.com/ringfleet/ringfleet/internal/certs"
-	"github.com/ringfleet/ringfleet/internal/observe"
-	"github.com/ringfleet/ringfleet/internal/renamed"
+	"github.com/ringfleet/ringfleet/internal/files/certs"
+	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // metrics are the metrics of a node, and the registries that have them.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
-	"github.com/ringfleet/ringfleet/internal/observe"
+	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"

@@ -1,7 +1,7 @@
 package wire
 
 import (
-	"github.com/ringfleet/ringfleet/internal/protoread"
+	"github.com/ringfleet/ringfleet/internal/wire/protoread"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/ringfleet/ringfleet/internal/protowrite"
+	"github.com/ringfleet/ringfleet/internal/wire/protowrite"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

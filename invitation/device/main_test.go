@@ -3,7 +3,7 @@ package device
 import (
 	"testing"
 
-	"github.com/ringfleet/ringfleet/internal/rapidtest"
+	"github.com/ringfleet/ringfleet/internal/verify/rapidtest"
 )
 
 // TestMain has many sequences drawn: they cost microseconds each.

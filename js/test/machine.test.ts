@@ -1,5 +1,5 @@
 /**
- * Replays every step of the Go device machines, from every state that they can reach (internal/vectors writes them), and shows
+ * Replays every step of the Go device machines, from every state that they can reach (internal/verify/vectors writes them), and shows
  * that those are all that the client can take.
  */
 
@@ -178,7 +178,7 @@ for (const [name, side, caller] of [
     const missing = Array.from(taken.keys()).filter((step) => !taken.get(step));
     const all = machines.length * inputs.size;
     t.diagnostic(`replayed ${taken.size - missing.length} of ${taken.size} steps that the client can take, ${all} in all`);
-    assert.deepEqual(missing, [], "add them to internal/vectors");
+    assert.deepEqual(missing, [], "add them to internal/verify/vectors");
     assert.ok(taken.size > 200);
   });
 

@@ -3,7 +3,7 @@ package figures
 import (
 	"fmt"
 
-	"github.com/ringfleet/ringfleet/internal/textfile"
+	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
 // Read reads a result from a file. It rejects newer versions of the schema. In results of version 0 newer fields are

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Chaos is how a program that injects faults during the run (internal/chaostest) takes part in it. Calls are judged
+// Chaos is how a program that injects faults during the run (internal/verify/chaostest) takes part in it. Calls are judged
 // with the faults that happened meanwhile.
 type Chaos struct {
 	Ping  time.Duration // client pings after this time without a message, and waits as long for the answer

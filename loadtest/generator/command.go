@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/flagset"
-	"github.com/ringfleet/ringfleet/internal/version"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/version"
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 

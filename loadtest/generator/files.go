@@ -10,7 +10,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/ringfleet/ringfleet/internal/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 	"github.com/ringfleet/ringfleet/loadtest/report"
 	"github.com/ringfleet/ringfleet/loadtest/threshold"

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/internal/flagset"
-	"github.com/ringfleet/ringfleet/internal/guide"
-	"github.com/ringfleet/ringfleet/internal/osproc"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/guide"
+	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -53,7 +53,7 @@ type Options struct {
 	Seed            uint64
 	Timers          invitation.Timers
 	AllowReconnects bool
-	// Chaos is set by internal/chaostest, which injects faults during the run; nil for a normal run.
+	// Chaos is set by internal/verify/chaostest, which injects faults during the run; nil for a normal run.
 	Chaos *Chaos
 
 	selfHost     bool

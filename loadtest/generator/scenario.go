@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/ringfleet/ringfleet/internal/textfile"
+	"github.com/ringfleet/ringfleet/internal/files/textfile"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 

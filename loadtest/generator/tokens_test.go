@@ -18,7 +18,7 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet/gateway/auth"
-	"github.com/ringfleet/ringfleet/internal/textfile/forms"
+	"github.com/ringfleet/ringfleet/internal/verify/forms"
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 	"github.com/ringfleet/ringfleet/loadtest/plan"
 	"github.com/ringfleet/ringfleet/loadtest/scrape"

@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/ringfleet/ringfleet/internal/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
 )
 
 // reader parses the value of a key.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/textfile"
+	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
 // The metrics that are read.

@@ -2,7 +2,7 @@
 // messages/proto/ringfleet/peer/v1/peer.proto: what the nodes of one deployment say to each other.
 // docs/cluster.md says how the messages are used.
 //
-// Code of this module uses internal/peerwire, which turns the messages into the types of package
+// Code of this module uses internal/wire/peerwire, which turns the messages into the types of package
 // invitation; no generated type goes further than that. Envelopes are written and read by package
 // cluster by hand, as one is handled for each message between nodes; its tests compare it with this
 // package.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/cluster/membership"
-	"github.com/ringfleet/ringfleet/internal/renamed"
+	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // A node owns shards only when it can serve them. Without connections to the others it would take over users that it cannot reach, or form a

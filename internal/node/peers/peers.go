@@ -20,8 +20,8 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/cluster/placement"
-	"github.com/ringfleet/ringfleet/internal/observe"
-	"github.com/ringfleet/ringfleet/internal/peerwire"
+	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/renamed"
+	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
 // ErrCutOff means that a node sees less than half of its cluster, or has connections to less than half.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/alignedtick"
+	"github.com/ringfleet/ringfleet/internal/sys/alignedtick"
 )
 
 // A node can see a member in the gossip while that member counts the node as dead, or while a firewall blocks the peer

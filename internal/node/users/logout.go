@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
 	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
-	"github.com/ringfleet/ringfleet/internal/peerwire"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )

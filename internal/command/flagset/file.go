@@ -1,0 +1,162 @@
+package flagset
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"github.com/ringfleet/ringfleet/internal/files/textfile"
+)
+
+// file reads a file of settings, one a line:
+//
+//	# a comment
+//	expire 30s
+//	cluster-name = "prod"   # the same with = and quotes
+//	events-content          # true, for a boolean setting
+//
+// Names are those of the flags or variables, in any letter case. Of two lines with the same name the last one wins,
+// with a warning.
+func (r *Result) file(s Sources, path string) {
+	text, err := textfile.Read(path)
+	if err != nil {
+		r.mistake(s.File, r.origins[s.File], ": "+err.Error())
+		return
+	}
+	if strings.HasPrefix(textfile.Trim(text), "{") {
+		r.mistake(s.File, r.origins[s.File], ": "+path+" is in JSON: want one setting a line, as expire 30s")
+		return
+	}
+	all := names(r.flags)
+	known := map[string]string{}
+	for _, name := range all {
+		known[name], known[plainName(Variable(s.Prefix, name))] = name, name
+	}
+	for synonym, name := range r.synonyms {
+		known[synonym], known[plainName(Variable(s.Prefix, synonym))] = name, name
+	}
+	given := r.given()
+	for number, line := range textfile.Lines(text) {
+		if strings.HasPrefix(line, ";") || strings.HasPrefix(line, "//") { // comments of other formats
+			continue
+		}
+		from := Origin{File: path, Line: number}
+		word, value, found := splitLine(textfile.Unquote(line))
+		name, ok := known[plainName(word)]
+		if !ok {
+			r.add("%v: %s", from, unknownSetting(word, known, all))
+			continue
+		}
+		if given[name] {
+			continue
+		}
+		fl := r.flags.Lookup(name)
+		if !found && isBool(fl) {
+			value, found = "true", true
+		}
+		if err := checkValue(fl, value, found); err != nil {
+			r.mistake(name, from, ": "+err.Error())
+			continue
+		}
+		r.set(fl, value, from)
+	}
+}
+
+// plainName returns a name in the form of flags: without leading dashes, in lower case, with - for _.
+func plainName(word string) string {
+	return strings.ReplaceAll(strings.ToLower(strings.TrimLeft(word, "-–—")), "_", "-")
+}
+
+// unknownSetting returns the error for a word that is no setting.
+func unknownSetting(word string, known map[string]string, all []string) string {
+	end := strings.IndexFunc(word, func(r rune) bool { return r != '-' && r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	if end > 0 {
+		if name, ok := known[plainName(word[:end])]; ok {
+			return fmt.Sprintf("%q: want a blank or an = behind %s", word, name)
+		}
+	}
+	if strings.HasPrefix(word, "[") {
+		return fmt.Sprintf("%q: the file has no sections: leave the line out", word)
+	}
+	return fmt.Sprintf("%q names no setting%s", word, didYouMeanOrHelp(plainName(word), all))
+}
+
+// separator matches what may stand between a name and its value besides blanks: = as in files of variables, : as in
+// YAML. A value may begin with a colon, as an address does.
+var separator = regexp.MustCompile(`^(:=|=>|==?|:(\s|$))`)
+
+// splitLine returns the name and the value of a line, and whether there is a value. Quotes around it stay.
+func splitLine(line string) (name, value string, found bool) {
+	if rest, ok := strings.CutPrefix(line, "export "); ok { // as in shell scripts
+		line = textfile.Trim(rest)
+	}
+	end := strings.IndexFunc(line, func(r rune) bool { return r == '=' || textfile.Trim(string(r)) == "" })
+	if end < 0 {
+		return strings.TrimSuffix(line, ":"), "", false
+	}
+	if end > 0 && line[end-1] == ':' {
+		end--
+	}
+	name, value = line[:end], textfile.Trim(line[end:])
+	value = textfile.Trim(value[len(separator.FindString(value)):])
+	if value == "" || value == "#" || strings.HasPrefix(value, "#") && textfile.Trim(value[1:]) != value[1:] {
+		return name, "", false
+	}
+	// A # in quotes or at the beginning belongs to the value.
+	for end := range value {
+		if end > 0 && value[end] == '#' && textfile.Trim(value[:end]) != value[:end] {
+			if before := textfile.Trim(value[:end]); !openQuote(before) {
+				return name, before, true
+			}
+		}
+	}
+	return name, value, true
+}
+
+// openQuote reports whether a value begins with a quote that is not closed yet.
+func openQuote(value string) bool {
+	return strings.ContainsRune(`"'`, rune(value[0])) && strings.Count(value, value[:1])%2 == 1
+}
+
+var (
+	errNoValue      = errors.New(`there is no value: give one, write "" for an empty one, or leave the line out for the default`)
+	errTrailingText = errors.New("there is more behind the value: comments begin with #, and lines have no ; or , at the end; put a value with such characters in quotes")
+	errEncoding     = errors.New("the value is not in UTF-8, as the file has an older encoding, such as Windows-1252: save it as UTF-8")
+)
+
+// trailingText matches what other formats have after a value: a comment, or the end of a line.
+var trailingText = regexp.MustCompile(`\s(;|//)\s|;$|^".*",$|^'.*',$`)
+
+// Quote returns a value as it is written in a file: in quotes if it would be read differently without them.
+func Quote(value string) string {
+	if _, read, _ := splitLine("name " + value); read == value && textfile.Unquote(value) == value && !trailingText.MatchString(value) {
+		return value
+	}
+	if strings.Contains(value, `"`) {
+		return "'" + value + "'"
+	}
+	return `"` + value + `"`
+}
+
+// checkValue checks the text of a value in a file.
+func checkValue(fl *flag.Flag, value string, found bool) error {
+	if !found {
+		return errNoValue
+	}
+	if textfile.Unquote(value) == value && trailingText.MatchString(value) {
+		return errTrailingText
+	}
+	if textfile.Valid(value) == nil {
+		return nil
+	}
+	if kind, _ := flag.UnquoteUsage(fl); kind == "file" { // file names may have any encoding
+		if _, err := os.Stat(textfile.Unquote(value)); err == nil {
+			return nil
+		}
+	}
+	return errEncoding
+}

@@ -1,0 +1,335 @@
+// Package flagset reads the settings of a command from its arguments, from environment variables and from a file. The
+// settings are those of a [flag.FlagSet]; an argument wins over a variable, and that over the file.
+//
+// It reports all mistakes at once, each with the name of the setting and its place. Input with a clear meaning is
+// accepted (one pair of quotes around a value, = between name and value, yes for true). Otherwise the error shows the
+// right form (a time without a unit, a decimal comma).
+package flagset
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/ringfleet/ringfleet/internal/files/textfile"
+)
+
+// Sources are where settings come from. The zero value is the arguments alone. A shell has removed their quotes, so
+// remaining quotes belong to the values.
+type Sources struct {
+	// Prefix begins the names of variables: with RINGFLEET, --client-address is RINGFLEET_CLIENT_ADDRESS. The default
+	// reads no variables.
+	Prefix string
+	// Environ is the environment, as of os.Environ.
+	Environ []string
+	// File is the setting that names a file of settings. The default is none.
+	File string
+	// Synonyms maps further names of settings to those of their flags. They are valid in every source; [Result] and its
+	// errors use the flag's name.
+	Synonyms map[string]string
+	// Lists names the settings whose value is a comma-separated list, for [Result.Warnings].
+	Lists []string
+	// IsWord reports whether an argument that begins with - and is no flag is a word, like the id -100123. It ends the
+	// flags like any other word. By default none is.
+	IsWord func(argument string) bool
+}
+
+// Origin is where the value of a setting is from.
+type Origin struct {
+	Flag     bool   // an argument
+	Variable string // the name of a variable
+	File     string
+	Line     int
+}
+
+// String returns the place, as a prefix of messages.
+func (o Origin) String() string {
+	switch {
+	case o.File != "":
+		return fmt.Sprintf("%s:%d", o.File, o.Line)
+	case o.Variable != "":
+		return o.Variable
+	case o.Flag:
+		return "command line"
+	}
+	return "default"
+}
+
+// Result has the origins and mistakes of the settings.
+type Result struct {
+	flags    *flag.FlagSet
+	synonyms map[string]string
+	origins  map[string]Origin
+	invalid  map[string]bool // settings with an invalid value
+	lists    []string
+	errs     []error
+	warnings []string
+	unquote  bool
+	scope    string // " in the settings" or ""
+}
+
+// Origin returns where the value of a setting is from: the zero Origin for its default.
+func (r *Result) Origin(name string) Origin { return r.origins[name] }
+
+// ErrVersion is the error of [Parse] if the arguments ask for the version.
+var ErrVersion = errors.New("the version is asked for")
+
+// Parse sets the flags. Its only errors are flag.ErrHelp and [ErrVersion]. [Result.Err] has the mistakes, so that the
+// caller can add its own. f.Args has the remaining arguments, as with f.Parse.
+func Parse(f *flag.FlagSet, args []string, s Sources) (*Result, error) {
+	r := &Result{flags: f, synonyms: s.Synonyms, origins: map[string]Origin{}, invalid: map[string]bool{}, unquote: s.Prefix != ""}
+	r.lists = s.Lists
+	if s.Prefix != "" {
+		r.scope = " in the settings"
+	}
+	rest, err := r.arguments(args, s)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.Parse(append([]string{"--"}, rest...)); err != nil { // f.Args are the rest
+		return nil, err
+	}
+	if s.Prefix != "" {
+		r.variables(s.Prefix, s.Environ)
+	}
+	if s.File != "" {
+		if name := f.Lookup(s.File).Value.String(); name != "" {
+			r.file(s, name)
+		}
+	}
+	return r, nil
+}
+
+// Arguments is Parse for a command without other sources. Its error is flag.ErrHelp or [ErrVersion], or lists all
+// mistakes.
+func Arguments(f *flag.FlagSet, args []string, isWord func(string) bool) error {
+	r, err := Parse(f, args, Sources{IsWord: isWord})
+	if err != nil {
+		return err
+	}
+	return r.Err()
+}
+
+// arguments reads flags up to the first argument that is none, as package flag does, but goes on after a mistake.
+func (r *Result) arguments(args []string, s Sources) (rest []string, err error) {
+	what, look := "flag", DidYouMean
+	if s.Prefix != "" {
+		what, look = "setting", didYouMeanOrHelp
+	}
+	for len(args) > 0 {
+		text := r.normalizeDashes(args[0])
+		if len(text) < 2 || text[0] != '-' {
+			return args, nil
+		}
+		args = args[1:]
+		if text == "--" {
+			return args, nil
+		}
+		name, value, given := strings.Cut(strings.TrimPrefix(text[1:], "-"), "=")
+		if name == "" || name[0] == '-' {
+			r.add("%q is not a flag: want --name or --name=value", text)
+			continue
+		}
+		fl := r.lookup(name)
+		if fl == nil {
+			if name == "help" || name == "h" {
+				return nil, flag.ErrHelp
+			}
+			if name == "version" {
+				return nil, ErrVersion
+			}
+			if s.IsWord != nil && s.IsWord(text) {
+				return append([]string{text}, args...), nil
+			}
+			r.add("there is no %s --%s%s", what, name, look(name, names(r.flags)))
+			if !given && len(args) > 0 && !strings.HasPrefix(args[0], "-") {
+				args = args[1:] // probably its value
+			}
+			continue
+		}
+		switch {
+		case given:
+		case isBool(fl):
+			value = "true"
+		case len(args) == 0:
+			r.mistake(fl.Name, Origin{Flag: true}, " needs a value")
+			continue
+		default:
+			value, args = args[0], args[1:]
+		}
+		r.set(fl, value, Origin{Flag: true})
+	}
+	return nil, nil
+}
+
+// lookup returns the flag of a name or synonym, nil if there is none.
+func (r *Result) lookup(name string) *flag.Flag {
+	return r.flags.Lookup(cmp.Or(r.synonyms[name], name))
+}
+
+// normalizeDashes returns a flag with -- in place of the long dash that word processors make of it.
+func (r *Result) normalizeDashes(argument string) string {
+	rest := strings.TrimLeft(argument, "–—")
+	if name, _, _ := strings.Cut(rest, "="); rest != argument && r.lookup(name) != nil {
+		return "--" + rest
+	}
+	return argument
+}
+
+// given returns the settings that have a value.
+func (r *Result) given() map[string]bool {
+	all := maps.Clone(r.invalid)
+	for name := range r.origins {
+		all[name] = true
+	}
+	return all
+}
+
+// variables reads the environment.
+func (r *Result) variables(prefix string, environ []string) {
+	known := map[string]string{} // variable to setting
+	var list []string
+	for _, name := range names(r.flags) {
+		variable := Variable(prefix, name)
+		known[variable], list = name, append(list, variable)
+	}
+	for synonym, name := range r.synonyms {
+		known[Variable(prefix, synonym)] = name
+	}
+	given := r.given()
+	values := map[string]string{} // of the variables read so far
+	for _, v := range environ {
+		variable, value, _ := strings.Cut(v, "=")
+		if !strings.HasPrefix(variable, prefix+"_") || isKubernetesVariable(prefix, variable, value) {
+			continue
+		}
+		if _, seen := values[variable]; seen { // the first of two counts, as with os.Getenv
+			continue
+		}
+		values[variable] = value
+		name, ok := known[variable]
+		other := r.origins[name].Variable
+		switch {
+		case !ok:
+			r.add("environment variable %s names no setting%s", variable, didYouMeanOrHelp(variable, list))
+		case value == "" || given[name]:
+		case other != "": // the environment has no order that could decide between a name and its synonym
+			if value != values[other] {
+				r.add("environment variables %s and %s are the same setting, with different values: remove one", other, variable)
+			}
+		case hasComment(value):
+			r.mistake(name, Origin{Variable: variable}, fmt.Sprintf(
+				" %q: a variable cannot have a comment: remove it, or put a value with # in quotes", value))
+		default:
+			r.set(r.flags.Lookup(name), value, Origin{Variable: variable})
+		}
+	}
+}
+
+// hasComment reports whether a comment follows the value. Tools that read files of variables may not remove it.
+func hasComment(value string) bool {
+	value = textfile.Trim(value)
+	return textfile.Unquote(value) == value && textfile.CutComment("."+value) != "."+value
+}
+
+// set gives a setting a value.
+func (r *Result) set(fl *flag.Flag, text string, from Origin) {
+	value := text
+	if r.unquote {
+		value = textfile.Unquote(text)
+	}
+	earlier := fl.Value.String()
+	value, err := normalize(fl, value)
+	if err == nil {
+		err = r.flags.Set(fl.Name, value)
+	}
+	if err != nil {
+		r.mistake(fl.Name, from, fmt.Sprintf(" %q: %v", text, err))
+	} else {
+		r.checkRepeat(fl, earlier, from)
+	}
+	r.origins[fl.Name] = from
+}
+
+// mistake records an invalid value.
+func (r *Result) mistake(name string, from Origin, text string) {
+	r.errs = append(r.errs, &mistake{from, name + text})
+	r.invalid[name] = true
+}
+
+func (r *Result) add(format string, args ...any) {
+	r.errs = append(r.errs, fmt.Errorf(format, args...))
+}
+
+// mistake is the error of one setting.
+type mistake struct {
+	from Origin
+	text string // begins with the name of the setting
+}
+
+// Error implements error.
+func (m *mistake) Error() string {
+	switch {
+	case m.from.Flag:
+		return "--" + m.text
+	case m.from == Origin{}:
+		return m.text
+	}
+	return m.from.String() + ": " + m.text
+}
+
+// Err returns all mistakes: those that Parse found, and others from the caller. An error that begins with the name of a
+// setting gets its place. For a setting that Parse could not read, the caller's errors are left out.
+func (r *Result) Err(others ...error) error {
+	all := slices.Clone(r.errs)
+	for _, err := range flatten(others) {
+		name, _, _ := strings.Cut(err.Error(), " ")
+		name = strings.TrimRight(name, ":,")
+		switch {
+		case r.flags.Lookup(name) == nil:
+			all = append(all, err)
+		case !r.invalid[name]:
+			all = append(all, &mistake{r.origins[name], err.Error()})
+		}
+	}
+	var texts []string
+	all = slices.DeleteFunc(all, func(err error) bool {
+		again := slices.Contains(texts, err.Error())
+		texts = append(texts, err.Error())
+		return again
+	})
+	switch len(all) {
+	case 0:
+		return nil
+	case 1:
+		return all[0]
+	}
+	return fmt.Errorf("%d mistakes%s:\n%w", len(all), r.scope, errors.Join(all...))
+}
+
+// flatten returns the parts of joined errors.
+func flatten(errs []error) (all []error) {
+	for _, err := range errs {
+		if joined, ok := err.(interface{ Unwrap() []error }); ok {
+			all = append(all, flatten(joined.Unwrap())...)
+		} else if err != nil {
+			all = append(all, err)
+		}
+	}
+	return all
+}
+
+// Variable returns the environment variable of a setting.
+func Variable(prefix, name string) string {
+	return prefix + "_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
+}
+
+func names(f *flag.FlagSet) []string {
+	var list []string
+	f.VisitAll(func(fl *flag.Flag) { list = append(list, fl.Name) })
+	return list
+}

@@ -1,0 +1,121 @@
+package nodecmd
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"net"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/apiserver"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/files/tokenfile"
+)
+
+// apiSettings are the settings for the API for back ends and operators.
+type apiSettings struct {
+	address   string
+	tokens    string
+	cert, key string
+	rate      float64
+}
+
+const (
+	// auto has the node choose the API's address: see --help.
+	auto = "auto"
+	// apiAddress is auto's first choice.
+	apiAddress = "127.0.0.1:9190"
+)
+
+func (a *apiSettings) register(f *flag.FlagSet) {
+	flagset.Text(f, &a.address, "api-address", auto, "`host:port` for the API of back ends; off: none; auto: "+apiAddress+
+		" or, if that is in use, another port, with auth development or api-tokens-file; otherwise none", off, auto)
+	f.StringVar(&a.tokens, "api-tokens-file", "", "`file` of tokens for the API, one a line: name, scopes (read, call, admin, or *), token or sha256:HASH; read again when it changes")
+	f.StringVar(&a.cert, "api-tls-cert-file", "", "PEM `file` with the certificate of the API; read again when it changes; default: no TLS")
+	f.StringVar(&a.key, "api-tls-key-file", "", "PEM `file` with the key of api-tls-cert-file")
+	f.Float64Var(&a.rate, "api-rate", 100, "requests per second of one token; more than 0")
+}
+
+// resolve returns the API's configuration, nil for none. development: the node believes its clients.
+func (a *apiSettings) resolve(development bool) (*ringfleet.APIConfig, error) {
+	open := a.tokens == ""
+	switch {
+	case a.address == off || a.address == "":
+		if a.tokens != "" || a.cert != "" || a.key != "" {
+			return nil, errors.New("api-tokens-file, api-tls-cert-file and api-tls-key-file are for an API, but api-address is off")
+		}
+		return nil, nil //nolint:nilnil // no API
+	case a.address == auto && open && !development:
+		return nil, nil //nolint:nilnil // no API: no client could use it
+	case open && !development:
+		return nil, errors.New("api-address needs api-tokens-file, as auth is not development")
+	case a.rate <= 0:
+		return nil, fmt.Errorf("api-rate is %v: want more than 0", a.rate)
+	}
+	if !open {
+		if _, err := tokenfile.Open(tokenfile.Config{File: a.tokens, Scopes: apiserver.Scopes}); err != nil {
+			return nil, fmt.Errorf("api-tokens-file: %w", err)
+		}
+	}
+	if a.address != auto {
+		if err := checkListen("api-address", a.address); err != nil {
+			return nil, err
+		}
+	}
+	config := &ringfleet.APIConfig{Address: a.address, TokensFile: a.tokens, Rate: a.rate}
+	if a.address == auto {
+		config.Address = apiAddress
+	}
+	if a.cert == "" && a.key == "" {
+		return config, nil
+	}
+	config.ClientTLS = &ringfleet.TLS{Cert: a.cert, Key: a.key}
+	if err := config.ClientTLS.Check(); err != nil {
+		return nil, fmt.Errorf("api-tls-cert-file, api-tls-key-file: %w", err)
+	}
+	return config, nil
+}
+
+// listen opens the listener for the address auto.
+func (a *apiSettings) listen(config *ringfleet.APIConfig) error {
+	if config == nil || a.address != auto {
+		return nil
+	}
+	listener, err := net.Listen("tcp", apiAddress)
+	if err != nil { // probably another node on this machine
+		listener, err = net.Listen("tcp", "127.0.0.1:0")
+	}
+	if err != nil {
+		return fmt.Errorf("ringfleet: api address: %w", err)
+	}
+	config.Listener = listener
+	return nil
+}
+
+// startLine returns the line that is printed with the API's URL, "" without an API.
+func (a *apiSettings) startLine(node *ringfleet.Node) string {
+	if node.APIAddress() == nil {
+		return ""
+	}
+	scheme := "http"
+	if a.cert != "" {
+		scheme = "https"
+	}
+	return fmt.Sprintf("ringfleet %s serves its API on %s\n", node.Name(), location(scheme, node.APIAddress()))
+}
+
+// isUnencrypted reports whether tokens would cross a network without TLS.
+func (a *apiSettings) isUnencrypted(config *ringfleet.APIConfig) bool {
+	return config != nil && config.ClientTLS == nil && !isLoopback(config.Address)
+}
+
+// nodeAddress returns the API's address of node i of --nodes; config is the configuration for all.
+func (a *apiSettings) nodeAddress(i int, config *ringfleet.APIConfig) string {
+	switch {
+	case config == nil:
+		return off
+	case a.address == auto && i == 0:
+		return auto
+	}
+	return address(config.Address, i)
+}

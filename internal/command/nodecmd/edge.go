@@ -1,0 +1,85 @@
+package nodecmd
+
+import (
+	"crypto/tls"
+	"errors"
+	"flag"
+	"fmt"
+	"net/netip"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+)
+
+// edgeSettings are the settings for TLS, proxies and origins of clients' connections.
+type edgeSettings struct {
+	cert, key   string
+	minVersion  string
+	proxies     string
+	proxyHeader string
+	origins     string
+}
+
+func (s *edgeSettings) register(f *flag.FlagSet) {
+	f.StringVar(&s.cert, "client-tls-cert-file", "", "PEM `file` with the certificate for clients, and its chain; read again when it changes; default: no TLS, as behind a proxy that has it")
+	f.StringVar(&s.key, "client-tls-key-file", "", "PEM `file` with the key of client-tls-cert-file")
+	flagset.Choice(f, &s.minVersion, "client-tls-min-version", "1.2", "lowest version of TLS for clients: 1.2 or 1.3", "1.2", "1.3")
+	f.StringVar(&s.proxies, "trusted-proxies", "", "comma-separated `addresses` of proxies in front, as 10.0.0.0/8, that are trusted to name the client's address")
+	flagset.Choice(f, &s.proxyHeader, "proxy-header", gateway.XForwardedFor, "header in which trusted-proxies send the client's address: X-Forwarded-For or Forwarded", gateway.XForwardedFor, gateway.Forwarded)
+	f.StringVar(&s.origins, "origins", "", "comma-separated `origins` of pages and web views that may connect, as https://app.example.com, https://*.example.com, capacitor://localhost, file:// or null; *: all; default: pages of the host that they connect to and, with auth development, of localhost")
+}
+
+// resolve sets these parts of the configuration. The error lists all mistakes.
+func (s *edgeSettings) resolve(node *ringfleet.Config) error {
+	var errs []error
+	lowest := map[string]uint16{"1.2": tls.VersionTLS12, "1.3": tls.VersionTLS13}[s.minVersion]
+	switch {
+	case s.cert == "" && s.key == "":
+	case s.cert == "" || s.key == "":
+		errs = append(errs, errors.New("client-tls-cert-file and client-tls-key-file: want both, or none"))
+	default:
+		files := &ringfleet.TLS{Cert: s.cert, Key: s.key, MinVersion: lowest}
+		if err := files.Check(); err != nil {
+			errs = append(errs, fmt.Errorf("client-tls-cert-file, client-tls-key-file: %w", err))
+		} else {
+			node.ClientTLS = files
+		}
+	}
+	if s.proxies != "" {
+		trusted, err := prefixes(s.proxies)
+		if err == nil {
+			node.Gateway.ClientAddress, err = gateway.BehindProxies(trusted, s.proxyHeader)
+		}
+		errs = append(errs, err)
+	} else if s.proxyHeader != gateway.XForwardedFor {
+		errs = append(errs, errors.New("proxy-header needs trusted-proxies"))
+	}
+	for _, origin := range flagset.Split(s.origins) {
+		if err := gateway.CheckOrigin(origin); err != nil {
+			errs = append(errs, fmt.Errorf("origins: %w", err))
+			continue
+		}
+		node.Gateway.Origins = append(node.Gateway.Origins, origin)
+	}
+	return errors.Join(errs...)
+}
+
+// prefixes parses addresses, each with or without a prefix length.
+func prefixes(text string) ([]netip.Prefix, error) {
+	var list []netip.Prefix
+	for _, entry := range flagset.Split(text) {
+		p, err := netip.ParsePrefix(entry)
+		if a, addrErr := netip.ParseAddr(entry); addrErr == nil {
+			p, err = netip.PrefixFrom(a, a.BitLen()), nil
+		}
+		if err != nil {
+			return nil, fmt.Errorf("trusted-proxies: %q: want addresses like 10.0.0.0/8, 192.0.2.1 or fd00::/8", entry)
+		}
+		if p.Bits() == 0 {
+			return nil, fmt.Errorf("trusted-proxies: %s is everybody: any client could forge its address", entry)
+		}
+		list = append(list, p.Masked())
+	}
+	return list, nil
+}

@@ -1,0 +1,62 @@
+package nodecmd
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/permission"
+)
+
+// inviteSettings are the settings for who may call whom.
+type inviteSettings struct {
+	url        string
+	secretFile string
+	timeout    time.Duration
+	unanswered string
+}
+
+func (s *inviteSettings) register(f *flag.FlagSet) {
+	f.StringVar(&s.url, "may-invite-url", "", "`URL` of a back end that decides whether a user may call another; default: every user may call every other")
+	f.StringVar(&s.secretFile, "may-invite-secret-file", "", "`file` with the secret (whsec_…) that signs requests to may-invite-url; while you replace it, the old one on a second line")
+	f.DurationVar(&s.timeout, "may-invite-timeout", time.Second, "timeout of requests to may-invite-url; more than 0")
+	flagset.Choice(f, &s.unanswered, "may-invite-unanswered", "refuse", "decision when may-invite-url does not answer: refuse (with UNAVAILABLE, so that the caller can retry) or allow", "refuse", "allow")
+}
+
+// resolve sets the configuration's MayInvite. The error lists all mistakes.
+func (s *inviteSettings) resolve(node *ringfleet.Config) error {
+	var errs []error
+	if s.timeout <= 0 {
+		errs = append(errs, fmt.Errorf("may-invite-timeout is %v: want more than 0", s.timeout))
+	}
+	if s.url != "" {
+		backend, err := s.backend()
+		if err == nil {
+			node.Gateway.MayInvite, node.Gateway.HookTimeout = backend.MayInvite, s.timeout
+			node.Gateway.AllowUndecided = s.unanswered == "allow"
+		}
+		errs = append(errs, err)
+	} else if s.secretFile != "" {
+		errs = append(errs, errors.New("may-invite-secret-file is for may-invite-url, which is missing"))
+	}
+	return errors.Join(errs...)
+}
+
+func (s *inviteSettings) backend() (*permission.Backend, error) {
+	if s.secretFile == "" {
+		return nil, errors.New("may-invite-url: want may-invite-secret-file, too: it signs the requests")
+	}
+	secrets, err := events.ReadSecrets(s.secretFile)
+	if err != nil {
+		return nil, fmt.Errorf("may-invite-secret-file: %w", err)
+	}
+	backend, err := permission.New(permission.Config{URL: s.url, Secrets: secrets})
+	if err != nil {
+		return nil, fmt.Errorf("may-invite-url: %w", err)
+	}
+	return backend, nil
+}

@@ -1,0 +1,259 @@
+// Package nodecmd is the command that runs a node: settings, start and shutdown. The commands ringfleet and node
+// are this package under two names; their documentation says how it behaves.
+package nodecmd
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/version"
+	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
+)
+
+// Main runs the command with the arguments and the environment of the process, and ends the process. program is the name
+// that its messages begin with.
+func Main(program string) { os.Exit(run(program, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)) }
+
+// The exit statuses.
+const (
+	exitOK    = 0
+	exitError = 1
+	exitUsage = 2
+)
+
+func run(program string, args, environ []string, stdout, stderr io.Writer) int {
+	verb := ""
+	switch {
+	case len(args) > 0 && args[0] == "version":
+		args = []string{"--version"}
+	case len(args) > 0 && args[0] == "config":
+		if len(args) < 2 || args[1] != "check" && args[1] != "print" {
+			fmt.Fprintf(stderr, "%s: config: want config check or config print, and then the node's flags\n", program)
+			return exitUsage
+		}
+		verb, args = args[1], args[2:]
+	}
+	s, err := parse(args, environ)
+	starts := verb == "" && !s.check
+	if !starts && s.origins != nil { // a node that starts logs them
+		for _, warning := range s.origins.Warnings() {
+			fmt.Fprintf(stderr, "%s: warning: %s\n", program, warning)
+		}
+	}
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		fmt.Fprint(stdout, help(program))
+		s.flags.SetOutput(stdout)
+		s.flags.PrintDefaults()
+		return exitOK
+	case errors.Is(err, flagset.ErrVersion):
+		fmt.Fprintln(stdout, version.Line("ringfleet"))
+		return exitOK
+	case err != nil && starts:
+		s.printFailure(stderr, program, err)
+		return exitUsage
+	case err != nil:
+		fmt.Fprintf(stderr, "%s: %v\n", program, err)
+		return exitUsage
+	case verb == "print":
+		if err := s.print(stdout); err != nil {
+			return exitError
+		}
+		return exitOK
+	case s.check || verb == "check":
+		fmt.Fprintln(stdout, "configuration OK")
+		return exitOK
+	}
+	ctx, restore := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer restore()
+	serve := s.serve
+	if s.nodes > 0 {
+		serve = func(ctx context.Context, stdout io.Writer, restore func()) error {
+			return s.serveMany(ctx, args, stdout, stderr, restore)
+		}
+	}
+	if err := serve(ctx, stdout, restore); err != nil {
+		s.printFailure(stderr, program, err)
+		return exitError
+	}
+	return exitOK
+}
+
+// serve runs the node until ctx is done, or the node cannot go on.
+func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) error {
+	log := s.node.Logger
+	s.captureStandardLog()
+	for _, warning := range s.origins.Warnings() {
+		log.Warn("a setting is given more than once", "detail", warning)
+	}
+	hint := func(flags string) []slog.Attr { return renamed.WithOldKeys(slog.String("hint", flags)) }
+	if s.tokens.mode == "development" {
+		log.LogAttrs(ctx, slog.LevelWarn, "development authentication is on: clients on this machine may log in as any user",
+			hint("--auth jwt")...)
+	}
+	if s.cluster.insecure && s.node.Cluster != nil {
+		log.LogAttrs(ctx, slog.LevelWarn, "insecure-cluster is set: anyone who reaches the gossip and peer addresses can join the cluster",
+			hint("--gossip-keys-file, --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file")...)
+	}
+	if s.insecureAdmin && s.node.AdminTokenFile == "" {
+		log.LogAttrs(ctx, slog.LevelWarn, "insecure-admin is set: anyone who reaches the admin address can see the cluster and change its members",
+			hint("--admin-tokens-file")...)
+	}
+	if s.api.isUnencrypted(s.node.API) {
+		log.LogAttrs(ctx, slog.LevelWarn, "the API is served without TLS: tokens can be read on the network",
+			hint("--api-tls-cert-file and --api-tls-key-file")...)
+	}
+	if err := s.api.listen(s.node.API); err != nil {
+		return err
+	}
+	gc, limit := tuneMemory()
+	node, err := ringfleet.Start(s.node)
+	if err != nil {
+		return explainAddressInUse(err)
+	}
+	log.Info("garbage collection", "gogc", gc, "gomemlimit", limit)
+	s.announce(stdout, s.startLines(node))
+	if s.tokens.set != nil {
+		go func() { _ = s.tokens.set.Refresh(ctx) }() // so that the first login need not wait; errors are logged
+	}
+	s.wait(ctx, node)
+	failure := node.Err() // nil after a signal
+	restore()             // a second signal ends the process
+	log.Info("shutting down", "timeout", s.shutdownTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), s.shutdownTimeout)
+	defer cancel()
+	if err := node.Shutdown(ctx); err != nil {
+		return errors.Join(failure, fmt.Errorf("shut down: %w", err))
+	}
+	log.Info("stopped")
+	return failure
+}
+
+// startLines returns the lines with the addresses of a node.
+func (s *settings) startLines(node *ringfleet.Node) string {
+	scheme := "ws"
+	if s.node.ClientTLS != nil {
+		scheme = "wss"
+	}
+	lines := fmt.Sprintf("ringfleet %s serves clients on %s/v1/connect and its operator on %s\n",
+		node.Name(), location(scheme, node.ClientAddress()), location("http", node.AdminAddress()))
+	if s.node.Cluster != nil {
+		lines += fmt.Sprintf("ringfleet %s gossips on %s and listens for peers on %s, cluster %s\n",
+			node.Name(), node.GossipAddress(), node.PeerAddress(), s.node.Cluster.Name)
+	}
+	lines += s.api.startLine(node)
+	if s.node.DemoPage && node.ClientAddress() != nil {
+		lines += fmt.Sprintf(phonesPageLine, location(strings.Replace(scheme, "ws", "http", 1), node.ClientAddress()))
+	}
+	return lines
+}
+
+// wait returns when ctx is done or the node has failed. On SIGHUP it reloads files; without any the signal keeps its
+// default action.
+func (s *settings) wait(ctx context.Context, node *ringfleet.Node) {
+	var hangup chan os.Signal
+	if s.hasReloadableFiles() {
+		hangup = make(chan os.Signal, 1)
+		signal.Notify(hangup, syscall.SIGHUP)
+		defer signal.Stop(hangup)
+	}
+	keys := s.followGossipKeys(node)
+	ticker := time.NewTicker(gossipKeysInterval)
+	defer ticker.Stop()
+	if keys == nil {
+		ticker.Stop()
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-node.Done():
+			return
+		case <-ticker.C:
+			keys.reloadIfChanged()
+		case <-hangup:
+			s.reload(node, keys)
+		}
+	}
+}
+
+// hasReloadableFiles reports whether there are files that SIGHUP reloads.
+func (s *settings) hasReloadableFiles() bool {
+	return s.cluster.keysFile != "" || s.node.AdminTokenFile != "" || s.node.ClientTLS != nil || s.api.cert != "" || s.tokens.keys != nil || s.tokens.set != nil
+}
+
+// reload reloads the files that may change while the node runs. After an error the earlier version is kept.
+func (s *settings) reload(node *ringfleet.Node, gossip *gossipKeys) {
+	log := s.node.Logger
+	ctx, cancel := context.WithTimeout(context.Background(), auth.JWKSTimeout+time.Second)
+	defer cancel()
+	if err := errors.Join(node.Reload(), s.tokens.reload(ctx)); err != nil {
+		log.Error("reload incomplete: earlier versions kept", "error", err)
+	} else {
+		log.Info("files read again")
+	}
+	if gossip == nil {
+		return
+	}
+	keys, err := gossip.forceReload()
+	if err != nil {
+		log.Error("the gossip keys stay as they were", "error", err)
+		return
+	}
+	log.Info("gossip keys read again", "file", s.cluster.keysFile, "keys", keys)
+}
+
+// explainAddressInUse adds to the error of an address in use which setting to change.
+func explainAddressInUse(err error) error {
+	// The gossip library returns the error as text only.
+	if !errors.Is(err, syscall.EADDRINUSE) && !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) {
+		return err
+	}
+	setting := "--client-address, --admin-address, --gossip-address, --peer-address or --api-address"
+	for _, name := range []string{"client", "admin", "gossip", "peer", "api"} {
+		if strings.HasPrefix(err.Error(), "ringfleet: "+name+" address") {
+			setting = "--" + name + "-address"
+		}
+	}
+	return fmt.Errorf("%w: another program listens there; stop it, or choose another %s", err, setting)
+}
+
+// phonesPageLine is printed with the URL of the page with phones.
+const phonesPageLine = "open %s in a browser: phones that can ring each other\n"
+
+// location returns the URL of an address, "nowhere" for none.
+func location(scheme string, address net.Addr) string {
+	if address == nil {
+		return "nowhere"
+	}
+	return scheme + "://" + address.String()
+}
+
+// gcPercent is the default of GOGC: a node has many small actors, so that collecting half as often costs little memory
+// and saves much CPU (docs/performance.md).
+const gcPercent = 200
+
+// tuneMemory sets GOGC unless the environment does. It returns the values in use: GOGC in percent, -1 for off, and
+// GOMEMLIMIT in bytes.
+func tuneMemory() (gc int, limit int64) {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
+	gc = debug.SetGCPercent(gcPercent)
+	debug.SetGCPercent(gc)
+	return gc, debug.SetMemoryLimit(-1)
+}

@@ -1,0 +1,100 @@
+package nodecmd
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+)
+
+// print writes the settings in use as a file for --config, each with its origin. It shows no secrets: these are in
+// files, and URLs are printed without theirs.
+func (s *settings) print(w io.Writer) error {
+	// The flags point to these fields: with the defaults set, print shows them instead of 0.
+	s.node.Session, s.node.Gateway = s.node.Session.WithDefaults(), s.node.Gateway.WithDefaults()
+	s.node.Gateway.PresenceRate = max(s.node.Gateway.PresenceRate, 0) // resolve has turned 0 into -1
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	s.flags.VisitAll(func(fl *flag.Flag) {
+		if slices.Contains([]string{"config", "check", "version"}, fl.Name) {
+			return
+		}
+		values, origin := []string{effectiveValue(fl)}, s.origins.Origin(fl.Name)
+		if l, ok := fl.Value.(*list); ok && len(*l) > 0 {
+			values = *l
+		}
+		source := "default"
+		switch {
+		case origin.Flag:
+			source = "flag"
+		case origin.Variable != "":
+			source = origin.Variable
+		case origin.File != "":
+			source = "file " + origin.File
+		}
+		for _, value := range values {
+			if value == "" {
+				fmt.Fprintf(t, "# %s is empty\t\t # %s\n", fl.Name, source)
+				continue
+			}
+			fmt.Fprintf(t, "%s\t%s\t # %s\n", fl.Name, flagset.Quote(redacted(value)), source)
+		}
+	})
+	return t.Flush()
+}
+
+// emptyIsDefault has the settings whose empty value means the default.
+var emptyIsDefault = []string{"cluster-name", "events-source", "nats-subject", "token-user-claim"}
+
+// effectiveValue returns a flag's value, or its default if the value means that.
+func effectiveValue(fl *flag.Flag) string {
+	value := fl.Value.String()
+	if (value == "0" || value == "0s") && strings.Contains(fl.Usage, "; 0: the default") || value == "" && slices.Contains(emptyIsDefault, fl.Name) {
+		return fl.DefValue
+	}
+	return value
+}
+
+// splitURLs splits a comma-separated list of URLs. A comma that is not followed by a URL belongs to the URL before it.
+func splitURLs(text string) []string {
+	var list []string
+	for {
+		next := nextURL.FindStringIndex(text)
+		if next == nil {
+			return append(list, text)
+		}
+		list, text = append(list, text[:next[0]]), strings.TrimLeft(text[next[0]:], ", ")
+	}
+}
+
+var nextURL = regexp.MustCompile(`, *[a-z][a-z0-9+.-]*://`)
+
+// redacted returns a value without the passwords and queries of the URLs in it.
+func redacted(value string) string {
+	if !strings.Contains(value, "://") {
+		return value
+	}
+	parts := splitURLs(value)
+	for i, part := range parts {
+		u, err := url.Parse(part)
+		switch {
+		case err != nil:
+			parts[i] = "REDACTED"
+			continue
+		case u.User == nil && u.RawQuery == "":
+			continue
+		case u.User != nil:
+			u.User = url.User("REDACTED")
+		}
+		if u.RawQuery != "" {
+			u.RawQuery = "REDACTED"
+		}
+		parts[i] = u.String()
+	}
+	return strings.Join(parts, ",")
+}

@@ -1,0 +1,151 @@
+package nodecmd
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+	sdk "go.opentelemetry.io/otel/sdk/trace"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+)
+
+var update = flag.Bool("update", false, "write docs/reference.md")
+
+// settingsText precedes the table of settings.
+const settingsText = `# Reference: settings and metrics of a node
+
+## Settings
+
+Of ~ringfleet~, in a checkout ~go run ./cmd/node~. Each is a flag, a variable (~--client-address~ is
+~RINGFLEET_CLIENT_ADDRESS~) and a line of the file that ~--config~ names. A flag wins over a variable, and that over the file.
+
+~~~sh
+# a comment
+expire 30s
+cluster-name = "prod"   # an = and one pair of quotes may be there
+events-content          # true, for what is true or false
+~~~
+
+Times have a unit (~30s~, ~1m30s~). ~ringfleet config check~ lists all mistakes, each with its place;
+~ringfleet config print~ shows the values in use, and where each is from. Some settings have [an old name](upgrading.md#new-names), too.
+
+Write a list on one line, with commas. If a setting has two lines, the last one wins, and the check and the log have a
+warning that names both. Only ~webhook-url~ may be repeated.
+
+Files of settings, keys and tokens may be in UTF-8 or UTF-16, with any line ends. Quotes and blanks around a token, key or
+secret do not count, except that an HS256 secret is also accepted with them.
+
+| setting | default | what it is |
+|---|---|---|
+`
+
+// TestReference compares docs/reference.md with the settings and metrics in the code. With -update it writes the page.
+func TestReference(t *testing.T) {
+	const page = "../../../docs/reference.md"
+	var want bytes.Buffer
+	want.WriteString("<!-- Written by `go test ./internal/command/nodecmd -run Reference -update`. -->\n\n" + strings.ReplaceAll(settingsText, "~", "`"))
+	writeSettings(&want)
+	want.WriteString("\n## Metrics\n\nOf a node in a cluster, beside those of Go and of the process (`go_…`, `process_…`). Those of events and traces are there only\n" +
+		"if they are configured; TLS, an issuer of tokens and the API add more.\n\n| metric | kind | labels | what it is |\n|---|---|---|---|\n")
+	writeMetrics(t, &want)
+	if *update {
+		if err := os.WriteFile(page, want.Bytes(), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got, err := os.ReadFile(page)
+	if err != nil || !bytes.Equal(got, want.Bytes()) {
+		t.Errorf("docs/reference.md is outdated (%v): go test ./internal/command/nodecmd -run Reference -update", err)
+	}
+}
+
+// cell escapes text for a table.
+func cell(text string) string { return strings.ReplaceAll(text, "|", "\\|") }
+
+func writeSettings(out io.Writer) {
+	f := flag.NewFlagSet("node", flag.ContinueOnError)
+	new(settings).register(f)
+	f.VisitAll(func(fl *flag.Flag) {
+		value, usage := flag.UnquoteUsage(fl)
+		name := "`--" + fl.Name
+		if value != "" {
+			name += " " + strings.ToUpper(strings.ReplaceAll(value, " ", "-"))
+		}
+		given := ""
+		if fl.DefValue != "" {
+			given = "`" + fl.DefValue + "`"
+		}
+		fmt.Fprintf(out, "| %s` | %s | %s |\n", name, given, cell(usage))
+	})
+}
+
+// discardSink discards events and spans. Their metrics exist only if they are configured.
+type discardSink struct{ sdk.SpanExporter }
+
+func (discardSink) Deliver(context.Context, []events.Encoded) error { return nil }
+func (discardSink) Shutdown(context.Context) error                  { return nil }
+
+func writeMetrics(t *testing.T, out io.Writer) {
+	t.Helper()
+	node, err := ringfleet.Start(ringfleet.Config{
+		Cluster: &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
+		Gateway: gateway.Config{Authenticator: auth.Development{}},
+		Events:  events.Config{Sinks: []events.SinkConfig{{Name: "nowhere", Sink: discardSink{}}}},
+		Trace:   ringfleet.TraceConfig{Exporter: discardSink{}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	families, err := node.Registry().Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := node.Shutdown(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	var rows []string
+	for _, f := range families {
+		if !strings.HasPrefix(f.GetName(), "ringfleet_") {
+			continue
+		}
+		var labels []string
+		for _, l := range f.GetMetric()[0].GetLabel() {
+			labels = append(labels, "`"+l.GetName()+"`")
+		}
+		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %s |\n", f.GetName(), strings.ToLower(f.GetType().String()), strings.Join(labels, ", "), cell(f.GetHelp())))
+	}
+	rows = append(rows, vector(t, "ringfleet_invitations_ended_total", "counter"))
+	slices.Sort(rows)
+	for _, row := range rows {
+		fmt.Fprint(out, row)
+	}
+}
+
+// vector returns the row of a metric that has no values before an invitation ends.
+func vector(t *testing.T, name, kind string) string {
+	t.Helper()
+	descs := make(chan *prometheus.Desc, 100)
+	observe.NewInvitations().Describe(descs)
+	close(descs)
+	for d := range descs {
+		m := regexp.MustCompile(`fqName: "(\w+)", help: "([^"]*)".*variableLabels: {([^}]*)}`).FindStringSubmatch(d.String())
+		if m != nil && m[1] == name {
+			return fmt.Sprintf("| `%s` | %s | `%s` | %s |\n", name, kind, strings.ReplaceAll(m[3], ",", "`, `"), m[2])
+		}
+	}
+	t.Errorf("there is no %s", name)
+	return ""
+}

@@ -1,0 +1,114 @@
+package observe
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/ringfleet/ringfleet/internal/files/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/web/pages"
+)
+
+// The scopes of tokens for the admin address.
+const (
+	ScopeMetrics = "metrics" // /metrics
+	ScopeStatus  = "status"  // /status
+	ScopeOperate = "operate" // everything that is not read-only
+	ScopeDebug   = "debug"   // /debug/pprof
+)
+
+// Scopes are all of them.
+var Scopes = []string{ScopeMetrics, ScopeStatus, ScopeOperate, ScopeDebug}
+
+// Admin configures the handler of the admin address.
+type Admin struct {
+	Gatherer prometheus.Gatherer
+	Ready    func() error // nil while the node serves
+	Status   func() any   // returns the node's state, to be encoded as JSON
+	// StatusOfAll returns the state of all nodes of the cluster, to be encoded as JSON.
+	StatusOfAll   func(ctx context.Context) any
+	AcceptMembers func() error // see peers.Peers.AcceptMembers
+	Events        http.Handler // serves what is below /events/
+	// Tokens are needed for everything but /healthz and /readyz. nil: no tokens are needed, and there are no profiles.
+	Tokens *tokenfile.Tokens
+	// OpenMetrics serves /metrics without a token.
+	OpenMetrics bool
+	// NoPage disables the operators' page.
+	NoPage bool
+}
+
+// Handler returns the handler of the admin address:
+//
+//	/         the operators' page, unless NoPage is set; it needs no token, but asks for one to request /status/nodes
+//	/healthz  200 while the process runs
+//	/readyz   200 while the node serves, else 503 with the reason
+//	/metrics  Prometheus (scope metrics)
+//	/status   the node's state as JSON (scope status)
+//	/status/nodes  the state of all nodes of the cluster as JSON (scope status)
+//	/cluster/agree, POST: make the members that the node sees now the quorum (scope operate)
+//	/events/  Events (scope operate)
+//	/debug/pprof/  profiles (scope debug)
+//
+// Cross-origin requests are refused, except read-only ones.
+func (a Admin) Handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeText(w, http.StatusOK, "ok") })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
+		if err := a.Ready(); err != nil {
+			writeText(w, http.StatusServiceUnavailable, err.Error())
+			return
+		}
+		writeText(w, http.StatusOK, "ready")
+	})
+	mux.Handle("POST /cluster/agree", a.require(ScopeOperate, func(w http.ResponseWriter, _ *http.Request) {
+		if err := a.AcceptMembers(); err != nil {
+			writeText(w, http.StatusConflict, err.Error())
+			return
+		}
+		writeText(w, http.StatusOK, "ok")
+	}))
+	if a.Events != nil {
+		mux.Handle("/events/", a.require(ScopeOperate, a.Events.ServeHTTP))
+	}
+	metrics := promhttp.HandlerFor(a.Gatherer, promhttp.HandlerOpts{})
+	if !a.OpenMetrics {
+		metrics = a.require(ScopeMetrics, metrics.ServeHTTP)
+	}
+	mux.Handle("GET /metrics", metrics)
+	mux.Handle("GET /status", a.require(ScopeStatus, func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, a.Status()) }))
+	mux.Handle("GET /status/nodes", a.require(ScopeStatus, func(w http.ResponseWriter, r *http.Request) {
+		writeJSON(w, a.StatusOfAll(r.Context()))
+	}))
+	if !a.NoPage {
+		mux.Handle("GET /{$}", pages.Operator())
+		mux.Handle("GET /page/", pages.Operator())
+	}
+	mux.Handle("GET /debug/pprof/", a.Tokens.Require(ScopeDebug, http.StripPrefix("/debug/pprof/", profiles())))
+	return http.NewCrossOriginProtection().Handler(mux)
+}
+
+// require checks the token, if tokens are configured.
+func (a Admin) require(scope string, next http.HandlerFunc) http.Handler {
+	if a.Tokens == nil {
+		return next
+	}
+	return a.Tokens.Require(scope, next)
+}
+
+func writeJSON(w http.ResponseWriter, state any) {
+	w.Header().Set("Content-Type", "application/json")
+	e := json.NewEncoder(w)
+	e.SetIndent("", "  ")
+	if err := e.Encode(state); err != nil {
+		writeText(w, http.StatusInternalServerError, err.Error())
+	}
+}
+
+func writeText(w http.ResponseWriter, status int, text string) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.WriteHeader(status)
+	_, _ = w.Write([]byte(text + "\n"))
+}

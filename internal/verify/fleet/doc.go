@@ -1,0 +1,36 @@
+// Package fleet runs nodes as separate processes, and kills, pauses and partitions them. Tests and internal/verify/chaostest
+// use it to run the command cmd/node as operators do.
+//
+// # Usage
+//
+//	binaries, err := fleet.Build(ctx, fleet.BuildOptions{})
+//	defer binaries.Remove()
+//	f, err := fleet.New(fleet.Config{Binary: binaries.Path("node"), Proxied: true})
+//	defer f.Close()
+//	a, err := f.Add(ctx, fleet.NodeOptions{Name: "a"}) // and b and c
+//	err = f.Settled(ctx)                               // all see all, and have their shards
+//	f.Proxy().Set("a", "b", faultproxy.Rule{Cut: true})
+//	err = a.Kill()
+//	err = a.Start(ctx, fleet.StartOptions{NewAddress: true})
+//
+// # Addresses
+//
+// On Linux each node, and each that moves, takes another address of 127.0.0.0/8, elsewhere all nodes share
+// 127.0.0.1. The ports are free ones, which a node keeps until it moves. Nodes find each other through a file with
+// the gossip addresses of all nodes.
+//
+// With [Config].Proxied the nodes connect to each other through a [faultproxy.Proxy]. Clients and operators connect
+// directly. The proxy knows the sender of a datagram by its address. A TCP connection comes from any port, so the
+// fleet looks up in /proc which process has the socket. This works with TLS and with encrypted gossip, but on Linux
+// only.
+//
+// A node with a [Host] runs in that network namespace instead, on the default ports.
+//
+// # Failure
+//
+// No process outlives the fleet: Close kills them all, and on Linux the kernel does if this process ends without
+// Close. A node's output goes to a file, and its last lines into errors. Nothing is retried: after an error of Add or
+// Start the node does not run.
+//
+// All types are safe for concurrent use. Starts and stops of the same node happen one after the other.
+package fleet

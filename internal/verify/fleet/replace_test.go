@@ -1,0 +1,121 @@
+package fleet_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+)
+
+// balancer is a load balancer: one address that leads to any of some nodes.
+type balancer struct {
+	net.Listener
+	nodes atomic.Pointer[[]*fleet.Node]
+}
+
+func newBalancer(t *testing.T, nodes []*fleet.Node) *balancer {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := &balancer{Listener: listener}
+	b.nodes.Store(&nodes)
+	go func() {
+		for {
+			client, err := b.Accept()
+			if err != nil {
+				return // closed
+			}
+			go b.lead(client)
+		}
+	}()
+	t.Cleanup(func() { _ = b.Close() }) // the test has ended
+	return b
+}
+
+// lead forwards a connection to a node, until either side closes it.
+func (b *balancer) lead(client net.Conn) {
+	defer client.Close()
+	nodes := *b.nodes.Load()
+	node, err := net.Dial("tcp", strings.TrimPrefix(nodes[rand.IntN(len(nodes))].ClientURL(), "ws://"))
+	if err != nil {
+		return
+	}
+	defer node.Close()
+	go func() {
+		_, _ = io.Copy(node, client) // ends with either
+		_ = node.Close()
+	}()
+	_, _ = io.Copy(client, node) // likewise
+}
+
+// TestReplaceCluster: nodes of the first promised commit and of this one refuse each other, and log it. A new cluster
+// replaces the old one under load: the load balancer leads to the new nodes, and the old ones shut down. Invitations
+// continue to ring.
+func TestReplaceCluster(t *testing.T) {
+	full := requireSize(t)
+	older, newer := builtAt(t, promised).Path("node"), built(t).Path("node")
+	start := func(b *testCluster, name, binary string, hasty bool) *fleet.Node {
+		n, err := b.Add(within(t, limit), fleet.NodeOptions{Name: name, Binary: binary, NoWait: hasty})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return n
+	}
+	before, after := startCluster(t, fleet.Config{}), startCluster(t, fleet.Config{})
+	for _, name := range numbered("node-", 3) {
+		start(before, name, older, false)
+		start(after, name, newer, false)
+	}
+	before.settled()
+	after.settled()
+
+	stray := start(before, "stray", newer, true)
+	for _, n := range []*fleet.Node{stray, before.Node("node-1")} {
+		err := fleet.Until(within(t, limit), func(context.Context) error {
+			if lines, err := n.Log().Lines("of the peer protocol, this node speaks"); err != nil || len(lines) == 0 {
+				return errors.New("it says nothing")
+			}
+			return nil
+		})
+		if err != nil {
+			t.Errorf("%s does not say why it refuses the other: %v\n%s", n.Name(), err, n.Log().Tail(10))
+		}
+	}
+	if stray.Ready(t.Context()) == nil {
+		t.Error("a node that is refused is ready")
+	}
+	if err := stray.Kill(); err != nil {
+		t.Fatal(err)
+	}
+
+	b := newBalancer(t, before.Nodes()[:3])
+	l := startLoad(t, nil, "--target", "ws://"+b.Addr().String(), "--users", pick(full, "600", "150"), "--rate", pick(full, "200", "60"),
+		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s", // the new cluster does not know callees who are still connected to the old one
+		"--mix", "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2,offline=3") // older nodes that all end tell some that run out just then twice
+	l.running()
+	l.phase("older cluster")
+	l.lasts(5 * time.Second)
+	l.phase("the older one ends")
+	next := after.Nodes()
+	b.nodes.Store(&next)
+	before.each(func(n *fleet.Node) error {
+		if !n.Running() {
+			return nil
+		}
+		_, err := n.Term(within(t, time.Minute))
+		return err
+	})
+	l.phase("newer cluster")
+	l.lasts(5 * time.Second)
+	l.flawless(l.stop())
+	after.quiet()
+}

@@ -1,0 +1,98 @@
+package repocheck
+
+import (
+	"go/ast"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
+
+// TestGoBlocks: the lines of each block of Go code in these pages stand in an example that runs, in the same order.
+func TestGoBlocks(t *testing.T) {
+	for page, example := range map[string]string{
+		"docs/go.md":      "internal/verify/e2e/manual_test.go",
+		"docs/recipes.md": "internal/verify/e2e/manual_recipes_test.go",
+		"docs/events.md":  "internal/verify/e2e/manual_events_test.go",
+	} {
+		blocks := goBlock.FindAllStringSubmatch(read(t, page), -1)
+		if len(blocks) == 0 {
+			t.Errorf("%s has no Go code", page)
+		}
+		for _, block := range blocks {
+			rest := read(t, example)
+			for line := range strings.Lines(block[1]) {
+				var found bool
+				if _, rest, found = strings.Cut(rest, strings.TrimSpace(line)); !found {
+					t.Errorf("%s lacks this line of %s: %s", example, page, line)
+					break
+				}
+			}
+		}
+	}
+}
+
+// TestBalancerConfigurations: the manual shows the files that the tests of real nodes use.
+func TestBalancerConfigurations(t *testing.T) {
+	for _, file := range []string{"deploy/nginx/nginx.conf", "deploy/haproxy/haproxy.cfg"} {
+		if !strings.Contains(read(t, "docs/load-balancers.md"), "\n"+read(t, file)+"```") {
+			t.Errorf("docs/load-balancers.md does not show %s as it is", file)
+		}
+	}
+}
+
+// TestReceivers: the manual shows the programs that `make receivers-test` runs.
+func TestReceivers(t *testing.T) {
+	for _, file := range []string{"express.mjs", "fastify.mjs", "receiver.py"} {
+		if !strings.Contains(read(t, "docs/receivers.md"), "\n"+read(t, "examples/receivers/"+file)+"```") {
+			t.Errorf("docs/receivers.md does not show examples/receivers/%s as it is", file)
+		}
+	}
+}
+
+var (
+	namedPath = regexp.MustCompile("(?m)(?:^|[ `])(?:\\./)?((?:actors|client|cluster|cmd|deploy|docs|events|examples|gateway|internal|invitation|" +
+		`js|loadtest|messages|scripts|tools)/[\w/.-]*\w)`)
+	madeByReader = regexp.MustCompile(`/(mine|secrets)\b`)
+)
+
+// TestNamedPaths: the files and folders that documents name in text and commands exist.
+func TestNamedPaths(t *testing.T) {
+	for _, name := range documents(t) {
+		if filepath.Base(name) == "upgrading.md" { // names removed packages
+			continue
+		}
+		for _, m := range namedPath.FindAllStringSubmatch(read(t, name), -1) {
+			if _, err := os.Stat(m[1]); err != nil && !madeByReader.MatchString(m[1]) {
+				t.Errorf("%s names %s, which does not exist", name, m[1])
+			}
+		}
+	}
+}
+
+var (
+	quotedMessage = regexp.MustCompile("`([a-z]+(?:,? [a-z]+)+)`")
+	notOurMessage = regexp.MustCompile(`^(make|kubectl|ringctl|systemctl|old,|new,) |^address already in use$`)
+)
+
+// TestQuotedMessages: the log lines and errors that operators are to search for are in the code.
+func TestQuotedMessages(t *testing.T) {
+	var literals strings.Builder
+	for _, f := range repository(t) {
+		for n := range ast.Preorder(f.ast) {
+			if l, ok := n.(*ast.BasicLit); ok && !f.test {
+				literals.WriteString(l.Value)
+			}
+		}
+	}
+	for _, name := range []string{"docs/cluster.md", "docs/operations.md"} {
+		for _, m := range quotedMessage.FindAllStringSubmatch(read(t, name), -1) {
+			if !notOurMessage.MatchString(m[1]) && !strings.Contains(literals.String(), m[1]) {
+				t.Errorf("%s quotes %q, which no message contains", name, m[1])
+			}
+		}
+	}
+}

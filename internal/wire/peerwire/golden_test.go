@@ -1,0 +1,217 @@
+package peerwire_test
+
+import (
+	"errors"
+	"flag"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
+)
+
+var writeGolden = flag.Bool("write-golden", false, "write the golden files of samples that have none")
+
+var goldenDir = filepath.Join("..", "..", "..", "messages", "testdata", "peer")
+
+// golden returns what a node wrote once. If there is no such file, write makes it.
+func golden(t testing.TB, name string, write func() ([]byte, error)) []byte {
+	t.Helper()
+	file := filepath.Join(goldenDir, name+".binpb")
+	data, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) && *writeGolden {
+		if data, err = write(); err == nil {
+			err = os.WriteFile(file, data, 0o644)
+		}
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		t.Fatalf("%v: for a new sample, go test ./internal/wire/peerwire -run Golden -write-golden", err)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+func (s sample) golden(t testing.TB, name string) []byte {
+	t.Helper()
+	return golden(t, name, func() ([]byte, error) { return codecAt(now).Append(nil, s.kind, s.payload) })
+}
+
+func (s sample) proto() proto.Message {
+	switch s.kind {
+	case peerwire.KindHome:
+		return new(peerpb.HomeMessage)
+	case peerwire.KindEvents:
+		return new(peerpb.Events)
+	case peerwire.KindReplicas:
+		return new(peerpb.Replicas)
+	case peerwire.KindRequest:
+		return new(peerpb.NodeRequest)
+	default:
+		return new(peerpb.NodeResponse)
+	}
+}
+
+// TestGolden decodes what a node wrote once and encodes it again: nodes of two versions understand each other.
+func TestGolden(t *testing.T) {
+	for name, want := range samples {
+		data := want.golden(t, name)
+		got, err := codecAt(now).Decode(want.kind, data)
+		if err != nil || !reflect.DeepEqual(got, want.payload) {
+			t.Errorf("%s: decoded %+v, %v; want %+v", name, got, err, want.payload)
+		}
+		again, err := codecAt(now).Append(nil, want.kind, want.payload)
+		if err != nil {
+			t.Fatal(err)
+		}
+		checkSame(t, name, data, again, want.proto(), want.proto())
+		for i := range data {
+			data[i] = 'x' // the buffer is used again
+		}
+		if !reflect.DeepEqual(got, want.payload) {
+			t.Errorf("%s has changed to %+v", name, got)
+		}
+	}
+}
+
+func checkSame(t *testing.T, name string, data, again []byte, one, other proto.Message) {
+	t.Helper()
+	if err := errors.Join(proto.Unmarshal(data, one), proto.Unmarshal(again, other)); err != nil {
+		t.Fatal(err)
+	}
+	if !proto.Equal(one, other) || len(data) != len(again) {
+		t.Errorf("%s is encoded as\n%x; the golden file is\n%x", name, again, data)
+	}
+}
+
+var sampleOutcomes = []outcomes.Outcome{{
+	ID: sampleID, Side: invitation.Caller, Caller: "alice", CallerDevice: "phone", Callee: "bob", CalleeDevice: "tablet",
+	ChannelID: "房间-7", Group: "team", Outcome: invitation.Canceled, Local: invitation.LocalCanceled, Code: invitation.LocalExpire,
+	Reason: invitation.CallerLoggedOut, Sent: 1_763_884_800_000_001, Ended: 1_763_884_860_000_002,
+}, {ID: otherID, Side: invitation.Callee, Caller: "bob", Callee: "alice", Outcome: invitation.Refused, Ended: 1}}
+
+var repliedOutcomes = []outcomes.Outcome{
+	{ID: otherID, Side: invitation.Caller, Caller: "bob", Callee: "alice", Outcome: invitation.Canceled, Ended: 1, Replied: true},
+}
+
+// body is what a question or an answer between nodes consists of.
+type body struct {
+	message proto.Message // of payload
+	payload any
+	read    func(proto.Message) (any, error) // the inverse
+}
+
+func bodies() map[string]body {
+	return map[string]body{
+		"known": {peerwire.KnownMessage(known(), now), known(), func(m proto.Message) (any, error) {
+			return peerwire.KnownOf(m.(*peerpb.HomeLookResponse), now)
+		}},
+		"outcomes_replied": {peerwire.OutcomesMessage(repliedOutcomes), repliedOutcomes, func(m proto.Message) (any, error) {
+			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		}},
+		"outcomes": {peerwire.OutcomesMessage(sampleOutcomes), sampleOutcomes, func(m proto.Message) (any, error) {
+			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		}},
+		"take_events": {peerwire.TakeEventsRequest([]*events.Undelivered{sampleEvent}), []*events.Undelivered{sampleEvent}, func(m proto.Message) (any, error) {
+			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
+		}},
+	}
+}
+
+func (b *body) golden(t *testing.T, name string) (data []byte, m proto.Message) {
+	t.Helper()
+	data = golden(t, name, func() ([]byte, error) { return proto.Marshal(b.message) })
+	m = b.message.ProtoReflect().New().Interface()
+	if err := proto.Unmarshal(data, m); err != nil {
+		t.Fatal(err)
+	}
+	return data, m
+}
+
+// TestGoldenBodies is TestGolden for what nodes ask each other.
+func TestGoldenBodies(t *testing.T) {
+	for name, want := range bodies() {
+		_, m := want.golden(t, name)
+		if got, err := want.read(m); err != nil || !reflect.DeepEqual(got, want.payload) {
+			t.Errorf("%s: decoded %+v, %v; want %+v", name, got, err, want.payload)
+		}
+		if !proto.Equal(m, want.message) {
+			t.Errorf("%s is encoded as\n%v; the golden file has\n%v", name, want.message, m)
+		}
+	}
+}
+
+// TestGoldenIsComplete asks for a golden file that sets each field, and for a sample behind each file.
+func TestGoldenIsComplete(t *testing.T) {
+	seen, names := map[protoreflect.FullName]bool{}, map[string]bool{}
+	for name, s := range samples {
+		m := s.proto()
+		if err := proto.Unmarshal(s.golden(t, name), m); err != nil {
+			t.Fatal(err)
+		}
+		mark(m.ProtoReflect(), seen)
+		names[name] = true
+	}
+	for name, b := range bodies() {
+		_, m := b.golden(t, name)
+		mark(m.ProtoReflect(), seen)
+		names[name] = true
+	}
+	for _, s := range samples {
+		unseen(t, s.proto().ProtoReflect().Descriptor(), seen)
+	}
+	for _, b := range bodies() {
+		unseen(t, b.message.ProtoReflect().Descriptor(), seen)
+	}
+	files, err := os.ReadDir(goldenDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		if !names[strings.TrimSuffix(file.Name(), ".binpb")] {
+			t.Errorf("%s has no sample", file.Name())
+		}
+	}
+}
+
+// mark notes each field that m or a message in it sets.
+func mark(m protoreflect.Message, seen map[protoreflect.FullName]bool) {
+	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		seen[field.FullName()] = true
+		switch {
+		case field.IsList() && field.Message() != nil:
+			for i := range value.List().Len() {
+				mark(value.List().Get(i).Message(), seen)
+			}
+		case field.Message() != nil:
+			mark(value.Message(), seen)
+		}
+		return true
+	})
+}
+
+// unseen reports the fields of a message, and of the messages in it, that no golden file sets.
+func unseen(t *testing.T, m protoreflect.MessageDescriptor, seen map[protoreflect.FullName]bool) {
+	t.Helper()
+	for i := range m.Fields().Len() {
+		field := m.Fields().Get(i)
+		if !seen[field.FullName()] {
+			t.Errorf("no golden file sets %s: add a sample that does, then go test ./internal/wire/peerwire -run Golden -write-golden", field.FullName())
+			seen[field.FullName()] = true
+		}
+		if field.Message() != nil {
+			unseen(t, field.Message(), seen)
+		}
+	}
+}

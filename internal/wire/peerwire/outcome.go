@@ -1,0 +1,72 @@
+package peerwire
+
+import (
+	"errors"
+
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
+)
+
+// OutcomesMessage returns the message that sends outcomes to another node, at most [outcomes.MaxPerMessage].
+func OutcomesMessage(list []outcomes.Outcome) *peerpb.Outcomes {
+	m := &peerpb.Outcomes{Outcomes: make([]*peerpb.RememberedOutcome, len(list))}
+	for i := range list {
+		m.Outcomes[i] = outcomeMessage(&list[i])
+	}
+	return m
+}
+
+func outcomeMessage(o *outcomes.Outcome) *peerpb.RememberedOutcome {
+	m := &peerpb.RememberedOutcome{
+		InvitationId: idBytes(o.ID), Side: peerpb.Side(o.Side), Caller: string(o.Caller), CallerDevice: string(o.CallerDevice),
+		Callee: string(o.Callee), CalleeDevice: string(o.CalleeDevice), ChannelId: o.ChannelID, Outcome: peerpb.Outcome(o.Outcome),
+		Local: peerpb.LocalState(o.Local), Code: uint32(o.Code), Reason: uint32(o.Reason), EndedUs: o.Ended, Group: o.Group,
+		Replied: o.Replied,
+	}
+	if o.Sent != 0 {
+		m.SentUs = new(o.Sent)
+	}
+	return m
+}
+
+// Outcomes decodes the result of [OutcomesMessage]. Outcomes that only a newer version can have written are skipped. The error
+// wraps [ErrMalformed].
+func Outcomes(m *peerpb.Outcomes) ([]outcomes.Outcome, error) {
+	if n := len(m.GetOutcomes()); n == 0 || n > outcomes.MaxPerMessage {
+		return nil, malformed("a list of %d outcomes", n)
+	}
+	list := make([]outcomes.Outcome, 0, len(m.GetOutcomes()))
+	for _, p := range m.GetOutcomes() {
+		o, err := outcome(p)
+		switch {
+		case errors.Is(err, ErrMalformed):
+			return nil, err
+		case err == nil:
+			list = append(list, o)
+		}
+	}
+	return list, nil
+}
+
+func outcome(p *peerpb.RememberedOutcome) (outcomes.Outcome, error) {
+	o := outcomes.Outcome{
+		Caller: invitation.User(p.GetCaller()), CallerDevice: invitation.Device(p.GetCallerDevice()),
+		Callee: invitation.User(p.GetCallee()), CalleeDevice: invitation.Device(p.GetCalleeDevice()),
+		ChannelID: p.GetChannelId(), Sent: p.GetSentUs(), Ended: p.GetEndedUs(), Group: p.GetGroup(),
+		Replied: p.GetReplied(),
+	}
+	var errs [5]error
+	o.ID, errs[0] = parseID(p.GetInvitationId())
+	o.Outcome, errs[1] = enum[invitation.Outcome](p.GetOutcome(), invitation.Outcomes, "outcome")
+	o.Local, errs[2] = enum[invitation.LocalState](p.GetLocal(), invitation.LocalStates, "local state")
+	o.Code, errs[3] = code[invitation.LocalError](p.GetCode(), "code")
+	o.Reason, errs[4] = code[invitation.Reason](p.GetReason(), "reason")
+	switch o.Side = invitation.Side(p.GetSide()); {
+	case o.Side != invitation.Caller && o.Side != invitation.Callee:
+		return o, malformed("an outcome of side %d", p.GetSide())
+	case !o.Caller.Valid() || !o.Callee.Valid():
+		return o, malformed("an outcome with an invalid user")
+	}
+	return o, errors.Join(errs[:]...)
+}
