@@ -75,17 +75,17 @@ platforms: ## Vet for 32-bit Windows; on x86 Linux also test the actors with 32 
 format: ## Format the Go code
 	scripts/tool golangci-lint fmt
 
-# The tools of js/, installed again when package-lock.json changes.
-js/node_modules/.package-lock.json: js/package-lock.json
-	cd js && npm ci
+# The tools of sdk/js/, installed again when package-lock.json changes.
+sdk/js/node_modules/.package-lock.json: sdk/js/package-lock.json
+	cd sdk/js && npm ci
 
 .PHONY: js
-js: js/node_modules/.package-lock.json ## Check, test and build the TypeScript client in js/, and print its size (needs Node.js 20)
-	cd js && npm run check && npm test && npm run build && npm run size && npm run page -- --check
+js: sdk/js/node_modules/.package-lock.json ## Check, test and build the TypeScript client in sdk/js/, and print its size (needs Node.js 20)
+	cd sdk/js && npm run check && npm test && npm run build && npm run size && npm run page -- --check
 
 .PHONY: js-node
-js-node: js/node_modules/.package-lock.json ## Test the TypeScript client against a real node: losses, restarts, devices, tokens
-	cd js && npm run test:node
+js-node: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client against a real node: losses, restarts, devices, tokens
+	cd sdk/js && npm run test:node
 
 # A virtual environment with the packages of the receiver in Python, and the tools that check it.
 VENV = $(CURDIR)/.cache/python
@@ -95,27 +95,27 @@ $(VENV)/installed: examples/receivers/requirements.txt
 	touch $@
 
 .PHONY: receivers-test
-receivers-test: js/node_modules/.package-lock.json $(VENV)/installed ## Test the manual's receivers of events against a real node (needs Python 3.11)
+receivers-test: sdk/js/node_modules/.package-lock.json $(VENV)/installed ## Test the manual's receivers of events against a real node (needs Python 3.11)
 	$(VENV)/bin/ruff check --no-cache examples/receivers
 	$(VENV)/bin/ruff format --no-cache --check examples/receivers
 	$(VENV)/bin/mypy --strict --cache-dir $(VENV)/mypy examples/receivers
-	cd js && PYTHON=$(VENV)/bin/python npm run test:receivers
+	cd sdk/js && PYTHON=$(VENV)/bin/python npm run test:receivers
 
 .PHONY: js-node22
-js-node22: js/node_modules/.package-lock.json ## Test the TypeScript client with the WebSocket of Node.js 22 (needs that version, or micromamba)
-	cd js && ../scripts/with-nodejs 22 npm run test:platform
+js-node22: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client with the WebSocket of Node.js 22 (needs that version, or micromamba)
+	cd sdk/js && ../../scripts/with-nodejs 22 npm run test:platform
 
 .PHONY: js-load
-js-load: js/node_modules/.package-lock.json ## Make 10,000 calls between 500 simulated tabs whose connections are cut (smaller: TABS=40 CALLS=400)
-	cd js && npm run test:load
+js-load: sdk/js/node_modules/.package-lock.json ## Make 10,000 calls between 500 simulated tabs whose connections are cut (smaller: TABS=40 CALLS=400)
+	cd sdk/js && npm run test:load
 
 .PHONY: js-package
-js-package: js/node_modules/.package-lock.json ## Install the TypeScript client as an application does, and bundle it
-	cd js && npm run package
+js-package: sdk/js/node_modules/.package-lock.json ## Install the TypeScript client as an application does, and bundle it
+	cd sdk/js && npm run package
 
 .PHONY: js-browser
-js-browser: js/node_modules/.package-lock.json ## Test the TypeScript client between two tabs of Chromium (a minute)
-	cd js && npm run build && npm run test:browser
+js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client between two tabs of Chromium (a minute)
+	cd sdk/js && npm run build && npm run test:browser
 
 .PHONY: generate
 generate: ## Generate the Go code of the messages and the test data of the TypeScript client
@@ -154,7 +154,7 @@ network-test: ## Test real nodes behind nginx and HAProxy in network namespaces 
 		-fleet.network -fleet.commit '$(COMMIT)' $(NETWORKFLAGS)
 
 .PHONY: compat
-compat: js/node_modules/.package-lock.json ## Check that programs, settings and clients of the commits 1337613 and 8a54bfb work with this one
+compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings and clients of the commits 1337613 and 8a54bfb work with this one
 	cd compat && go vet . && go test -count=1 .
 	go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 20m -run '$(COMPAT)' -fleet.size short
 	$(MAKE) --no-print-directory upgrade-test

@@ -153,14 +153,14 @@ func TestOlderLoadtestModes(t *testing.T) {
 }
 
 // TestOlderNpmPackage compares the npm package with the package of the promised commit, and runs each of the two
-// against the node of the other commit. It needs the tools that `make compat` installs in js/.
+// against the node of the other commit. It needs the tools that `make compat` installs in sdk/js/.
 func TestOlderNpmPackage(t *testing.T) {
 	requireSize(t)
 	source, err := fleet.Source(t.Context(), fleet.Promised)
 	if err != nil {
 		t.Fatal(err)
 	}
-	script, err := filepath.Abs("../../../js/scripts/compat.js")
+	script, err := filepath.Abs("../../../sdk/js/scripts/compat.js")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,12 +18,12 @@ func TestVectorsAreCurrent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := os.ReadFile(filepath.Join("..", "..", "..", "js", "testdata", "machines.json"))
+	got, err := os.ReadFile(filepath.Join("..", "..", "..", "sdk", "js", "testdata", "machines.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(got, want) {
-		t.Error("js/testdata/machines.json is not what the machines do; run `go generate ./internal/verify/vectors`")
+		t.Error("sdk/js/testdata/machines.json is not what the machines do; run `go generate ./internal/verify/vectors`")
 	}
 }
 
@@ -53,7 +53,7 @@ func TestEveryInput(t *testing.T) {
 				name = "update" // as the TypeScript client calls it
 			}
 			if !strings.Contains(inputs, `"do":"`+name+`"`) {
-				t.Errorf("no vector calls %s of %v: add it to sides.go, and to js/test/machine.test.ts", method.Name, machine)
+				t.Errorf("no vector calls %s of %v: add it to sides.go, and to sdk/js/test/machine.test.ts", method.Name, machine)
 			}
 		}
 	}

@@ -1,6 +1,6 @@
 // Package pages has the web pages of a node: one for operators on the admin address, and in development mode one with
 // phones that call each other. They are plain HTML, CSS and JavaScript, embedded in the binary, and load nothing from
-// other servers. phones/ringfleet.js is generated from js/.
+// other servers. phones/ringfleet.js is generated from sdk/js/.
 //
 // A page has no data of its own: its script fetches them from the node and inserts them as text. The headers forbid
 // frames, and scripts, styles and connections of other origins.

@@ -1,4 +1,4 @@
-// Phones that ring each other, with the client of js/ as an app uses it. Everything that users and the node say is put into
+// Phones that ring each other, with the client of sdk/js/ as an app uses it. Everything that users and the node say is put into
 // the page as text.
 import { Client } from "./ringfleet.js";
 

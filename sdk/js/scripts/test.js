@@ -24,7 +24,7 @@ try {
     if (!process.env.TEST_NODE) {
       folder = mkdtempSync(join(tmpdir(), "ringfleet-js-"));
       process.env.TEST_NODE = join(folder, "node");
-      run("go", "build", "-o", process.env.TEST_NODE, "../cmd/node");
+      run("go", "build", "-o", process.env.TEST_NODE, "../../cmd/node");
     }
   }
   run(process.execPath, ...options, ...names.map((name) => `build/test/${name}.test.js`));

@@ -8,7 +8,7 @@
  */
 
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -17,7 +17,7 @@ import ts from "typescript";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const [check, oldSource, node] = process.argv.slice(2);
-const oldRoot = join(oldSource, "js");
+const oldRoot = ["sdk/js", "js"].map((path) => join(oldSource, path)).find(existsSync);
 const folder = mkdtempSync(join(tmpdir(), "ringfleet-compat-"));
 
 const fail = (text) => {

@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
-const file = fileURLToPath(new URL("../../internal/web/pages/phones/ringfleet.js", import.meta.url));
+const file = fileURLToPath(new URL("../../../internal/web/pages/phones/ringfleet.js", import.meta.url));
 
 const { outputFiles } = await build({
   stdin: {
@@ -19,12 +19,12 @@ const { outputFiles } = await build({
   write: false,
   format: "esm",
   target: "es2022",
-  banner: { js: "// Code generated from js/src by `npm run page` in js/. DO NOT EDIT." },
+  banner: { js: "// Code generated from sdk/js/src by `npm run page` in sdk/js/. DO NOT EDIT." },
 });
 const [{ text }] = outputFiles;
 if (!process.argv.includes("--check")) {
   writeFileSync(file, text);
 } else if (readFileSync(file, "utf8") !== text) {
-  console.error("internal/web/pages/phones/ringfleet.js is not current: run `npm run page` in js/, and commit what it changes");
+  console.error("internal/web/pages/phones/ringfleet.js is not current: run `npm run page` in sdk/js/, and commit what it changes");
   process.exitCode = 1;
 }

@@ -16,8 +16,8 @@ import type { RtmClient } from "../src/rtm.js";
 import { TestNode } from "./node.js";
 import { logout, phone, until } from "./phone.js";
 
-const root = fileURLToPath(new URL("../../..", import.meta.url));
-const pages = ["docs/javascript.md", "docs/agora.md", "docs/recipes.md", "js/README.md", "README.md"];
+const root = fileURLToPath(new URL("../../../..", import.meta.url));
+const pages = ["docs/javascript.md", "docs/agora.md", "docs/recipes.md", "sdk/js/README.md", "README.md"];
 const text = (page: string) => readFileSync(join(root, page), "utf8");
 
 /** The code blocks of a page in one language. */
@@ -26,8 +26,8 @@ const blocks = (page: string, language: string) =>
     .filter(([, name]) => name === language)
     .map(([, , code]) => code!);
 
-/** A folder below js/, where imports find what js/ has installed. */
-const folder = join(root, "js/build/docs");
+/** A folder below sdk/js/, where imports find what sdk/js/ has installed. */
+const folder = join(root, "sdk/js/build/docs");
 let node: TestNode;
 before(async () => {
   mkdirSync(folder, { recursive: true });
@@ -144,7 +144,7 @@ test("the file of docs/agora.md stands in for agora-rtm-sdk, and an app keeps it
     export default client.createLocalInvitation("bob").state === AgoraRTM.LocalInvitationState.IDLE;`;
   const { outputFiles } = await build({
     stdin: { contents: app, resolveDir: folder },
-    alias: { "agora-rtm-sdk": file, "ringfleet/rtm": join(root, "js/src/rtm.ts") },
+    alias: { "agora-rtm-sdk": file, "ringfleet/rtm": join(root, "sdk/js/src/rtm.ts") },
     bundle: true,
     write: false,
     format: "esm",
@@ -199,9 +199,9 @@ test("the token of docs/javascript.md opens the node that it starts", async (t) 
 });
 
 test("the names in the documents exist", () => {
-  const sources = readdirSync(join(root, "js/src")).map((name) => `js/src/${name}`);
+  const sources = readdirSync(join(root, "sdk/js/src")).map((name) => `sdk/js/src/${name}`);
   const known = new Set(
-    [...sources, "client/crossing.go", "docs/codes.md", "docs/reference.md", "js/package.json"].flatMap((file) =>
+    [...sources, "client/crossing.go", "docs/codes.md", "docs/reference.md", "sdk/js/package.json"].flatMap((file) =>
       text(file).match(/[\w-]+/g)!,
     ),
   );

@@ -14,10 +14,10 @@ import Fastify from "fastify";
 import { freePort, TestNode } from "./node.js";
 import { logout, phone, until } from "./phone.js";
 
-const root = fileURLToPath(new URL("../../..", import.meta.url));
+const root = fileURLToPath(new URL("../../../..", import.meta.url));
 
-/** A folder below js/, where imports find what js/ has installed. */
-const folder = mkdtempSync(join(root, "js/build/receivers-"));
+/** A folder below sdk/js/, where imports find what sdk/js/ has installed. */
+const folder = mkdtempSync(join(root, "sdk/js/build/receivers-"));
 after(() => rmSync(folder, { recursive: true }));
 
 const secret = `whsec_${randomBytes(32).toString("base64")}`;
