@@ -241,7 +241,13 @@ formatters:
   enable:
     - gofumpt
     - gci
+    - golines
   settings:
+    golines:
+      max-len: 120
+      tab-len: 1
+      reformat-tags: false
+      chain-split-dots: false
     gci:
       custom-order: true
       sections:

@@ -15,8 +15,8 @@ type APIConfig struct {
 	Address string
 	// Listener, if set, is used instead of listening on Address. The node closes it.
 	Listener net.Listener
-	// TokensFile is a file with the tokens of callers, one on each line: name, scopes (read, call, admin), token or its hash.
-	// Without it no token is needed, and Address must be on loopback.
+	// TokensFile is a file with the tokens of callers, one on each line: name, scopes (read, call, admin), token or its
+	// hash. Without it no token is needed, and Address must be on loopback.
 	TokensFile string
 	// ClientTLS, if set, enables TLS at Address.
 	ClientTLS *TLS
@@ -49,8 +49,10 @@ func (c *APIConfig) check() error {
 		errs = append(errs, errors.New("ringfleet: API.Rate and API.MaxOutcomes: want 0 (the default) or more"))
 	}
 	if files := c.clientTLS(); files != nil {
-		if c.ClientTLS != nil && (c.CertFile != "" || c.KeyFile != "") && (c.ClientTLS.Cert != c.CertFile || c.ClientTLS.Key != c.KeyFile) {
-			errs = append(errs, errors.New("ringfleet: API.ClientTLS and API.CertFile, API.KeyFile are set differently: set only ClientTLS"))
+		if c.ClientTLS != nil && (c.CertFile != "" || c.KeyFile != "") &&
+			(c.ClientTLS.Cert != c.CertFile || c.ClientTLS.Key != c.KeyFile) {
+			errs = append(errs,
+				errors.New("ringfleet: API.ClientTLS and API.CertFile, API.KeyFile are set differently: set only ClientTLS"))
 		}
 		errs = append(errs, files.checkServer("API.ClientTLS"))
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 )
 
-// Link carries messages to the other members of a cluster. The default is a *link.Stream, over TCP. A *link.Memory connects
-// nodes of one process.
+// Link carries messages to the other members of a cluster. The default is a *link.Stream, over TCP. A *link.Memory
+// connects nodes of one process.
 type Link interface {
 	cluster.Link
 	// Start starts the link. It calls receive for each message of other members.
@@ -23,56 +23,58 @@ type Link interface {
 	Close()
 }
 
-// ClusterConfig makes a node a member of a cluster, in which a device may connect to any node. With the zero value the node
-// starts a cluster that only other nodes of this machine can join.
+// ClusterConfig makes a node a member of a cluster, in which a device may connect to any node. With the zero value the
+// node starts a cluster that only other nodes of this machine can join.
 type ClusterConfig struct {
 	// Name is that of the cluster. Nodes of a cluster with another name are refused. The default is "ringfleet".
 	Name string
-	// Namespace separates clusters with the same name, like a namespace of Kubernetes: nodes of another namespace are refused,
-	// if both have one. The default is none.
+	// Namespace separates clusters with the same name, like a namespace of Kubernetes: nodes of another namespace are
+	// refused, if both have one. The default is none.
 	Namespace string
 	// Join has the gossip addresses of other members: IP:port; name:port, where the name may resolve to several addresses;
 	// file:PATH, a file with one of these on each line. They are resolved again for each attempt.
 	Join []string
-	// GossipAddress is the IP:port that the gossip listens on, UDP and TCP; port 0 takes a free one. By gossip members find
-	// each other and detect failures. The default is "127.0.0.1:7946".
+	// GossipAddress is the IP:port that the gossip listens on, UDP and TCP; port 0 takes a free one. By gossip members
+	// find each other and detect failures. The default is "127.0.0.1:7946".
 	GossipAddress string
-	// GossipAdvertise is the IP:port at which other members reach GossipAddress. The default is GossipAddress or, if that is
-	// all interfaces, the address of this machine on the route to an address in Join, else a private one, else that of the
-	// default route.
+	// GossipAdvertise is the IP:port at which other members reach GossipAddress. The default is GossipAddress or, if that
+	// is all interfaces, the address of this machine on the route to an address in Join, else a private one, else that of
+	// the default route.
 	GossipAdvertise string
-	// GossipKeys encrypt the gossip: 16, 24 or 32 bytes each. The first one encrypts, all of them decrypt. The default is none. See
-	// [Node.SetGossipKeys].
+	// GossipKeys encrypt the gossip: 16, 24 or 32 bytes each. The first one encrypts, all of them decrypt. The default is
+	// none. See [Node.SetGossipKeys].
 	GossipKeys [][]byte
 	// Gossip has further settings of the gossip, for tests.
 	Gossip GossipConfig
-	// PeerAddress is the host:port that the node listens on for messages of other members; port 0 takes a free one. The default
-	// is "127.0.0.1:7947".
+	// PeerAddress is the host:port that the node listens on for messages of other members; port 0 takes a free one. The
+	// default is "127.0.0.1:7947".
 	PeerAddress string
-	// PeerAdvertise is the host:port at which other members reach PeerAddress. The default is PeerAddress or, if that has no
-	// host, the host of GossipAdvertise.
+	// PeerAdvertise is the host:port at which other members reach PeerAddress. The default is PeerAddress or, if that has
+	// no host, the host of GossipAdvertise.
 	PeerAdvertise string
-	// TLS encrypts the messages between members, and authenticates members by their certificates. The default is none: any node
-	// that reaches the gossip and the peer address can join.
+	// TLS encrypts the messages between members, and authenticates members by their certificates. The default is none: any
+	// node that reaches the gossip and the peer address can join.
 	TLS *TLS
 	// Deprecated: use TLS.
 	PeerTLS *link.TLS
-	// ClientAdvertise is the address for clients in /status. The default is that of Config.ClientAddress, with the port that was bound.
+	// ClientAdvertise is the address for clients in /status. The default is that of Config.ClientAddress, with the port
+	// that was bound.
 	ClientAdvertise string
-	// JoinTimeout is how long the node waits for an answer from the addresses in Join. After that it serves alone, and joins
-	// them as soon as they answer. It waits at most 10 s if Join leads only to the node itself. If another node has
+	// JoinTimeout is how long the node waits for an answer from the addresses in Join. After that it serves alone, and
+	// joins them as soon as they answer. It waits at most 10 s if Join leads only to the node itself. If another node has
 	// the same name, the node waits as long for that one to end, but at most a minute. The default is 5 s.
 	JoinTimeout time.Duration
-	// NoBalance disables balancing. By default a node with more than its share of connections moves idle devices to other nodes.
+	// NoBalance disables balancing. By default a node with more than its share of connections moves idle devices to other
+	// nodes.
 	NoBalance bool
 	// Build is the version that /status shows for this node.
 	Build string
 
-	// Link carries the messages between members. The node starts it, and closes it in Shutdown. The default is a link over TCP,
-	// at PeerAddress.
+	// Link carries the messages between members. The node starts it, and closes it in Shutdown. The default is a link over
+	// TCP, at PeerAddress.
 	Link Link
-	// Members are the names of all members, including Config.Name, for a cluster whose members never change. If one of them is
-	// lost, so are its invitations. It needs a Link. The default is none: members find each other by gossip.
+	// Members are the names of all members, including Config.Name, for a cluster whose members never change. If one of
+	// them is lost, so are its invitations. It needs a Link. The default is none: members find each other by gossip.
 	Members []string
 }
 
@@ -150,7 +152,8 @@ func (c *ClusterConfig) check(name string) error {
 		return errors.Join(errs...)
 	}
 	if c.Link == nil {
-		errs = append(errs, errors.New("ringfleet: Cluster.Link: want one, as of link.NewNetwork, where Cluster.Members are given"))
+		errs = append(errs,
+			errors.New("ringfleet: Cluster.Link: want one, as of link.NewNetwork, where Cluster.Members are given"))
 	}
 	if !slices.Contains(c.Members, name) {
 		errs = append(errs, fmt.Errorf("ringfleet: Cluster.Members: this node's name %q is not among them", name))
@@ -164,8 +167,8 @@ func (c ClusterConfig) peers(name string, boot uint64) *peers.Cluster {
 	return &peers.Cluster{
 		Gossip: membership.Config{
 			Cluster: c.Name, Namespace: c.Namespace, Name: name, Boot: boot, Bind: c.GossipAddress, Advertise: c.GossipAdvertise,
-			Peer: c.PeerAdvertise, Gateway: c.ClientAdvertise, Build: c.Build, Seeds: c.Join, Keys: c.GossipKeys, Timing: c.Gossip.Timing,
-			Network: c.Gossip.Network,
+			Peer: c.PeerAdvertise, Gateway: c.ClientAdvertise, Build: c.Build, Seeds: c.Join, Keys: c.GossipKeys,
+			Timing: c.Gossip.Timing, Network: c.Gossip.Network,
 		},
 		Members: c.Members, Link: c.Link, JoinTimeout: c.JoinTimeout,
 		Stream: link.StreamConfig{Cluster: c.Name, Node: name, Boot: boot, Listen: c.PeerAddress, TLS: c.PeerTLS},

@@ -29,30 +29,31 @@ type Config struct {
 	// Required. If it has a method Ready() error, [Node.Ready] calls it.
 	Authenticator auth.Authenticator
 	// MayInvite decides whether caller may invite callee. It is called for each invitation and presence query, by several
-	// goroutines at once, and may block until ctx is done. To refuse, return false, or an [*invitation.Refusal] with a reason
-	// for the caller. For any other error the caller receives UNAVAILABLE. By default every user may invite every
+	// goroutines at once, and may block until ctx is done. To refuse, return false, or an [*invitation.Refusal] with a
+	// reason for the caller. For any other error the caller receives UNAVAILABLE. By default every user may invite every
 	// other one.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
-	// MultiDevice allows a user several devices: all of them ring, and the first one to accept has the call. By default a new
-	// login ends that of the user's other device.
+	// MultiDevice allows a user several devices: all of them ring, and the first one to accept has the call. By default a
+	// new login ends that of the user's other device.
 	MultiDevice bool
 	// Timers are the defaults for invitations. A zero timer is that of [invitation.DefaultTimers].
 	Timers invitation.Timers
-	// OnOutcome, if set, is called on the caller's node when an invitation ends, by several goroutines at once. It must not block,
-	// as other invitations wait for it. If that node is lost, the call may be missing or come again on another node: use Events
-	// for records.
+	// OnOutcome, if set, is called on the caller's node when an invitation ends, by several goroutines at once. It must
+	// not block, as other invitations wait for it. If that node is lost, the call may be missing or come again on another
+	// node: use Events for records.
 	OnOutcome func(Outcome)
 
-	// ClientAddress is the host:port that the node listens on for devices, like "127.0.0.1:8080". The default, "", is not to
-	// listen: mount [Node.Handler] on a server of the program.
+	// ClientAddress is the host:port that the node listens on for devices, like "127.0.0.1:8080". The default, "", is not
+	// to listen: mount [Node.Handler] on a server of the program.
 	ClientAddress string
 	// ClientTLS, if set, enables TLS at ClientAddress. The default is plain HTTP, for a proxy that ends TLS.
 	ClientTLS *TLS
 	// TrustedProxies are the addresses of proxies in front of the node. The client's address is read from their header
-	// X-Forwarded-For. Without this setting all clients behind a proxy share its address, and so the limits for an address.
+	// X-Forwarded-For. Without this setting all clients behind a proxy share its address, and so the limits for an
+	// address.
 	TrustedProxies []netip.Prefix
-	// Origins are the origins of web pages that may connect, like "https://app.example.com" or "https://*.example.com"; "*"
-	// allows all. Pages of the node's own host, and programs other than browsers, need no entry.
+	// Origins are the origins of web pages that may connect, like "https://app.example.com" or "https://*.example.com";
+	// "*" allows all. Pages of the node's own host, and programs other than browsers, need no entry.
 	Origins []string
 	// DemoPage serves a page with phones that call each other at / of [Node.Handler]. It needs [auth.Development], as its
 	// phones have no tokens.
@@ -62,12 +63,12 @@ type Config struct {
 	Cluster *ClusterConfig
 	// API enables the API for back ends and operators. nil: there is none.
 	API *APIConfig
-	// Events sends your back end an event for each step of an invitation. The default is to send none. All nodes of a cluster
-	// need the same settings.
+	// Events sends your back end an event for each step of an invitation. The default is to send none. All nodes of a
+	// cluster need the same settings.
 	Events events.Config
 
-	// AdminAddress is the host:port that the node listens on for health, metrics and status. The default, "", is not to listen:
-	// mount [Node.AdminHandler].
+	// AdminAddress is the host:port that the node listens on for health, metrics and status. The default, "", is not to
+	// listen: mount [Node.AdminHandler].
 	AdminAddress string
 	// AdminTokenFile is a file with the tokens for the admin address, which all paths but /healthz and /readyz need;
 	// docs/security.md has its format. The node reads it again after a change. The default, "", is no tokens: anybody who
@@ -77,12 +78,12 @@ type Config struct {
 	AdminOpenMetrics bool
 	// AdminNoPage disables the operators' page at / of the admin address.
 	AdminNoPage bool
-	// Logger receives records for operators. Repeated warnings and errors are sampled; "repeated" counts the dropped ones. User
-	// ids are logged at level debug only, except in the record of each API request; content is never logged. The default
-	// discards.
+	// Logger receives records for operators. Repeated warnings and errors are sampled; "repeated" counts the dropped ones.
+	// User ids are logged at level debug only, except in the record of each API request; content is never logged. The
+	// default discards.
 	Logger *slog.Logger
-	// Metrics, if set, is a further registry for the node's metrics, until Shutdown. For several nodes of one process wrap it:
-	// prometheus.WrapRegistererWith(prometheus.Labels{"node": "a"}, registerer).
+	// Metrics, if set, is a further registry for the node's metrics, until Shutdown. For several nodes of one process wrap
+	// it: prometheus.WrapRegistererWith(prometheus.Labels{"node": "a"}, registerer).
 	Metrics prometheus.Registerer
 	// Trace exports traces of some invitations. The default is none.
 	Trace TraceConfig
@@ -92,29 +93,30 @@ type Config struct {
 	//
 	// The command ringfleet has stricter defaults: a LoginRatePerUser of 2, and a DrainTime of 3 s.
 	Gateway gateway.Config
-	// Session has the limits of devices and invitations; those of logins and queries are in Gateway. Its Policy and Timers are the
-	// same settings as MultiDevice and Timers.
+	// Session has the limits of devices and invitations; those of logins and queries are in Gateway. Its Policy and Timers
+	// are the same settings as MultiDevice and Timers.
 	Session session.Config
-	// MaxSessions and MaxInvitations bound the connected devices and the live invitations of the node. Over them requests are
-	// answered with UNAVAILABLE. The default of each is 8,388,608.
+	// MaxSessions and MaxInvitations bound the connected devices and the live invitations of the node. Over them requests
+	// are answered with UNAVAILABLE. The default of each is 8,388,608.
 	MaxSessions    int
 	MaxInvitations int
 	// MaxOutcomes bounds the outcomes that the node stores for missed calls and for the API, each for Timers.Linger at
 	// most. Over it the oldest are removed. The default is 100,000. If it is negative, the node stores none, and clients
 	// cannot query missed calls; that is not allowed with an API. All nodes of a cluster need the same setting.
 	MaxOutcomes int
-	// WallClock returns the time for clients and for the timestamps of logins and events. No deadline depends on it. The default is time.Now.
+	// WallClock returns the time for clients and for the timestamps of logins and events. No deadline depends on it. The
+	// default is time.Now.
 	WallClock func() time.Time
 }
 
-// TraceConfig exports OpenTelemetry traces of some invitations. Each node that is involved in an invitation exports its own
-// spans; docs/operations.md shows a trace.
+// TraceConfig exports OpenTelemetry traces of some invitations. Each node that is involved in an invitation exports its
+// own spans; docs/operations.md shows a trace.
 type TraceConfig struct {
-	// Exporter exports the spans, like those of go.opentelemetry.io/otel/exporters/otlp. The node shuts it down. The default is
-	// none: there are no traces.
+	// Exporter exports the spans, like those of go.opentelemetry.io/otel/exporters/otlp. The node shuts it down. The
+	// default is none: there are no traces.
 	Exporter sdk.SpanExporter
-	// Ratio is the share of invitations to trace: more than 0, at most 1. All nodes of a cluster need the same, so that they
-	// trace the same invitations. The default is 0.01.
+	// Ratio is the share of invitations to trace: more than 0, at most 1. All nodes of a cluster need the same, so that
+	// they trace the same invitations. The default is 0.01.
 	Ratio float64
 }
 
@@ -167,7 +169,8 @@ func (c Config) Check() error {
 			errs = append(errs, fmt.Errorf("ringfleet: "+format, args...))
 		}
 	}
-	want(invitation.Device(c.Name).Valid(), "Name %q: want 1 to %d bytes of the characters of a user id", c.Name, invitation.MaxDevice)
+	want(invitation.Device(c.Name).Valid(), "Name %q: want 1 to %d bytes of the characters of a user id", c.Name,
+		invitation.MaxDevice)
 	for _, t := range []struct {
 		name  string
 		value time.Duration
@@ -210,7 +213,8 @@ func (c Config) Check() error {
 	return errors.Join(errs...)
 }
 
-// CheckAdminTokens reads the file of admin tokens, if there is one, and returns its error. [Config.Check] does not read it.
+// CheckAdminTokens reads the file of admin tokens, if there is one, and returns its error. [Config.Check] does not read
+// it.
 func (c Config) CheckAdminTokens() error {
 	if c.AdminTokenFile == "" {
 		return nil

@@ -14,7 +14,8 @@ var (
 	ErrStopping = node.ErrStopping
 	// ErrJoining: the node is joining its cluster. The error that wraps it says what it waits for.
 	ErrJoining = peers.ErrJoining
-	// ErrCutOff: the node sees less than half of its cluster. It serves again when it sees more, or after [Node.AcceptMembers].
+	// ErrCutOff: the node sees less than half of its cluster. It serves again when it sees more, or after
+	// [Node.AcceptMembers].
 	ErrCutOff = peers.ErrCutOff
 	// ErrDrained: the node was drained. Restart it to serve again.
 	ErrDrained = node.ErrDrained
@@ -28,8 +29,8 @@ var (
 	ErrLastNode = node.ErrLastNode
 )
 
-// ErrStatusUnknown is returned by [Node.InvitationStatus] if the node that has the invitation is unreachable, or has just taken over
-// from a lost node, and if 1,024 calls are pending. Retry.
+// ErrStatusUnknown is returned by [Node.InvitationStatus] if the node that has the invitation is unreachable, or has
+// just taken over from a lost node, and if 1,024 calls are pending. Retry.
 var ErrStatusUnknown = apiserver.ErrStatusUnknown
 
 // Other names of the same errors.

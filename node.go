@@ -38,21 +38,21 @@ func Start(config Config) (*Node, error) {
 	return &Node{config, running}, nil
 }
 
-// Shutdown stops the node. It refuses new connections, moves the node's shards to the other members of its cluster, has every
-// device reconnect to another node, waits until callers have done so, and leaves the cluster. Calls go on, as devices report
-// them to the next node. When ctx is done it skips the remaining waits and returns an error. Further calls return the same
-// error.
+// Shutdown stops the node. It refuses new connections, moves the node's shards to the other members of its cluster, has
+// every device reconnect to another node, waits until callers have done so, and leaves the cluster. Calls go on, as
+// devices report them to the next node. When ctx is done it skips the remaining waits and returns an error. Further
+// calls return the same error.
 func (n *Node) Shutdown(ctx context.Context) error { return n.node.Shutdown(ctx) }
 
 // Name returns the node's name.
 func (n *Node) Name() string { return n.config.Name }
 
-// Ready returns nil while the node serves, else the reason why it does not. If the authenticator has a method Ready() error, as
-// auth.JWT has, that must return nil as well.
+// Ready returns nil while the node serves, else the reason why it does not. If the authenticator has a method Ready()
+// error, as auth.JWT has, that must return nil as well.
 func (n *Node) Ready() error { return n.node.Ready() }
 
-// WaitReady waits until the node serves; see [Node.Ready]. If ctx is done before, the error has the reason why the node does
-// not serve. If the node can never serve, WaitReady returns at once.
+// WaitReady waits until the node serves; see [Node.Ready]. If ctx is done before, the error has the reason why the node
+// does not serve. If the node can never serve, WaitReady returns at once.
 func (n *Node) WaitReady(ctx context.Context) error {
 	ticker := time.NewTicker(readyInterval)
 	defer ticker.Stop()
@@ -76,8 +76,8 @@ func (n *Node) WaitReady(ctx context.Context) error {
 // readyInterval is how often [Node.WaitReady] calls Ready.
 const readyInterval = 20 * time.Millisecond
 
-// Done is closed when the node cannot go on, so that the program should shut it down, and when Shutdown begins. [Node.Err]
-// returns the reason.
+// Done is closed when the node cannot go on, so that the program should shut it down, and when Shutdown begins.
+// [Node.Err] returns the reason.
 func (n *Node) Done() <-chan struct{} { return n.node.Done() }
 
 // Err returns nil until Done is closed; then the reason why the node cannot go on, or [ErrStopping].
@@ -93,8 +93,8 @@ func (n *Node) Failed() <-chan struct{} { return n.node.Failed() }
 // Deprecated: use Err.
 func (n *Node) Failure() error { return n.node.Failure() }
 
-// Reload reads the files of tokens and certificates at once, instead of soon after a change, and returns their errors. For a
-// file with an error the previous content stays in use.
+// Reload reads the files of tokens and certificates at once, instead of soon after a change, and returns their errors.
+// For a file with an error the previous content stays in use.
 func (n *Node) Reload() error { return n.node.Reload() }
 
 // Handler returns the handler for devices: WebSockets at /v1/connect; /readyz; with Config.Events.Links, signed links
@@ -105,8 +105,8 @@ func (n *Node) Handler() http.Handler { return n.node.Handler() }
 // [Config.AdminTokenFile].
 func (n *Node) AdminHandler() http.Handler { return n.node.AdminHandler() }
 
-// APIHandler returns the handler of the API: gRPC, gRPC-Web, and HTTP with JSON. Without Config.API it answers 404. gRPC needs
-// a server with HTTP/2.
+// APIHandler returns the handler of the API: gRPC, gRPC-Web, and HTTP with JSON. Without Config.API it answers 404.
+// gRPC needs a server with HTTP/2.
 func (n *Node) APIHandler() http.Handler { return n.node.APIHandler() }
 
 // ClientAddress returns the address the node listens on for devices, nil if it does not.
@@ -136,8 +136,8 @@ func (n *Node) Registry() prometheus.Gatherer { return n.node.Metrics() }
 //
 //	alice, err := client.Dial(ctx, node, client.Options{User: "alice"})
 //
-// returns a client without a socket and without serialization. The user is not authenticated. Limits and Config.MayInvite apply
-// as to any device.
+// returns a client without a socket and without serialization. The user is not authenticated. Limits and
+// Config.MayInvite apply as to any device.
 //
 // The client's callbacks run on goroutines of the client; its protocol runs on the workers of the
 // node's actors.
@@ -145,9 +145,9 @@ func (n *Node) Dial(ctx context.Context, login invitation.Login, receiver client
 	return n.node.Dial(ctx, login, receiver)
 }
 
-// InvitationStatus returns whether an invitation still waits for an answer, so that a late push does not ring. Any node of the cluster
-// can answer. InvitationStatus retries until ctx is done, which should have a deadline. The error is [ErrStatusUnknown], joined with
-// that of ctx.
+// InvitationStatus returns whether an invitation still waits for an answer, so that a late push does not ring. Any node
+// of the cluster can answer. InvitationStatus retries until ctx is done, which should have a deadline. The error is
+// [ErrStatusUnknown], joined with that of ctx.
 func (n *Node) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
 	return n.node.InvitationStatus(ctx, id)
 }
@@ -167,19 +167,19 @@ func (n *Node) Sinks() []events.SinkStatus {
 	return nil
 }
 
-// EnableSink enables a sink of Config.Events, on this node, that was disabled because its receiver was gone. It reports whether
-// there is such a sink.
+// EnableSink enables a sink of Config.Events, on this node, that was disabled because its receiver was gone. It reports
+// whether there is such a sink.
 func (n *Node) EnableSink(name string) bool {
 	stream := n.node.Events()
 	return stream != nil && stream.Enable(name)
 }
 
-// Drain moves the node's shards and devices to other nodes. After that the node is not ready, and idle until Shutdown. The
-// error is [ErrNotClustered], [ErrLastNode], or that of ctx.
+// Drain moves the node's shards and devices to other nodes. After that the node is not ready, and idle until Shutdown.
+// The error is [ErrNotClustered], [ErrLastNode], or that of ctx.
 func (n *Node) Drain(ctx context.Context) error { return n.node.Drain(ctx) }
 
-// AcceptMembers makes the members that the node sees now the whole cluster, so that the node no longer needs the missing ones to serve.
-// It is for operators who know that those are gone for good.
+// AcceptMembers makes the members that the node sees now the whole cluster, so that the node no longer needs the
+// missing ones to serve. It is for operators who know that those are gone for good.
 func (n *Node) AcceptMembers() error { return n.node.Peers().AcceptMembers() }
 
 // Agree is [Node.AcceptMembers].
@@ -187,9 +187,9 @@ func (n *Node) AcceptMembers() error { return n.node.Peers().AcceptMembers() }
 // Deprecated: use AcceptMembers.
 func (n *Node) Agree() error { return n.AcceptMembers() }
 
-// SetGossipKeys replaces the keys of the gossip while the node runs: the first one encrypts, all of them decrypt. To change the
-// key of a cluster without an interruption, set (old, new) on all nodes, then (new, old), then (new). A gossip that was started
-// without keys cannot be encrypted this way.
+// SetGossipKeys replaces the keys of the gossip while the node runs: the first one encrypts, all of them decrypt. To
+// change the key of a cluster without an interruption, set (old, new) on all nodes, then (new, old), then (new). A
+// gossip that was started without keys cannot be encrypted this way.
 func (n *Node) SetGossipKeys(keys [][]byte) error {
 	g := n.node.Peers().Gossip()
 	if g == nil {

@@ -33,8 +33,8 @@ type PeriodStatus struct {
 	Outcomes map[string]int `json:"outcomes"` // of those that ended, by outcome
 }
 
-// FailureStatus is an invitation that ended as a failure for its caller. It names no user. While the outcome is stored, the API
-// and `ringctl get invitation` return more.
+// FailureStatus is an invitation that ended as a failure for its caller. It names no user. While the outcome is stored,
+// the API and `ringctl get invitation` return more.
 type FailureStatus struct {
 	Time       time.Time `json:"time"`
 	Invitation string    `json:"invitation"`

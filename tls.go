@@ -8,18 +8,20 @@ import (
 	"github.com/ringfleet/ringfleet/internal/files/certs"
 )
 
-// TLS has the files of a certificate. The node reads them again after a change, for new connections. If it fails to read them,
-// it logs the error and keeps the previous certificate.
+// TLS has the files of a certificate. The node reads them again after a change, for new connections. If it fails to
+// read them, it logs the error and keeps the previous certificate.
 type TLS struct {
 	// Cert and Key are PEM files: the certificate with the chain to its authority, and its key.
 	Cert, Key string
-	// MinVersion is the lowest version for clients, tls.VersionTLS12 or tls.VersionTLS13. The default, 0, is TLS 1.2. Between nodes it is
-	// always TLS 1.3.
+	// MinVersion is the lowest version for clients, tls.VersionTLS12 or tls.VersionTLS13. The default, 0, is TLS 1.2.
+	// Between nodes it is always TLS 1.3.
 	MinVersion uint16
 
-	// CA is a PEM file with the trusted authorities. It is only for [ClusterConfig].TLS, where nodes check each other's certificates.
+	// CA is a PEM file with the trusted authorities. It is only for [ClusterConfig].TLS, where nodes check each other's
+	// certificates.
 	CA string
-	// Name is the DNS name in the certificates of all nodes. It is only for [ClusterConfig].TLS. The default is "ringfleet-node".
+	// Name is the DNS name in the certificates of all nodes. It is only for [ClusterConfig].TLS. The default is
+	// "ringfleet-node".
 	Name string
 }
 

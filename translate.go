@@ -57,17 +57,20 @@ func (c Config) node() node.Config {
 	boot := uint64(c.WallClock().UnixNano())
 	out := node.Config{
 		Name: c.Name, Boot: boot, ClientAddress: c.ClientAddress, ClientCert: c.ClientTLS.files(), DemoPage: c.DemoPage,
-		Admin:   node.Admin{Address: c.AdminAddress, TokensFile: c.AdminTokenFile, OpenMetrics: c.AdminOpenMetrics, NoPage: c.AdminNoPage},
-		Gateway: c.Gateway, Session: c.Session, Events: c.Events, Trace: c.tracing(), Metrics: c.Metrics, MaxHomes: c.MaxSessions, MaxInvitations: c.MaxInvitations,
-		MaxOutcomes: c.MaxOutcomes, Logger: c.Logger, WallClock: c.WallClock,
-		Status: func(s node.State) any { return statusOf(c.Name, s) },
+		Admin: node.Admin{
+			Address: c.AdminAddress, TokensFile: c.AdminTokenFile, OpenMetrics: c.AdminOpenMetrics, NoPage: c.AdminNoPage,
+		},
+		Gateway: c.Gateway, Session: c.Session, Events: c.Events, Trace: c.tracing(), Metrics: c.Metrics,
+		MaxHomes: c.MaxSessions, MaxInvitations: c.MaxInvitations, MaxOutcomes: c.MaxOutcomes, Logger: c.Logger,
+		WallClock: c.WallClock, Status: func(s node.State) any { return statusOf(c.Name, s) },
 	}
 	if c.Cluster != nil {
 		out.Cluster, out.Balance = c.Cluster.peers(c.Name, boot), !c.Cluster.NoBalance
 	}
 	if a := c.API; a != nil {
 		out.API = &node.API{
-			Address: a.Address, Listener: a.Listener, TokensFile: a.TokensFile, Cert: a.clientTLS().files(), TLS: a.TLS, Rate: a.Rate,
+			Address: a.Address, Listener: a.Listener, TokensFile: a.TokensFile, Cert: a.clientTLS().files(), TLS: a.TLS,
+			Rate: a.Rate,
 		}
 	}
 	if c.OnOutcome != nil {
@@ -77,7 +80,10 @@ func (c Config) node() node.Config {
 }
 
 func (c Config) tracing() tracing.Config {
-	t := tracing.Config{Exporter: c.Trace.Exporter, Ratio: cmp.Or(c.Trace.Ratio, defaultTraceRatio), Node: c.Name, Logger: c.Logger, WallClock: c.WallClock}
+	t := tracing.Config{
+		Exporter: c.Trace.Exporter, Ratio: cmp.Or(c.Trace.Ratio, defaultTraceRatio), Node: c.Name, Logger: c.Logger,
+		WallClock: c.WallClock,
+	}
 	if c.Cluster != nil {
 		t.Build = c.Cluster.Build
 	}

@@ -1,6 +1,7 @@
 // Package api serves the API for back ends over a backend of the program's own.
 //
-// Deprecated: a node serves the API itself, see API in the Config of package ringfleet. The package stays for programs that use it.
+// Deprecated: a node serves the API itself, see API in the Config of package ringfleet. The package stays for programs
+// that use it.
 package api
 
 import (

@@ -45,7 +45,9 @@ func (i *instantNode) Say(up invitation.Up) error {
 	case up.Call.Request == invitation.Accept:
 		i.answer = invitation.Answer{RequestID: up.Call.RequestID, ID: up.Call.ID}
 		i.receiver.Receive(invitation.Down{Answer: &i.answer})
-		i.notify(1, invitation.Notice{ID: up.Call.ID, Side: invitation.Callee, Remote: invitation.RemoteAccepted, Settled: true})
+		i.notify(1, invitation.Notice{
+			ID: up.Call.ID, Side: invitation.Callee, Remote: invitation.RemoteAccepted, Settled: true,
+		})
 	}
 	return nil
 }
@@ -101,7 +103,9 @@ func callee(tb testing.TB) func() {
 				break
 			}
 		}
-		i.notify(0, invitation.Notice{ID: id, Side: invitation.Callee, Peer: "bob", Remote: invitation.RemoteInvitationReceived})
+		i.notify(0, invitation.Notice{
+			ID: id, Side: invitation.Callee, Peer: "bob", Remote: invitation.RemoteInvitationReceived,
+		})
 		<-ended
 	}
 }

@@ -16,8 +16,8 @@ type busy struct {
 }
 
 // SetBusy refuses new invitations to the user at once for a time, on all devices; 0 ends it. The callers get the reason
-// CALLEE_BUSY and the response, and this client gets the event RemoteInvitationTurnedAway. Invitations that ring already
-// go on ringing, and a back end can send important ones, which ring all the same.
+// CALLEE_BUSY and the response, and this client gets the event RemoteInvitationTurnedAway. Invitations that ring
+// already go on ringing, and a back end can send important ones, which ring all the same.
 //
 //	err := c.SetBusy(time.Hour, "in a meeting")
 //

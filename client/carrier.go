@@ -27,9 +27,9 @@ type Link interface {
 	Close() error
 }
 
-// Receiver is the client's end of a [Link]. Its methods do not block and are safe for concurrent use; a carrier may call
-// them within [Carrier.Dial] and [Link.Say]. They may call [Link.Say] and [Link.Close], so a carrier holds no lock that
-// these need while it calls them.
+// Receiver is the client's end of a [Link]. Its methods do not block and are safe for concurrent use; a carrier may
+// call them within [Carrier.Dial] and [Link.Say]. They may call [Link.Say] and [Link.Close], so a carrier holds no lock
+// that these need while it calls them.
 type Receiver interface {
 	// Receive handles a message of the node. Messages are in the order of the calls. The client does not change what
 	// down points to.

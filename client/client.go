@@ -48,7 +48,8 @@ var defaults = Options{}.withDefaults()
 
 // shared returns the options with defaults. Clients with default options share one value, to save memory.
 func (o Options) shared() *Options {
-	if o.Observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 && o.MaxBackoff == 0 {
+	if o.Observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 &&
+		o.MaxBackoff == 0 {
 		return &defaults
 	}
 	return new(o.withDefaults())
@@ -169,8 +170,10 @@ func (c *Client) writeLazy() *lazyState {
 
 // freeLazy frees the lazy state if it is all zero.
 func (c *Client) freeLazy() {
-	if r := c.readLazy(); r.cancelConnect == nil && r.failures == 0 && r.unwelcomed == 0 && r.gaveUpAt == 0 && r.forgetAt == 0 &&
-		r.unsentReports == nil && r.stale == nil && r.progress == nil && r.closed == nil && r.busy == nil && r.queries == 0 && r.silences == 0 &&
+	if r := c.readLazy(); r.cancelConnect == nil && r.failures == 0 && r.unwelcomed == 0 && r.gaveUpAt == 0 &&
+		r.forgetAt == 0 &&
+		r.unsentReports == nil && r.stale == nil && r.progress == nil && r.closed == nil && r.busy == nil && r.queries == 0 &&
+		r.silences == 0 &&
 		r.refusals == 0 && r.sleep == nil && r.kept == nil &&
 		r.fastRetryUntil == 0 && r.auditAt == 0 && r.channel == nil && r.joined == nil {
 		c.lazy = nil

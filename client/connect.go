@@ -12,7 +12,8 @@ import (
 
 // Bounds of one connection and of reconnecting.
 const (
-	maxUnsent       = 4_096                  // messages in the queue; more are dropped, as requests and reports are repeated
+	// messages in the queue; more are dropped, as requests and reports are repeated
+	maxUnsent       = 4_096
 	firstBackoff    = 250 * time.Millisecond // doubled with each failure
 	steadyAfter     = 10 * time.Second       // a connection that lasted this long resets the backoff
 	lateAttemptTime = time.Minute            // how long after it was abandoned an attempt may still reach the node
@@ -73,7 +74,9 @@ func (conn *connection) Receive(down invitation.Down) {
 	case down.Retell != nil:
 		c.receiveRetell(down.Retell)
 	case down.Ending != nil:
-		c.loseConnection(conn, &EndError{End: down.Ending.End, RetryAfter: down.Ending.RetryAfter, Refusal: down.Ending.Refusal})
+		c.loseConnection(conn, &EndError{
+			End: down.Ending.End, RetryAfter: down.Ending.RetryAfter, Refusal: down.Ending.Refusal,
+		})
 	}
 }
 
@@ -216,7 +219,8 @@ func (c *Client) connect(ctx context.Context, a *attempt) error {
 	return err
 }
 
-// awaitWelcome adopts the link, and waits until the Welcome has come, the connection has failed, or the attempt's ctx ends.
+// awaitWelcome adopts the link, and waits until the Welcome has come, the connection has failed, or the attempt's ctx
+// ends.
 func (conn *connection) awaitWelcome(ctx context.Context, link Link) {
 	c := conn.c
 	c.mu.Lock()
@@ -310,7 +314,8 @@ func (c *Client) loseConnection(conn *connection, err error) {
 	}
 	end, hasEnd := endOf(err)
 	switch {
-	case c.loggingOut && c.logoutSent && (!hasEnd || end.End.Reconnect()) && (c.hasConfirmedAccept() || c.hasUnsettledAccept()):
+	case c.loggingOut && c.logoutSent && (!hasEnd || end.End.Reconnect()) &&
+		(c.hasConfirmedAccept() || c.hasUnsettledAccept()):
 		c.logoutSent = false // reconnect first, to learn how a confirmed invitation ends, or to report an accepted one
 	case c.loggingOut && c.logoutSent:
 		c.endSession(invitation.EndLoggedOut)
@@ -419,8 +424,8 @@ func (c *Client) survivesRefusal(ctx context.Context, a *attempt, err error) boo
 	return false
 }
 
-// backoff returns the wait before the next attempt. A node that shuts down spreads its clients over a time: then it is a
-// random part of that. Otherwise it is the node's retry-after, if any, and a random part of a limit that doubles with
+// backoff returns the wait before the next attempt. A node that shuts down spreads its clients over a time: then it is
+// a random part of that. Otherwise it is the node's retry-after, if any, and a random part of a limit that doubles with
 // each failure.
 func (c *Client) backoff(end EndError) time.Duration {
 	c.mu.Lock()

@@ -13,9 +13,9 @@ import (
 const crossingTime = 2 * time.Second
 
 // JoinCrossing makes one accepted call of two when this user and another call each other at the same time. The call of
-// the user whose id sorts first goes on. The other user's client cancels its own call and accepts that one; there joined
-// is called once the call is accepted, and own has ended as canceled. On the first user's side the call is accepted like
-// any other. own is canceled with the reason ANSWERED_ELSEWHERE, so it is not a missed call.
+// the user whose id sorts first goes on. The other user's client cancels its own call and accepts that one; there
+// joined is called once the call is accepted, and own has ended as canceled. On the first user's side the call is
+// accepted like any other. own is canceled with the reason ANSWERED_ELSEWHERE, so it is not a missed call.
 //
 // If own belongs to a [GroupInvitation], the whole group's call is canceled in that way. If a callee has already taken
 // that call, or if the group is open, nothing is canceled, and the other user's call is shown like any other.

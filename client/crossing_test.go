@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestCrossingIsShown: a crossing call rings once if the client's own call cannot be canceled for it. A test in the root
-// package covers how two clients join their calls.
+// TestCrossingIsShown: a crossing call rings once if the client's own call cannot be canceled for it. A test in the
+// root package covers how two clients join their calls.
 func TestCrossingIsShown(t *testing.T) {
 	for what, answer := range map[string]invitation.Notice{
 		"its own was refused":          {Local: invitation.LocalRefusedByRemote, Verdict: true},
@@ -23,13 +23,16 @@ func TestCrossingIsShown(t *testing.T) {
 				f.client.user = "carol" // bob's calls go on, as "bob" sorts first
 				own := f.sendInvitation()
 				f.link().notice(invitation.Notice{
-					ID: invitation.NewID("bob", "desk", "k"), Side: invitation.Callee, Peer: "bob", Remote: invitation.RemoteInvitationReceived,
+					ID: invitation.NewID("bob", "desk", "k"), Side: invitation.Callee, Peer: "bob",
+					Remote: invitation.RemoteInvitationReceived,
 				})
 				cancel := f.wantRequest(invitation.Cancel)
 				if rings != 0 {
 					t.Fatal("it rings before the other call has ended")
 				}
-				f.link().answer(invitation.Answer{Request: cancel.Request, RequestID: cancel.RequestID, Error: invitation.AlreadyEnd})
+				f.link().answer(invitation.Answer{
+					Request: cancel.Request, RequestID: cancel.RequestID, Error: invitation.AlreadyEnd,
+				})
 				f.noticeLocal(own, answer)
 				time.Sleep(2 * crossingTime)
 				synctest.Wait()

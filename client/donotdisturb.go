@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// DoNotDisturbLink is a [Link] that can read and set its user's do-not-disturb. The links of a [WebSocket] and of a node
-// in the same program can.
+// DoNotDisturbLink is a [Link] that can read and set its user's do-not-disturb. The links of a [WebSocket] and of a
+// node in the same program can.
 type DoNotDisturbLink interface {
 	Link
 	// DoNotDisturb replaces the state with set, unless set is nil, and returns the state after that. It may block until

@@ -90,7 +90,8 @@ func refused(code string, r *invitation.Refusal, do string) string {
 	if row := r.Cause.Row(); row.Do != "" {
 		do = row.Do
 	}
-	refusal := invitation.Refusal{Cause: r.Cause, Message: strings.TrimPrefix(r.Text(), code+": ")} // nodes repeat the code in the text
+	// nodes repeat the code in the text
+	refusal := invitation.Refusal{Cause: r.Cause, Message: strings.TrimPrefix(r.Text(), code+": ")}
 	text := "ringfleet: " + code + ": " + refusal.Error()
 	if do != "" {
 		text += " (" + do + ")"

@@ -36,8 +36,8 @@ const (
 	SessionReconnecting // the connection was lost, with the cause in Err; the client reconnects
 	SessionEnded        // the session has ended, with the cause in Err; the client does not reconnect
 
-	// RemoteInvitationTurnedAway: an invitation was refused because the user is busy; see [Client.SetBusy]. It is the only event of that
-	// invitation.
+	// RemoteInvitationTurnedAway: an invitation was refused because the user is busy; see [Client.SetBusy]. It is the only
+	// event of that invitation.
 	RemoteInvitationTurnedAway
 
 	calleeOffline  // only for OnCalleeOffline's function
@@ -87,8 +87,8 @@ var (
 	}
 )
 
-// maxSessionEvents bounds the undelivered events of the session; of more, the oldest is dropped. hasRoom bounds those of
-// invitations.
+// maxSessionEvents bounds the undelivered events of the session; of more, the oldest is dropped. hasRoom bounds those
+// of invitations.
 const maxSessionEvents = 8
 
 // emit queues the event of a machine. A terminal one closes Done's channel.
@@ -169,7 +169,9 @@ func (c *Client) deliver() {
 }
 
 // handlers returns the functions and the channel that get ev.
-func (c *Client) handlers(ev Event) (on func(Event), onRemote func(*RemoteInvitation), onEvent func(Event), channel chan Event) {
+func (c *Client) handlers(
+	ev Event,
+) (on func(Event), onRemote func(*RemoteInvitation), onEvent func(Event), channel chan Event) {
 	switch {
 	case ev.Kind == calleeOffline:
 		return ev.Local.offlineHandler(), nil, nil, nil
@@ -197,7 +199,9 @@ func (c *Client) handlers(ev Event) (on func(Event), onRemote func(*RemoteInvita
 	return on, onRemote, c.onEvent, c.readLazy().channel
 }
 
-func (c *Client) fire(ev Event, on func(Event), onRemote func(*RemoteInvitation), onEvent func(Event), channel chan Event) {
+func (c *Client) fire(
+	ev Event, on func(Event), onRemote func(*RemoteInvitation), onEvent func(Event), channel chan Event,
+) {
 	if on != nil {
 		on(ev)
 	}

@@ -79,7 +79,9 @@ func TestCloseFromACallbackWhileTheChannelIsFull(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		f.client.Events() // not read
 		for i := range byte(40) {
-			f.link().notice(invitation.Notice{ID: invitation.ID{i + 1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived})
+			f.link().notice(invitation.Notice{
+				ID: invitation.ID{i + 1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived,
+			})
 		}
 		synctest.Wait()
 		_ = f.client.Close() // otherwise synctest reports a deadlock
@@ -87,7 +89,9 @@ func TestCloseFromACallbackWhileTheChannelIsFull(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		f.client.OnRemoteInvitation(func(*RemoteInvitation) { _ = f.client.Close() })
 		for i := range byte(2) {
-			f.link().notice(invitation.Notice{ID: invitation.ID{i + 1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived})
+			f.link().notice(invitation.Notice{
+				ID: invitation.ID{i + 1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived,
+			})
 		}
 		f.wantEvents(RemoteInvitationReceived)
 	})
@@ -137,7 +141,9 @@ func TestBoundOfUndeliveredEvents(t *testing.T) {
 		f.client.OnRemoteInvitation(func(*RemoteInvitation) { <-hold })
 		flood := func(from byte) {
 			for i := range byte(100) {
-				n := invitation.Notice{ID: invitation.ID{from, i}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived}
+				n := invitation.Notice{
+					ID: invitation.ID{from, i}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived,
+				}
 				f.link().notice(n)
 				n.Remote, n.Settled = invitation.RemoteCanceled, true
 				f.link().notice(n)
@@ -171,7 +177,9 @@ func TestSessionEventsAreBounded(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		hold := make(chan struct{})
 		f.client.OnRemoteInvitation(func(*RemoteInvitation) { <-hold })
-		f.link().notice(invitation.Notice{ID: invitation.ID{1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived})
+		f.link().notice(invitation.Notice{
+			ID: invitation.ID{1}, Side: invitation.Callee, Remote: invitation.RemoteInvitationReceived,
+		})
 		synctest.Wait()
 		f.events.session()
 		for range 50 {
@@ -220,7 +228,8 @@ func TestDoneAndWait(t *testing.T) {
 			f.Fatal(got)
 		}
 		f.noticeLocal(l, invitation.Notice{
-			Local: invitation.LocalFailure, Code: uint8(invitation.LocalRemoteOffline), Reason: invitation.CalleeOffline, Verdict: true,
+			Local: invitation.LocalFailure, Code: uint8(invitation.LocalRemoteOffline), Reason: invitation.CalleeOffline,
+			Verdict: true,
 		})
 		<-done
 		<-l.Done()

@@ -213,7 +213,8 @@ func ExampleRetryError() {
 	}
 	printAdvice(&client.RetryError{Code: invitation.LimitExceeded, After: 2 * time.Second})
 	printAdvice(invitation.LimitExceeded)
-	printAdvice(client.New(newFakeNode(), client.Options{User: "alice"}).NewLocalInvitation("bob").Send(context.Background()))
+	printAdvice(client.New(newFakeNode(),
+		client.Options{User: "alice"}).NewLocalInvitation("bob").Send(context.Background()))
 	// Output:
 	// too many calls, again in 2s
 	// too many calls

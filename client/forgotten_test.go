@@ -109,7 +109,9 @@ func TestRefusalIsSaidAgain(t *testing.T) {
 		f.wantEvents(RemoteInvitationRefused)
 		f.link().takeSent()
 		start := time.Now()
-		report := invitation.Word{Kind: invitation.WordDone, ID: id, Side: invitation.Callee, Remote: invitation.RemoteRefused}
+		report := invitation.Word{
+			Kind: invitation.WordDone, ID: id, Side: invitation.Callee, Remote: invitation.RemoteRefused,
+		}
 		for _, seconds := range []int{4, 12, 28, 60, 92} {
 			at := start.Add(time.Duration(seconds) * time.Second)
 			time.Sleep(time.Until(at) - 1)

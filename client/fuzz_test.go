@@ -117,7 +117,9 @@ func (x *fuzzRun) step() {
 }
 
 func (x *fuzzRun) sessionStep() {
-	ends := []invitation.End{invitation.EndShutdown, invitation.EndRemoteLogin, invitation.EndIdle, invitation.EndUnauthorized}
+	ends := []invitation.End{
+		invitation.EndShutdown, invitation.EndRemoteLogin, invitation.EndIdle, invitation.EndUnauthorized,
+	}
 	switch x.byte() % 8 {
 	case 0:
 		end, _ := pick(x, ends)

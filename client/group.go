@@ -11,12 +11,12 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// GroupInvitation is one call to several users: each is called by a [LocalInvitation] of its own. The first whose accept
-// this device confirms takes the call, and the others stop ringing: their invitations end as canceled, with reason
-// ANSWERED_ELSEWHERE. At most one accept counts. With [GroupInvitation.SetOpen] all callees may join.
+// GroupInvitation is one call to several users: each is called by a [LocalInvitation] of its own. The first whose
+// accept this device confirms takes the call, and the others stop ringing: their invitations end as canceled, with
+// reason ANSWERED_ELSEWHERE. At most one accept counts. With [GroupInvitation.SetOpen] all callees may join.
 //
-// Make one with [Client.NewGroupInvitation], one per call. All methods are safe for concurrent use, and may be called from
-// callbacks.
+// Make one with [Client.NewGroupInvitation], one per call. All methods are safe for concurrent use, and may be called
+// from callbacks.
 type GroupInvitation struct {
 	c       *Client
 	name    string
@@ -95,15 +95,16 @@ func (g *GroupInvitation) set(do func()) error {
 	return nil
 }
 
-// OnEvent sets the function that is called for each event of the callees' invitations that have no function of their own. Set
-// it before Send to miss none.
+// OnEvent sets the function that is called for each event of the callees' invitations that have no function of their
+// own. Set it before Send to miss none.
 func (g *GroupInvitation) OnEvent(f func(Event)) {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
 	g.on = f
 }
 
-// Invitations returns the callees' invitations, in the order in which they were added. The state of each is that of its callee.
+// Invitations returns the callees' invitations, in the order in which they were added. The state of each is that of its
+// callee.
 func (g *GroupInvitation) Invitations() []*LocalInvitation {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
@@ -143,8 +144,8 @@ func (g *GroupInvitation) Accepted() *LocalInvitation {
 }
 
 // Send calls all callees, and returns when the node has answered for each. If some are not called, the error joins a
-// [CalleeError] for each, and the others ring: to withdraw the call, Cancel it. The errors are those of [LocalInvitation.Send].
-// A group without a callee other than the caller is an INVALID_ARGUMENT.
+// [CalleeError] for each, and the others ring: to withdraw the call, Cancel it. The errors are those of
+// [LocalInvitation.Send]. A group without a callee other than the caller is an INVALID_ARGUMENT.
 //
 // The node counts it as one send towards the rate, and as one live invitation for each callee.
 func (g *GroupInvitation) Send(ctx context.Context) error {
@@ -268,8 +269,8 @@ func (g *GroupInvitation) Remove(ctx context.Context, callee invitation.User) er
 	return l.Cancel(ctx)
 }
 
-// Cancel withdraws the whole call, and returns when the node has answered. The error is ALREADY_END if a callee has taken it, or if it has
-// ended otherwise, and NOT_STARTED before Send.
+// Cancel withdraws the whole call, and returns when the node has answered. The error is ALREADY_END if a callee has
+// taken it, or if it has ended otherwise, and NOT_STARTED before Send.
 func (g *GroupInvitation) Cancel(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil {
 		return err

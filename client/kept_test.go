@@ -39,7 +39,9 @@ func TestLateListener(t *testing.T) {
 				synctest.Wait()
 				f.client.OnEvent(nil)
 				canceled := offerOf(2, time.Minute)
-				for _, n := range []invitation.Notice{offerOf(1, time.Minute), canceled, offerOf(3, time.Second), offerOf(1, time.Minute)} {
+				for _, n := range []invitation.Notice{
+					offerOf(1, time.Minute), canceled, offerOf(3, time.Second), offerOf(1, time.Minute),
+				} {
 					f.link().notice(n)
 				}
 				if sent := f.link().takeSent(); len(sent) > 0 {

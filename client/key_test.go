@@ -38,9 +38,12 @@ func TestKeyOfAnotherInvitation(t *testing.T) {
 		f.wantErr(l.SetKey("room-42"), nil)
 		result := make(chan error, 1)
 		go func() { result <- l.Send(f.Context()) }()
-		f.link().answer(invitation.Answer{RequestID: f.wantRequest(invitation.Send).RequestID, ID: invitation.ID{1}, Notice: &invitation.Notice{
-			ID: invitation.ID{1}, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalAcceptedByRemote, Response: "yes", Verdict: true,
-		}})
+		f.link().answer(invitation.Answer{
+			RequestID: f.wantRequest(invitation.Send).RequestID, ID: invitation.ID{1}, Notice: &invitation.Notice{
+				ID: invitation.ID{1}, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalAcceptedByRemote,
+				Response: "yes", Verdict: true,
+			},
+		})
 		f.wantErr(<-result, invitation.AlreadySent)
 		if l.State() != invitation.LocalIdle || l.Response() != "" {
 			f.Errorf("the invitation to carol is %v: %q", l.State(), l.Response())

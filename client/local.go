@@ -68,8 +68,9 @@ func (l *LocalInvitation) SetKey(key string) error {
 	return l.set(func() { l.key, l.keySet = key, true })
 }
 
-// SetImportant lets the invitation ring although the callee is busy; see [Client.SetBusy]. It is for back ends: a node accepts it from
-// clients in its own program only, and ignores it from others. After Send it gives ALREADY_SENT and changes nothing.
+// SetImportant lets the invitation ring although the callee is busy; see [Client.SetBusy]. It is for back ends: a node
+// accepts it from clients in its own program only, and ignores it from others. After Send it gives ALREADY_SENT and
+// changes nothing.
 func (l *LocalInvitation) SetImportant() error {
 	return l.set(func() { l.important = true })
 }
@@ -105,9 +106,9 @@ func (l *LocalInvitation) Response() string {
 	return l.machine.Response()
 }
 
-// CalleeOffline reports whether the callee has no connected device, by the node's last notice. It is known once Send has
-// returned, and changes while the invitation is SENT_TO_REMOTE: a device that connects in time is shown the invitation.
-// In other states it is false.
+// CalleeOffline reports whether the callee has no connected device, by the node's last notice. It is known once Send
+// has returned, and changes while the invitation is SENT_TO_REMOTE: a device that connects in time is shown the
+// invitation. In other states it is false.
 func (l *LocalInvitation) CalleeOffline() bool {
 	l.c.mu.Lock()
 	defer l.c.mu.Unlock()
@@ -184,7 +185,8 @@ func (l *LocalInvitation) newSend() invitation.Call {
 	return call
 }
 
-// updateCalleeOffline copies CalleeOffline from a notice that the machine has handled, and queues an event for a change.
+// updateCalleeOffline copies CalleeOffline from a notice that the machine has handled, and queues an event for a
+// change.
 func (l *LocalInvitation) updateCalleeOffline(n *invitation.Notice) {
 	state := l.machine.State()
 	offline := state == invitation.LocalSentToRemote && n.CalleeOffline

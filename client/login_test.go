@@ -24,7 +24,9 @@ func TestCloseEndsLoginAtOnce(t *testing.T) {
 			return nil, ctx.Err()
 		}),
 		"before the welcome": &scriptedNode{noWelcome: true},
-		"between attempts":   &scriptedNode{refuse: []error{&EndError{End: invitation.EndOverloaded, RetryAfter: time.Minute}}},
+		"between attempts": &scriptedNode{
+			refuse: []error{&EndError{End: invitation.EndOverloaded, RetryAfter: time.Minute}},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -38,7 +40,8 @@ func TestCloseEndsLoginAtOnce(t *testing.T) {
 	}
 }
 
-// The node may answer a login before or after the carrier's Dial returns. Login does not wait longer, and Dial is not canceled.
+// The node may answer a login before or after the carrier's Dial returns. Login does not wait longer, and Dial is not
+// canceled.
 func TestLoginEndsWithTheAnswer(t *testing.T) {
 	for want, answer := range map[error]invitation.Down{
 		nil:                        {Welcome: &invitation.Welcome{Stamp: 1}},

@@ -15,8 +15,8 @@ import (
 // the same program can.
 type MissedLink interface {
 	Link
-	// Missed returns the calls, the newest first. It may block until ctx is done, and is safe for concurrent use. The error is an
-	// [invitation.CallError], or wraps one; any other means that the connection was lost.
+	// Missed returns the calls, the newest first. It may block until ctx is done, and is safe for concurrent use. The
+	// error is an [invitation.CallError], or wraps one; any other means that the connection was lost.
 	Missed(ctx context.Context) ([]invitation.MissedCall, error)
 }
 
@@ -28,9 +28,9 @@ type UnansweredLink interface {
 	Unanswered(ctx context.Context) ([]invitation.MissedCall, error)
 }
 
-// MissedCalls returns the last calls to the user that have ended and that this device has not answered: no device has, another device of the
-// user has, or the user was busy. The newest is the first, and there are at most [invitation.MaxMissedCalls]. A call that this device was
-// shown is among them.
+// MissedCalls returns the last calls to the user that have ended and that this device has not answered: no device has,
+// another device of the user has, or the user was busy. The newest is the first, and there are at most
+// [invitation.MaxMissedCalls]. A call that this device was shown is among them.
 //
 //	for _, call := range missed {
 //		fmt.Println(call.Caller, "has called at", call.Ended, call.Reason)

@@ -35,13 +35,15 @@ type Violation uint8
 
 // The violations.
 const (
-	NoViolation         Violation = iota
-	OfferAfterEnd                 // an invitation that has ended is offered or rings again (P4)
-	OtherEnding                   // an invitation that has ended is reported with another end (P1)
-	BackwardState                 // a state that comes before the last one (P3)
-	UnshownEnding                 // the end of an invitation that this client was never shown (P4); excused after a restart of the program under the same device id
-	AcceptedUnconfirmed           // the caller's device gets "accepted", but has not confirmed (P1)
-	AcceptedUnasked               // the callee's device gets "accepted", but has not asked to accept (P1)
+	NoViolation   Violation = iota
+	OfferAfterEnd           // an invitation that has ended is offered or rings again (P4)
+	OtherEnding             // an invitation that has ended is reported with another end (P1)
+	BackwardState           // a state that comes before the last one (P3)
+	// the end of an invitation that this client was never shown (P4); excused after a restart of the program under the
+	// same device id
+	UnshownEnding
+	AcceptedUnconfirmed // the caller's device gets "accepted", but has not confirmed (P1)
+	AcceptedUnasked     // the callee's device gets "accepted", but has not asked to accept (P1)
 )
 
 // String returns the name of the violation.

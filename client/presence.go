@@ -19,7 +19,8 @@ type PresenceLink interface {
 	Presence(ctx context.Context, users []invitation.User) (map[invitation.User]invitation.Presence, error)
 }
 
-// Presence asks which of the users, at most [invitation.MaxPresenceUsers], are online: which have a device connected now.
+// Presence asks which of the users, at most [invitation.MaxPresenceUsers], are online: which have a device connected
+// now.
 //
 //	presence, err := c.Presence(ctx, "bob", "carol")
 //	if presence["bob"] == invitation.PresenceOnline { … }
@@ -29,10 +30,12 @@ type PresenceLink interface {
 // node did not answer are [invitation.PresenceUnknown]; an invitation may still reach them, as it may reach a user who
 // comes online while it waits.
 //
-// While the client has no connection Presence waits for the next one, until ctx is done. The error is INVALID_ARGUMENT for
-// no users, too many, or a malformed id; LIMIT_EXCEEDED for queries that come too often, and UNAVAILABLE for a node that
-// is too busy, both as a [RetryError]; [errors.ErrUnsupported] for a node that does not answer such queries.
-func (c *Client) Presence(ctx context.Context, users ...invitation.User) (map[invitation.User]invitation.Presence, error) {
+// While the client has no connection Presence waits for the next one, until ctx is done. The error is INVALID_ARGUMENT
+// for no users, too many, or a malformed id; LIMIT_EXCEEDED for queries that come too often, and UNAVAILABLE for a node
+// that is too busy, both as a [RetryError]; [errors.ErrUnsupported] for a node that does not answer such queries.
+func (c *Client) Presence(
+	ctx context.Context, users ...invitation.User,
+) (map[invitation.User]invitation.Presence, error) {
 	if !invitation.ValidPresenceQuery(users) {
 		return nil, fmt.Errorf("client: presence of %d users: want 1 to %d valid ids: %w",
 			len(users), invitation.MaxPresenceUsers, invitation.InvalidArgument)
@@ -47,10 +50,13 @@ func (c *Client) Presence(ctx context.Context, users ...invitation.User) (map[in
 }
 
 // Presence implements [PresenceLink].
-func (l *socket) Presence(ctx context.Context, users []invitation.User) (map[invitation.User]invitation.Presence, error) {
+func (l *socket) Presence(
+	ctx context.Context, users []invitation.User,
+) (map[invitation.User]invitation.Presence, error) {
 	limit := int(l.maxPresence.Load())
 	if len(users) > limit && limit > 0 {
-		return nil, fmt.Errorf("client: presence of %d users: the node accepts %d: %w", len(users), limit, invitation.InvalidArgument)
+		return nil, fmt.Errorf("client: presence of %d users: the node accepts %d: %w", len(users), limit,
+			invitation.InvalidArgument)
 	}
 	answer, err := l.query(ctx, limit > 0, func(id uint64) wire.ClientFrame {
 		return wire.ClientFrame{Presence: &wire.PresenceQuery{RequestID: id, Users: users}}

@@ -73,7 +73,9 @@ var (
 )
 
 // query sends a query and returns the frame that answers it. supported is whether the node answers such queries.
-func (l *socket) query(ctx context.Context, supported bool, frame func(id uint64) wire.ClientFrame) (wire.ServerFrame, error) {
+func (l *socket) query(
+	ctx context.Context, supported bool, frame func(id uint64) wire.ClientFrame,
+) (wire.ServerFrame, error) {
 	l.mu.Lock()
 	q := &l.queries
 	if q.lost || !supported {

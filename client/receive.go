@@ -36,8 +36,8 @@ func (c *Client) applyOutput(inv *common, out device.Output) {
 	}
 }
 
-// minReportInterval is the least time between equal reports on the same connection. An answer and a notice often ask for
-// the same report at once; a node that missed it asks again later than this.
+// minReportInterval is the least time between equal reports on the same connection. An answer and a notice often ask
+// for the same report at once; a node that missed it asks again later than this.
 const minReportInterval = 250 * time.Millisecond
 
 // sendReport sends w, the report on inv. inv is nil for an invitation that the client does not keep.
@@ -182,7 +182,9 @@ func (c *Client) receiveAnswer(a *invitation.Answer) {
 		return // a second answer to a request that was sent twice
 	}
 	if c.options.Observer != nil && p.call.Resumed == nil {
-		c.observe(p.inv, Observation{Step: StepAnswered, Request: p.call.Request, Err: callError(a.Error, a.RetryAfter, a.Refusal), Notice: a.Notice})
+		c.observe(p.inv, Observation{
+			Step: StepAnswered, Request: p.call.Request, Err: callError(a.Error, a.RetryAfter, a.Refusal), Notice: a.Notice,
+		})
 	}
 	if p.retryable(a.Error) {
 		c.retryLater(p, a)
@@ -215,7 +217,8 @@ func (c *Client) receiveAnswer(a *invitation.Answer) {
 // retryable reports whether to repeat a request that was answered with err. A user cannot withdraw a cancel, accept or
 // refuse, so these are repeated. A send or a query is repeated only on UNAVAILABLE, and while a method waits for it.
 func (p *pending) retryable(err invitation.CallError) bool {
-	takenBack := p.call.Request == invitation.Send && p.call.Resumed == nil || p.call.Request == invitation.Query && p.inv == nil
+	takenBack := p.call.Request == invitation.Send && p.call.Resumed == nil ||
+		p.call.Request == invitation.Query && p.inv == nil
 	if takenBack {
 		return err == invitation.Unavailable && p.waiters != nil
 	}
@@ -256,7 +259,8 @@ func (c *Client) receiveSendAnswer(p *pending, a *invitation.Answer) {
 func (c *Client) receiveInvitationAnswer(p *pending, a *invitation.Answer) {
 	inv, code := p.inv, a.Error
 	switch {
-	case code == invitation.AlreadyEnd && p.call.Request == invitation.Query && c.ignoreNotFound(inv): // the notice of the end may be on its way
+	case code == invitation.AlreadyEnd && p.call.Request == invitation.Query && c.ignoreNotFound(inv):
+		// the notice of the end may be on its way
 		c.resolve(p, nil)
 		inv.awaitsNotice = true
 		c.scheduleAudit()
@@ -278,7 +282,8 @@ func (c *Client) receiveInvitationAnswer(p *pending, a *invitation.Answer) {
 		c.applyNotice(inv, n)
 	}
 	over := code == invitation.AlreadyEnd || code == invitation.NotFound
-	if code == invitation.AlreadyEnd && inv.terminal() && p.call.Request != invitation.Cancel && p.call.Request != invitation.Query {
+	if code == invitation.AlreadyEnd && inv.terminal() && p.call.Request != invitation.Cancel &&
+		p.call.Request != invitation.Query {
 		code = inv.impliedAnswer(p.call.Request) // the node has dropped the invitation, and with it the first answer
 	}
 	switch {

@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Recovery of a node that has lost its state. The node asks for all reports (a Welcome with Tell) or for one (a Retell);
-// the client sends them, and repeats its sends. The application does not notice.
+// Recovery of a node that has lost its state. The node asks for all reports (a Welcome with Tell) or for one (a
+// Retell); the client sends them, and repeats its sends. The application does not notice.
 
 const (
 	reportBurst       = 100 // reports sent at once; a node limits the rate of frames

@@ -309,7 +309,8 @@ func TestResumeBringsEveryWord(t *testing.T) {
 		time.Sleep(firstBackoff)
 		synctest.Wait()
 		reports := f.node.logins[1].Words
-		if len(reports) != 2 || reports[0].Kind != invitation.WordSent || reports[0].ID != l.ID() || reports[0].Remaining < 19*time.Second ||
+		if len(reports) != 2 || reports[0].Kind != invitation.WordSent || reports[0].ID != l.ID() ||
+			reports[0].Remaining < 19*time.Second ||
 			reports[1].Kind != invitation.WordAccepting || reports[1].ID != r.ID() || reports[1].Response != "yes" {
 			f.Fatalf("%+v", reports)
 		}
@@ -405,14 +406,17 @@ func TestResumedSendCountsDown(t *testing.T) {
 		first := f.wantRequest(invitation.Send)
 		time.Sleep(minRetryInterval)
 		again := f.wantRequest(invitation.Send)
-		if again == first || again.RequestID != first.RequestID || again.Resumed.Remaining != first.Resumed.Remaining-minRetryInterval {
+		if again == first || again.RequestID != first.RequestID ||
+			again.Resumed.Remaining != first.Resumed.Remaining-minRetryInterval {
 			f.Fatalf("repeated %+v, was %+v", again.Resumed, first.Resumed)
 		}
 		for _, code := range []invitation.CallError{invitation.Unavailable, invitation.LimitExceeded} {
 			f.link().answer(invitation.Answer{RequestID: first.RequestID, Error: code, RetryAfter: 10 * time.Millisecond})
 			time.Sleep(2 * maxRetryInterval)
 			synctest.Wait()
-			if !slices.ContainsFunc(f.link().takeRequests(), func(c *invitation.Call) bool { return c.RequestID == first.RequestID }) {
+			if !slices.ContainsFunc(f.link().takeRequests(), func(c *invitation.Call) bool {
+				return c.RequestID == first.RequestID
+			}) {
 				f.Fatalf("not repeated after %s", code)
 			}
 		}

@@ -19,8 +19,8 @@ type renewal struct {
 // renewAnswerTimeout is how long the node may take to check a token.
 const renewAnswerTimeout = 15 * time.Second
 
-// receiveTokenState handles what the node sends about the connection's token: the answer to a renewal, or a warning that
-// the token expires soon. After a warning renew runs, in a goroutine that exists until the node has accepted a new
+// receiveTokenState handles what the node sends about the connection's token: the answer to a renewal, or a warning
+// that the token expires soon. After a warning renew runs, in a goroutine that exists until the node has accepted a new
 // token, the old one has expired, or the connection is lost.
 func (l *socket) receiveTokenState(state wire.TokenState) {
 	r := &l.renewal
@@ -49,8 +49,8 @@ func (l *socket) receiveTokenState(state wire.TokenState) {
 	}()
 }
 
-// renew gets a new token and sends it. It retries failures that may be temporary until ctx is done. Then the node closes
-// the connection, and the next login asks for a token.
+// renew gets a new token and sends it. It retries failures that may be temporary until ctx is done. Then the node
+// closes the connection, and the next login asks for a token.
 func (l *socket) renew(ctx context.Context, remaining time.Duration, answers <-chan wire.TokenState) {
 	for {
 		pause := max(remaining/8, time.Second)

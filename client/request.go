@@ -203,7 +203,8 @@ func (c *Client) stopWaiting(w *waiter, cause error) (bool, error) {
 	if p.waiters == nil && request == invitation.Query {
 		c.resolve(p, nil)
 		if p.retryCode != invitation.OK {
-			return true, fmt.Errorf("client: stopped repeating the %s: %w: %w", request, callError(p.retryCode, 0, p.refusal), cause)
+			return true, fmt.Errorf("client: stopped repeating the %s: %w: %w", request, callError(p.retryCode, 0, p.refusal),
+				cause)
 		}
 	}
 	return true, fmt.Errorf("client: stopped waiting for the answer to %s: %w", request, cause)

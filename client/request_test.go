@@ -187,7 +187,8 @@ func TestLimitOfASendIsReturned(t *testing.T) {
 		f.wantErr(err, invitation.LimitExceeded)
 		var retry *RetryError
 		var code invitation.CallError
-		if !errors.As(err, &retry) || retry.After != 3*time.Second || !errors.As(err, &code) || code != invitation.LimitExceeded {
+		if !errors.As(err, &retry) || retry.After != 3*time.Second || !errors.As(err, &code) ||
+			code != invitation.LimitExceeded {
 			f.Fatalf("%#v", err)
 		}
 		if l.State() != invitation.LocalIdle {
@@ -401,7 +402,9 @@ func TestEndingThatIsNeverTold(t *testing.T) {
 		r := f.receiveInvitation("1")
 		refused := make(chan error, 1)
 		go func() { refused <- r.Refuse(f.Context(), "") }()
-		f.link().answer(invitation.Answer{RequestID: f.wantRequest(invitation.Refuse).RequestID, Error: invitation.AlreadyEnd})
+		f.link().answer(invitation.Answer{
+			RequestID: f.wantRequest(invitation.Refuse).RequestID, Error: invitation.AlreadyEnd,
+		})
 		f.wantErr(<-refused, invitation.AlreadyEnd)
 		f.wantEvents()
 		time.Sleep(auditAfter)
@@ -453,7 +456,8 @@ func TestNodeThatDoesNotKnowYet(t *testing.T) {
 		r := f.receiveInvitation("1")
 		notYet := func(call *invitation.Call) {
 			f.link().answer(invitation.Answer{
-				Request: call.Request, RequestID: call.RequestID, ID: call.ID, Error: invitation.Unavailable, RetryAfter: minRetryInterval / 2,
+				Request: call.Request, RequestID: call.RequestID, ID: call.ID, Error: invitation.Unavailable,
+				RetryAfter: minRetryInterval / 2,
 			})
 			time.Sleep(minRetryInterval) // no later than without an answer
 		}
@@ -474,7 +478,9 @@ func TestNodeThatDoesNotKnowYet(t *testing.T) {
 			asked <- err
 		}()
 		query := f.wantRequest(invitation.Query)
-		f.link().answer(invitation.Answer{Request: query.Request, RequestID: query.RequestID, Error: invitation.Unavailable, RetryAfter: time.Minute})
+		f.link().answer(invitation.Answer{
+			Request: query.Request, RequestID: query.RequestID, Error: invitation.Unavailable, RetryAfter: time.Minute,
+		})
 		synctest.Wait()
 		cancel(stop)
 		err := <-asked

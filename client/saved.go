@@ -24,12 +24,14 @@ type Saved struct {
 
 // SavedInvitation is the state of one invitation of a [Saved] call.
 type SavedInvitation struct {
-	Callee    invitation.User
-	Round     int                   // how often the group has called this callee before
-	State     invitation.LocalState // IDLE: the send was not answered
-	Remaining time.Duration         // until the state expires; 0: unknown. Subtract the time that passes until it is restored
-	Confirmed invitation.Device     // the callee's device whose accept was confirmed; "": none
-	Cancel    invitation.Reason     // of a cancel that was not answered: CallerCanceled or AnsweredElsewhere; NoReason: none
+	Callee invitation.User
+	Round  int                   // how often the group has called this callee before
+	State  invitation.LocalState // IDLE: the send was not answered
+	// until the state expires; 0: unknown. Subtract the time that passes until it is restored
+	Remaining time.Duration
+	Confirmed invitation.Device // the callee's device whose accept was confirmed; "": none
+	// of a cancel that was not answered: CallerCanceled or AnsweredElsewhere; NoReason: none
+	Cancel invitation.Reason
 }
 
 // Live reports whether the call has an invitation that has not ended.
@@ -47,7 +49,9 @@ func (s *Saved) Live() bool {
 func (l *LocalInvitation) Save() Saved {
 	l.c.mu.Lock()
 	defer l.c.mu.Unlock()
-	s := Saved{Stamp: l.c.stamp, Key: l.key, Content: l.content, ChannelID: l.channelID, Timers: l.limits(), Important: l.important}
+	s := Saved{
+		Stamp: l.c.stamp, Key: l.key, Content: l.content, ChannelID: l.channelID, Timers: l.limits(), Important: l.important,
+	}
 	s.add(l)
 	return s
 }
@@ -96,7 +100,8 @@ func (c *Client) RestoreLocal(s *Saved) (*LocalInvitation, error) {
 		return nil, err
 	}
 	l := c.NewLocalInvitation(s.Invitations[0].Callee)
-	l.key, l.keySet, l.content, l.channelID, l.timers, l.important = s.Key, true, s.Content, s.ChannelID, new(s.Timers), s.Important
+	l.key, l.keySet, l.content, l.channelID, l.timers, l.important =
+		s.Key, true, s.Content, s.ChannelID, new(s.Timers), s.Important
 	l.restore(&s.Invitations[0])
 	return l, nil
 }

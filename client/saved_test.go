@@ -14,12 +14,18 @@ import (
 // requests, and confirms no second accept.
 func TestRestoredGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		saved := Saved{Stamp: 7, Key: "team", Content: "leak", Timers: invitation.Timers{Expire: time.Minute}, Invitations: []SavedInvitation{
-			{Callee: "winner", State: invitation.LocalReceivedByRemote, Confirmed: "phone"},
-			{Callee: "loser", Round: 1, State: invitation.LocalReceivedByRemote, Remaining: 20 * time.Second, Cancel: invitation.AnsweredElsewhere},
-			{Callee: "refused", State: invitation.LocalRefusedByRemote},
-			{Callee: "unanswered", Cancel: invitation.AnsweredElsewhere},
-		}}
+		saved := Saved{
+			Stamp: 7, Key: "team", Content: "leak", Timers: invitation.Timers{Expire: time.Minute},
+			Invitations: []SavedInvitation{
+				{Callee: "winner", State: invitation.LocalReceivedByRemote, Confirmed: "phone"},
+				{
+					Callee: "loser", Round: 1, State: invitation.LocalReceivedByRemote, Remaining: 20 * time.Second,
+					Cancel: invitation.AnsweredElsewhere,
+				},
+				{Callee: "refused", State: invitation.LocalRefusedByRemote},
+				{Callee: "unanswered", Cancel: invitation.AnsweredElsewhere},
+			},
+		}
 		node := new(scriptedNode)
 		c := New(node, Options{User: "alice", Device: "d"})
 		defer c.Close()
@@ -43,10 +49,13 @@ func TestRestoredGroup(t *testing.T) {
 		}
 		link := node.lastLink()
 		requests := link.takeRequests()
-		if len(requests) != 2 || requests[0].ID != loser || !requests[0].Elsewhere || requests[1].Callee != "unanswered" || requests[1].Resumed == nil {
+		if len(requests) != 2 || requests[0].ID != loser || !requests[0].Elsewhere || requests[1].Callee != "unanswered" ||
+			requests[1].Resumed == nil {
 			t.Errorf("the requests are %+v, want the cancel and the unanswered send", requests)
 		}
-		link.notice(invitation.Notice{ID: loser, Side: invitation.Caller, Local: invitation.LocalReceivedByRemote, Confirm: "tablet"})
+		link.notice(invitation.Notice{
+			ID: loser, Side: invitation.Caller, Local: invitation.LocalReceivedByRemote, Confirm: "tablet",
+		})
 		if reports := link.takeReports(); len(reports) != 0 {
 			t.Errorf("a second accept is answered with %+v", reports)
 		}
@@ -63,7 +72,8 @@ func TestRestoreChecksItsArgument(t *testing.T) {
 		"no invitation":    {Key: "k"},
 		"an unknown state": {Key: "k", Invitations: []SavedInvitation{{Callee: "bob", State: invitation.LocalStates}}},
 	} {
-		if _, err := New(new(scriptedNode), Options{User: "alice"}).RestoreLocal(&s); !errors.Is(err, invitation.InvalidArgument) {
+		if _, err := New(new(scriptedNode), Options{User: "alice"}).RestoreLocal(&s); !errors.Is(err,
+			invitation.InvalidArgument) {
 			t.Errorf("%s: %v, want INVALID_ARGUMENT", name, err)
 		}
 	}

@@ -17,7 +17,8 @@ import (
 func (c *Client) Login(ctx context.Context) error {
 	if err := c.user.Check(); err != nil {
 		return fmt.Errorf("client: log in: %w", &EndError{
-			End: invitation.EndBadLogin, Refusal: &invitation.Refusal{Cause: invitation.UserID, Message: "Options.User: " + err.Error()},
+			End:     invitation.EndBadLogin,
+			Refusal: &invitation.Refusal{Cause: invitation.UserID, Message: "Options.User: " + err.Error()},
 		})
 	}
 	if !c.device.Valid() {

@@ -211,7 +211,8 @@ func TestSendBeforeLogin(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		if kinds := e.kinds(); len(kinds) != 1 || kinds[0] != LocalInvitationFailure || l.Code() != invitation.LocalNotLoggedIn {
+		if kinds := e.kinds(); len(kinds) != 1 || kinds[0] != LocalInvitationFailure ||
+			l.Code() != invitation.LocalNotLoggedIn {
 			t.Fatal(kinds, l.Code())
 		}
 		if err := c.Logout(t.Context()); !errors.Is(err, ErrNotLoggedIn) {
@@ -271,8 +272,8 @@ func TestLogoutOverALostConnection(t *testing.T) {
 	})
 }
 
-// TestConfirmBehindALogout loses the connection after a Logout that a confirm request has crossed: the client reconnects
-// to learn whether the call it confirmed is accepted.
+// TestConfirmBehindALogout loses the connection after a Logout that a confirm request has crossed: the client
+// reconnects to learn whether the call it confirmed is accepted.
 func TestConfirmBehindALogout(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.sendInvitation()
@@ -505,7 +506,9 @@ func TestReplacedByItsOwnGhost(t *testing.T) {
 			f.Fatal("not back")
 		}
 		for range 2 { // it may arrive at two nodes
-			f.link().receiver.Receive(invitation.Down{Ending: &invitation.Ending{End: invitation.EndReplaced, RetryAfter: time.Minute}})
+			f.link().receiver.Receive(invitation.Down{
+				Ending: &invitation.Ending{End: invitation.EndReplaced, RetryAfter: time.Minute},
+			})
 			time.Sleep(2 * time.Second)
 			synctest.Wait()
 			if !f.client.Connected() {

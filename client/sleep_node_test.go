@@ -78,7 +78,8 @@ func testCallerSleeps(t *testing.T, d time.Duration, restart bool, want invitati
 		lid.closed.Store(false)
 		time.Sleep(30 * time.Second)
 		if !alice.Connected() || rings.Load() != 1 || call.Reason() != want {
-			t.Errorf("connected %v; it rang %d times; the call is %v %v", alice.Connected(), rings.Load(), call.State(), call.Reason())
+			t.Errorf("connected %v; it rang %d times; the call is %v %v", alice.Connected(), rings.Load(), call.State(),
+				call.Reason())
 		}
 	})
 }

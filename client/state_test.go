@@ -125,12 +125,20 @@ func TestInvitationsOfAnEarlierProgram(t *testing.T) {
 			n    invitation.Notice
 			sent bool
 		}{
-			"ended":                 {invitation.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled, Verdict: true}, true},
+			"ended": {
+				invitation.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled, Verdict: true}, true,
+			},
 			"ended without verdict": {invitation.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled}, true},
-			"asks to confirm":       {invitation.Notice{Side: invitation.Caller, Local: invitation.LocalReceivedByRemote, Confirm: "desk"}, false},
-			"settled":               {invitation.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled, Verdict: true, Settled: true}, false},
-			"accepted by it":        {invitation.Notice{Side: invitation.Callee, Remote: invitation.RemoteAccepted}, true},
-			"ended and settled":     {invitation.Notice{Side: invitation.Callee, Remote: invitation.RemoteCanceled, Settled: true}, false},
+			"asks to confirm": {
+				invitation.Notice{Side: invitation.Caller, Local: invitation.LocalReceivedByRemote, Confirm: "desk"}, false,
+			},
+			"settled": {
+				invitation.Notice{Side: invitation.Caller, Local: invitation.LocalCanceled, Verdict: true, Settled: true}, false,
+			},
+			"accepted by it": {invitation.Notice{Side: invitation.Callee, Remote: invitation.RemoteAccepted}, true},
+			"ended and settled": {
+				invitation.Notice{Side: invitation.Callee, Remote: invitation.RemoteCanceled, Settled: true}, false,
+			},
 		} {
 			tt.n.ID = id
 			f.link().notice(tt.n)

@@ -93,7 +93,8 @@ func TestRefusedToken(t *testing.T) {
 						cause = r.Cause
 					}
 				}
-				if got := int(logins.Load()); cause != c.cause || cause != "" && got != c.logins || cause == "" && got < len(tokens) {
+				if got := int(logins.Load()); cause != c.cause || cause != "" && got != c.logins ||
+					cause == "" && got < len(tokens) {
 					t.Errorf("after %d logins the session has ended with %q, want %q", got, cause, c.cause)
 				}
 			})
@@ -110,7 +111,8 @@ func TestFirstLoginIsNotRepeated(t *testing.T) {
 			p, login := upgrade(t, conn)
 			answerLogin(t, p, login)
 		})
-		if _, err := Dial(t.Context(), carrier, Options{User: "alice"}); !errors.Is(err, invitation.EndUnauthorized) || asked != 1 {
+		if _, err := Dial(t.Context(), carrier, Options{User: "alice"}); !errors.Is(err, invitation.EndUnauthorized) ||
+			asked != 1 {
 			t.Errorf("%v, after %d tokens", err, asked)
 		}
 	})

@@ -150,7 +150,8 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 
 // fitLogin removes reports from a login that is larger than nodes accept. The node asks for them.
 func (s *WebSocket) fitLogin(l *wire.Login) {
-	for limit := int(s.maxSent.Load()); limit > 0 && len(l.Words) > 0; l.Words, l.MoreWords = l.Words[:len(l.Words)/2], true {
+	for limit := int(s.maxSent.Load()); limit > 0 && len(l.Words) > 0; l.Words, l.MoreWords =
+		l.Words[:len(l.Words)/2], true {
 		if encoded, err := wire.EncodeUp(nil, s.codec(), wire.ClientFrame{Login: l}); err != nil || len(encoded) <= limit {
 			return
 		}

@@ -142,7 +142,8 @@ func TestWebSocketWholeCall(t *testing.T) {
 			}
 			defer c.Close()
 			l := c.NewLocalInvitation("bob")
-			if err := errors.Join(l.SetContent("lunch? 🍜"), l.SetChannelID("room 1"), l.SetTimers(invitation.Timers{Expire: time.Minute})); err != nil {
+			if err := errors.Join(l.SetContent("lunch? 🍜"), l.SetChannelID("room 1"),
+				l.SetTimers(invitation.Timers{Expire: time.Minute})); err != nil {
 				t.Fatal(err)
 			}
 			if err := l.Send(ctx); err != nil {
@@ -171,7 +172,8 @@ func playCallee(t *testing.T, conn net.Conn) {
 	}
 	p.welcome()
 	send := p.receive().Up.Call
-	if send == nil || send.Content != "lunch? 🍜" || send.ChannelID != "room 1" || send.Timers.Expire != time.Minute || !invitation.ValidKey(send.Key) {
+	if send == nil || send.Content != "lunch? 🍜" || send.ChannelID != "room 1" || send.Timers.Expire != time.Minute ||
+		!invitation.ValidKey(send.Key) {
 		t.Errorf("send %+v", send)
 		return
 	}
@@ -230,7 +232,8 @@ func TestWebSocketPings(t *testing.T) {
 		asked := time.Now()
 		e.session()
 		<-peers // it connects again
-		if lost := e.session(); len(lost) == 0 || lost[0].Kind != SessionReconnecting || lost[0].At.Sub(asked) != 5*time.Second {
+		if lost := e.session(); len(lost) == 0 || lost[0].Kind != SessionReconnecting ||
+			lost[0].At.Sub(asked) != 5*time.Second {
 			t.Fatalf("%+v", lost)
 		}
 		_ = c.Close()
@@ -257,15 +260,19 @@ func TestWebSocketEnds(t *testing.T) {
 		"bad frame":        {func(p *peer) { p.raw(ws.NewBinaryFrame([]byte{0xff})) }, "cannot parse"},
 		"masked":           {func(p *peer) { p.raw(ws.MaskFrame(ws.NewBinaryFrame([]byte{1}))) }, "must be not masked"},
 		"reserved opcode":  {func(p *peer) { p.raw(ws.NewFrame(5, true, nil)) }, "reserved op code"},
-		"over the limit":   {func(p *peer) { _ = ws.WriteHeader(p.conn, ws.Header{Fin: true, OpCode: ws.OpBinary, Length: 1 << 40}) }, "over the limit"},
-		"truncated":        {func(p *peer) { _, _ = p.conn.Write([]byte{0x82, 5, 1, 2}); p.conn.Close() }, "EOF"},
-		"stray part":       {func(p *peer) { p.raw(ws.NewFrame(ws.OpContinuation, true, nil)) }, "continuation"},
+		"over the limit": {func(p *peer) {
+			_ = ws.WriteHeader(p.conn, ws.Header{Fin: true, OpCode: ws.OpBinary, Length: 1 << 40})
+		}, "over the limit"},
+		"truncated":  {func(p *peer) { _, _ = p.conn.Write([]byte{0x82, 5, 1, 2}); p.conn.Close() }, "EOF"},
+		"stray part": {func(p *peer) { p.raw(ws.NewFrame(ws.OpContinuation, true, nil)) }, "continuation"},
 		"parts too long": {func(p *peer) {
 			p.raw(ws.NewFrame(ws.OpBinary, false, make([]byte, 4<<10)))
 			_ = ws.WriteHeader(p.conn, ws.Header{Fin: true, OpCode: ws.OpContinuation, Length: 1 << 20})
 		}, "over the limit"},
 		"unknown version": {func(p *peer) {
-			payload, _ := wire.EncodeDown(nil, p.codec, wire.ServerFrame{Down: invitation.Down{Welcome: &invitation.Welcome{}}, Info: &wire.Info{Version: 9}})
+			payload, _ := wire.EncodeDown(nil, p.codec, wire.ServerFrame{
+				Down: invitation.Down{Welcome: &invitation.Welcome{}}, Info: &wire.Info{Version: 9},
+			})
 			p.raw(ws.NewBinaryFrame(payload))
 		}, "BAD_VERSION"},
 	} {
@@ -326,7 +333,9 @@ func TestWebSocketMessageInParts(t *testing.T) {
 			seen <- *p.receive().Up.Word
 			p.frame()
 		})
-		c, err := Dial(t.Context(), carrier, Options{User: "alice", OnRemoteInvitation: func(r *RemoteInvitation) { offered <- r }})
+		c, err := Dial(t.Context(), carrier, Options{User: "alice", OnRemoteInvitation: func(r *RemoteInvitation) {
+			offered <- r
+		}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -424,20 +433,33 @@ func TestWebSocketRefusedByHTTP(t *testing.T) {
 		want   EndError
 		says   string
 	}{
-		"unauthorized":     {"401 Unauthorized\r\nContent-Length: 0\r\n\r\n", EndError{End: invitation.EndUnauthorized}, "401"},
-		"forbidden":        {"403 Forbidden\r\n" + text, EndError{End: invitation.EndUnauthorized}, "this node"},
-		"busy":             {"503 Service Unavailable\r\nRetry-After: 7\r\n" + text, overloaded(7 * time.Second), `"this node\tgoes down"`},
-		"busy, no end":     {"503 Service Unavailable\r\nRetry-After: 7\r\n\r\n", overloaded(7 * time.Second), "503"},
-		"busy, in chunks":  {"503 Service Unavailable\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nlater\r\n", overloaded(0), "503"},
-		"too many":         {"429 Too Many Requests\r\nretry-after: 99999\r\n\r\n", overloaded(time.Hour), "429"},
-		"until a time":     {"503 Busy\r\nDate: Sat, 01 Jan 2000 10:00:00 GMT\r\nRetry-After: Sat, 01 Jan 2000 10:00:30 GMT\r\n\r\n", overloaded(30 * time.Second), "503"},
+		"unauthorized": {
+			"401 Unauthorized\r\nContent-Length: 0\r\n\r\n", EndError{End: invitation.EndUnauthorized}, "401",
+		},
+		"forbidden": {"403 Forbidden\r\n" + text, EndError{End: invitation.EndUnauthorized}, "this node"},
+		"busy": {
+			"503 Service Unavailable\r\nRetry-After: 7\r\n" + text, overloaded(7 * time.Second), `"this node\tgoes down"`,
+		},
+		"busy, no end": {"503 Service Unavailable\r\nRetry-After: 7\r\n\r\n", overloaded(7 * time.Second), "503"},
+		"busy, in chunks": {
+			"503 Service Unavailable\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nlater\r\n", overloaded(0), "503",
+		},
+		"too many": {"429 Too Many Requests\r\nretry-after: 99999\r\n\r\n", overloaded(time.Hour), "429"},
+		"until a time": {
+			"503 Busy\r\nDate: Sat, 01 Jan 2000 10:00:00 GMT\r\nRetry-After: Sat, 01 Jan 2000 10:00:30 GMT\r\n\r\n",
+			overloaded(30 * time.Second), "503",
+		},
 		"until it was":     {"503 Busy\r\nRetry-After: Fri, 31 Dec 1999 23:59:59 GMT\r\n\r\n", overloaded(0), "503"},
 		"later, somewhere": {"503 Busy\r\nRetry-After: soon\r\n\r\n", overloaded(0), "503"},
 		"no node":          {"502 Bad Gateway\r\n\r\n", overloaded(0), "502"},
 		"no answer":        {"504 Gateway Timeout\r\n\r\n", overloaded(0), "504"},
-		"elsewhere":        {"301 Moved Permanently\r\nLocation: https://node/v1/connect\r\n\r\n", EndError{}, "redirects to https://node/v1/connect"},
-		"not found":        {"404 Not Found\r\n\r\n", EndError{}, "404"},
-		"no header":        {"404 Not Found\r\nnothing\r\n\r\n", EndError{}, "404"},
+		"elsewhere": {
+			"301 Moved Permanently\r\nLocation: https://node/v1/connect\r\n\r\n",
+			EndError{},
+			"redirects to https://node/v1/connect",
+		},
+		"not found": {"404 Not Found\r\n\r\n", EndError{}, "404"},
+		"no header": {"404 Not Found\r\nnothing\r\n\r\n", EndError{}, "404"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -478,9 +500,13 @@ func TestWebSocketNextNode(t *testing.T) {
 		nodes    []string // each node's first answer; "": it is down
 		min, max time.Duration
 	}{
-		"another takes it":   {[]string{fmt.Sprintf(busy, 60), "", "502 Bad Gateway\r\n\r\n", "welcome"}, 0, 0},
-		"the only one":       {[]string{fmt.Sprintf(busy, 1)}, time.Second, time.Second + firstBackoff},
-		"all of them":        {[]string{fmt.Sprintf(busy, 9), fmt.Sprintf(busy, 2), "", "404 Not Found\r\n\r\n"}, 2 * time.Second, 2*time.Second + firstBackoff},
+		"another takes it": {[]string{fmt.Sprintf(busy, 60), "", "502 Bad Gateway\r\n\r\n", "welcome"}, 0, 0},
+		"the only one":     {[]string{fmt.Sprintf(busy, 1)}, time.Second, time.Second + firstBackoff},
+		"all of them": {
+			[]string{fmt.Sprintf(busy, 9), fmt.Sprintf(busy, 2), "", "404 Not Found\r\n\r\n"},
+			2 * time.Second,
+			2*time.Second + firstBackoff,
+		},
 		"one that refuses":   {[]string{"426 Upgrade Required\r\n\r\n", "welcome"}, 0, 0},
 		"no more connection": {[]string{"429 Too Many Requests\r\n\r\n", "welcome"}, 0, 0},
 	} {
@@ -529,7 +555,8 @@ func TestFrameHeader(t *testing.T) {
 	for _, n := range []int{0, 125, 126, 65_535, 65_536} {
 		mask := [4]byte{1, 2, 3, 4}
 		h, err := ws.ReadHeader(bytes.NewReader(appendHeader(nil, ws.OpText, mask, n)))
-		if want := (ws.Header{Fin: true, OpCode: ws.OpText, Masked: true, Mask: mask, Length: int64(n)}); err != nil || h != want {
+		if want := (ws.Header{Fin: true, OpCode: ws.OpText, Masked: true, Mask: mask, Length: int64(n)}); err != nil ||
+			h != want {
 			t.Errorf("%d bytes: %+v, %v", n, h, err)
 		}
 	}
@@ -566,7 +593,8 @@ func TestWebSocketOtherSubprotocol(t *testing.T) {
 		_, _ = ws.Upgrader{}.Upgrade(conn)
 		discard(conn)
 	})
-	if _, err := carrier.Dial(t.Context(), invitation.Login{User: "alice"}, nil); err == nil || !strings.Contains(err.Error(), "does not speak") {
+	if _, err := carrier.Dial(t.Context(), invitation.Login{User: "alice"}, nil); err == nil ||
+		!strings.Contains(err.Error(), "does not speak") {
 		t.Fatal(err)
 	}
 }

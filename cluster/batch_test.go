@@ -34,7 +34,8 @@ func TestSendNodeBatched(t *testing.T) {
 		if err := r.SetView(cluster.View{Epoch: 1, Members: serving("a", "b")}); err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(r.SendNodeBatched("a", kind, "text"), r.SendNodeBatched("b", kind, "text"), r.SendNode("b", kind, "text")); err != nil {
+		if err := errors.Join(r.SendNodeBatched("a", kind, "text"), r.SendNodeBatched("b", kind, "text"),
+			r.SendNode("b", kind, "text")); err != nil {
 			t.Error(err)
 		}
 		waited := 0

@@ -1,5 +1,5 @@
-// Package cluster routes messages between the nodes of a cluster. It knows members, shards and envelopes, but not the content of
-// envelopes.
+// Package cluster routes messages between the nodes of a cluster. It knows members, shards and envelopes, but not the
+// content of envelopes.
 //
 //	placement    which member owns which shard; pure
 //	directory    where users' devices are connected; pure
@@ -17,15 +17,15 @@
 //	err = router.SendNode("node-1", kind, payload)
 //	err = router.Send(shard, kind, payload)
 //
-// A message is addressed to a node, or to the owner of a shard. On this node its payload is passed to Config.Deliver; for another
-// node it is encoded and passed to the link. A node that receives a message for a shard of another owner, by its own view,
-// forwards it, up to a limit of hops.
+// A message is addressed to a node, or to the owner of a shard. On this node its payload is passed to Config.Deliver;
+// for another node it is encoded and passed to the link. A node that receives a message for a shard of another owner,
+// by its own view, forwards it, up to a limit of hops.
 //
 // # Guarantees
 //
-// Messages arrive at most once, and in order only from one goroutine to one node over one connection. Homes, which need more,
-// repeat their messages until they are answered. An error means that this node has dropped the message; nil does not mean that it
-// arrives.
+// Messages arrive at most once, and in order only from one goroutine to one node over one connection. Homes, which need
+// more, repeat their messages until they are answered. An error means that this node has dropped the message; nil does
+// not mean that it arrives.
 //
 // No method blocks: every queue is bounded, and [ErrBusy] is returned when it is full.
 //
@@ -35,12 +35,12 @@
 //
 // # Failure
 //
-// Peers cannot harm a node: malformed envelopes, unknown kinds, versions or messages, and envelopes over the limit of hops are
-// dropped and counted ([Stats]). A panic of the codec or of Deliver affects only the envelope that caused it, and is counted and
-// logged.
+// Peers cannot harm a node: malformed envelopes, unknown kinds, versions or messages, and envelopes over the limit of
+// hops are dropped and counted ([Stats]). A panic of the codec or of Deliver affects only the envelope that caused it,
+// and is counted and logged.
 //
 // # Testing
 //
-// link.Network is a network in memory that loses, duplicates, delays and cuts as a test requires, and works in testing/synctest
-// bubbles; envelopes are encoded as between processes.
+// link.Network is a network in memory that loses, duplicates, delays and cuts as a test requires, and works in
+// testing/synctest bubbles; envelopes are encoded as between processes.
 package cluster

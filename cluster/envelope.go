@@ -96,8 +96,8 @@ func (h *header) append(b []byte, size int) []byte {
 	return protowire.AppendVarint(b, uint64(size))
 }
 
-// encode encodes an envelope into buf, which it may replace by a larger buffer. The payload is written first, behind enough room
-// for the header, whose length depends on it.
+// encode encodes an envelope into buf, which it may replace by a larger buffer. The payload is written first, behind
+// enough room for the header, whose length depends on it.
 func (h *header) encode(buf []byte, codec Codec, payload any) (envelope, grown []byte, err error) {
 	room := h.size()
 	if cap(buf) < room {

@@ -2,16 +2,19 @@ package cluster
 
 import "errors"
 
-// Link sends envelopes to other nodes. Package link has the implementations. All methods must be safe for concurrent use.
+// Link sends envelopes to other nodes. Package link has the implementations. All methods must be safe for concurrent
+// use.
 type Link interface {
-	// Send queues a copy of an envelope for a peer, and never waits. The error is [ErrBusy], or [ErrUnreachable] if there is no
-	// connection to the peer. nil does not mean that the envelope arrives: envelopes in flight are lost with a connection.
+	// Send queues a copy of an envelope for a peer, and never waits. The error is [ErrBusy], or [ErrUnreachable] if there
+	// is no connection to the peer. nil does not mean that the envelope arrives: envelopes in flight are lost with a
+	// connection.
 	Send(to Member, envelope []byte) error
 	// SetPeers sets the other members. Connections to former members are closed, and their queues are dropped.
 	SetPeers(peers []Member)
 }
 
-// Batcher is a [Link] that can delay an envelope to write it together with others, which saves a system call and a wake-up.
+// Batcher is a [Link] that can delay an envelope to write it together with others, which saves a system call and a
+// wake-up.
 type Batcher interface {
 	// SendBatched is Send for an envelope that is not urgent: it is written with the next one to that peer, or after some
 	// milliseconds. The order of the envelopes stays.
@@ -22,8 +25,8 @@ type Batcher interface {
 var (
 	// ErrBusy: a queue is full, on this node or, from Deliver, the receiver's. Retry later.
 	ErrBusy = errors.New("cluster: too many messages wait: try again later")
-	// ErrUnreachable: there is no connection to the owner, and no other member to forward the message. Retry later, when there is
-	// a connection or another owner.
+	// ErrUnreachable: there is no connection to the owner, and no other member to forward the message. Retry later, when
+	// there is a connection or another owner.
 	ErrUnreachable = errors.New("cluster: the node cannot be reached: try again later")
 	// ErrNoOwner: this node knows no member that serves. Retry later, or at another node.
 	ErrNoOwner = errors.New("cluster: no member serves")

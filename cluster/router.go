@@ -26,8 +26,8 @@ type Config struct {
 	Self string
 	// Codec encodes messages to other nodes. Required.
 	Codec Codec
-	// Deliver handles messages to this node: from Send and SendNode on the goroutine of the caller, from peers on that of the
-	// link. It must not block. Send returns its errors; for messages from peers they are counted as Refused. Required.
+	// Deliver handles messages to this node: from Send and SendNode on the goroutine of the caller, from peers on that of
+	// the link. It must not block. Send returns its errors; for messages from peers they are counted as Refused. Required.
 	Deliver func(Envelope) error
 	// Link sends to other nodes. The default is none: then Send returns ErrUnreachable for them.
 	Link Link
@@ -85,8 +85,8 @@ func NewRouter(config Config) (*Router, error) {
 	return r, nil
 }
 
-// SetView sets the view, and the peers of the link. A view that is older than the current one is ignored. The error is that of
-// too many members; the view then stays. It takes some 7 µs for each member.
+// SetView sets the view, and the peers of the link. A view that is older than the current one is ignored. The error is
+// that of too many members; the view then stays. It takes some 7 µs for each member.
 func (r *Router) SetView(view View) error {
 	r.views.Lock()
 	defer r.views.Unlock()
@@ -148,9 +148,9 @@ func (s *state) locate(shard invitation.Shard) (to *Member, here bool) {
 // Self returns this node's name.
 func (r *Router) Self() string { return r.config.Self }
 
-// Send sends a message to the owner of a shard. If that is this node, it calls Config.Deliver before it returns; otherwise it
-// queues the encoded message. If Deliver keeps a payload, the caller must not change it afterwards. The error is Deliver's or the
-// codec's, or [ErrBusy], [ErrUnreachable], [ErrNoOwner] or [ErrTooLarge].
+// Send sends a message to the owner of a shard. If that is this node, it calls Config.Deliver before it returns;
+// otherwise it queues the encoded message. If Deliver keeps a payload, the caller must not change it afterwards. The
+// error is Deliver's or the codec's, or [ErrBusy], [ErrUnreachable], [ErrNoOwner] or [ErrTooLarge].
 func (r *Router) Send(shard invitation.Shard, kind Kind, payload any) error {
 	s := r.state.Load()
 	to, here := s.locate(shard)
@@ -220,8 +220,8 @@ func (r *Router) encodeAndSend(s *state, to *Member, h *header, payload any) err
 	return err
 }
 
-// transmit passes an envelope to the link. If its member is unreachable and no node has forwarded the envelope yet, it is sent to
-// another member, which may have a connection.
+// transmit passes an envelope to the link. If its member is unreachable and no node has forwarded the envelope yet, it
+// is sent to another member, which may have a connection.
 func (r *Router) transmit(s *state, to *Member, h *header, envelope []byte) error {
 	if len(envelope) > r.config.MaxEnvelope {
 		r.counts.tooLarge.Add(1)
@@ -267,8 +267,8 @@ func (s *state) relay(self, target string, shard invitation.Shard) *Member {
 	return nil
 }
 
-// Receive handles an envelope of a peer, without keeping it. It forwards envelopes to other nodes. age is how long the envelope
-// was delayed on the link, for an [AgedDecoder]. Malformed envelopes are dropped and counted.
+// Receive handles an envelope of a peer, without keeping it. It forwards envelopes to other nodes. age is how long the
+// envelope was delayed on the link, for an [AgedDecoder]. Malformed envelopes are dropped and counted.
 func (r *Router) Receive(from string, envelope []byte, age time.Duration) {
 	defer r.recoverPanic(from)
 	h, payload, err := parse(envelope, r.config.Self)

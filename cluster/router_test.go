@@ -333,7 +333,8 @@ func TestReceiveIsTotal(t *testing.T) {
 		return append([]byte{1 << 3, version, 2 << 3, kind, 7<<3 | 2, byte(len(payload))}, payload...)
 	}
 	for _, data := range [][]byte{
-		nil, []byte("\xff\xff\xff"), envelope(0, 1, "x"), envelope(cluster.ProtocolVersion, 0, "x"), envelope(cluster.ProtocolVersion, 1, "!"), envelope(cluster.ProtocolVersion, 1, "x")[:6],
+		nil, []byte("\xff\xff\xff"), envelope(0, 1, "x"), envelope(cluster.ProtocolVersion, 0, "x"),
+		envelope(cluster.ProtocolVersion, 1, "!"), envelope(cluster.ProtocolVersion, 1, "x")[:6],
 	} {
 		r.Receive("b", data, 0)
 	}
@@ -424,7 +425,12 @@ func TestWhoOwns(t *testing.T) {
 		members []cluster.Member
 		want    []string
 	}{
-		{[]cluster.Member{member("b", cluster.Serving), member("a", cluster.Serving), member("c", cluster.Joining), member("d", cluster.Draining)}, []string{"a", "b"}},
+		{
+			[]cluster.Member{
+				member("b", cluster.Serving), member("a", cluster.Serving), member("c", cluster.Joining),
+				member("d", cluster.Draining),
+			}, []string{"a", "b"},
+		},
 		{[]cluster.Member{member("a", cluster.Draining), member("c", cluster.Joining)}, []string{"a"}},
 		{[]cluster.Member{member("c", cluster.Joining), member("d", cluster.Left)}, nil},
 		{nil, nil},

@@ -92,8 +92,8 @@ func (v *View) member(name string) *Member {
 	return nil
 }
 
-// Owners returns the names of the members that may own shards: those that serve or, if there are none, those that drain, so that
-// a cluster has owners until its end.
+// Owners returns the names of the members that may own shards: those that serve or, if there are none, those that
+// drain, so that a cluster has owners until its end.
 func (v View) Owners() []string {
 	for _, lifecycle := range []Lifecycle{Serving, Draining} {
 		var names []string

@@ -31,9 +31,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// everything returns a configuration in which every field that exists is set, but for those that exclude each other. The
-// values matter little; that it compiles, passes Check and serves calls is what counts.
-func everything(t *testing.T, name string, peers *link.Network, gossip *membership.Network, ended *atomic.Int64) ringfleet.Config {
+// everything returns a configuration in which every field that exists is set, but for those that exclude each other.
+// The values matter little; that it compiles, passes Check and serves calls is what counts.
+func everything(
+	t *testing.T, name string, peers *link.Network, gossip *membership.Network, ended *atomic.Int64,
+) ringfleet.Config {
 	t.Helper()
 	memory, err := peers.Join(name)
 	if err != nil {
@@ -65,39 +67,42 @@ func everything(t *testing.T, name string, peers *link.Network, gossip *membersh
 			Timers:        invitation.DefaultTimers,
 			Origins:       []string{"https://app.example.com"},
 			ClientAddress: func(*http.Request) netip.Addr { return netip.MustParseAddr("127.0.0.1") },
-			LoginTimeout:  10 * time.Second, PingInterval: 25 * time.Second, IdleTimeout: time.Minute, WriteTimeout: 10 * time.Second,
-			CloseTimeout: 5 * time.Second, HookTimeout: 5 * time.Second, ExpiryWarning: time.Minute,
-			MaxFrame: 128 << 10, QueueFrames: 512, QueueBytes: 256 << 10, MaxBuffered: 256 << 20,
+			LoginTimeout:  10 * time.Second, PingInterval: 25 * time.Second, IdleTimeout: time.Minute,
+			WriteTimeout: 10 * time.Second, CloseTimeout: 5 * time.Second, HookTimeout: 5 * time.Second,
+			ExpiryWarning: time.Minute, MaxFrame: 128 << 10, QueueFrames: 512, QueueBytes: 256 << 10, MaxBuffered: 256 << 20,
 			MaxConnections: 1_000, MaxPending: 250, MaxPerAddress: 1_000, MaxLocal: 1_000,
-			LoginRate: 5_000, LoginRatePerAddress: 5_000, LoginRatePerUser: 100, FrameRate: 100, FrameBurst: 200, LocalRate: 1_000,
-			MaxDelay: 10 * time.Second, RetryAfter: time.Second, DrainRate: 2_000, DrainTime: time.Millisecond, FirstConnection: 1,
+			LoginRate: 5_000, LoginRatePerAddress: 5_000, LoginRatePerUser: 100, FrameRate: 100, FrameBurst: 200,
+			LocalRate: 1_000, MaxDelay: 10 * time.Second, RetryAfter: time.Second, DrainRate: 2_000, DrainTime: time.Millisecond,
+			FirstConnection: 1,
 		},
 		Session: session.Config{
 			Policy: session.Multi,
 			Timers: invitation.Timers{
-				NoResponse: 30 * time.Second, Expire: time.Minute, AcceptWindow: 15 * time.Second, Grace: 30 * time.Second, Linger: 5 * time.Minute,
+				NoResponse: 30 * time.Second, Expire: time.Minute, AcceptWindow: 15 * time.Second, Grace: 30 * time.Second,
+				Linger: 5 * time.Minute,
 			},
 			MaxDevices: 8, MaxOutgoing: 64, MaxIncoming: 64, MaxPerCaller: 8, SendRate: 10, SendBurst: 20, Remember: 64,
 		},
 		Cluster: &ringfleet.ClusterConfig{
 			Name: "compat",
 			Gossip: ringfleet.GossipConfig{
-				Address: address, Advertise: address, Join: []string{"127.0.0.1:7946", "127.0.0.2:7946"}, Keys: [][]byte{make([]byte, 32)},
+				Address: address, Advertise: address, Join: []string{"127.0.0.1:7946", "127.0.0.2:7946"},
+				Keys: [][]byte{make([]byte, 32)},
 				Timing: membership.Timing{
-					Probe: 500 * time.Millisecond, ProbeTimeout: 200 * time.Millisecond, Gossip: 100 * time.Millisecond, Sync: 15 * time.Second,
-					Rejoin: 10 * time.Second,
+					Probe: 500 * time.Millisecond, ProbeTimeout: 200 * time.Millisecond, Gossip: 100 * time.Millisecond,
+					Sync: 15 * time.Second, Rejoin: 10 * time.Second,
 				},
 				Network: gossip,
 			},
-			PeerAddress: "127.0.0.1:0", PeerAdvertise: "127.0.0.1:1", ClientAdvertise: "127.0.0.1:2", JoinTimeout: 30 * time.Second, Build: "test",
-			Link: memory,
+			PeerAddress: "127.0.0.1:0", PeerAdvertise: "127.0.0.1:1", ClientAdvertise: "127.0.0.1:2",
+			JoinTimeout: 30 * time.Second, Build: "test", Link: memory,
 		},
 		API:       &ringfleet.APIConfig{Address: "127.0.0.1:0", Rate: 100, MaxOutcomes: 1_000},
 		OnOutcome: func(ringfleet.Outcome) { ended.Add(1) },
 		Events: events.Config{
 			Sinks: []events.SinkConfig{{
-				Name: "back end", Sink: hook, Kinds: []invitation.EventKind{invitation.EventEnded}, Batch: 1, Parallel: 8, Timeout: 10 * time.Second,
-				First: 500 * time.Millisecond, Longest: 30 * time.Second,
+				Name: "back end", Sink: hook, Kinds: []invitation.EventKind{invitation.EventEnded}, Batch: 1, Parallel: 8,
+				Timeout: 10 * time.Second, First: 500 * time.Millisecond, Longest: 30 * time.Second,
 			}},
 			Source: "/compat", Content: true, Queue: 1_000, MaxAge: time.Minute,
 			Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}, Logger: slog.New(slog.DiscardHandler),
@@ -166,7 +171,8 @@ func TestEverySetting(t *testing.T) {
 	}
 	defer bob.Close()
 	alice, err := client.Dial(ctx, &client.WebSocket{
-		URLs: []string{"ws://" + nodes[1].ClientAddress().String()}, Token: client.StaticToken(""), JSON: true, TLS: &tls.Config{MinVersion: tls.VersionTLS13},
+		URLs: []string{"ws://" + nodes[1].ClientAddress().String()}, Token: client.StaticToken(""), JSON: true,
+		TLS:     &tls.Config{MinVersion: tls.VersionTLS13},
 		NetDial: new(net.Dialer).DialContext, PingAfter: 30 * time.Second, PongTimeout: 30 * time.Second, MaxFrame: 1 << 20,
 	}, options("alice"))
 	if err != nil {
@@ -185,7 +191,8 @@ func TestEverySetting(t *testing.T) {
 		t.Fatal(err)
 	}
 	if call.State() != invitation.LocalAcceptedByRemote || call.Response() != "yes: lunch?" {
-		t.Errorf("the call ended as %v with %q, want ACCEPTED_BY_REMOTE with the callee's response", call.State(), call.Response())
+		t.Errorf("the call ended as %v with %q, want ACCEPTED_BY_REMOTE with the callee's response", call.State(),
+			call.Response())
 	}
 	for ended.Load() == 0 {
 		if ctx.Err() != nil {
@@ -206,13 +213,15 @@ func TestOtherConfigurations(t *testing.T) {
 		t.Fatal(err)
 	}
 	jwks, err := auth.NewJWKS(auth.JWKSConfig{
-		URL: "https://id.example/keys", Refresh: time.Minute, Keep: time.Hour, Transport: http.DefaultTransport, Logger: slog.New(slog.DiscardHandler),
+		URL: "https://id.example/keys", Refresh: time.Minute, Keep: time.Hour, Transport: http.DefaultTransport,
+		Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := auth.NewJWT(auth.JWTConfig{
-		Keys: []auth.Key{key}, Current: func() []auth.Key { return nil }, JWKS: jwks, Issuer: "https://id.example", Audience: "ringfleet", Leeway: time.Second,
+		Keys: []auth.Key{key}, Current: func() []auth.Key { return nil }, JWKS: jwks, Issuer: "https://id.example",
+		Audience: "ringfleet", Leeway: time.Second,
 	}); err != nil {
 		t.Error(err)
 	}
@@ -227,7 +236,8 @@ func TestOtherConfigurations(t *testing.T) {
 		}
 	}
 	if _, err := jetstream.New(jetstream.Config{
-		URL: "", Subject: "ringfleet.events", Options: []nats.Option{nats.Name("compat")}, Logger: slog.New(slog.DiscardHandler),
+		URL: "", Subject: "ringfleet.events", Options: []nats.Option{nats.Name("compat")},
+		Logger: slog.New(slog.DiscardHandler),
 	}); err == nil {
 		t.Error("a JetStream sink without a URL was made")
 	}

@@ -44,7 +44,9 @@ func TestOwnGateway(t *testing.T) {
 	e.gateway.Store(g)
 	server := httptest.NewServer(g.Handler())
 	defer server.Close()
-	c, err := client.Dial(t.Context(), &client.WebSocket{URLs: []string{strings.Replace(server.URL, "http", "ws", 1)}}, client.Options{User: "alice"})
+	c, err := client.Dial(t.Context(), &client.WebSocket{
+		URLs: []string{strings.Replace(server.URL, "http", "ws", 1)},
+	}, client.Options{User: "alice"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,9 @@ func (r rejecting) Deliver(_ context.Context, batch []events.Encoded) error {
 func fleetWith(t *testing.T, sink events.Sink) *cluster {
 	f := &cluster{streams: map[string]*events.Stream{}}
 	for _, name := range []string{"a", "b"} {
-		f.streams[name] = stream(t, events.Config{Sinks: []events.SinkConfig{{Name: "crm", Sink: sink}}, Peers: peersOf{f, name}})
+		f.streams[name] = stream(t, events.Config{
+			Sinks: []events.SinkConfig{{Name: "crm", Sink: sink}}, Peers: peersOf{f, name},
+		})
 	}
 	return f
 }

@@ -103,7 +103,9 @@ func batchOf(entries []replica.Entry[*ownCopy]) copyBatch {
 	now, batch := time.Now(), make(copyBatch, len(entries))
 	for i := range entries {
 		e := &entries[i]
-		batch[i] = replica.Entry[*Undelivered]{Key: e.Key, Version: e.Version, Deleted: e.Deleted, Expires: e.Expires, Keep: e.Keep}
+		batch[i] = replica.Entry[*Undelivered]{
+			Key: e.Key, Version: e.Version, Deleted: e.Deleted, Expires: e.Expires, Keep: e.Keep,
+		}
 		if !e.Deleted {
 			batch[i].Value = e.Value.copy(now)
 		}
@@ -249,7 +251,9 @@ func (s *Stream) Lost(node string) {
 
 func (c *copies) keptEntry(from string, e *Undelivered) replica.Entry[*keptCopy] {
 	since := time.Now().Add(-e.Age)
-	return replica.Entry[*keptCopy]{Key: keyOf(e.ID, from), Value: &keptCopy{e.Event, since}, Expires: since.Add(c.config.MaxAge)}
+	return replica.Entry[*keptCopy]{
+		Key: keyOf(e.ID, from), Value: &keptCopy{e.Event, since}, Expires: since.Add(c.config.MaxAge),
+	}
 }
 
 // Receive implements replica.Endpoint.
@@ -257,7 +261,9 @@ func (c *copies) Receive(from string, batch copyBatch) {
 	entries := make([]replica.Entry[*keptCopy], len(batch))
 	for i := range batch {
 		if e := &batch[i]; e.Deleted {
-			entries[i] = replica.Entry[*keptCopy]{Key: keyOf(idOf(e.Key), from), Deleted: true, Keep: time.Now().Add(deliveredKeep)}
+			entries[i] = replica.Entry[*keptCopy]{
+				Key: keyOf(idOf(e.Key), from), Deleted: true, Keep: time.Now().Add(deliveredKeep),
+			}
 		} else {
 			entries[i] = c.keptEntry(from, e.Value)
 		}

@@ -137,8 +137,8 @@ func downReceiver(t *testing.T, again time.Duration) (r *receiver, down *bool) {
 	return r, down
 }
 
-// TestLostOneAfterTheOther: two nodes die while the receiver is down, and the third one delivers the outcomes of the first, although a
-// third of the messages between the nodes is lost.
+// TestLostOneAfterTheOther: two nodes die while the receiver is down, and the third one delivers the outcomes of the
+// first, although a third of the messages between the nodes is lost.
 func TestLostOneAfterTheOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, down := downReceiver(t, 0)
@@ -211,7 +211,8 @@ func TestEarly(t *testing.T) {
 	})
 }
 
-// TestMoved: undelivered events go to another node, which delivers them before its own. Events in flight are not sent twice.
+// TestMoved: undelivered events go to another node, which delivers them before its own. Events in flight are not sent
+// twice.
 func TestMoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, down := downReceiver(t, time.Second)
@@ -236,7 +237,8 @@ func TestMoved(t *testing.T) {
 		r.mu.Unlock()
 		time.Sleep(time.Minute)
 		r.inOrder(50)
-		if sa, sb := a.Status()[0], b.Status()[0]; len(moved) != 100 || sa.Delivered != 0 || sa.Queued != 0 || sb.Delivered != 150 {
+		if sa, sb := a.Status()[0], b.Status()[0]; len(moved) != 100 || sa.Delivered != 0 || sa.Queued != 0 ||
+			sb.Delivered != 150 {
 			t.Errorf("%d moved; %+v, %+v", len(moved), sa, sb)
 		}
 		if err := a.Drain(t.Context()); err != nil {
@@ -278,7 +280,8 @@ func TestForgetInvitation(t *testing.T) {
 	})
 }
 
-// TestRest: a node shuts down while the receiver is down. The node with the copies of the outcomes delivers all events, in order.
+// TestRest: a node shuts down while the receiver is down. The node with the copies of the outcomes delivers all events,
+// in order.
 func TestRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, down := downReceiver(t, 0)

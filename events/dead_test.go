@@ -12,8 +12,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestDeadForFiveMinutes emits the events of 300 calls a second for a receiver that does not answer, or answers 410: the queue stays within
-// its limit, memory does not grow after that, and the count of dropped events is exact. With -v it logs the memory.
+// TestDeadForFiveMinutes emits the events of 300 calls a second for a receiver that does not answer, or answers 410:
+// the queue stays within its limit, memory does not grow after that, and the count of dropped events is exact. With -v
+// it logs the memory.
 func TestDeadForFiveMinutes(t *testing.T) {
 	for name, err := range map[string]error{"dead": errors.New("dead"), "disabled": events.ErrGone} {
 		t.Run(name, func(t *testing.T) {

@@ -1,6 +1,6 @@
-// Package events sends a back end an event for each step of an invitation: a CloudEvent, delivered by a webhook that is signed as
-// Standard Webhooks specifies, or by any other [Sink]. docs/events.md describes the events for receivers, and docs/adr/0013-events.md
-// the design.
+// Package events sends a back end an event for each step of an invitation: a CloudEvent, delivered by a webhook that is
+// signed as Standard Webhooks specifies, or by any other [Sink]. docs/events.md describes the events for receivers, and
+// docs/adr/0013-events.md the design.
 //
 // # Usage
 //
@@ -8,20 +8,23 @@
 //	stream.Emit(&event)                  // never blocks
 //	stream.Close()
 //
-// Package ringfleet makes the [Stream] of a node from its Config.Events. A receiver in Go needs only [Verify] and [Message].
+// Package ringfleet makes the [Stream] of a node from its Config.Events. A receiver in Go needs only [Verify] and
+// [Message].
 //
 // # Guarantees
 //
-// Each event is delivered to each sink at least once, unless it is dropped, which is counted: the oldest events are dropped when more
-// than Config.Queue wait for the sink, and those that are older than Config.MaxAge. The next event of an invitation is not sent before
-// the previous one was acknowledged or dropped; events of different invitations are sent concurrently. The id of an event is derived
-// from the invitation, so it is the same if another node sends the event again.
+// Each event is delivered to each sink at least once, unless it is dropped, which is counted: the oldest events are
+// dropped when more than Config.Queue wait for the sink, and those that are older than Config.MaxAge. The next event of
+// an invitation is not sent before the previous one was acknowledged or dropped; events of different invitations are
+// sent concurrently. The id of an event is derived from the invitation, so it is the same if another node sends the
+// event again.
 //
-// The queue is in memory. In a cluster another node keeps a copy of the last event of each invitation until it was delivered, and
-// delivers it if this node is lost (see [Peers]). Earlier events are lost with their node.
+// The queue is in memory. In a cluster another node keeps a copy of the last event of each invitation until it was
+// delivered, and delivers it if this node is lost (see [Peers]). Earlier events are lost with their node.
 //
 // # Concurrency and failure
 //
-// All methods of [Stream] are safe for concurrent use. [Stream.Emit] only appends to a bounded list, which a goroutine distributes to
-// the sinks every few ms. Each sink has its own queue and goroutines, a bounded number, so that a slow sink does not delay the others.
+// All methods of [Stream] are safe for concurrent use. [Stream.Emit] only appends to a bounded list, which a goroutine
+// distributes to the sinks every few ms. Each sink has its own queue and goroutines, a bounded number, so that a slow
+// sink does not delay the others.
 package events

@@ -21,8 +21,8 @@ var write = flag.Bool("write", false, "write the samples of docs/events.md anew"
 func samples() []*invitation.Event {
 	at := time.Date(2026, 11, 23, 9, 30, 0, 125_000_000, time.UTC)
 	base := invitation.Event{
-		ID: invitation.NewID("alice", "phone", "f0e1d2c3"), Caller: "alice", CallerDevice: "phone", Callee: "bob", ChannelID: "room-7",
-		Content: `{"video": true}`,
+		ID: invitation.NewID("alice", "phone", "f0e1d2c3"), Caller: "alice", CallerDevice: "phone", Callee: "bob",
+		ChannelID: "room-7", Content: `{"video": true}`,
 	}
 	of := func(kind invitation.EventKind, after time.Duration, change func(e *invitation.Event)) *invitation.Event {
 		e := base
@@ -43,11 +43,13 @@ func samples() []*invitation.Event {
 			e.CalleeDevice, e.Remaining, e.Reason = "tablet", 13_500*time.Millisecond, invitation.AcceptNotConfirmed
 		}),
 		of(invitation.EventEnded, 11*time.Second+30*time.Millisecond, func(e *invitation.Event) {
-			e.CalleeDevice, e.Outcome, e.Local, e.Response = "tablet", invitation.Accepted, invitation.LocalAcceptedByRemote, "coming"
+			e.CalleeDevice, e.Outcome, e.Local, e.Response =
+				"tablet", invitation.Accepted, invitation.LocalAcceptedByRemote, "coming"
 			e.SetUp, e.Ring, e.Total = 6*time.Second, 3*time.Second, 11_030*time.Millisecond
 		}),
 		of(invitation.EventGroupEnded, 12*time.Second, func(e *invitation.Event) {
-			e.Group, e.Content, e.CalleeDevice, e.Outcome, e.Local = "leak-3", "", "tablet", invitation.Accepted, invitation.LocalAcceptedByRemote
+			e.Group, e.Content, e.CalleeDevice, e.Outcome, e.Local =
+				"leak-3", "", "tablet", invitation.Accepted, invitation.LocalAcceptedByRemote
 			e.GroupResult = &invitation.GroupResult{Callees: []invitation.CalleeResult{
 				{ID: e.ID, Callee: "bob", CalleeDevice: "tablet", Outcome: e.Outcome, Local: e.Local},
 				{

@@ -67,13 +67,17 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 // revisionOf returns a hash of the outcome, which differs if the last event of an invitation is corrected.
 func revisionOf(e *invitation.Event) string {
 	h := fnv.New32a()
-	for _, text := range []string{e.Outcome.String(), e.Local.String(), e.Code.String(), e.Reason.String(), string(e.CalleeDevice)} {
+	for _, text := range []string{
+		e.Outcome.String(), e.Local.String(), e.Code.String(), e.Reason.String(), string(e.CalleeDevice),
+	} {
 		_, _ = h.Write(append([]byte(text), 0)) // never fails
 	}
 	return strconv.FormatUint(uint64(h.Sum32()), 16)
 }
 
-func appendOutcome(b []byte, o invitation.Outcome, state invitation.LocalState, code invitation.LocalError, reason invitation.Reason) []byte {
+func appendOutcome(
+	b []byte, o invitation.Outcome, state invitation.LocalState, code invitation.LocalError, reason invitation.Reason,
+) []byte {
 	b = appendSome(b, `,"outcome":`, o.String())
 	b = appendSome(b, `,"state":`, state.String())
 	b = appendSome(b, `,"code":`, code.String())

@@ -21,25 +21,34 @@ func TestEncoding(t *testing.T) {
 	})
 	duration := rapid.Map(rapid.Int64Range(0, 1<<40), func(n int64) time.Duration { return time.Duration(n) })
 	rapid.Check(t, func(t *rapid.T) {
-		text := rapid.OneOf(rapid.String(), rapid.SampledFrom([]string{"", "plain", `"quoted"\`, "<a&b>", "\x00\u2028\x7f", "你好"}))
+		text := rapid.OneOf(rapid.String(), rapid.SampledFrom([]string{
+			"", "plain", `"quoted"\`, "<a&b>", "\x00\u2028\x7f", "你好",
+		}))
 		e := &invitation.Event{
 			Kind: invitation.EventKind(rapid.IntRange(1, invitation.EventKinds-1).Draw(t, "kind")),
 			ID:   invitation.NewID("alice", "phone", rapid.StringN(1, 8, 8).Draw(t, "key")),
 			At:   rapid.Int64Range(0, 4e15).Draw(t, "at"), Caller: invitation.User(text.Draw(t, "caller")),
 			CallerDevice: invitation.Device(text.Draw(t, "caller device")), Callee: invitation.User(text.Draw(t, "callee")),
-			CalleeDevice: invitation.Device(text.Draw(t, "callee device")), ChannelID: text.Draw(t, "channel"), Group: text.Draw(t, "group"),
-			Content: text.Draw(t, "content"), Response: text.Draw(t, "response"), Remaining: duration.Draw(t, "remaining"),
-			Remote:  invitation.RemoteState(rapid.IntRange(0, invitation.RemoteStates-1).Draw(t, "remote")),
-			Outcome: invitation.Outcome(rapid.IntRange(0, invitation.Outcomes-1).Draw(t, "outcome")),
-			Local:   invitation.LocalState(rapid.IntRange(0, invitation.LocalStates-1).Draw(t, "local")),
-			Reason:  invitation.Reason(rapid.IntRange(0, invitation.Reasons-1).Draw(t, "reason")),
-			SetUp:   duration.Draw(t, "set-up"), Ring: duration.Draw(t, "ring"), Total: duration.Draw(t, "total"),
+			CalleeDevice: invitation.Device(text.Draw(t, "callee device")), ChannelID: text.Draw(t, "channel"),
+			Group: text.Draw(t, "group"), Content: text.Draw(t, "content"), Response: text.Draw(t, "response"),
+			Remaining: duration.Draw(t, "remaining"),
+			Remote:    invitation.RemoteState(rapid.IntRange(0, invitation.RemoteStates-1).Draw(t, "remote")),
+			Outcome:   invitation.Outcome(rapid.IntRange(0, invitation.Outcomes-1).Draw(t, "outcome")),
+			Local:     invitation.LocalState(rapid.IntRange(0, invitation.LocalStates-1).Draw(t, "local")),
+			Reason:    invitation.Reason(rapid.IntRange(0, invitation.Reasons-1).Draw(t, "reason")),
+			SetUp:     duration.Draw(t, "set-up"), Ring: duration.Draw(t, "ring"), Total: duration.Draw(t, "total"),
 			Recovered: rapid.Bool().Draw(t, "recovered"),
 		}
 		if e.Kind == invitation.EventGroupEnded {
 			e.GroupResult = &invitation.GroupResult{Callees: []invitation.CalleeResult{
-				{ID: e.ID, Callee: e.Callee, CalleeDevice: e.CalleeDevice, Outcome: e.Outcome, Local: e.Local, Code: e.Code, Reason: e.Reason},
-				{ID: e.ID, Callee: "carol", Outcome: invitation.Canceled, Local: invitation.LocalCanceled, Reason: invitation.AnsweredElsewhere},
+				{
+					ID: e.ID, Callee: e.Callee, CalleeDevice: e.CalleeDevice, Outcome: e.Outcome, Local: e.Local, Code: e.Code,
+					Reason: e.Reason,
+				},
+				{
+					ID: e.ID, Callee: "carol", Outcome: invitation.Canceled, Local: invitation.LocalCanceled,
+					Reason: invitation.AnsweredElsewhere,
+				},
 			}}
 		}
 		s.Emit(e)
@@ -60,17 +69,21 @@ func TestEncoding(t *testing.T) {
 		ended := e.Kind == invitation.EventEnded
 		over := ended || e.Kind == invitation.EventClose || e.Kind == invitation.EventGroupEnded
 		switch {
-		case m.ID != events.ID(e.Kind, e.ID), m.Type != events.Type(e.Kind), m.Subject != e.ID.String(), m.Time.UnixMicro() != e.At,
+		case m.ID != events.ID(e.Kind, e.ID), m.Type != events.Type(e.Kind), m.Subject != e.ID.String(),
+			m.Time.UnixMicro() != e.At,
 			d.Invitation != m.Subject, d.UUID != e.ID.UUID(), d.CallUUID != e.ID.CallUUID(),
 			d.Caller != string(e.Caller), d.CallerDevice != string(e.CallerDevice),
-			d.Callee != string(e.Callee), d.CalleeDevice != string(e.CalleeDevice), d.ChannelID != e.ChannelID, d.Group != e.Group,
+			d.Callee != string(e.Callee), d.CalleeDevice != string(e.CalleeDevice), d.ChannelID != e.ChannelID,
+			d.Group != e.Group,
 			d.Content != e.Content, d.Response != e.Response,
 			ended && (d.Outcome != e.Outcome.String() || d.State != e.Local.String() || d.Code != e.Code.String()),
 			(d.Callees != nil) != (e.Kind == invitation.EventGroupEnded),
-			d.Callees != nil && ((*d.Callees)[0].State != e.Local.String() || (*d.Callees)[0].CalleeDevice != string(e.CalleeDevice) ||
-				(*d.Callees)[1] != events.CalleeData{
-					Invitation: m.Subject, Callee: "carol", Outcome: "canceled", State: "CANCELED", Code: "OK", Reason: "ANSWERED_ELSEWHERE",
-				}),
+			d.Callees != nil &&
+				((*d.Callees)[0].State != e.Local.String() || (*d.Callees)[0].CalleeDevice != string(e.CalleeDevice) ||
+					(*d.Callees)[1] != events.CalleeData{
+						Invitation: m.Subject, Callee: "carol", Outcome: "canceled", State: "CANCELED", Code: "OK",
+						Reason: "ANSWERED_ELSEWHERE",
+					}),
 			ended && (d.DurationMs == nil) != e.Recovered, e.Kind == invitation.EventClose && d.State != e.Remote.String(),
 			(d.ValidURL != "") != (e.Kind == invitation.EventSent && e.Remaining > 0 || e.Kind == invitation.EventCalleeOffline),
 			(d.DeclineURL != "") != (d.ValidURL != ""),

@@ -38,8 +38,8 @@ type Data struct {
 	// Sent, callee_offline, ringing, caller_offline: when the state times out.
 	RemainingMs int64      `json:"remaining_ms,omitempty"`
 	ExpiresAt   *time.Time `json:"expires_at,omitempty"`
-	// Callee_offline, and sent where users may have several devices: a GET returns, without authentication, whether the invitation still
-	// waits for an answer. See [Links].
+	// Callee_offline, and sent where users may have several devices: a GET returns, without authentication, whether the
+	// invitation still waits for an answer. See [Links].
 	ValidURL string `json:"valid_url,omitempty"`
 	// With ValidURL: a POST refuses the invitation, without authentication.
 	DeclineURL string `json:"decline_url,omitempty"`
@@ -52,14 +52,14 @@ type Data struct {
 	Code    string `json:"code,omitempty"`
 	Reason  string `json:"reason,omitempty"`
 
-	// Ended: from the send to the first ack; from there to the answer or, without one, to the end; from the send to the end. Missing for
-	// steps that did not happen. All are missing if the node that received the send was lost.
+	// Ended: from the send to the first ack; from there to the answer or, without one, to the end; from the send to the
+	// end. Missing for steps that did not happen. All are missing if the node that received the send was lost.
 	SetUpMs    *int64 `json:"setup_ms,omitempty"`
 	RingMs     *int64 `json:"ring_ms,omitempty"`
 	DurationMs *int64 `json:"duration_ms,omitempty"`
 
-	// Group_ended: the outcome for each callee. The fields above are those of the callee who accepted or, if there is none, of the last
-	// invitation to end. nil for other events. It is a pointer, so that Data stays comparable.
+	// Group_ended: the outcome for each callee. The fields above are those of the callee who accepted or, if there is
+	// none, of the last invitation to end. nil for other events. It is a pointer, so that Data stays comparable.
 	Callees *[]CalleeData `json:"callees,omitempty"`
 }
 
@@ -86,7 +86,7 @@ type Encoded struct {
 	Type    string
 	Subject string // the invitation's id
 	Body    []byte // a CloudEvent 1.0 in the JSON format
-	// Revision is a hash of the outcome in ended and group_ended events, "" in others. Such an event may be sent again with the same ID and a
-	// corrected outcome, and then has another Revision. The last one is right.
+	// Revision is a hash of the outcome in ended and group_ended events, "" in others. Such an event may be sent again
+	// with the same ID and a corrected outcome, and then has another Revision. The last one is right.
 	Revision string
 }

@@ -20,11 +20,12 @@ const ValidPath = "/v1/valid/"
 // DeclinePath is the path of the signed links that refuse an invitation.
 const DeclinePath = "/v1/decline/"
 
-// linkGrace is how long a link is valid after its invitation has timed out, so that a device with a late push learns that it is over.
+// linkGrace is how long a link is valid after its invitation has timed out, so that a device with a late push learns
+// that it is over.
 const linkGrace = 10 * time.Minute
 
-// Links makes and checks signed links, which need no login. A link is for one invitation and one purpose: to get its status, or to refuse
-// it. It expires. All nodes need the same key.
+// Links makes and checks signed links, which need no login. A link is for one invitation and one purpose: to get its
+// status, or to refuse it. It expires. All nodes need the same key.
 type Links struct {
 	// Base is the URL at which the internet reaches a node's client address, without a path: "https://ring.example".
 	Base string
@@ -47,7 +48,8 @@ func (l *Links) check() error {
 	return nil
 }
 
-// linkPurpose is what a link is for. It is part of the signature, so that a link for the status does not refuse the invitation.
+// linkPurpose is what a link is for. It is part of the signature, so that a link for the status does not refuse the
+// invitation.
 type linkPurpose struct{ path, name string }
 
 var (

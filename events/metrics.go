@@ -15,11 +15,13 @@ var (
 	retriedDesc = prometheus.NewDesc("ringfleet_events_retried_total",
 		"Failed deliveries of events. They are retried.", []string{"sink"}, nil)
 	droppedDesc = prometheus.NewDesc("ringfleet_events_dropped_total",
-		"Events that were not delivered, by cause: the queue is full (full), too old (age), too many at once (burst), another node delivers them (stale).",
+		"Events that were not delivered, by cause: the queue is full (full), too old (age), too many at once (burst), "+
+			"another node delivers them (stale).",
 		[]string{"sink", "cause"}, nil)
 	sinkDisabled = renamed.NewMetric("ringfleet_event_sink_disabled",
 		"1 while a sink is disabled because its receiver is gone. Enable it with POST /events/enable?sink=NAME.", "sink")
-	copiesDesc        = prometheus.NewDesc("ringfleet_event_copies", "Copies of other nodes' outcomes on this node.", nil, nil)
+	copiesDesc = prometheus.NewDesc("ringfleet_event_copies", "Copies of other nodes' outcomes on this node.", nil,
+		nil)
 	copiesDroppedDesc = prometheus.NewDesc("ringfleet_event_copies_dropped_total",
 		"Copies of outcomes that were dropped because there were too many or they were too old.", nil, nil)
 )

@@ -78,7 +78,8 @@ func (q *queue) add(e *queued, now time.Time) {
 	q.expire(now)
 }
 
-// insert inserts an entry in the order of the events' times: one from another node may be older than those that are queued.
+// insert inserts an entry in the order of the events' times: one from another node may be older than those that are
+// queued.
 func (c *chain) insert(n *entry) {
 	i := len(c.entries)
 	for i > 0 && n.event.At < c.entries[i-1].event.At && !c.entries[i-1].inFlight {
@@ -154,8 +155,8 @@ func (q *queue) remove(e *entry) {
 // minEmpty is the number of empty chains from which compact removes them.
 const minEmpty = 1_024
 
-// compact removes the empty chains from ready when they are the majority. nextBatch removes them as well, but does not run while a sink
-// is disabled or paused.
+// compact removes the empty chains from ready when they are the majority. nextBatch removes them as well, but does not
+// run while a sink is disabled or paused.
 func (q *queue) compact() {
 	if q.emptyChains < minEmpty || 2*q.emptyChains < len(q.ready) {
 		return
@@ -211,8 +212,8 @@ func (q *queue) delivered(batch []*entry) {
 	}
 }
 
-// failed schedules the retry of a batch, each event after the time that wait returns for its number of attempts. With single, events are
-// retried one by one.
+// failed schedules the retry of a batch, each event after the time that wait returns for its number of attempts. With
+// single, events are retried one by one.
 func (q *queue) failed(batch []*entry, now time.Time, single bool, wait func(attempts int) time.Duration) {
 	for _, e := range batch {
 		c := e.chain

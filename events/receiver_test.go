@@ -61,7 +61,9 @@ func (r *receiver) RoundTrip(request *http.Request) (*http.Response, error) {
 	if status < 300 {
 		r.taken = append(r.taken, batch...)
 	}
-	answer := &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader("")), Request: request}
+	answer := &http.Response{
+		StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader("")), Request: request,
+	}
 	if retry != "" {
 		answer.Header.Set("Retry-After", retry)
 	}
@@ -131,8 +133,8 @@ func stream(t *testing.T, config events.Config) *events.Stream {
 func event(call int, kind invitation.EventKind) *invitation.Event {
 	caller := invitation.User(fmt.Sprint("user", call))
 	return &invitation.Event{
-		Kind: kind, ID: invitation.NewID(caller, "phone", "key"), At: time.Now().UnixMicro(), Caller: caller, CallerDevice: "phone",
-		Callee: "bob", Remaining: 30 * time.Second,
+		Kind: kind, ID: invitation.NewID(caller, "phone", "key"), At: time.Now().UnixMicro(), Caller: caller,
+		CallerDevice: "phone", Callee: "bob", Remaining: 30 * time.Second,
 	}
 }
 

@@ -24,14 +24,17 @@ func TestReadSecrets(t *testing.T) {
 		t.Fatal(err)
 	}
 	for form, as := range forms.Files() {
-		for _, text := range []string{newer + "\n" + older + "\n", "# new\n\"" + newer + "\" # May\n" + older + "\n", newer + " " + older} {
+		for _, text := range []string{
+			newer + "\n" + older + "\n", "# new\n\"" + newer + "\" # May\n" + older + "\n", newer + " " + older,
+		} {
 			if got, err := read(as(text)); err != nil || len(got) != 2 || string(got[0]) != string(want) {
 				t.Errorf("%s of %q: %d secrets, %v", form, text, len(got), err)
 			}
 		}
 	}
 	for text, want := range map[string]string{newer + "\nsesame": "line 2", "": "is empty"} {
-		if _, err := read(text); err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "sesame") {
+		if _, err := read(text); err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), want) ||
+			strings.Contains(err.Error(), "sesame") {
 			t.Errorf("%q: %v, want an error with the file and %q", text, err, want)
 		}
 	}

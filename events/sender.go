@@ -74,7 +74,8 @@ func newSender(s *Stream, config SinkConfig) *sender {
 	return n
 }
 
-// wants reports whether the sink receives an event. One that closes a notification for a sent event is only for sinks that receive those.
+// wants reports whether the sink receives an event. One that closes a notification for a sent event is only for sinks
+// that receive those.
 func (n *sender) wants(e *invitation.Event) bool {
 	return n.gets(e.Kind) && (!e.SentOnly || n.gets(invitation.EventSent))
 }
@@ -120,8 +121,8 @@ func (n *sender) drop(e *entry, cause dropCause) {
 	n.finished = append(n.finished, e.queued)
 }
 
-// batchInterval is the least time between two batches that are not full. A request costs more than its events, so later events wait for the
-// next batch.
+// batchInterval is the least time between two batches that are not full. A request costs more than its events, so later
+// events wait for the next batch.
 const batchInterval = 40 * time.Millisecond
 
 // run starts deliveries until ctx is done, and then waits for them.
@@ -133,7 +134,8 @@ func (n *sender) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		now := time.Now()
 		n.mu.Lock()
-		for n.inFlight < n.maxInFlight() && !n.disabled && !now.Before(n.pausedUntil) && (!now.Before(n.fullBatchesUntil) || len(n.queue.ready) >= n.config.Batch) {
+		for n.inFlight < n.maxInFlight() && !n.disabled && !now.Before(n.pausedUntil) &&
+			(!now.Before(n.fullBatchesUntil) || len(n.queue.ready) >= n.config.Batch) {
 			batch := n.queue.nextBatch(now, n.config.Batch)
 			if len(batch) == 0 {
 				break
@@ -275,7 +277,8 @@ func (n *sender) enable() bool {
 	return was
 }
 
-// forget drops all events except outcomes, as other nodes have taken over the invitations. An outcome is right whichever node delivers it.
+// forget drops all events except outcomes, as other nodes have taken over the invitations. An outcome is right
+// whichever node delivers it.
 func (n *sender) forget() {
 	n.mu.Lock()
 	var all []*entry

@@ -39,7 +39,8 @@ var ErrSecret = errors.New(`events: not a secret: want "whsec_" and 24 to 64 byt
 
 const secretPrefix = "whsec_"
 
-// ParseSecret parses a secret: "whsec_" and 24 to 64 bytes in base64. The error is [ErrSecret], which does not contain the text.
+// ParseSecret parses a secret: "whsec_" and 24 to 64 bytes in base64. The error is [ErrSecret], which does not contain
+// the text.
 func ParseSecret(text string) (Secret, error) {
 	encoded, ok := strings.CutPrefix(text, secretPrefix)
 	key, err := base64.StdEncoding.DecodeString(encoded)
@@ -49,8 +50,9 @@ func ParseSecret(text string) (Secret, error) {
 	return key, nil
 }
 
-// ReadSecrets reads the secrets in a file, one on each line, the newest first. Comments begin with #. The file may have a byte-order mark,
-// UTF-8 or UTF-16, any line ends, and quotes around a secret. Errors name the file and the line, but not its content.
+// ReadSecrets reads the secrets in a file, one on each line, the newest first. Comments begin with #. The file may have
+// a byte-order mark, UTF-8 or UTF-16, any line ends, and quotes around a secret. Errors name the file and the line, but
+// not its content.
 func ReadSecrets(file string) ([]Secret, error) {
 	text, err := textfile.Read(file)
 	if err != nil {
@@ -85,8 +87,8 @@ func (s Secret) signature(id string, at int64, body []byte) []byte {
 	return mac.Sum(nil)
 }
 
-// Sign sets the headers of Standard Webhooks for a message, so that its receiver can check it with [Verify]. While a secret is being
-// replaced, pass both.
+// Sign sets the headers of Standard Webhooks for a message, so that its receiver can check it with [Verify]. While a
+// secret is being replaced, pass both.
 func Sign(header http.Header, secrets []Secret, id string, at time.Time, body []byte) {
 	header.Set(HeaderID, id)
 	header.Set(HeaderTimestamp, strconv.FormatInt(at.Unix(), 10))
@@ -109,8 +111,8 @@ func sign(secrets []Secret, id string, at time.Time, body []byte) string {
 // ErrSignature is returned by [Verify] for a message that is forged or too old. Answer it with 401 and ignore it.
 var ErrSignature = errors.New("events: invalid signature or timestamp")
 
-// Verify checks a message that a webhook has received: it must have a signature with one of the secrets, and its time must be within
-// [Tolerance] of now. While a secret is being replaced, pass both.
+// Verify checks a message that a webhook has received: it must have a signature with one of the secrets, and its time
+// must be within [Tolerance] of now. While a secret is being replaced, pass both.
 func Verify(secrets []Secret, header http.Header, body []byte, now time.Time) error {
 	seconds, err := strconv.ParseInt(header.Get(HeaderTimestamp), 10, 64)
 	if err != nil {

@@ -11,11 +11,11 @@ import (
 
 // Sink receives events: a [Webhook], or a broker as in package events/jetstream.
 type Sink interface {
-	// Deliver delivers events of different invitations, and returns nil when the receiver has acknowledged all of them. It must return
-	// when ctx is done. Up to SinkConfig.Parallel goroutines call it at once. It may keep the bodies.
+	// Deliver delivers events of different invitations, and returns nil when the receiver has acknowledged all of them. It
+	// must return when ctx is done. Up to SinkConfig.Parallel goroutines call it at once. It may keep the bodies.
 	//
-	// After an error the stream retries all events of the batch: a [RetryError] sets when; after [ErrRejected] each event is retried by
-	// itself. [ErrGone] disables the sink. A panic is logged, and counts as an error.
+	// After an error the stream retries all events of the batch: a [RetryError] sets when; after [ErrRejected] each event
+	// is retried by itself. [ErrGone] disables the sink. A panic is logged, and counts as an error.
 	Deliver(ctx context.Context, batch []Encoded) error
 }
 
@@ -53,8 +53,8 @@ type SinkConfig struct {
 	Parallel int
 	// Timeout is the greatest duration of a delivery. The default is 10 s.
 	Timeout time.Duration
-	// First is the time until the first retry of a failed delivery. It doubles with each retry, up to Longest, and is randomized between a
-	// half and all of it. The defaults are 500 ms and 30 s.
+	// First is the time until the first retry of a failed delivery. It doubles with each retry, up to Longest, and is
+	// randomized between a half and all of it. The defaults are 500 ms and 30 s.
 	First, Longest time.Duration
 }
 
@@ -93,7 +93,8 @@ func (c SinkConfig) check() error {
 	c = c.withDefaults()
 	switch {
 	case !invitation.Device(c.Name).Valid():
-		return fmt.Errorf("events: a sink's name %q: want 1 to %d bytes of the characters of a user id", c.Name, invitation.MaxDevice)
+		return fmt.Errorf("events: a sink's name %q: want 1 to %d bytes of the characters of a user id", c.Name,
+			invitation.MaxDevice)
 	case c.Sink == nil:
 		return fmt.Errorf("events: sink %s: Sink is not set", c.Name)
 	case c.Batch < 0 || c.Batch > maxBatch:

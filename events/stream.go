@@ -25,8 +25,8 @@ type Config struct {
 	MaxAge time.Duration
 	// Links makes the links in callee_offline events. The default is no links.
 	Links *Links
-	// LinkSent adds the links to sent events as well, so that a back end can wake further devices of a callee who is online. Package
-	// ringfleet sets it if users may have several devices.
+	// LinkSent adds the links to sent events as well, so that a back end can wake further devices of a callee who is
+	// online. Package ringfleet sets it if users may have several devices.
 	LinkSent bool
 	// Peers are the other nodes of the cluster. The default is none. Package ringfleet sets it.
 	Peers Peers
@@ -127,8 +127,8 @@ func New(config Config) (*Stream, error) {
 	return s, nil
 }
 
-// Emit queues an event for each sink that wants it. It never blocks. The caller must not change e after that. An outcome is copied to
-// another node of the cluster before Emit returns.
+// Emit queues an event for each sink that wants it. It never blocks. The caller must not change e after that. An
+// outcome is copied to another node of the cluster before Emit returns.
 func (s *Stream) Emit(e *invitation.Event) { s.emit(&queued{event: e, since: time.Now()}) }
 
 func (s *Stream) emit(q *queued) {
@@ -218,7 +218,8 @@ func (s *Stream) Enable(name string) bool {
 	return false
 }
 
-// Drain waits until all events were delivered or dropped. If ctx is done before, the error has the number of those left.
+// Drain waits until all events were delivered or dropped. If ctx is done before, the error has the number of those
+// left.
 func (s *Stream) Drain(ctx context.Context) error {
 	for {
 		s.mu.Lock()
@@ -235,7 +236,8 @@ func (s *Stream) Drain(ctx context.Context) error {
 	}
 }
 
-// Close stops the stream and cancels its deliveries. Undelivered events are lost, except those that other nodes have copies of.
+// Close stops the stream and cancels its deliveries. Undelivered events are lost, except those that other nodes have
+// copies of.
 func (s *Stream) Close() {
 	s.mu.Lock()
 	s.closed = true
@@ -246,8 +248,8 @@ func (s *Stream) Close() {
 	s.copies.Close()
 }
 
-// Forget drops all undelivered events except outcomes. It is for a node that was suspended or cut off, so that other nodes have taken over
-// its invitations.
+// Forget drops all undelivered events except outcomes. It is for a node that was suspended or cut off, so that other
+// nodes have taken over its invitations.
 func (s *Stream) Forget() {
 	s.distribute()
 	for _, n := range s.senders {
@@ -255,8 +257,8 @@ func (s *Stream) Forget() {
 	}
 }
 
-// ForgetInvitation drops the undelivered events of an invitation, except its outcome, after another node has taken it over: that one sends
-// the events that are still true.
+// ForgetInvitation drops the undelivered events of an invitation, except its outcome, after another node has taken it
+// over: that one sends the events that are still true.
 func (s *Stream) ForgetInvitation(id invitation.ID) {
 	s.distribute()
 	for _, n := range s.senders {

@@ -32,7 +32,8 @@ func TestDelivered(t *testing.T) {
 	})
 }
 
-// TestDownForAMinute: the events of that minute arrive soon after it, once and in order, and the number of retries is small.
+// TestDownForAMinute: the events of that minute arrive soon after it, once and in order, and the number of retries is
+// small.
 func TestDownForAMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
@@ -55,7 +56,8 @@ func TestDownForAMinute(t *testing.T) {
 	})
 }
 
-// TestFailsAtRandom: failed events are retried, and no event of an invitation is sent before the previous one was acknowledged.
+// TestFailsAtRandom: failed events are retried, and no event of an invitation is sent before the previous one was
+// acknowledged.
 func TestFailsAtRandom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		random := rand.New(rand.NewPCG(1, 2))
@@ -78,11 +80,14 @@ func TestFailsAtRandom(t *testing.T) {
 	})
 }
 
-// TestSlowSink: a sink that takes 9 s for each request has no more than Parallel of them, and does not delay the other sink.
+// TestSlowSink: a sink that takes 9 s for each request has no more than Parallel of them, and does not delay the other
+// sink.
 func TestSlowSink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fast := &receiver{t: t}
-		slow := &receiver{t: t, answer: func([]events.Message) (int, string, time.Duration) { return 200, "", 9 * time.Second }}
+		slow := &receiver{t: t, answer: func([]events.Message) (int, string, time.Duration) {
+			return 200, "", 9 * time.Second
+		}}
 		dead := &receiver{t: t, answer: func([]events.Message) (int, string, time.Duration) { return 200, "", time.Hour }}
 		sinks := []events.SinkConfig{slow.sink("slow"), fast.sink("fast"), dead.sink("dead")}
 		for i := range sinks {
@@ -236,7 +241,8 @@ func TestRejectedInCompany(t *testing.T) {
 	})
 }
 
-// TestOfflineInTime: with many events and a slow receiver, callee_offline is sent within 200 ms, although it waits for the event before it.
+// TestOfflineInTime: with many events and a slow receiver, callee_offline is sent within 200 ms, although it waits for
+// the event before it.
 func TestOfflineInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &slow{takes: 30 * time.Millisecond, offline: map[string]time.Time{}}

@@ -24,15 +24,16 @@ const (
 type WebhookConfig struct {
 	// URL receives the events. Required.
 	URL string
-	// Secrets sign the requests. There is one or, while it is being replaced, two, the newer one first: then requests have a signature with
-	// each. Required.
+	// Secrets sign the requests. There is one or, while it is being replaced, two, the newer one first: then requests have
+	// a signature with each. Required.
 	Secrets []Secret
 	// Single sends each event as an object. The default is a list of events. It needs a SinkConfig.Batch of 1.
 	Single bool
 	// PlainJSON sends the same body with the Content-Type application/json, which web frameworks parse by default. The
 	// default is [ContentBatch] or [ContentEvent], which libraries for CloudEvents need.
 	PlainJSON bool
-	// Client makes the requests. The default keeps connections open, follows no redirects, and uses the proxy of the environment.
+	// Client makes the requests. The default keeps connections open, follows no redirects, and uses the proxy of the
+	// environment.
 	Client *http.Client
 }
 
@@ -48,7 +49,8 @@ func NewWebhook(config WebhookConfig) (*Webhook, error) {
 		return nil, fmt.Errorf("events: a webhook's %w", err)
 	}
 	if len(config.Secrets) < 1 || len(config.Secrets) > 2 {
-		return nil, fmt.Errorf("events: a webhook has one secret or, while one is being replaced, two, not %d", len(config.Secrets))
+		return nil, fmt.Errorf("events: a webhook has one secret or, while one is being replaced, two, not %d",
+			len(config.Secrets))
 	}
 	for _, s := range config.Secrets {
 		if len(s) < minSecret || len(s) > maxSecret {
@@ -102,7 +104,8 @@ func checkAnswer(answer *http.Response, now time.Time) error {
 		if after, ok := retryAfter(answer.Header.Get("Retry-After"), now); ok {
 			return &RetryError{After: after, Err: err}
 		}
-	case status == http.StatusBadRequest, status == http.StatusRequestEntityTooLarge, status == http.StatusUnprocessableEntity:
+	case status == http.StatusBadRequest, status == http.StatusRequestEntityTooLarge,
+		status == http.StatusUnprocessableEntity:
 		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	return err
@@ -136,7 +139,8 @@ func (w *Webhook) body(batch []Encoded) ([]byte, string) {
 	return append(data, ']'), ContentBatch
 }
 
-// batchID returns the id of a request: that of its event or, for several, a hash of their ids, so that a retry has the same id.
+// batchID returns the id of a request: that of its event or, for several, a hash of their ids, so that a retry has the
+// same id.
 func batchID(batch []Encoded) string {
 	if len(batch) == 1 {
 		return batch[0].ID

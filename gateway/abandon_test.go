@@ -19,8 +19,8 @@ const (
 	abandonCount    = "RINGFLEET_ABANDON_COUNT"
 )
 
-// TestAbandonedByASecondProcess: a process opens 9,000 connections, logs in on two thirds of them, and exits. The gateway removes all
-// of them with their goroutines, and goes on serving.
+// TestAbandonedByASecondProcess: a process opens 9,000 connections, logs in on two thirds of them, and exits. The
+// gateway removes all of them with their goroutines, and goes on serving.
 func TestAbandonedByASecondProcess(t *testing.T) {
 	if testing.Short() {
 		t.Skip("opens 9,000 connections")

@@ -63,7 +63,9 @@ func exchange(w *world, codec wire.Codec) {
 	if f, err := c.frame(); err != nil || f.Header.OpCode != ws.OpPong || string(f.Payload) != "hello" {
 		w.t.Errorf("got %+v, %v", f, err)
 	}
-	w.g.Deliver(1, invitation.Down{Notice: &invitation.Notice{Side: invitation.Callee, Peer: "bob", Content: "hi", Remaining: time.Second}})
+	w.g.Deliver(1, invitation.Down{
+		Notice: &invitation.Notice{Side: invitation.Callee, Peer: "bob", Content: "hi", Remaining: time.Second},
+	})
 	if n := c.receive().Down.Notice; n == nil || n.Peer != "bob" || n.Content != "hi" {
 		w.t.Errorf("got %+v", n)
 	}

@@ -38,7 +38,8 @@ func TestPollerReleasesItsHolds(t *testing.T) {
 		peers bool
 		want  string
 	}{{true, "hold"}, {true, "hold release"}, {false, "release"}, {false, ""}, {true, "hold"}} {
-		p.pace = pace{longest: batchInterval, since: invitation.Time(time.Hour), paced: true, batches: true} // the window does not end
+		// the window does not end
+		p.pace = pace{longest: batchInterval, since: invitation.Time(time.Hour), paced: true, batches: true}
 		log.peers, log.calls = step.peers, nil
 		wait := p.poll()
 		if got := strings.Join(log.calls, " "); got != step.want || (wait == batchInterval) != step.peers {

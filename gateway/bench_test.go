@@ -41,7 +41,9 @@ func (a *answering) Attach(conn uint64, _ invitation.Login) error {
 
 func (a *answering) Say(conn uint64, _ invitation.User, _ invitation.Device, up invitation.Up) error {
 	if up.Call != nil {
-		a.g.Deliver(conn, invitation.Down{Answer: &invitation.Answer{Request: up.Call.Request, RequestID: up.Call.RequestID, ID: up.Call.ID}})
+		a.g.Deliver(conn, invitation.Down{
+			Answer: &invitation.Answer{Request: up.Call.Request, RequestID: up.Call.RequestID, ID: up.Call.ID},
+		})
 	}
 	return nil
 }
@@ -54,7 +56,9 @@ func TestServeForBenchmarks(t *testing.T) {
 		t.Skip("runs as the second process of a benchmark")
 	}
 	b := &answering{}
-	g, err := gateway.New(gateway.Config{Authenticator: trustAll{}, FrameRate: 1_000_000, FrameBurst: 1_000_000, LoginRate: 100_000}, b)
+	g, err := gateway.New(gateway.Config{
+		Authenticator: trustAll{}, FrameRate: 1_000_000, FrameBurst: 1_000_000, LoginRate: 100_000,
+	}, b)
 	if err != nil {
 		t.Fatal(err)
 	}

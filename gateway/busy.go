@@ -51,5 +51,7 @@ func (c *conn) releaseBusy() {
 	frame := held.byConn[c.id]
 	delete(held.byConn, c.id)
 	c.g.admission.countFor(&c.g.admission.busy, now, c.user)
-	c.forward(invitation.Up{Busy: &invitation.Busy{For: max(frame.busy.For-now.Sub(frame.received), 0), Response: frame.busy.Response}})
+	c.forward(invitation.Up{
+		Busy: &invitation.Busy{For: max(frame.busy.For-now.Sub(frame.received), 0), Response: frame.busy.Response},
+	})
 }

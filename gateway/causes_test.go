@@ -43,7 +43,9 @@ func (l *lines) next() string {
 // signed returns a token with these claims in addition to those of a valid one; nil removes a claim.
 func signed(t *testing.T, claims jwt.MapClaims) string {
 	t.Helper()
-	all := jwt.MapClaims{"sub": "alice", "aud": "calls", "iss": "https://issuer.example", "exp": time.Now().Add(24 * time.Hour).Unix()}
+	all := jwt.MapClaims{
+		"sub": "alice", "aud": "calls", "iss": "https://issuer.example", "exp": time.Now().Add(24 * time.Hour).Unix(),
+	}
 	for name, value := range claims {
 		if all[name] = value; value == nil {
 			delete(all, name)
@@ -56,8 +58,8 @@ func signed(t *testing.T, claims jwt.MapClaims) string {
 	return text
 }
 
-// TestRefusedTokensSayWhy: the client receives the rule that its token breaks. The log has it as well, once, with the node's setting.
-// Neither has the token.
+// TestRefusedTokensSayWhy: the client receives the rule that its token breaks. The log has it as well, once, with the
+// node's setting. Neither has the token.
 func TestRefusedTokensSayWhy(t *testing.T) {
 	key, log := tokens(t), new(lines)
 	configure := func(c *gateway.Config) {
@@ -81,16 +83,28 @@ func TestRefusedTokensSayWhy(t *testing.T) {
 			{"encrypted", "a.b.c.d.e", invitation.TokenMalformed, "encrypted", ""},
 			{"changed", good[:len(good)-8] + "AAAAAAAA", invitation.TokenSignature, "signature", ""},
 			{"no audience", signed(t, jwt.MapClaims{"aud": nil}), invitation.TokenAudience, "has no aud", "calls"},
-			{"another audience", signed(t, jwt.MapClaims{"aud": []string{"mail", "files"}}), invitation.TokenAudience, `aud is "mail files"`, "calls"},
+			{
+				"another audience", signed(t, jwt.MapClaims{"aud": []string{"mail", "files"}}), invitation.TokenAudience,
+				`aud is "mail files"`, "calls",
+			},
 			{"no issuer", signed(t, jwt.MapClaims{"iss": nil}), invitation.TokenIssuer, "has no iss", "issuer.example"},
-			{"another issuer", signed(t, jwt.MapClaims{"iss": "https://evil.example"}), invitation.TokenIssuer, "evil.example", "issuer.example"},
+			{
+				"another issuer", signed(t, jwt.MapClaims{"iss": "https://evil.example"}), invitation.TokenIssuer, "evil.example",
+				"issuer.example",
+			},
 			{"no exp", signed(t, jwt.MapClaims{"exp": nil}), invitation.TokenNoExpiry, "no exp", ""},
 			{"exp as text", signed(t, jwt.MapClaims{"exp": "tomorrow"}), invitation.TokenMalformed, "exp is not a number", ""},
 			{"expired", signed(t, jwt.MapClaims{"exp": now.Add(-time.Hour).Unix()}), invitation.TokenExpired, "has expired", ""},
 			{"early", signed(t, jwt.MapClaims{"nbf": now.Add(23 * time.Hour).Unix()}), invitation.TokenNotYetValid, "nbf", ""},
 			{"no user", signed(t, jwt.MapClaims{"sub": nil}), invitation.TokenSubject, "has no sub", ""},
-			{"a long user", signed(t, jwt.MapClaims{"sub": strings.Repeat("u", 256)}), invitation.TokenSubject, "256 bytes: want at most 255", ""},
-			{"a user with an umlaut", signed(t, jwt.MapClaims{"sub": "müller"}), invitation.TokenSubject, "want printable ASCII", ""},
+			{
+				"a long user", signed(t, jwt.MapClaims{"sub": strings.Repeat("u", 256)}), invitation.TokenSubject,
+				"256 bytes: want at most 255", "",
+			},
+			{
+				"a user with an umlaut", signed(t, jwt.MapClaims{"sub": "müller"}), invitation.TokenSubject, "want printable ASCII",
+				"",
+			},
 			{"part of a number", signed(t, jwt.MapClaims{"sub": 4.5}), invitation.TokenSubject, "not whole", ""},
 			{"another user", signed(t, jwt.MapClaims{"sub": "bob"}), invitation.TokenOtherUser, "another user", ""},
 		} {
@@ -99,7 +113,8 @@ func TestRefusedTokensSayWhy(t *testing.T) {
 				c := w.connect(wire.JSON)
 				c.send(loginFrame("alice", tt.token))
 				said := c.checkEnd(invitation.EndUnauthorized).Refusal
-				if said == nil || said.Cause != tt.cause || !strings.Contains(said.Message, tt.says) || !strings.HasPrefix(said.Message, "UNAUTHORIZED: ") {
+				if said == nil || said.Cause != tt.cause || !strings.Contains(said.Message, tt.says) ||
+					!strings.HasPrefix(said.Message, "UNAUTHORIZED: ") {
 					t.Errorf("%s: the client is told %v, want %s: … %s", tt.name, said, tt.cause, tt.says)
 				}
 				if tt.logs != "" && said != nil && strings.Contains(said.Message, tt.logs) {
@@ -108,7 +123,8 @@ func TestRefusedTokensSayWhy(t *testing.T) {
 			}
 			time.Sleep(10 * time.Minute) // of each cause one is logged in this time
 			text := log.next()
-			if strings.Count(text, "\n") != 1 || !strings.Contains(text, "login refused") || !strings.Contains(text, string(tt.cause)) || !strings.Contains(text, tt.logs) {
+			if strings.Count(text, "\n") != 1 || !strings.Contains(text, "login refused") ||
+				!strings.Contains(text, string(tt.cause)) || !strings.Contains(text, tt.logs) {
 				t.Errorf("%s: the log has %s", tt.name, text)
 			}
 			if len(tt.token) > 50 && strings.Contains(text, tt.token[20:]) || strings.Contains(text, "alice") {
@@ -130,7 +146,8 @@ func TestUsersOfDirectories(t *testing.T) {
 	}
 	bubble(t, configure, func(w *world) {
 		for _, sub := range []any{
-			"o'brien@example.com", "spiffe://example.org/ns/calls/sa/phone", `CORP\pat`, "*", strings.Repeat("f", 255), 42, -7, "42",
+			"o'brien@example.com", "spiffe://example.org/ns/calls/sa/phone", `CORP\pat`, "*", strings.Repeat("f", 255), 42, -7,
+			"42",
 		} {
 			for _, codec := range []wire.Codec{wire.Binary, wire.JSON} {
 				c := w.connect(codec)
@@ -196,12 +213,18 @@ func TestRefusedRequestsSayWhy(t *testing.T) {
 			{func(c *invitation.Call) { c.Callee = "alice" }, invitation.InvalidArgument, invitation.CalleeIsCaller, "caller"},
 			{func(c *invitation.Call) { c.Content = long }, invitation.InvalidArgument, invitation.ContentText, "8,192"},
 			{func(c *invitation.Call) { c.ChannelID = long }, invitation.InvalidArgument, invitation.ChannelText, "64 bytes"},
-			{func(c *invitation.Call) { c.Timers.Expire = time.Hour }, invitation.InvalidArgument, invitation.TimerRange, "10 min"},
+			{func(c *invitation.Call) {
+				c.Timers.Expire = time.Hour
+			}, invitation.InvalidArgument, invitation.TimerRange, "10 min"},
 			{func(c *invitation.Call) { c.Key = "" }, invitation.InvalidArgument, invitation.SendKey, "key"},
-			{func(c *invitation.Call) { c.Request, c.Response = invitation.Refuse, long }, invitation.InvalidArgument, invitation.ResponseText, "8,192"},
+			{func(c *invitation.Call) {
+				c.Request, c.Response = invitation.Refuse, long
+			}, invitation.InvalidArgument, invitation.ResponseText, "8,192"},
 			{func(c *invitation.Call) { c.Callee = "forbidden" }, invitation.Forbidden, "", ""},
 			{func(c *invitation.Call) { c.Callee = "blocked" }, invitation.Forbidden, "BLOCKED", "bob has blocked you"},
-			{func(c *invitation.Call) { c.Callee = "away" }, invitation.Unavailable, invitation.HookUndecided, "who may invite whom"},
+			{func(c *invitation.Call) {
+				c.Callee = "away"
+			}, invitation.Unavailable, invitation.HookUndecided, "who may invite whom"},
 			{func(*invitation.Call) {}, invitation.OK, "", ""},
 			{func(*invitation.Call) {}, invitation.LimitExceeded, invitation.FrameRate, "this connection"},
 		} {
@@ -209,7 +232,8 @@ func TestRefusedRequestsSayWhy(t *testing.T) {
 			tt.change(&call)
 			c.call(call)
 			a := c.answer(uint64(i + 1))
-			if got := a.Refusal; a.Error != tt.code || (got == nil) != (tt.says == "") || got != nil && (got.Cause != tt.cause || !strings.Contains(got.Message, tt.says)) {
+			if got := a.Refusal; a.Error != tt.code || (got == nil) != (tt.says == "") ||
+				got != nil && (got.Cause != tt.cause || !strings.Contains(got.Message, tt.says)) {
 				t.Errorf("request %d: got %v, %v, want %v, %s: … %s", i+1, a.Error, got, tt.code, tt.cause, tt.says)
 			}
 			synctest.Wait()

@@ -164,7 +164,8 @@ func (c *client) answer(id uint64) *invitation.Answer {
 	return a
 }
 
-// checkEnd reads an Ending and the close frame with the same code, answers that, and checks that the node closes the socket.
+// checkEnd reads an Ending and the close frame with the same code, answers that, and checks that the node closes the
+// socket.
 func (c *client) checkEnd(want invitation.End) *invitation.Ending {
 	c.t.Helper()
 	e := c.receive().Down.Ending

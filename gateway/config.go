@@ -17,8 +17,8 @@ import (
 // Authenticator decides which user a connection belongs to.
 type Authenticator = auth.Authenticator
 
-// Backend has the users' invitations. Its methods must not block. They are called from any goroutine, but never concurrently
-// for the same connection. They may call [Gateway.Deliver].
+// Backend has the users' invitations. Its methods must not block. They are called from any goroutine, but never
+// concurrently for the same connection. They may call [Gateway.Deliver].
 //
 // A backend may also have a method Ready() error. While that returns an error, /readyz and upgrades that come through
 // a proxy are answered with 503, so that a load balancer chooses another node.
@@ -37,23 +37,24 @@ type Backend interface {
 type Config struct {
 	// Authenticator decides which user a connection belongs to. Required.
 	Authenticator Authenticator
-	// MayInvite, if set, decides whether caller may invite callee. It is called for every Send, repeated ones included; for false
-	// the caller receives FORBIDDEN. It is also called for each user of a presence query, by up to 32 goroutines at once, as a
-	// caller may only see the presence of users that it may invite. It may block until ctx is done, after HookTimeout; the
-	// device's other calls do not wait for it. An error that is or wraps an [*invitation.Refusal] refuses as well, and the caller
-	// receives its cause and message. For any other error the caller receives UNAVAILABLE, unless AllowUndecided is set.
+	// MayInvite, if set, decides whether caller may invite callee. It is called for every Send, repeated ones included;
+	// for false the caller receives FORBIDDEN. It is also called for each user of a presence query, by up to 32 goroutines
+	// at once, as a caller may only see the presence of users that it may invite. It may block until ctx is done, after
+	// HookTimeout; the device's other calls do not wait for it. An error that is or wraps an [*invitation.Refusal] refuses
+	// as well, and the caller receives its cause and message. For any other error the caller receives UNAVAILABLE, unless
+	// AllowUndecided is set.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
 	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries.
 	AllowUndecided bool
 	// Presence, if set, returns which of the users are online. A user that is missing in the result is
-	// [invitation.PresenceUnknown]. It must return soon after ctx is done, after a second at most. Without it clients cannot query
-	// presence; a [ringfleet.Node] sets it.
+	// [invitation.PresenceUnknown]. It must return soon after ctx is done, after a second at most. Without it clients
+	// cannot query presence; a [ringfleet.Node] sets it.
 	//
 	// [ringfleet.Node]: https://pkg.go.dev/github.com/ringfleet/ringfleet#Node
 	Presence func(ctx context.Context, users []invitation.User) map[invitation.User]invitation.Presence
-	// Missed, if set, returns the calls that a device has missed, the newest first, at most [invitation.MaxMissedCalls]. It must return
-	// soon after ctx is done, after a second at most. For an error the client receives UNAVAILABLE, and retries. Without it clients
-	// cannot query missed calls; a [ringfleet.Node] sets it.
+	// Missed, if set, returns the calls that a device has missed, the newest first, at most [invitation.MaxMissedCalls].
+	// It must return soon after ctx is done, after a second at most. For an error the client receives UNAVAILABLE, and
+	// retries. Without it clients cannot query missed calls; a [ringfleet.Node] sets it.
 	//
 	// [ringfleet.Node]: https://pkg.go.dev/github.com/ringfleet/ringfleet#Node
 	Missed func(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error)
@@ -62,10 +63,11 @@ type Config struct {
 	Unanswered func(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error)
 	// DoNotDisturb, if set, replaces a user's do-not-disturb with set, unless set is nil, and returns the state after
 	// that. It must return soon after ctx is done. The client receives LIMIT_EXCEEDED for an error that wraps
-	// [invitation.LimitExceeded], and UNAVAILABLE for any other. Without it clients have no do-not-disturb; a node sets it.
+	// [invitation.LimitExceeded], and UNAVAILABLE for any other. Without it clients have no do-not-disturb; a node sets
+	// it.
 	DoNotDisturb func(ctx context.Context, user invitation.User, set *invitation.Busy) (invitation.Busy, error)
-	// Logger gets a record for each connection at level debug, and errors at higher levels. User ids and content are never logged. The
-	// default discards.
+	// Logger gets a record for each connection at level debug, and errors at higher levels. User ids and content are never
+	// logged. The default discards.
 	Logger *slog.Logger
 	// WallClock returns the time that is sent to clients with every frame. The default is time.Now.
 	WallClock func() time.Time
@@ -81,8 +83,8 @@ type Config struct {
 	// [AnyOrigin] for all. Letter case and a scheme's default port do not matter. Requests without an Origin, which no
 	// browser sends, are always allowed. With auth.Development, pages from localhost and loopback addresses are, too.
 	Origins []string
-	// ClientAddress returns the client's address for a request; behind proxies see [BehindProxies]. The default is the address of the
-	// connection.
+	// ClientAddress returns the client's address for a request; behind proxies see [BehindProxies]. The default is the
+	// address of the connection.
 	ClientAddress func(*http.Request) netip.Addr
 
 	LoginTimeout time.Duration // from the upgrade to the end of the login; default 10 s
@@ -91,8 +93,8 @@ type Config struct {
 	WriteTimeout time.Duration // how long a write may be stuck; default 10 s
 	CloseTimeout time.Duration // how long an ended connection has to answer; default 5 s
 	HookTimeout  time.Duration // how long MayInvite may take; default 5 s
-	// ExpiryWarning is how long before the expiry of its token a client is warned, so that it sends a new one; default 1 min. For a
-	// token that expires in less than twice that, it is half of the remaining time.
+	// ExpiryWarning is how long before the expiry of its token a client is warned, so that it sends a new one; default 1
+	// min. For a token that expires in less than twice that, it is half of the remaining time.
 	ExpiryWarning time.Duration
 
 	MaxFrame    int   // bytes of a message, fragments together; default 131,072
@@ -110,8 +112,8 @@ type Config struct {
 	// MaxPending bounds the sockets that have yet to log in. The default is a quarter of
 	// MaxConnections, at least 64.
 	MaxPending int
-	// MaxPerAddress bounds the sockets of one IPv4 address or IPv6 /64. The default is no bound, since all clients behind a proxy or NAT
-	// share an address.
+	// MaxPerAddress bounds the sockets of one IPv4 address or IPv6 /64. The default is no bound, since all clients behind
+	// a proxy or NAT share an address.
 	MaxPerAddress int
 	// MaxLocal bounds the in-process connections; default 4,000,000.
 	MaxLocal int
@@ -119,24 +121,24 @@ type Config struct {
 	// The rates count on each node for itself.
 
 	LoginRate int // logins per second, of all connections; default 5,000, with as many at once
-	// LoginRatePerAddress bounds the logins per second of one IPv4 address or IPv6 /64; the burst is ten seconds' worth. The default
-	// is no bound, as for MaxPerAddress.
+	// LoginRatePerAddress bounds the logins per second of one IPv4 address or IPv6 /64; the burst is ten seconds' worth.
+	// The default is no bound, as for MaxPerAddress.
 	LoginRatePerAddress int
-	// LoginRatePerUser bounds the logins per second of one user over WebSockets; the burst is ten seconds' worth. A login over it ends
-	// with OVERLOADED and a time to retry after. The default is no bound.
+	// LoginRatePerUser bounds the logins per second of one user over WebSockets; the burst is ten seconds' worth. A login
+	// over it ends with OVERLOADED and a time to retry after. The default is no bound.
 	LoginRatePerUser int
-	// PresenceRate bounds the queries per second of one user over WebSockets, for presence, missed calls and do-not-disturb; the
-	// burst is ten seconds' worth. The default is 2. If it is negative, clients cannot query presence, and the others have the default
-	// rate.
+	// PresenceRate bounds the queries per second of one user over WebSockets, for presence, missed calls and
+	// do-not-disturb; the burst is ten seconds' worth. The default is 2. If it is negative, clients cannot query presence,
+	// and the others have the default rate.
 	PresenceRate int
 	FrameRate    int // frames per second of one WebSocket connection; default 100
 	FrameBurst   int // frames at once; default 3,000
-	// LocalRate bounds the calls per second of one in-process connection; the burst is two seconds' worth. The default is no bound, as
-	// the program is trusted.
+	// LocalRate bounds the calls per second of one in-process connection; the burst is two seconds' worth. The default is
+	// no bound, as the program is trusted.
 	LocalRate int
 
-	// MaxDelay is the queueing delay above which the node is overloaded: then it answers new sends with UNAVAILABLE, while calls that
-	// have begun go on. The default is 100 ms. If it is negative, no send is rejected.
+	// MaxDelay is the queueing delay above which the node is overloaded: then it answers new sends with UNAVAILABLE, while
+	// calls that have begun go on. The default is 100 ms. If it is negative, no send is rejected.
 	MaxDelay time.Duration
 
 	// RetryAfter is sent with UNAVAILABLE and OVERLOADED where the cause has no time of its own; default 1 s.
@@ -147,18 +149,19 @@ type Config struct {
 	// DrainTime is the least time over which Shutdown spreads the ends of the connections; default 0.
 	DrainTime time.Duration
 
-	// Scheduler runs the backend's actors. The default is none: the gateway's own goroutines pass on each frame, and write.
+	// Scheduler runs the backend's actors. The default is none: the gateway's own goroutines pass on each frame, and
+	// write.
 	Scheduler Scheduler
 	// Deprecated: use Scheduler, which counts where both are set.
 	Turns Turns
 
-	// FirstConnection is where the numbers of the connections start. In a cluster it must grow with each restart of the node, as
-	// other nodes may remember connections of the previous run; default 0.
+	// FirstConnection is where the numbers of the connections start. In a cluster it must grow with each restart of the
+	// node, as other nodes may remember connections of the previous run; default 0.
 	FirstConnection uint64
 }
 
-// Scheduler runs the backend's actors on the goroutines that read frames, and writes on those that run actors. That saves
-// waking another goroutine, which at low load costs more than the work.
+// Scheduler runs the backend's actors on the goroutines that read frames, and writes on those that run actors. That
+// saves waking another goroutine, which at low load costs more than the work.
 type Scheduler interface {
 	// DeliverAndRun calls deliver, which passes frames to the backend, and then may run actors for a while.
 	DeliverAndRun(deliver func())
@@ -168,9 +171,9 @@ type Scheduler interface {
 	WillFlush() bool
 }
 
-// BatchScheduler is a [Scheduler] whose actors have other frequent input, as from the nodes of a cluster. While the gateway has
-// frequent input and has to wait for processors, it lets all input collect for up to 10 ms, and at most a tenth of Config.MaxDelay.
-// That takes fewer wake-ups and writes.
+// BatchScheduler is a [Scheduler] whose actors have other frequent input, as from the nodes of a cluster. While the
+// gateway has frequent input and has to wait for processors, it lets all input collect for up to 10 ms, and at most a
+// tenth of Config.MaxDelay. That takes fewer wake-ups and writes.
 type BatchScheduler interface {
 	Scheduler
 	// HasPeers reports whether there can be such input now. Without it batches save too little for their delay.
@@ -275,10 +278,13 @@ func (c Config) Check() error {
 	} {
 		want(d.value > 0 && d.value <= time.Hour, "%s is %v: want more than 0, at most 1 h", d.name, d.value)
 	}
-	want(c.PingInterval < c.IdleTimeout, "PingInterval %v is not below IdleTimeout %v: a silent client could not answer in time",
+	want(c.PingInterval < c.IdleTimeout,
+		"PingInterval %v is not below IdleTimeout %v: a silent client could not answer in time",
 		c.PingInterval, c.IdleTimeout)
-	want(c.MaxFrame >= minFrame && c.MaxFrame <= maxFrame, "MaxFrame is %d: want %d to %d bytes", c.MaxFrame, minFrame, maxFrame)
-	want(c.QueueBytes >= 2*c.MaxFrame, "QueueBytes %d is below twice MaxFrame %d: one large offer could fill it", c.QueueBytes, c.MaxFrame)
+	want(c.MaxFrame >= minFrame && c.MaxFrame <= maxFrame, "MaxFrame is %d: want %d to %d bytes", c.MaxFrame, minFrame,
+		maxFrame)
+	want(c.QueueBytes >= 2*c.MaxFrame, "QueueBytes %d is below twice MaxFrame %d: one large offer could fill it",
+		c.QueueBytes, c.MaxFrame)
 	for _, n := range []struct {
 		name  string
 		value int

@@ -20,10 +20,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// conn is a WebSocket connection. A node has hundreds of thousands of idle ones, so it holds no buffers while it is idle.
+// conn is a WebSocket connection. A node has hundreds of thousands of idle ones, so it holds no buffers while it is
+// idle.
 //
-// The reader, one goroutine at a time, reads and handles frames. The flusher writes or, without a poller, writeAll. All others
-// (Deliver, timeouts, Shutdown) only queue frames and set flags.
+// The reader, one goroutine at a time, reads and handles frames. The flusher writes or, without a poller, writeAll. All
+// others (Deliver, timeouts, Shutdown) only queue frames and set flags.
 type conn struct {
 	g  *Gateway
 	id uint64
@@ -118,7 +119,8 @@ func (c *conn) send(f wire.ServerFrame) {
 	}
 	slow, err := c.enqueue(f)
 	if err != nil {
-		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id), slog.Any("error", err))
+		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
+			slog.Any("error", err))
 		c.finish(invitation.Ending{End: invitation.EndInternal}, "")
 	}
 	if slow {
@@ -201,8 +203,8 @@ func (c *conn) countOut(n int) {
 	c.g.buffered.Add(int64(n))
 }
 
-// queueLocked has a flusher write the queue, unless a write is going on or the socket is full. A closing connection always goes to
-// the flusher, as that also calls Detach.
+// queueLocked has a flusher write the queue, unless a write is going on or the socket is full. A closing connection
+// always goes to the flusher, as that also calls Detach.
 func (c *conn) queueLocked() {
 	if !c.queued && !c.dead && (c.closing || !c.writing && !c.stalled) {
 		c.queued = true
@@ -210,9 +212,9 @@ func (c *conn) queueLocked() {
 	}
 }
 
-// finish ends the connection with an Ending frame and a close frame. Only the first call has an effect. text is the message for
-// people; "" stands for that of e.Refusal, or of the table of ends. Any goroutine may call finish; it does not block, and a
-// flusher calls Detach.
+// finish ends the connection with an Ending frame and a close frame. Only the first call has an effect. text is the
+// message for people; "" stands for that of e.Refusal, or of the table of ends. Any goroutine may call finish; it does
+// not block, and a flusher calls Detach.
 func (c *conn) finish(e invitation.Ending, text string) {
 	e.Refusal = endRefusal(e, text)
 	c.mu.Lock()
@@ -226,12 +228,14 @@ func (c *conn) finish(e invitation.Ending, text string) {
 	c.end = e.End
 	f := wire.ServerFrame{Down: invitation.Down{Ending: &e}}
 	if err := c.appendFrame(f); err != nil {
-		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode an ending", slog.Uint64("conn", c.id), slog.Any("error", err))
+		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode an ending", slog.Uint64("conn", c.id),
+			slog.Any("error", err))
 	}
 	c.closeLocked(ws.StatusCode(e.End), e.End.String())
 }
 
-// endRefusal returns the refusal of an ending. Its message begins with the name of the end, followed by text, if that is set.
+// endRefusal returns the refusal of an ending. Its message begins with the name of the end, followed by text, if that
+// is set.
 func endRefusal(e invitation.Ending, text string) *invitation.Refusal {
 	r := invitation.Refusal{Message: text}
 	if e.Refusal != nil {
@@ -318,8 +322,8 @@ func (c *conn) tearDown() {
 // abort ends the connection without a close frame.
 func (c *conn) abort() { c.tearDown() }
 
-// releaseLocked closes the file descriptor of a dead connection when it has neither a reader nor a writer, as the system reuses
-// the number at once.
+// releaseLocked closes the file descriptor of a dead connection when it has neither a reader nor a writer, as the
+// system reuses the number at once.
 func (c *conn) releaseLocked() {
 	if !c.dead || c.reading || c.writing {
 		return

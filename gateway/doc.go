@@ -12,22 +12,22 @@
 // # Guarantees
 //
 // For each connection the gateway calls the backend's Attach; if that returns nil, Say for each message in the order in
-// which the device sent them, and then Detach exactly once. These calls never overlap. Messages to a device are written in
-// the order of the Deliver calls. Those that are still queued when a connection ends are lost; the device receives the current
-// state when it reconnects (docs/adr/0004-views-and-words.md).
+// which the device sent them, and then Detach exactly once. These calls never overlap. Messages to a device are written
+// in the order of the Deliver calls. Those that are still queued when a connection ends are lost; the device receives
+// the current state when it reconnects (docs/adr/0004-views-and-words.md).
 //
 // # Connections
 //
-// An idle connection has no goroutine and no buffer of its own. On Linux a plain TCP connection leaves net/http after the
-// upgrade; a few goroutines poll all of them with epoll (poll_linux.go). Any other connection, such as TLS, has a goroutine that
-// waits in a read of one byte (read.go). One goroutine at a time reads a connection: the reader (reader.go). Frames to a device
-// are encoded into a pooled buffer, and several go out in one write (flush.go). One timing wheel has all timeouts
-// (timeouts.go).
+// An idle connection has no goroutine and no buffer of its own. On Linux a plain TCP connection leaves net/http after
+// the upgrade; a few goroutines poll all of them with epoll (poll_linux.go). Any other connection, such as TLS, has a
+// goroutine that waits in a read of one byte (read.go). One goroutine at a time reads a connection: the reader
+// (reader.go). Frames to a device are encoded into a pooled buffer, and several go out in one write (flush.go). One
+// timing wheel has all timeouts (timeouts.go).
 //
 // # Ends
 //
-// When the gateway or the backend ends a connection, the device receives an Ending frame and a close frame with the same
-// code, and has CloseTimeout to answer. See invitation.Ends for the codes.
+// When the gateway or the backend ends a connection, the device receives an Ending frame and a close frame with the
+// same code, and has CloseTimeout to answer. See invitation.Ends for the codes.
 //
 // # Failure
 //

@@ -26,22 +26,27 @@ func (c *client) checkAlive() {
 	}
 }
 
-// TestInvalidCalls sends valid frames with invalid arguments: the gateway refuses the call without the backend, and keeps the connection.
+// TestInvalidCalls sends valid frames with invalid arguments: the gateway refuses the call without the backend, and
+// keeps the connection.
 func TestInvalidCalls(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")
 		for name, spoil := range map[string]func(*invitation.Call){
-			"content of 8,193 bytes":   func(c *invitation.Call) { c.Content = strings.Repeat("x", 8193) },
-			"channel id of 65 bytes":   func(c *invitation.Call) { c.ChannelID = strings.Repeat("x", 65) },
-			"no callee":                func(c *invitation.Call) { c.Callee = "" },
-			"callee with a tab":        func(c *invitation.Call) { c.Callee = "a\tb" },
-			"callee of 256 bytes":      func(c *invitation.Call) { c.Callee = invitation.User(strings.Repeat("x", 256)) },
-			"oneself":                  func(c *invitation.Call) { c.Callee = "alice" },
-			"no key":                   func(c *invitation.Call) { c.Key = "" },
-			"key of 65 bytes":          func(c *invitation.Call) { c.Key = strings.Repeat("x", 65) },
-			"expire of 11 min":         func(c *invitation.Call) { c.Timers.Expire = 11 * time.Minute },
-			"response of 8,193 bytes":  func(c *invitation.Call) { c.Request, c.Response = invitation.Accept, strings.Repeat("x", 8193) },
-			"response of 8,193 bytes.": func(c *invitation.Call) { c.Request, c.Response = invitation.Refuse, strings.Repeat("x", 8193) },
+			"content of 8,193 bytes": func(c *invitation.Call) { c.Content = strings.Repeat("x", 8193) },
+			"channel id of 65 bytes": func(c *invitation.Call) { c.ChannelID = strings.Repeat("x", 65) },
+			"no callee":              func(c *invitation.Call) { c.Callee = "" },
+			"callee with a tab":      func(c *invitation.Call) { c.Callee = "a\tb" },
+			"callee of 256 bytes":    func(c *invitation.Call) { c.Callee = invitation.User(strings.Repeat("x", 256)) },
+			"oneself":                func(c *invitation.Call) { c.Callee = "alice" },
+			"no key":                 func(c *invitation.Call) { c.Key = "" },
+			"key of 65 bytes":        func(c *invitation.Call) { c.Key = strings.Repeat("x", 65) },
+			"expire of 11 min":       func(c *invitation.Call) { c.Timers.Expire = 11 * time.Minute },
+			"response of 8,193 bytes": func(c *invitation.Call) {
+				c.Request, c.Response = invitation.Accept, strings.Repeat("x", 8193)
+			},
+			"response of 8,193 bytes.": func(c *invitation.Call) {
+				c.Request, c.Response = invitation.Refuse, strings.Repeat("x", 8193)
+			},
 		} {
 			call := send(9, "bob")
 			spoil(&call)
@@ -140,8 +145,8 @@ func TestRandomBytes(t *testing.T) {
 	noise(loopback(t, nil))
 }
 
-// TestDeclaredLengthIsNotAllocated sends the header of a frame of 1 GiB, as a message and as its second fragment: the connection ends
-// before memory is allocated for the frame.
+// TestDeclaredLengthIsNotAllocated sends the header of a frame of 1 GiB, as a message and as its second fragment: the
+// connection ends before memory is allocated for the frame.
 func TestDeclaredLengthIsNotAllocated(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		for _, op := range []byte{0x82, 0x80} {

@@ -9,9 +9,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A flusher writes the queued frames of its share of the connections, so that actors do not wait for system calls, and the frames
-// that several actors queue for a connection go out in one write. The scheduler calls [Gateway.Flush] after it has run actors;
-// otherwise the flusher starts a goroutine that ends when nothing is queued. Its list holds each connection at most once.
+// A flusher writes the queued frames of its share of the connections, so that actors do not wait for system calls, and
+// the frames that several actors queue for a connection go out in one write. The scheduler calls [Gateway.Flush] after
+// it has run actors; otherwise the flusher starts a goroutine that ends when nothing is queued. Its list holds each
+// connection at most once.
 type flusher struct {
 	mu          sync.Mutex
 	first, last *conn
@@ -111,8 +112,8 @@ func (c *conn) nextLocked() bool {
 	return c.sending != nil
 }
 
-// writeSome writes to a polled socket until the queue is empty or the socket full, and reports whether to tear the connection
-// down. The caller holds mu, which writeSome releases during the writes.
+// writeSome writes to a polled socket until the queue is empty or the socket full, and reports whether to tear the
+// connection down. The caller holds mu, which writeSome releases during the writes.
 func (c *conn) writeSome() (gone bool) {
 	defer func() { c.writing = false; c.releaseLocked() }()
 	for c.nextLocked() {

@@ -8,8 +8,8 @@ import (
 	"github.com/gobwas/ws"
 )
 
-// parseHeader returns the header of the WebSocket frame at the front of b, and its length: 0 if the header is incomplete.
-// ws.CheckHeader validates it.
+// parseHeader returns the header of the WebSocket frame at the front of b, and its length: 0 if the header is
+// incomplete. ws.CheckHeader validates it.
 func parseHeader(b []byte) (ws.Header, int, error) {
 	if len(b) < 2 {
 		return ws.Header{}, 0, nil
@@ -55,8 +55,8 @@ func appendHeader(b []byte, op ws.OpCode, n int) []byte {
 	return binary.BigEndian.AppendUint64(append(b, 127), uint64(n))
 }
 
-// headerRoom is the space that [frameAround] needs before the payload. It fits the header of a frame of up to 64 KiB; for larger
-// ones the payload moves.
+// headerRoom is the space that [frameAround] needs before the payload. It fits the header of a frame of up to 64 KiB;
+// for larger ones the payload moves.
 const headerRoom = 4
 
 // frameAround writes the header of the frame at start. Its payload is the end of b, from headerRoom bytes after start.
@@ -84,8 +84,8 @@ func appendClose(b []byte, code ws.StatusCode, reason string) []byte {
 	return append(b, reason...)
 }
 
-// closeReply returns the code for the answer to a client's close frame: the client's own, 1000 if it has none, 1002 if it is
-// not valid in a close frame (RFC 6455 §7.4).
+// closeReply returns the code for the answer to a client's close frame: the client's own, 1000 if it has none, 1002 if
+// it is not valid in a close frame (RFC 6455 §7.4).
 func closeReply(payload []byte) ws.StatusCode {
 	if len(payload) == 0 {
 		return ws.StatusNormalClosure
@@ -122,7 +122,8 @@ func (b *buffer) frameCount() int {
 	return b.frames
 }
 
-// maxPooled is the capacity above which a buffer does not return to the pool, so that small frames do not hold large buffers.
+// maxPooled is the capacity above which a buffer does not return to the pool, so that small frames do not hold large
+// buffers.
 const maxPooled = 8 << 10
 
 var buffers = sync.Pool{New: func() any { return &buffer{b: make([]byte, 0, 1<<10)} }}

@@ -51,7 +51,8 @@ func TestHeaders(t *testing.T) {
 
 func TestCloseFrameFits(t *testing.T) {
 	b := appendClose(nil, 4000, string(bytes.Repeat([]byte("x"), 200)))
-	if h, size, err := parseHeader(b); err != nil || h.Length != ws.MaxControlFramePayloadSize || size+int(h.Length) != len(b) {
+	if h, size, err := parseHeader(b); err != nil || h.Length != ws.MaxControlFramePayloadSize ||
+		size+int(h.Length) != len(b) {
 		t.Errorf("got %+v, %d, %v", h, size, err)
 	}
 }
@@ -102,7 +103,8 @@ func TestEndsAreCounted(t *testing.T) {
 	}
 }
 
-// TestAttemptsAreBounded logs in from more than maxKeys addresses: the rest share one bucket, and full buckets are removed.
+// TestAttemptsAreBounded logs in from more than maxKeys addresses: the rest share one bucket, and full buckets are
+// removed.
 func TestAttemptsAreBounded(t *testing.T) {
 	a := admission{loginRate: 1 << 30, addresses: keyedRates[netip.Prefix]{rate: 1}}
 	at := func(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}) }

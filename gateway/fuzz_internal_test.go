@@ -53,14 +53,16 @@ type outcome struct {
 // converse feeds data to a connection in pieces of the sizes that cuts gives, over and over.
 func converse(t *testing.T, codec wire.Codec, data, cuts []byte) outcome {
 	r := new(recorder)
-	g, err := New(Config{Authenticator: trustAll{}, FrameRate: 1_000_000, FrameBurst: 1_000_000, Logger: slog.New(slog.DiscardHandler)}, r)
+	g, err := New(Config{
+		Authenticator: trustAll{}, FrameRate: 1_000_000, FrameBurst: 1_000_000, Logger: slog.New(slog.DiscardHandler),
+	}, r)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ours, theirs := net.Pipe()
 	c := &conn{
-		g: g, id: 1, fd: -1, nc: ours, codec: codec, authRequest: new(auth.Request), opened: g.now(), pending: true, reading: true,
-		writing: true, // the queue is looked at, not written
+		g: g, id: 1, fd: -1, nc: ours, codec: codec, authRequest: new(auth.Request), opened: g.now(), pending: true,
+		reading: true, writing: true, // the queue is looked at, not written
 	}
 	defer theirs.Close()
 	data = bytes.Clone(data) // is unmasked in place
@@ -87,8 +89,8 @@ func converse(t *testing.T, codec wire.Codec, data, cuts []byte) outcome {
 	return o
 }
 
-// FuzzFrames feeds bytes to a connection at once and in pieces: it never panics, keeps one frame at most, and the result does not depend
-// on the pieces.
+// FuzzFrames feeds bytes to a connection at once and in pieces: it never panics, keeps one frame at most, and the
+// result does not depend on the pieces.
 func FuzzFrames(f *testing.F) {
 	frames := func(codec wire.Codec, up ...wire.ClientFrame) (all []byte) {
 		for _, u := range up {
@@ -108,8 +110,12 @@ func FuzzFrames(f *testing.F) {
 		}
 		return all
 	}
-	login := wire.ClientFrame{Login: &wire.Login{Login: invitation.Login{User: "alice", Device: "phone"}, MinVersion: 1, MaxVersion: 1}}
-	call := wire.ClientFrame{Up: invitation.Up{Call: &invitation.Call{Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob"}}}
+	login := wire.ClientFrame{
+		Login: &wire.Login{Login: invitation.Login{User: "alice", Device: "phone"}, MinVersion: 1, MaxVersion: 1},
+	}
+	call := wire.ClientFrame{
+		Up: invitation.Up{Call: &invitation.Call{Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob"}},
+	}
 	word := wire.ClientFrame{Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}}}
 	logout := wire.ClientFrame{Up: invitation.Up{Logout: true}}
 	for _, codec := range []wire.Codec{wire.Binary, wire.JSON} {

@@ -105,12 +105,12 @@ func (g *Gateway) now() invitation.Time { return invitation.Time(time.Since(g.st
 
 func (g *Gateway) flusher(id uint64) *flusher { return &g.flushers[id%uint64(len(g.flushers))] }
 
-// Deliver queues a message for a device. An Ending is the last message of a connection. Deliver never blocks. If the connection
-// has ended or its queue is full, the message is dropped. The caller must not change what down points to, as an in-process
-// device receives the same pointers.
+// Deliver queues a message for a device. An Ending is the last message of a connection. Deliver never blocks. If the
+// connection has ended or its queue is full, the message is dropped. The caller must not change what down points to, as
+// an in-process device receives the same pointers.
 //
-// It reports whether there is such a connection. If there is none, the gateway has called Detach for it, or the node has
-// restarted since. For a connection that is about to end, Detach follows.
+// It reports whether there is such a connection. If there is none, the gateway has called Detach for it, or the node
+// has restarted since. For a connection that is about to end, Detach follows.
 func (g *Gateway) Deliver(conn uint64, down invitation.Down) bool {
 	c := g.conns.get(conn)
 	if c == nil {
@@ -130,7 +130,8 @@ func (g *Gateway) Remote() int {
 	return int(max(g.admission.sockets.Load()-g.admission.pending.Load(), 0))
 }
 
-// Age returns how long ago a WebSocket was opened. It is 0 for a device in process, and for a connection that does not exist.
+// Age returns how long ago a WebSocket was opened. It is 0 for a device in process, and for a connection that does not
+// exist.
 func (g *Gateway) Age(connection uint64) time.Duration {
 	c, ok := g.conns.get(connection).(*conn)
 	if !ok {
@@ -218,8 +219,8 @@ func (g *Gateway) removed(c *conn, end invitation.End, pending bool) {
 	g.checkEmpty()
 }
 
-// poller returns the poller of a connection, nil if the system has none. There is one for two processors: reading is the
-// smaller part of the work, and fewer pollers find more events at each wake-up.
+// poller returns the poller of a connection, nil if the system has none. There is one for two processors: reading is
+// the smaller part of the work, and fewer pollers find more events at each wake-up.
 func (g *Gateway) poller(id uint64) *poller {
 	g.pollMu.Lock()
 	defer g.pollMu.Unlock()

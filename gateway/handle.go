@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Only the connection's reader calls the functions of this file. If a function returns a func, that may block: the reader calls it
-// outside of the poller.
+// Only the connection's reader calls the functions of this file. If a function returns a func, that may block: the
+// reader calls it outside of the poller.
 
 // handle handles a complete WebSocket frame.
 func (c *conn) handle(h ws.Header, payload []byte, now invitation.Time) func() {
@@ -44,8 +44,8 @@ func (c *conn) handle(h ws.Header, payload []byte, now invitation.Time) func() {
 	return nil
 }
 
-// countFrame counts a frame against the connection's rate limit, and returns by how much it is too early. It returns false if it has
-// ended the connection for that. The acknowledgement of each invitation is not counted.
+// countFrame counts a frame against the connection's rate limit, and returns by how much it is too early. It returns
+// false if it has ended the connection for that. The acknowledgement of each invitation is not counted.
 func (c *conn) countFrame(now invitation.Time) (over time.Duration, ok bool) {
 	if c.expectedAcks.Load() > 0 {
 		c.expectedAcks.Add(-1)
@@ -181,7 +181,9 @@ func (c *conn) handleUp(up invitation.Up, over time.Duration) func() {
 		return nil
 	}
 	if over > 0 {
-		c.answer(call, invitation.Answer{Error: invitation.LimitExceeded, RetryAfter: over, Refusal: invitation.FrameRate.Refusal()})
+		c.answer(call, invitation.Answer{
+			Error: invitation.LimitExceeded, RetryAfter: over, Refusal: invitation.FrameRate.Refusal(),
+		})
 		return nil
 	}
 	if why := checkCall(c.user, call); why != nil {
@@ -202,7 +204,8 @@ func (c *conn) handleUp(up invitation.Up, over time.Duration) func() {
 // maxPendingHooks is how many Sends of a connection may wait for MayInvite while the connection is read.
 const maxPendingHooks = 32
 
-// checkPermission calls MayInvite for a Send, in its own goroutine. If too many are waiting already, it returns the work instead.
+// checkPermission calls MayInvite for a Send, in its own goroutine. If too many are waiting already, it returns the
+// work instead.
 func (c *conn) checkPermission(up invitation.Up) func() {
 	judge := func() {
 		if a := c.g.mayInvite(c.user, up.Call.Callee); a.Error != invitation.OK {

@@ -43,14 +43,25 @@ var (
 		"none of the subprotocols is known here: offer " + wire.SubprotocolBinary + " or " + wire.SubprotocolJSON,
 	}
 	refusedOrigin = upgradeRefusal{
-		"origin", http.StatusForbidden, "pages of this origin may not connect to this host; the node's setting --origins lists those that may",
+		"origin", http.StatusForbidden,
+		"pages of this origin may not connect to this host; the node's setting --origins lists those that may",
 	}
 	refusedPath     = upgradeRefusal{"path", http.StatusNotFound, "clients connect to " + Path}
-	refusedDraining = upgradeRefusal{"draining", http.StatusServiceUnavailable, "this node is going down; connect to another"}
-	refusedNotReady = upgradeRefusal{"not_ready", http.StatusServiceUnavailable, "this node is not ready; connect to another"}
-	refusedFull     = upgradeRefusal{"connections", http.StatusServiceUnavailable, "this node has as many connections as it may; try again later"}
-	refusedPending  = upgradeRefusal{"pending", http.StatusServiceUnavailable, "too many connections are logging in; try again later"}
-	refusedAddress  = upgradeRefusal{"address", http.StatusTooManyRequests, "this address has as many connections as it may"}
+	refusedDraining = upgradeRefusal{
+		"draining", http.StatusServiceUnavailable, "this node is going down; connect to another",
+	}
+	refusedNotReady = upgradeRefusal{
+		"not_ready", http.StatusServiceUnavailable, "this node is not ready; connect to another",
+	}
+	refusedFull = upgradeRefusal{
+		"connections", http.StatusServiceUnavailable, "this node has as many connections as it may; try again later",
+	}
+	refusedPending = upgradeRefusal{
+		"pending", http.StatusServiceUnavailable, "too many connections are logging in; try again later",
+	}
+	refusedAddress = upgradeRefusal{
+		"address", http.StatusTooManyRequests, "this address has as many connections as it may",
+	}
 )
 
 const plainText = `This is a ringfleet node; clients connect here with a WebSocket.

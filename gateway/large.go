@@ -10,11 +10,12 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// maxLarge is the length in bytes up to which a request over Config.MaxFrame is answered. A longer one ends the connection.
+// maxLarge is the length in bytes up to which a request over Config.MaxFrame is answered. A longer one ends the
+// connection.
 const maxLarge = 16 << 20
 
-// A large message exceeds Config.MaxFrame. Only the fields that identify its request are kept, so that the request can be refused
-// without the end of the connection.
+// A large message exceeds Config.MaxFrame. Only the fields that identify its request are kept, so that the request can
+// be refused without the end of the connection.
 type large struct {
 	outline wire.Outline
 	size    int64         // of the message, by the headers received so far
@@ -52,8 +53,8 @@ func (c *conn) beginLarge(h ws.Header, now invitation.Time) {
 	}
 }
 
-// readLarge reads a part of a large message, and returns its length. The rate limit and the idle timeout count each MaxFrame bytes
-// as a frame.
+// readLarge reads a part of a large message, and returns its length. The rate limit and the idle timeout count each
+// MaxFrame bytes as a frame.
 func (c *conn) readLarge(data []byte, now invitation.Time) int {
 	l := c.partial.large
 	n := int(min(int64(len(data)), l.left, int64(c.g.config.MaxFrame-l.part)))

@@ -64,8 +64,8 @@ func TestLargeFrames(t *testing.T) {
 	})
 }
 
-// TestLargeFrameOverASlowLine receives a large frame for minutes without keeping it. The connection is not idle while each MaxFrame bytes
-// arrive within the idle timeout.
+// TestLargeFrameOverASlowLine receives a large frame for minutes without keeping it. The connection is not idle while
+// each MaxFrame bytes arrive within the idle timeout.
 func TestLargeFrameOverASlowLine(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")

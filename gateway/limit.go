@@ -10,12 +10,12 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A bucket is a token bucket in one number, by the generic cell rate algorithm (ITU-T I.371): the time at which the bucket is full
-// again.
+// A bucket is a token bucket in one number, by the generic cell rate algorithm (ITU-T I.371): the time at which the
+// bucket is full again.
 type bucket invitation.Time
 
-// add counts an event, and returns by how much it exceeds rate events per second with the given burst; 0 or less is within the
-// limit. Events over the limit count as well.
+// add counts an event, and returns by how much it exceeds rate events per second with the given burst; 0 or less is
+// within the limit. Events over the limit count as well.
 func (b *bucket) add(now invitation.Time, rate, burst int) time.Duration {
 	cell := time.Second / time.Duration(rate)
 	at := max(invitation.Time(*b), now).Add(cell)
@@ -53,8 +53,8 @@ type keyedRates[K comparable] struct {
 	swept   invitation.Time // when full buckets were last removed
 }
 
-// maxKeys bounds the keys that have a bucket of their own. Over it, those whose bucket is full are removed, as they count like new
-// ones; if that does not make room, new keys share one bucket.
+// maxKeys bounds the keys that have a bucket of their own. Over it, those whose bucket is full are removed, as they
+// count like new ones; if that does not make room, new keys share one bucket.
 const maxKeys = 1 << 16
 
 // sourceBurst is the burst of a key, in seconds of its rate.
@@ -147,8 +147,8 @@ func (a *admission) leave(from netip.Addr, pending bool) {
 	}
 }
 
-// countLogin counts a login. If there are too many, it returns how long to wait, and which limit that is. Refused logins do not
-// count, so that a client that waits and retries succeeds.
+// countLogin counts a login. If there are too many, it returns how long to wait, and which limit that is. Refused
+// logins do not count, so that a client that waits and retries succeeds.
 func (a *admission) countLogin(now invitation.Time, from netip.Addr) (time.Duration, invitation.Cause) {
 	a.loginMu.Lock()
 	defer a.loginMu.Unlock()
@@ -175,7 +175,9 @@ func (a *admission) countQuery(now invitation.Time, user invitation.User) time.D
 }
 
 // countFor counts an event of a user against one of the rates of a, and returns how long to wait if there are too many.
-func (a *admission) countFor(rates *keyedRates[invitation.User], now invitation.Time, user invitation.User) time.Duration {
+func (a *admission) countFor(
+	rates *keyedRates[invitation.User], now invitation.Time, user invitation.User,
+) time.Duration {
 	a.loginMu.Lock()
 	defer a.loginMu.Unlock()
 	return rates.add(now, user)

@@ -53,13 +53,16 @@ func TestFrameRate(t *testing.T) {
 	})
 }
 
-// TestReportsAreNotRefused: the backend receives a device's report even over the rate limit, as a lost report costs more.
+// TestReportsAreNotRefused: the backend receives a device's report even over the rate limit, as a lost report costs
+// more.
 func TestReportsAreNotRefused(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.FrameRate, c.FrameBurst = 5, 1 }, func(w *world) {
 		c := w.online("alice")
 		time.Sleep(time.Second)
 		for range 2 {
-			c.send(wire.ClientFrame{Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}}})
+			c.send(wire.ClientFrame{
+				Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}},
+			})
 		}
 		synctest.Wait()
 		w.wantLog("attach 1 alice/phone", "say 1 word SEEN", "say 1 word SEEN")
@@ -150,7 +153,8 @@ func TestRequestsThatAreNotUpgraded(t *testing.T) {
 			t.Errorf("the text helps nobody: %q", text)
 		}
 		w.refused(http.StatusMethodNotAllowed, "method", http.MethodPost)
-		if text := w.refused(http.StatusBadRequest, "Sec-WebSocket-Protocol", "chat"); !strings.Contains(text, "ringfleet.v1.json") {
+		if text := w.refused(http.StatusBadRequest, "Sec-WebSocket-Protocol", "chat"); !strings.Contains(text,
+			"ringfleet.v1.json") {
 			t.Errorf("the text helps nobody: %q", text)
 		}
 		w.refused(http.StatusForbidden, "Origin", "https://evil.example", "Sec-WebSocket-Protocol", wire.SubprotocolBinary)
@@ -268,8 +272,8 @@ func TestMayInvite(t *testing.T) {
 	})
 }
 
-// TestAllowUndecided: with it a Send goes on when MayInvite fails, but not when it refuses. More than maxPendingHooks Sends that wait
-// for MayInvite delay the messages after them; fewer do not.
+// TestAllowUndecided: with it a Send goes on when MayInvite fails, but not when it refuses. More than maxPendingHooks
+// Sends that wait for MayInvite delay the messages after them; fewer do not.
 func TestAllowUndecided(t *testing.T) {
 	var judging, most atomic.Int32
 	configure := func(c *gateway.Config) {
@@ -328,7 +332,9 @@ func TestBackendErrors(t *testing.T) {
 			}
 		}
 		w.backend.fail(nil, errors.New("full"))
-		c.send(wire.ClientFrame{Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}}})
+		c.send(wire.ClientFrame{
+			Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}},
+		})
 		c.checkAlive()
 		c.send(wire.ClientFrame{Up: invitation.Up{Logout: true}})
 		if e := c.checkEnd(invitation.EndOverloaded); e.RetryAfter != time.Second {

@@ -31,11 +31,12 @@ type Local struct {
 // UNAVAILABLE, because Say must not block.
 const maxLocalHooks = 1024
 
-// Receiver is an in-process device's end of its connection. Its methods are called one at a time, by the actor of the device's home
-// or by a goroutine of the gateway. They must not block, as all else of that user waits for them; they may call Say and Close.
+// Receiver is an in-process device's end of its connection. Its methods are called one at a time, by the actor of the
+// device's home or by a goroutine of the gateway. They must not block, as all else of that user waits for them; they
+// may call Say and Close.
 type Receiver interface {
-	// Receive is called for each message to the device. An Ending is the last one. A call that has begun before Close may still go on
-	// after it.
+	// Receive is called for each message to the device. An Ending is the last one. A call that has begun before Close may
+	// still go on after it.
 	Receive(down invitation.Down)
 	// Lost is called when the connection has ended, after the Ending with the reason.
 	Lost(err error)
@@ -44,8 +45,8 @@ type Receiver interface {
 // closedByProgram is the end of a Local that was closed.
 var closedByProgram invitation.End
 
-// Open connects an in-process device. receiver gets all messages to the device: the first is a Welcome or an Ending, perhaps
-// before Open returns.
+// Open connects an in-process device. receiver gets all messages to the device: the first is a Welcome or an Ending,
+// perhaps before Open returns.
 //
 // The error is an invitation.End: EndBadLogin, EndOverloaded (MaxLocal, LoginRate, or the backend),
 // EndShutdown, or the error of the backend's Attach. After an error receiver is never called.
@@ -95,9 +96,10 @@ func (g *Gateway) enterLocal() invitation.End {
 	return 0
 }
 
-// Say sends a message of the device. The answer to a call comes by Receive, never during Say. The error is the invitation.End of a
-// connection that has ended, net.ErrClosed after Close, or EndOverloaded for a Logout that the device has to repeat. Say does not
-// block: a Send that waits for Config.MayInvite gets a goroutine. The caller must not use up after that.
+// Say sends a message of the device. The answer to a call comes by Receive, never during Say. The error is the
+// invitation.End of a connection that has ended, net.ErrClosed after Close, or EndOverloaded for a Logout that the
+// device has to repeat. Say does not block: a Send that waits for Config.MayInvite gets a goroutine. The caller must
+// not use up after that.
 func (l *Local) Say(up invitation.Up) error {
 	if err := l.err(); err != nil {
 		return err
@@ -121,7 +123,8 @@ func (l *Local) sendAfterHook(up invitation.Up) {
 	}
 	go func() {
 		defer l.hooks.Add(-1)
-		if !l.g.contain("panic while handling a frame", func() { _ = l.send(up) }) { // after an end the client repeats the Send
+		// after an end the client repeats the Send
+		if !l.g.contain("panic while handling a frame", func() { _ = l.send(up) }) {
 			l.deliver(invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
 		}
 	}()
@@ -191,8 +194,8 @@ func (l *Local) answer(call *invitation.Call, a invitation.Answer) {
 	go l.deliver(invitation.Down{Answer: &a})
 }
 
-// Close drops the connection, like a lost socket: the device is not logged out, and may resume by a new Login. To log out, send
-// Logout and wait for the Ending. The error, there for io.Closer, is always nil.
+// Close drops the connection, like a lost socket: the device is not logged out, and may resume by a new Login. To log
+// out, send Logout and wait for the Ending. The error, there for io.Closer, is always nil.
 func (l *Local) Close() error {
 	if l.closed.CompareAndSwap(nil, &closedByProgram) {
 		l.leave(0)

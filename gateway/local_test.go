@@ -70,7 +70,8 @@ func TestLocalConversation(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		l, e := w.open("alice")
 		say(t, l, send(1, "bob"))
-		if down, n := e.last(); n != 2 || down.Answer == nil || down.Answer.RequestID != 1 || down.Answer.Error != invitation.OK {
+		if down, n := e.last(); n != 2 || down.Answer == nil || down.Answer.RequestID != 1 ||
+			down.Answer.Error != invitation.OK {
 			t.Errorf("got %d, the last is %+v", n, down.Answer)
 		}
 		n := &invitation.Notice{Side: invitation.Callee, Peer: "bob"}
@@ -131,7 +132,8 @@ func TestLocalLimits(t *testing.T) {
 			{send(1, "bob"), invitation.OK},
 		} {
 			say(t, l, tt.call)
-			if down, _ := e.last(); down.Answer == nil || down.Answer.Error != tt.want || down.Answer.RequestID != 1 || down.Answer.Request != invitation.Send {
+			if down, _ := e.last(); down.Answer == nil || down.Answer.Error != tt.want || down.Answer.RequestID != 1 ||
+				down.Answer.Request != invitation.Send {
 				t.Errorf("got %+v, want %s", down.Answer, tt.want)
 			}
 		}
@@ -152,7 +154,8 @@ func TestLocalLimits(t *testing.T) {
 		}
 		synctest.Wait()
 		say(t, l, invitation.Call{Request: invitation.Query, RequestID: 4})
-		if down, _ := e.last(); down.Answer.Error != invitation.LimitExceeded || down.Answer.RetryAfter != 200*time.Millisecond {
+		if down, _ := e.last(); down.Answer.Error != invitation.LimitExceeded ||
+			down.Answer.RetryAfter != 200*time.Millisecond {
 			t.Errorf("got %+v", down.Answer)
 		}
 	})

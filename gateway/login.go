@@ -148,7 +148,8 @@ func (g *Gateway) logRefusal(what string, conn uint64, end invitation.End, refus
 		attrs = append(attrs, slog.String("reason", refusal.Text()))
 	}
 	level := slog.LevelWarn
-	if refusal != nil && slices.Contains([]invitation.Cause{invitation.TokenExpired, invitation.TokenMissing}, refusal.Cause) {
+	if refusal != nil && slices.Contains([]invitation.Cause{invitation.TokenExpired, invitation.TokenMissing},
+		refusal.Cause) {
 		level = slog.LevelInfo // this is common
 	}
 	g.sampledLog.Log(level, what+" "+key, what, attrs...)

@@ -35,7 +35,9 @@ func TestBeforeLogin(t *testing.T) {
 			c.checkAlive()
 			c.login("alice")
 			c = w.connect(codec)
-			c.send(wire.ClientFrame{Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}}})
+			c.send(wire.ClientFrame{
+				Up: invitation.Up{Word: &invitation.Word{Side: invitation.Callee, Kind: invitation.WordSeen}},
+			})
 			c.checkEnd(invitation.EndBadFrame)
 			c = w.connect(codec)
 			c.send(wire.ClientFrame{Up: invitation.Up{Logout: true}})
@@ -55,7 +57,9 @@ func TestLoginsThatAreRefused(t *testing.T) {
 			"older versions only": {func(l *wire.Login) { l.MinVersion, l.MaxVersion = 0, 0 }, invitation.EndBadVersion},
 			"no user":             {func(l *wire.Login) { l.User = "" }, invitation.EndBadLogin},
 			"bad user":            {func(l *wire.Login) { l.User = "a\nb" }, invitation.EndBadLogin},
-			"user of 256 bytes":   {func(l *wire.Login) { l.User = invitation.User(strings.Repeat("x", 256)) }, invitation.EndBadLogin},
+			"user of 256 bytes": {func(l *wire.Login) {
+				l.User = invitation.User(strings.Repeat("x", 256))
+			}, invitation.EndBadLogin},
 			"no device":           {func(l *wire.Login) { l.Device = "" }, invitation.EndBadLogin},
 			"the server's device": {func(l *wire.Login) { l.Device = invitation.Agent }, invitation.EndBadLogin},
 			"bad device":          {func(l *wire.Login) { l.Device = `"` }, invitation.EndBadLogin},
@@ -204,7 +208,8 @@ func TestAuthenticatorThatCannotDecide(t *testing.T) {
 		start := time.Now()
 		c.send(loginFrame("alice", ""))
 		e := c.receive().Down.Ending
-		if e == nil || e.End != invitation.EndLoginTimeout && e.End != invitation.EndOverloaded || time.Since(start) != 10*time.Second {
+		if e == nil || e.End != invitation.EndLoginTimeout && e.End != invitation.EndOverloaded ||
+			time.Since(start) != 10*time.Second {
 			t.Errorf("got %+v after %v", e, time.Since(start))
 		}
 	})

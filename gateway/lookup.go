@@ -13,7 +13,9 @@ import (
 // Lookups have the limits of presence queries, and are counted apart from them: a rate for each user of WebSockets, 256
 // at once, and none while the node is overloaded. Over a limit find is not called and the answer is UNAVAILABLE, after
 // which the SDKs repeat the Query.
-func (g *Gateway) LookUp(conn uint64, user invitation.User, notFound *invitation.Answer, find func() *invitation.Answer) {
+func (g *Gateway) LookUp(
+	conn uint64, user invitation.User, notFound *invitation.Answer, find func() *invitation.Answer,
+) {
 	unavailable := g.unavailable(nil)
 	unavailable.Request, unavailable.RequestID, unavailable.ID = notFound.Request, notFound.RequestID, notFound.ID
 	answer := &unavailable

@@ -21,7 +21,8 @@ func queryRate(presence int) int {
 	return presence
 }
 
-// queryMissed answers a query for missed calls, in its own goroutine. over is by how much the frame exceeds the rate limit.
+// queryMissed answers a query for missed calls, in its own goroutine. over is by how much the frame exceeds the rate
+// limit.
 func (c *conn) queryMissed(requestID uint64, byUser bool, over time.Duration) {
 	if over <= 0 {
 		over = c.g.admission.countQuery(c.g.now(), c.user)
@@ -32,19 +33,20 @@ func (c *conn) queryMissed(requestID uint64, byUser bool, over time.Duration) {
 		return
 	}
 	go func() {
-		if answer.Calls, answer.Error = c.g.missed(context.Background(), c.user, c.device, byUser); answer.Error != invitation.OK {
+		if answer.Calls, answer.Error = c.g.missed(context.Background(), c.user, c.device,
+			byUser); answer.Error != invitation.OK {
 			answer.RetryAfter = c.g.config.RetryAfter
 		}
 		c.send(wire.ServerFrame{Missed: &answer})
 	}()
 }
 
-// Missed returns the calls that the device has missed, the newest first, at most [invitation.MaxMissedCalls]. It takes about a second
-// at most.
+// Missed returns the calls that the device has missed, the newest first, at most [invitation.MaxMissedCalls]. It takes
+// about a second at most.
 //
-// The error is an invitation.CallError: LimitExceeded over Config.LocalRate; Unavailable if the node is overloaded or another node
-// was just lost: retry after a second. It is [errors.ErrUnsupported] without Config.Missed. Once the connection has ended it is the
-// error of [Local.Say].
+// The error is an invitation.CallError: LimitExceeded over Config.LocalRate; Unavailable if the node is overloaded or
+// another node was just lost: retry after a second. It is [errors.ErrUnsupported] without Config.Missed. Once the
+// connection has ended it is the error of [Local.Say].
 func (l *Local) Missed(ctx context.Context) ([]invitation.MissedCall, error) {
 	return l.missed(ctx, false)
 }

@@ -23,7 +23,8 @@ func (c *client) missed(id uint64) *wire.Missed {
 	return m
 }
 
-// TestMissedIsBounded: the answer has 100 calls of the device itself at most, and the rate limit is that of presence queries.
+// TestMissedIsBounded: the answer has 100 calls of the device itself at most, and the rate limit is that of presence
+// queries.
 func TestMissedIsBounded(t *testing.T) {
 	bubble(t, func(c *gateway.Config) {
 		c.PresenceRate = -1 // the default holds for missed calls
@@ -46,7 +47,8 @@ func TestMissedIsBounded(t *testing.T) {
 		}
 		for i := range 20 {
 			m := c.missed(uint64(i + 1))
-			if m.Error != invitation.OK || len(m.Calls) != invitation.MaxMissedCalls || m.Calls[0].Caller != "alice" || m.Calls[0].ChannelID == "" {
+			if m.Error != invitation.OK || len(m.Calls) != invitation.MaxMissedCalls || m.Calls[0].Caller != "alice" ||
+				m.Calls[0].ChannelID == "" {
 				t.Fatalf("query %d: %v, %d calls", i, m.Error, len(m.Calls))
 			}
 		}
@@ -56,7 +58,8 @@ func TestMissedIsBounded(t *testing.T) {
 		}
 		for _, user := range []invitation.User{"slow", "panics"} {
 			start := time.Now()
-			if m := w.online(user).missed(1); m.Error != invitation.Unavailable || m.RetryAfter != time.Second || time.Since(start) > time.Second {
+			if m := w.online(user).missed(1); m.Error != invitation.Unavailable || m.RetryAfter != time.Second ||
+				time.Since(start) > time.Second {
 				t.Errorf("%s: after %v: %+v", user, time.Since(start), m)
 			}
 		}

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/net/idna"
 )
 
-// An origin is that of a web page (RFC 6454), as browsers send it in the Origin header: lower case, without the default port of its
-// scheme.
+// An origin is that of a web page (RFC 6454), as browsers send it in the Origin header: lower case, without the default
+// port of its scheme.
 type origin struct {
 	scheme, host, port string
 }
@@ -72,8 +72,8 @@ func (o origin) String() string {
 	return o.scheme + "://" + host
 }
 
-// allows reports whether a setting allows the origin of a page. A host that begins with "*" is a wildcard for all names with that
-// suffix.
+// allows reports whether a setting allows the origin of a page. A host that begins with "*" is a wildcard for all names
+// with that suffix.
 func (o origin) allows(page origin) bool {
 	if o.scheme != page.scheme || o.port != page.port {
 		return false
@@ -84,8 +84,8 @@ func (o origin) allows(page origin) bool {
 	return o.host == page.host
 }
 
-// sameHost reports whether a page is from the host that a request is for. Behind a proxy that ends TLS, the request may name port 443,
-// 80 or none for the same address, so these are equal.
+// sameHost reports whether a page is from the host that a request is for. Behind a proxy that ends TLS, the request may
+// name port 443, 80 or none for the same address, so these are equal.
 func (o origin) sameHost(requested string) bool {
 	other := url.URL{Host: requested}
 	port := func(p string) string {
@@ -204,7 +204,8 @@ func (g *Gateway) AllowsOrigin(r *http.Request) bool {
 		}
 	}
 	origin, host := printable(text), printable(r.Host)
-	g.originLog.Log(slog.LevelWarn, origin, "connection refused: the page's origin is not allowed", slog.String("origin", origin),
+	g.originLog.Log(slog.LevelWarn, origin, "connection refused: the page's origin is not allowed",
+		slog.String("origin", origin),
 		slog.String("host", host), slog.String("hint", "add it to --origins if it is yours"))
 	return false
 }

@@ -114,7 +114,8 @@ func TestOrigins(t *testing.T) {
 // TestDevelopmentAllowsLoopbackOrigins: the pages of a development server need no setting, but only without tokens.
 func TestDevelopmentAllowsLoopbackOrigins(t *testing.T) {
 	for origin, want := range map[string]string{
-		"http://localhost:5173": "101", "https://localhost": "101", "http://127.0.0.1:3000": "101", "http://[::1]:4200": "101",
+		"http://localhost:5173": "101", "https://localhost": "101", "http://127.0.0.1:3000": "101",
+		"http://[::1]:4200":         "101",
 		"http://app.localhost:3000": "101", "capacitor://localhost": "101",
 		"http://localhost.evil.example": "403", "http://127.0.0.1.evil.example": "403", "http://notlocalhost": "403",
 		"http://localhost@evil.example": "403", "http://192.168.1.7:5173": "403", "null": "403", "file://": "403",
@@ -175,7 +176,8 @@ func TestRefusedOriginIsLogged(t *testing.T) {
 		!strings.Contains(lines[0], "--origins") {
 		t.Fatalf("the log is\n%s", log.String())
 	}
-	if line := lines[1]; strings.Contains(line, "\t") || !utf8.ValidString(line) || !strings.Contains(line, ` origin="https://evil.example`) || len(line) > 600 {
+	if line := lines[1]; strings.Contains(line, "\t") || !utf8.ValidString(line) ||
+		!strings.Contains(line, ` origin="https://evil.example`) || len(line) > 600 {
 		t.Errorf("the line is %q", line)
 	}
 }

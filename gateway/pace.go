@@ -6,15 +6,17 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A process that wakes for each frame finds the processor's caches cold, and needs three times the CPU time of a saturated one for
-// it. So a poller with frequent input is paced: it wakes every paceInterval, and handles all that has arrived.
+// A process that wakes for each frame finds the processor's caches cold, and needs three times the CPU time of a
+// saturated one for it. So a poller with frequent input is paced: it wakes every paceInterval, and handles all that has
+// arrived.
 const (
 	paceInterval = time.Millisecond // by how much a frame may be delayed
 	paceWindow   = 100 * time.Millisecond
 	paceEvents   = 150 // in a window; with fewer, most wake-ups would find one event or none
 )
 
-// A poller that wakes late has waited for a processor. Then CPU time is scarce, and longer intervals save it; see [BatchScheduler].
+// A poller that wakes late has waited for a processor. Then CPU time is scarce, and longer intervals save it; see
+// [BatchScheduler].
 const (
 	batchInterval = 10 * time.Millisecond
 	batchEvents   = 30 // in a window; with fewer the batches end
@@ -24,7 +26,8 @@ const (
 	lateToStay    = 10
 )
 
-// longestInterval returns batchInterval, or less if the shedder could take that for overload. maxDelay is Config.MaxDelay.
+// longestInterval returns batchInterval, or less if the shedder could take that for overload. maxDelay is
+// Config.MaxDelay.
 func longestInterval(maxDelay time.Duration) time.Duration {
 	if maxDelay <= 0 {
 		return batchInterval

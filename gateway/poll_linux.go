@@ -10,12 +10,12 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
-// A poller polls the sockets of its share of the connections with epoll, and reads those that have input. An idle connection costs
-// only its conn and a map entry, while a goroutine that waits in a read costs 3 KiB (docs/adr/0006-websocket-library.md). The poller
-// owns the file descriptors.
+// A poller polls the sockets of its share of the connections with epoll, and reads those that have input. An idle
+// connection costs only its conn and a map entry, while a goroutine that waits in a read costs 3 KiB
+// (docs/adr/0006-websocket-library.md). The poller owns the file descriptors.
 //
-// Each socket is registered once, edge-triggered, for input, output and hang-up. An event for a connection that has a reader or a
-// writer already is noted in conn.readable and conn.writableAgain.
+// Each socket is registered once, edge-triggered, for input, output and hang-up. An event for a connection that has a
+// reader or a writer already is noted in conn.readable and conn.writableAgain.
 type poller struct {
 	g     *Gateway
 	fd    int
@@ -80,8 +80,8 @@ func (p *poller) openProbes() error {
 	return nil
 }
 
-// probe sends a probe, and reports whether it could. The poller calls Gateway.probed after it has handled all earlier events. The
-// caller holds Gateway.pollMu.
+// probe sends a probe, and reports whether it could. The poller calls Gateway.probed after it has handled all earlier
+// events. The caller holds Gateway.pollMu.
 func (p *poller) probe() bool {
 	n, err := rawio.Write(p.probeIn, []byte{0})
 	return n == 1 && err == nil
@@ -211,8 +211,8 @@ func (p *poller) handle() {
 // maxReads is the number of reads after which the other connections get a turn.
 const maxReads = 8
 
-// readConn reads and handles the input of c, whose reader the poller is. After maxReads it continues in the next turn. For work
-// that may block it starts a goroutine, which becomes the reader.
+// readConn reads and handles the input of c, whose reader the poller is. After maxReads it continues in the next turn.
+// For work that may block it starts a goroutine, which becomes the reader.
 func (p *poller) readConn(c *conn) {
 	for range maxReads {
 		n, wait := c.readSome(p.buf[:])
@@ -227,8 +227,8 @@ func (p *poller) readConn(c *conn) {
 	p.unfinished = append(p.unfinished, c)
 }
 
-// read reads once. empty reports that there is no input; an event follows when there is. At the end of the stream it returns 0,
-// false, nil.
+// read reads once. empty reports that there is no input; an event follows when there is. At the end of the stream it
+// returns 0, false, nil.
 func (p *poller) read(fd int32, b []byte) (n int, empty bool, err error) {
 	n, err = rawio.Read(int(fd), b)
 	if err == syscall.EAGAIN { //nolint:errorlint // a bare errno

@@ -43,14 +43,16 @@ func (c *conn) queryPresence(q *wire.PresenceQuery, over time.Duration) {
 	}()
 }
 
-// Presence returns which users are online. Those that the connection's user may not invite are missing. It takes about a
-// second at most, and up to 5 s more if Config.MayInvite is slow. A user without an answer in that time is
+// Presence returns which users are online. Those that the connection's user may not invite are missing. It takes about
+// a second at most, and up to 5 s more if Config.MayInvite is slow. A user without an answer in that time is
 // [invitation.PresenceUnknown].
 //
 // The error is an invitation.CallError: InvalidArgument for no users, more than [invitation.MaxPresenceUsers], or a
-// malformed id; LimitExceeded over Config.LocalRate; Unavailable if the node is overloaded. Once the connection has ended it is the
-// error of [Local.Say].
-func (l *Local) Presence(ctx context.Context, users []invitation.User) (map[invitation.User]invitation.Presence, error) {
+// malformed id; LimitExceeded over Config.LocalRate; Unavailable if the node is overloaded. Once the connection has
+// ended it is the error of [Local.Say].
+func (l *Local) Presence(
+	ctx context.Context, users []invitation.User,
+) (map[invitation.User]invitation.Presence, error) {
 	if err := l.err(); err != nil {
 		return nil, err
 	}
@@ -64,7 +66,8 @@ func (l *Local) Presence(ctx context.Context, users []invitation.User) (map[invi
 	return l.g.presence(ctx, l.user, users), nil
 }
 
-// beginPresence returns the code of the answer if a query is refused, and when to retry. After OK the caller must call presence.
+// beginPresence returns the code of the answer if a query is refused, and when to retry. After OK the caller must call
+// presence.
 func (g *Gateway) beginPresence(users []invitation.User, over time.Duration) (invitation.CallError, time.Duration) {
 	if !invitation.ValidPresenceQuery(users) {
 		return invitation.InvalidArgument, 0
@@ -72,8 +75,8 @@ func (g *Gateway) beginPresence(users []invitation.User, over time.Duration) (in
 	return g.beginQuery(g.config.Presence != nil, over)
 }
 
-// beginQuery returns the code of the answer if a query is refused, and when to retry. After OK the caller must decrement g.queries.
-// enabled is whether the gateway has a hook for this kind of query.
+// beginQuery returns the code of the answer if a query is refused, and when to retry. After OK the caller must
+// decrement g.queries. enabled is whether the gateway has a hook for this kind of query.
 func (g *Gateway) beginQuery(enabled bool, over time.Duration) (invitation.CallError, time.Duration) {
 	switch {
 	case over > 0:
@@ -113,8 +116,8 @@ func (g *Gateway) presence(
 	return answer
 }
 
-// invitable returns the users that user may invite, and deletes those that it may not from answer. Users for which MayInvite fails or
-// is too late stay in answer, as PresenceUnknown.
+// invitable returns the users that user may invite, and deletes those that it may not from answer. Users for which
+// MayInvite fails or is too late stay in answer, as PresenceUnknown.
 func (g *Gateway) invitable(
 	ctx context.Context, user invitation.User, answer map[invitation.User]invitation.Presence,
 ) []invitation.User {
@@ -204,7 +207,8 @@ func (g *Gateway) contain(message string, f func()) (returned bool) {
 	defer func() {
 		if fault := recover(); fault != nil {
 			g.stats.panics.Add(1)
-			g.sampledLog.Log(slog.LevelError, "panic", message, slog.Any("panic", fault), slog.String("stack", string(debug.Stack())))
+			g.sampledLog.Log(slog.LevelError, "panic", message, slog.Any("panic", fault),
+				slog.String("stack", string(debug.Stack())))
 		}
 	}()
 	f()

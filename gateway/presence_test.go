@@ -59,7 +59,9 @@ func TestPresence(t *testing.T) {
 			if info := c.login("alice").Info; info.MaxPresence != invitation.MaxPresenceUsers || info.Heartbeat {
 				t.Errorf("welcomed with %+v", info)
 			}
-			want := presences{"bob": invitation.PresenceOnline, "carol": invitation.PresenceOffline, "dave": invitation.PresenceUnknown}
+			want := presences{
+				"bob": invitation.PresenceOnline, "carol": invitation.PresenceOffline, "dave": invitation.PresenceUnknown,
+			}
 			if p := c.presence(7, "bob", "dave", "carol", "bob"); p.Error != invitation.OK || !maps.Equal(p.Users, want) {
 				t.Errorf("%s: got %+v", codec, p)
 			}
@@ -92,8 +94,8 @@ func TestPresenceDisabled(t *testing.T) {
 	}
 }
 
-// TestPresenceIsGuardedLikeInviting: a user that the caller may not invite is missing in the answer, and is not looked up. Users for which
-// MayInvite is too late are PresenceUnknown. The caller's own presence needs no permission.
+// TestPresenceIsGuardedLikeInviting: a user that the caller may not invite is missing in the answer, and is not looked
+// up. Users for which MayInvite is too late are PresenceUnknown. The caller's own presence needs no permission.
 func TestPresenceIsGuardedLikeInviting(t *testing.T) {
 	var asked atomic.Int32
 	configure := func(c *gateway.Config) {
@@ -184,7 +186,8 @@ func contacts() []invitation.User {
 	return users
 }
 
-// TestPresenceWithASlowBackEnd: a full query is answered completely, and a back end that hangs does not delay it for long.
+// TestPresenceWithASlowBackEnd: a full query is answered completely, and a back end that hangs does not delay it for
+// long.
 func TestPresenceWithASlowBackEnd(t *testing.T) {
 	for delay, want := range map[time.Duration]struct {
 		online int
@@ -211,8 +214,8 @@ func TestPresenceWithASlowBackEnd(t *testing.T) {
 	}
 }
 
-// TestPresenceDoesNotDelaySends: if queries took all connections to the back end, the request for a Send would time out,
-// and AllowUndecided would let a forbidden call ring.
+// TestPresenceDoesNotDelaySends: if queries took all connections to the back end, the request for a Send would time
+// out, and AllowUndecided would let a forbidden call ring.
 func TestPresenceDoesNotDelaySends(t *testing.T) {
 	bubble(t, slowBackEnd(500*time.Millisecond), func(w *world) {
 		l, _ := w.open("bob")
@@ -255,7 +258,8 @@ func TestPresenceIsBounded(t *testing.T) {
 			}
 		}
 		for i := range 17 {
-			if p := c.presence(uint64(i+10), tooMany[1:]...); p.Error != invitation.OK || len(p.Users) != invitation.MaxPresenceUsers {
+			if p := c.presence(uint64(i+10), tooMany[1:]...); p.Error != invitation.OK ||
+				len(p.Users) != invitation.MaxPresenceUsers {
 				t.Fatalf("query %d: %d users, %v", i, len(p.Users), p.Error)
 			}
 		}
@@ -292,8 +296,8 @@ func TestPresenceBeforeTheLogin(t *testing.T) {
 	})
 }
 
-// TestHeartbeat: a client that has asked for it receives a heartbeat frame in each ping interval, whether it sends or not. The answers of
-// its WebSocket library to the pings keep the connection open.
+// TestHeartbeat: a client that has asked for it receives a heartbeat frame in each ping interval, whether it sends or
+// not. The answers of its WebSocket library to the pings keep the connection open.
 func TestHeartbeat(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.connect(wire.JSON)
@@ -310,7 +314,9 @@ func TestHeartbeat(t *testing.T) {
 			}
 			checkElapsed(t, start, time.Duration(i+1)*25*time.Second)
 		}
-		word := invitation.Up{Word: &invitation.Word{ID: invitation.NewID("bob", "d", "k"), Side: invitation.Callee, Kind: invitation.WordSeen}}
+		word := invitation.Up{
+			Word: &invitation.Word{ID: invitation.NewID("bob", "d", "k"), Side: invitation.Callee, Kind: invitation.WordSeen},
+		}
 		beats := make(chan bool, 4)
 		go func() {
 			defer close(beats)

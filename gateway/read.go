@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// How many bytes of input are discarded after the end of a connection before its socket is closed. If a socket is closed with unread
-// input, the client may not receive the close frame.
+// How many bytes of input are discarded after the end of a connection before its socket is closed. If a socket is
+// closed with unread input, the client may not receive the close frame.
 const (
 	maxDiscard = 1 << 20      // after the close frame was written
 	maxUnread  = 2 * maxLarge // before that
@@ -21,8 +21,8 @@ type partialMessage struct {
 	large *large    // set instead of msg if the message is too large
 }
 
-// readLoop is the reader of a connection without a poller. It waits for one byte, so that an idle connection has no buffer. A client's
-// frame has at least six bytes, so that the second read does not wait for the next frame.
+// readLoop is the reader of a connection without a poller. It waits for one byte, so that an idle connection has no
+// buffer. A client's frame has at least six bytes, so that the second read does not wait for the next frame.
 func (c *conn) readLoop(first []byte) {
 	defer c.endReading()
 	c.feedAll(first)
@@ -67,9 +67,9 @@ func (c *conn) workSafely(work func()) {
 	work()
 }
 
-// feed handles the frames in data, together with the incomplete frame before it, and keeps an incomplete frame at the end. It does not
-// block: for a frame that may, it returns the work and keeps the input after it. The caller then does the work and calls feed again.
-// feed overwrites data. Only the reader calls it.
+// feed handles the frames in data, together with the incomplete frame before it, and keeps an incomplete frame at the
+// end. It does not block: for a frame that may, it returns the work and keeps the input after it. The caller then does
+// the work and calls feed again. feed overwrites data. Only the reader calls it.
 func (c *conn) feed(data []byte) (work func()) {
 	if c.discarding {
 		c.discard(len(data))
@@ -124,7 +124,8 @@ func (c *conn) keepRest(raw *buffer, rest []byte) {
 	}
 }
 
-// countPartial updates Gateway.buffered for the incomplete message, and reports whether that is within Config.MaxBuffered.
+// countPartial updates Gateway.buffered for the incomplete message, and reports whether that is within
+// Config.MaxBuffered.
 func (c *conn) countPartial() bool {
 	held := 0
 	if c.partial != nil {
@@ -157,8 +158,8 @@ func (c *conn) discard(n int) {
 	}
 }
 
-// frame handles the frame at the front of data and returns its length, 0 if it is incomplete. It checks the length in the header
-// first, so that memory is allocated only for received bytes.
+// frame handles the frame at the front of data and returns its length, 0 if it is incomplete. It checks the length in
+// the header first, so that memory is allocated only for received bytes.
 func (c *conn) frame(data []byte, now invitation.Time) (int, func()) {
 	h, size, err := parseHeader(data)
 	if err == nil && size == 0 {
@@ -179,7 +180,8 @@ func (c *conn) frame(data []byte, now invitation.Time) (int, func()) {
 	if c.partial != nil && !h.OpCode.IsControl() {
 		begun = int64(len(c.partial.msg))
 	}
-	if !h.OpCode.IsControl() && (h.Length > int64(c.g.config.MaxFrame)-begun || c.partial != nil && c.partial.large != nil) {
+	if !h.OpCode.IsControl() &&
+		(h.Length > int64(c.g.config.MaxFrame)-begun || c.partial != nil && c.partial.large != nil) {
 		c.beginLarge(h, now)
 		return size, nil
 	}
@@ -195,7 +197,8 @@ func (c *conn) frame(data []byte, now invitation.Time) (int, func()) {
 	return whole, c.handle(h, payload, now)
 }
 
-// fail ends a connection with malformed or too much input, and discards all that follows, even the client's close frame.
+// fail ends a connection with malformed or too much input, and discards all that follows, even the client's close
+// frame.
 func (c *conn) fail(end invitation.End, text string) {
 	c.discarding = true
 	e := invitation.Ending{End: end}

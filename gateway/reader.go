@@ -2,8 +2,8 @@ package gateway
 
 // The reader of a polled connection is the poller or, while it handles work that may block, a goroutine of its own.
 
-// startReading makes the caller the reader, unless there is one: that will read again before it stops. over reports that the client has
-// closed its side.
+// startReading makes the caller the reader, unless there is one: that will read again before it stops. over reports
+// that the client has closed its side.
 func (c *conn) startReading(over bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -16,7 +16,8 @@ func (c *conn) startReading(over bool) bool {
 	return true
 }
 
-// stopReading ends the caller's part as the reader, and reports whether it did: not if an event has reported input meanwhile.
+// stopReading ends the caller's part as the reader, and reports whether it did: not if an event has reported input
+// meanwhile.
 func (c *conn) stopReading() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -29,8 +30,9 @@ func (c *conn) stopReading() bool {
 	return true
 }
 
-// readSome reads once, and reports whether the input is exhausted, so that the caller should wait for the next event. A short read is
-// enough to know that, unless the client has closed its side: then only a further read returns the end of the stream.
+// readSome reads once, and reports whether the input is exhausted, so that the caller should wait for the next event. A
+// short read is enough to know that, unless the client has closed its side: then only a further read returns the end of
+// the stream.
 func (c *conn) readSome(buf []byte) (n int, wait bool) {
 	c.mu.Lock()
 	over, dead := c.peerClosed, c.dead
@@ -46,7 +48,8 @@ func (c *conn) readSome(buf []byte) (n int, wait bool) {
 	return n, empty || n < len(buf) && !over
 }
 
-// readOnGoroutine does work that may block, and is the connection's reader until the input is exhausted. It runs in its own goroutine.
+// readOnGoroutine does work that may block, and is the connection's reader until the input is exhausted. It runs in its
+// own goroutine.
 func (c *conn) readOnGoroutine(work func()) {
 	c.workSafely(work)
 	c.feedAll(nil)

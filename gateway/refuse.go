@@ -15,8 +15,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A browser does not show a page the HTTP status and text of a refused upgrade. So a page that uses JSON is upgraded and receives an
-// Ending and a close frame. Its input is not decoded. Other programs, which send no Origin, receive the HTTP response.
+// A browser does not show a page the HTTP status and text of a refused upgrade. So a page that uses JSON is upgraded
+// and receives an Ending and a close frame. Its input is not decoded. Other programs, which send no Origin, receive the
+// HTTP response.
 
 const (
 	refusalTime  = 2 * time.Second // how long such a connection exists at most
@@ -24,8 +25,8 @@ const (
 	maxRefusedIn = 256 << 10       // bytes that are read from such a client
 )
 
-// refusalEnds are the ends for refused upgrades. Refusals without an end are for requests that pages do not send, or without a known
-// subprotocol.
+// refusalEnds are the ends for refused upgrades. Refusals without an end are for requests that pages do not send, or
+// without a known subprotocol.
 var refusalEnds = map[*upgradeRefusal]invitation.End{
 	&refusedOrigin:   invitation.EndOriginRefused,
 	&refusedPath:     invitation.EndBadVersion,
@@ -74,7 +75,8 @@ func (g *Gateway) refuseByEnding(w http.ResponseWriter, r *http.Request, refused
 	return true
 }
 
-// awaitClose reads until the client's close frame: if a socket is closed with unread input, the client may not receive the last frames.
+// awaitClose reads until the client's close frame: if a socket is closed with unread input, the client may not receive
+// the last frames.
 func awaitClose(nc net.Conn, buffered *bufio.Reader) {
 	in := io.LimitReader(io.MultiReader(io.LimitReader(buffered, int64(buffered.Buffered())), nc), maxRefusedIn)
 	for {
@@ -90,7 +92,8 @@ func awaitClose(nc net.Conn, buffered *bufio.Reader) {
 
 // isPage reports whether a request is the WebSocket upgrade of a web page that uses JSON.
 func isPage(r *http.Request) bool {
-	if r.Method != http.MethodGet || !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") || r.Header.Get("Origin") == "" ||
+	if r.Method != http.MethodGet || !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") ||
+		r.Header.Get("Origin") == "" ||
 		r.Header.Get("Sec-WebSocket-Key") == "" {
 		return false
 	}

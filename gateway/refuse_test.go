@@ -64,16 +64,18 @@ func (w *world) refusedPage(end invitation.End, text, path, origin string, proto
 	c.checkClosed()
 }
 
-// TestPagesLearnWhyTheyAreRefused: a browser hides the HTTP status, so a page that uses JSON receives an Ending. Its login is never
-// decoded.
+// TestPagesLearnWhyTheyAreRefused: a browser hides the HTTP status, so a page that uses JSON receives an Ending. Its
+// login is never decoded.
 func TestPagesLearnWhyTheyAreRefused(t *testing.T) {
 	const here, evil = "http://node", "https://evil.example"
 	bubble(t, func(c *gateway.Config) { c.MaxConnections = 2 }, func(w *world) {
 		w.refusedPage(invitation.EndOriginRefused, "origin", gateway.Path, evil, wire.SubprotocolJSON)
-		w.refusedPage(invitation.EndOriginRefused, "origin", gateway.Path, "null", wire.SubprotocolJSON, wire.SubprotocolBinary)
+		w.refusedPage(invitation.EndOriginRefused, "origin", gateway.Path, "null", wire.SubprotocolJSON,
+			wire.SubprotocolBinary)
 		w.refusedPage(invitation.EndOriginRefused, "origin", gateway.Path, evil) // JSON is the default
 		w.refusedPage(invitation.EndBadVersion, gateway.Path, "/v2/connect", here, wire.SubprotocolJSON)
-		w.refused(http.StatusForbidden, "Origin", evil, "Sec-WebSocket-Protocol", wire.SubprotocolBinary+", "+wire.SubprotocolJSON)
+		w.refused(http.StatusForbidden, "Origin", evil, "Sec-WebSocket-Protocol",
+			wire.SubprotocolBinary+", "+wire.SubprotocolJSON)
 
 		w.page(gateway.Path, here, wire.SubprotocolJSON).login("bob")
 		w.online("carol")
@@ -93,8 +95,8 @@ func TestPagesLearnWhyTheyAreRefused(t *testing.T) {
 	})
 }
 
-// TestRefusedPagesAreBounded: a page that does not answer the close frame, or goes on sending, keeps its connection for two seconds. With
-// 256 such connections, further pages receive the HTTP status.
+// TestRefusedPagesAreBounded: a page that does not answer the close frame, or goes on sending, keeps its connection for
+// two seconds. With 256 such connections, further pages receive the HTTP status.
 func TestRefusedPagesAreBounded(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		start := time.Now()

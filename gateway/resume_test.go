@@ -38,7 +38,10 @@ func TestResumedSendIsChecked(t *testing.T) {
 		}{
 			{invitation.Resumed{Local: invitation.LocalSentToRemote}, invitation.OK},
 			{invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer}, invitation.OK},
-			{invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer + time.Millisecond}, invitation.InvalidArgument},
+			{
+				invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: invitation.MaxTimer + time.Millisecond},
+				invitation.InvalidArgument,
+			},
 			{invitation.Resumed{Local: invitation.LocalAcceptedByRemote}, invitation.InvalidArgument},
 			{invitation.Resumed{}, invitation.OK},
 			{invitation.Resumed{Local: invitation.LocalReceivedByRemote, Confirmed: "desk"}, invitation.OK},

@@ -9,14 +9,15 @@ import (
 
 // The limits of the servers that [NewServer] returns.
 const (
-	HeaderTimeout  = 5 * time.Second       // for the whole request header, and a TLS handshake
-	RequestTimeout = 10 * time.Second      // for the whole of a request that is not upgraded
-	KeepAlive      = keepalive.IdleTimeout // for the next request on the same connection: longer than load balancers keep it
-	MaxHeader      = 16 << 10              // bytes; net/http adds 4 KiB
+	HeaderTimeout  = 5 * time.Second  // for the whole request header, and a TLS handshake
+	RequestTimeout = 10 * time.Second // for the whole of a request that is not upgraded
+	// for the next request on the same connection: longer than load balancers keep it
+	KeepAlive = keepalive.IdleTimeout
+	MaxHeader = 16 << 10 // bytes; net/http adds 4 KiB
 )
 
-// NewServer returns an HTTP server for handler with timeouts against slow clients. They do not apply to upgraded connections, which
-// have their own. Its ConnState bounds the idle connections.
+// NewServer returns an HTTP server for handler with timeouts against slow clients. They do not apply to upgraded
+// connections, which have their own. Its ConnState bounds the idle connections.
 func NewServer(address string, handler http.Handler) *http.Server {
 	server := &http.Server{
 		Addr:              address,

@@ -7,12 +7,12 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A shedder measures the node's queueing delay, and rejects new sends while that is too long. A call costs ten times as much as its
-// rejection, so without this a node with twice its capacity of work would finish hardly any call in time. Messages of calls that have
-// begun are never rejected.
+// A shedder measures the node's queueing delay, and rejects new sends while that is too long. A call costs ten times as
+// much as its rejection, so without this a node with twice its capacity of work would finish hardly any call in time.
+// Messages of calls that have begun are never rejected.
 //
-// To measure the delay, a probe passes the same queues as a client's message: that of a poller in the kernel, and that of the actors.
-// There is one probe at a time, and only while clients send invitations.
+// To measure the delay, a probe passes the same queues as a client's message: that of a poller in the kernel, and that
+// of the actors. There is one probe at a time, and only while clients send invitations.
 type shedder struct {
 	limit time.Duration // of the delay; 0 or less: none
 	send  func()        // sends a probe, after which probeReturned is called
@@ -30,8 +30,8 @@ type shedder struct {
 const (
 	// probeEvery is the time between two probes.
 	probeEvery = 10 * time.Millisecond
-	// shedAfter is how long the delay has to be over the limit before sends are rejected: a garbage collection or a short burst is no
-	// overload.
+	// shedAfter is how long the delay has to be over the limit before sends are rejected: a garbage collection or a short
+	// burst is no overload.
 	shedAfter = 100 * time.Millisecond
 	// recently is how long a measured delay counts, and how long after a rejection shedAfter does not apply.
 	recently = time.Second
@@ -71,8 +71,8 @@ func (s *shedder) overloaded(now invitation.Time) bool {
 	return true
 }
 
-// currentDelay returns the delay of the last probe, if that was recently, or the time since the current probe was sent, if that is
-// longer.
+// currentDelay returns the delay of the last probe, if that was recently, or the time since the current probe was sent,
+// if that is longer.
 func (s *shedder) currentDelay(now invitation.Time) time.Duration {
 	var found, waits time.Duration
 	came, began := invitation.Time(s.returnedAt.Load()), invitation.Time(s.sentAt.Load())
@@ -100,9 +100,9 @@ func (s *shedder) probeReturned(now invitation.Time) {
 	s.probing.Store(false)
 }
 
-// Busy reports whether to reject a call with UNAVAILABLE, as it is a new send and the queueing delay exceeds Config.MaxDelay. A
-// repeated send is never rejected, as the first one may have been accepted. Call it once for each call, as it counts rejections;
-// calls that do not come from a connection of this gateway need it, too.
+// Busy reports whether to reject a call with UNAVAILABLE, as it is a new send and the queueing delay exceeds
+// Config.MaxDelay. A repeated send is never rejected, as the first one may have been accepted. Call it once for each
+// call, as it counts rejections; calls that do not come from a connection of this gateway need it, too.
 func (g *Gateway) Busy(call *invitation.Call) bool {
 	return call.Request == invitation.Send && call.Resumed == nil && g.shed.rejects(g.now())
 }

@@ -32,8 +32,8 @@ func (c *client) lastFrame() (last ws.Frame, frames int) {
 	return last, frames
 }
 
-// TestReaderThatStops fills the queue of a client that does not read. The connection ends, with Detach at once, and a client that
-// reads again in time receives the reason.
+// TestReaderThatStops fills the queue of a client that does not read. The connection ends, with Detach at once, and a
+// client that reads again in time receives the reason.
 func TestReaderThatStops(t *testing.T) {
 	for name, configure := range map[string]func(*gateway.Config){
 		"by frames": func(c *gateway.Config) { c.QueueFrames = 10 },
@@ -77,8 +77,8 @@ func TestReaderThatStopsForGood(t *testing.T) {
 	})
 }
 
-// TestSlowReaderOverLoopback stops reading a real socket until both buffers are full. A client that then reads on receives the frames
-// sent so far, and the reason.
+// TestSlowReaderOverLoopback stops reading a real socket until both buffers are full. A client that then reads on
+// receives the frames sent so far, and the reason.
 func TestSlowReaderOverLoopback(t *testing.T) {
 	w := loopback(t, nil)
 	c := w.online("alice")
@@ -100,7 +100,8 @@ func TestSlowReaderOverLoopback(t *testing.T) {
 // TestStalledSocketOverLoopback: a client that stops reading for longer than the write timeout.
 func TestStalledSocketOverLoopback(t *testing.T) {
 	w := loopback(t, func(c *gateway.Config) {
-		c.WriteTimeout, c.CloseTimeout, c.QueueFrames, c.QueueBytes = 300*time.Millisecond, 300*time.Millisecond, 100_000, 1<<30
+		c.WriteTimeout, c.CloseTimeout, c.QueueFrames, c.QueueBytes =
+			300*time.Millisecond, 300*time.Millisecond, 100_000, 1<<30
 	})
 	c := w.online("alice")
 	for range 2_000 { // 16 MB: more than the kernel takes

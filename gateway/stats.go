@@ -31,14 +31,16 @@ type stats struct {
 // ends are the ends that have a counter. Others count as EndInternal.
 var ends = [...]invitation.End{
 	0, invitation.EndShutdown, invitation.EndSlowReader, invitation.EndIdle, invitation.EndOverloaded,
-	invitation.EndLoginTimeout, invitation.EndReplaced, invitation.EndInternal, invitation.EndTokenExpired, invitation.EndRemoteLogin,
+	invitation.EndLoginTimeout, invitation.EndReplaced, invitation.EndInternal, invitation.EndTokenExpired,
+	invitation.EndRemoteLogin,
 	invitation.EndLoggedOut, invitation.EndUnauthorized, invitation.EndBadFrame, invitation.EndFrameTooLarge,
 	invitation.EndRateExceeded, invitation.EndBadVersion, invitation.EndBadLogin, invitation.EndTooMany,
 	invitation.EndOriginRefused,
 }
 
 var upgradeRefusals = [...]string{
-	"method", "not_websocket", "subprotocol", "origin", "path", "draining", "connections", "pending", "address", "handshake",
+	"method", "not_websocket", "subprotocol", "origin", "path", "draining", "connections", "pending", "address",
+	"handshake",
 	"not_ready",
 }
 
@@ -66,8 +68,8 @@ func (s *stats) countUpgradeRefusal(name string) {
 	}
 }
 
-// answerCodes is the number of codes of answers: those below ownFrom, and those that start at firstOwn. The codes between have no
-// meaning, and no counter.
+// answerCodes is the number of codes of answers: those below ownFrom, and those that start at firstOwn. The codes
+// between have no meaning, and no counter.
 const (
 	ownFrom     = int(invitation.AlreadySent) + 1
 	firstOwn    = int(invitation.LimitExceeded)
@@ -124,7 +126,8 @@ var metrics = []metricRow{
 		func(g *Gateway) uint64 { return gauge(g.admission.pending.Load()) }),
 	newMetric(prometheus.GaugeValue, "local_connections", "In-process connections.",
 		func(g *Gateway) uint64 { return gauge(g.admission.local.Load()) }),
-	newMetric(prometheus.GaugeValue, "buffered_bytes", "Bytes of incomplete frames and of queues whose client does not read.",
+	newMetric(prometheus.GaugeValue, "buffered_bytes",
+		"Bytes of incomplete frames and of queues whose client does not read.",
 		func(g *Gateway) uint64 { return gauge(g.buffered.Load()) }),
 	newMetric(prometheus.CounterValue, "connections_opened_total", "WebSocket connections that were upgraded.",
 		func(g *Gateway) uint64 { return g.stats.opened.Load() }),
@@ -136,7 +139,8 @@ var metrics = []metricRow{
 		func(g *Gateway) uint64 { return g.stats.bytesIn.Load() }),
 	newMetric(prometheus.CounterValue, "sent_bytes_total", "Bytes of WebSocket frames written.",
 		func(g *Gateway) uint64 { return g.stats.bytesOut.Load() }),
-	newMetric(prometheus.CounterValue, "batches_total", "Times that input was collected for up to 10 ms, as the node had to wait for processors.",
+	newMetric(prometheus.CounterValue, "batches_total",
+		"Times that input was collected for up to 10 ms, as the node had to wait for processors.",
 		func(g *Gateway) uint64 { return g.stats.batches.Load() }),
 	newMetric(prometheus.CounterValue, "frames_over_rate_total", "Frames over the rate limit of their connection.",
 		func(g *Gateway) uint64 { return g.stats.overRate.Load() }),
@@ -200,7 +204,8 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	for request := invitation.Send; request < invitation.Requests; request++ {
 		for i := range answerCodes {
 			if n := s.answers[request][i].Load(); n > 0 || i == 0 {
-				ch <- prometheus.MustNewConstMetric(answersDesc, prometheus.CounterValue, float64(n), request.String(), codeAt(i).String())
+				ch <- prometheus.MustNewConstMetric(answersDesc, prometheus.CounterValue, float64(n), request.String(),
+					codeAt(i).String())
 			}
 		}
 	}

@@ -36,8 +36,8 @@ func TestLoginNeverSent(t *testing.T) {
 	})
 }
 
-// TestNodeIsNeverSilent: the node sends something every 25 s, whatever the client sends, as a proxy may close a connection without data
-// from the node.
+// TestNodeIsNeverSilent: the node sends something every 25 s, whatever the client sends, as a proxy may close a
+// connection without data from the node.
 func TestNodeIsNeverSilent(t *testing.T) {
 	number := uint64(7)
 	for name, tt := range map[string]struct {
@@ -134,7 +134,8 @@ func TestUnfinishedFrameIsIdle(t *testing.T) {
 	})
 }
 
-// TestCloseTimeout: a client does not answer the close frame. Detach is called at once, and the connection dropped after the timeout.
+// TestCloseTimeout: a client does not answer the close frame. Detach is called at once, and the connection dropped
+// after the timeout.
 func TestCloseTimeout(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")

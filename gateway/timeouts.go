@@ -13,7 +13,8 @@ import (
 // timeoutTick is by how much a timeout may be late.
 const timeoutTick = 100 * time.Millisecond
 
-// checkDue checks the connections whose timer has expired. The wheel calls it without its lock, as a check may end a connection.
+// checkDue checks the connections whose timer has expired. The wheel calls it without its lock, as a check may end a
+// connection.
 func (g *Gateway) checkDue() bool {
 	for i, c := range g.due {
 		if again := c.checkTimeouts(g.now()); again != 0 {
@@ -25,7 +26,8 @@ func (g *Gateway) checkDue() bool {
 	return false
 }
 
-// checkTimeouts ends a connection whose time is over, sends pings and the warning about the token, and returns when to check again.
+// checkTimeouts ends a connection whose time is over, sends pings and the warning about the token, and returns when to
+// check again.
 func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 	config := &c.g.config
 	c.mu.Lock()
@@ -71,9 +73,9 @@ func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 	return next
 }
 
-// pingLocked sends a ping if one is due, and returns when the next one is. Input from the client does not postpone it, as proxies
-// close connections on which the node sends nothing. If the client has asked for it, a heartbeat frame follows: pages in a browser
-// see no pings.
+// pingLocked sends a ping if one is due, and returns when the next one is. Input from the client does not postpone it,
+// as proxies close connections on which the node sends nothing. If the client has asked for it, a heartbeat frame
+// follows: pages in a browser see no pings.
 func (c *conn) pingLocked(now invitation.Time) invitation.Time {
 	interval := c.g.config.PingInterval
 	if due := c.lastPing.Add(interval); now < due {
@@ -86,7 +88,8 @@ func (c *conn) pingLocked(now invitation.Time) invitation.Time {
 	c.out.b = appendHeader(c.out.b, ws.OpPing, 0)
 	if c.heartbeat {
 		if err := c.appendFrame(wire.ServerFrame{Heartbeat: true}); err != nil {
-			c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id), slog.Any("error", err))
+			c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
+				slog.Any("error", err))
 		}
 	}
 	c.queueLocked()

@@ -10,8 +10,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// timing measures the time from requests to their answers. Pending requests are in a hash table of fixed size, as a request may never
-// be answered. A request has a few possible slots; if none is free, it replaces the oldest request there, which is then not measured.
+// timing measures the time from requests to their answers. Pending requests are in a hash table of fixed size, as a
+// request may never be answered. A request has a few possible slots; if none is free, it replaces the oldest request
+// there, which is then not measured.
 //
 // It neither locks nor allocates: two requests that use a slot at the same moment lose a measurement.
 type timing struct {
@@ -147,8 +148,8 @@ func (g *Gateway) recordLogin(conn uint64, end invitation.End) {
 	g.timing.end(conn, loginID, loginRequest, resultOfLogin(end), g.now)
 }
 
-// bounds are the upper bounds of the buckets of a distribution. A send to a device that does not acknowledge is answered
-// after 0.3 s.
+// bounds are the upper bounds of the buckets of a distribution. A send to a device that does not acknowledge is
+// answered after 0.3 s.
 var bounds = [...]time.Duration{
 	100 * time.Microsecond, 250 * time.Microsecond, 500 * time.Microsecond,
 	time.Millisecond, 2500 * time.Microsecond, 5 * time.Millisecond,
@@ -173,7 +174,8 @@ func (d *distribution) observe(took time.Duration) {
 }
 
 var durationDesc = prometheus.NewDesc("ringfleet_gateway_request_seconds",
-	"From the receipt of a request or login to its answer, by request and result: ok, refused, retry (the client retries).",
+	"From the receipt of a request or login to its answer, by request and result: ok, refused, retry (the "+
+		"client retries).",
 	[]string{"request", "result"}, nil)
 
 // collect sends the histograms. Each request has at least that for the result ok.
@@ -192,7 +194,8 @@ func (t *timing) collect(ch chan<- prometheus.Metric) {
 			}
 			total += d.counts[len(bounds)].Load()
 			if total > 0 || r == resultOK {
-				ch <- prometheus.MustNewConstHistogram(durationDesc, total, time.Duration(d.sum.Load()).Seconds(), buckets, name, r.String())
+				ch <- prometheus.MustNewConstHistogram(durationDesc, total, time.Duration(d.sum.Load()).Seconds(), buckets, name,
+					r.String())
 			}
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestDurations: they are from the receipt of a request to its answer, whether the backend or the gateway answers, over a socket and in
-// process.
+// TestDurations: they are from the receipt of a request to its answer, whether the backend or the gateway answers, over
+// a socket and in process.
 func TestDurations(t *testing.T) {
 	configure := func(c *gateway.Config) {
 		c.MayInvite = func(_ context.Context, _, callee invitation.User) (bool, error) {
@@ -34,15 +34,18 @@ func TestDurations(t *testing.T) {
 		time.Sleep(300 * time.Millisecond)
 		for id := range uint64(2) {
 			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 5}})
-			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 5}}) // of a repeat
-			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 6}}) // asked elsewhere
+			// of a repeat
+			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 5}})
+			// asked elsewhere
+			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 6}})
 		}
 		c.call(send(7, "never"))
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		w.wantMetrics(
 			`request_seconds_count{request="query",result="ok"} 2`, `request_seconds_sum{request="query",result="ok"} 0.6`,
-			`request_seconds_bucket{request="query",result="ok",le="0.25"} 0`, `request_seconds_bucket{request="query",result="ok",le="0.5"} 2`,
+			`request_seconds_bucket{request="query",result="ok",le="0.25"} 0`,
+			`request_seconds_bucket{request="query",result="ok",le="0.5"} 2`,
 			`request_seconds_count{request="send",result="refused"} 1`, `request_seconds_sum{request="send",result="refused"} 2`,
 			`request_seconds_count{request="cancel",result="ok"} 0`, `request_seconds_count{request="login",result="ok"} 2`,
 		)

@@ -69,14 +69,15 @@ func (c *conn) warnTokenExpiryLocked(now invitation.Time) {
 	}
 	l.warn = 0
 	if err := c.appendFrame(wire.ServerFrame{Token: &wire.TokenState{Remaining: l.remaining(now)}}); err != nil {
-		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id), slog.Any("error", err))
+		c.g.sampledLog.Log(slog.LevelError, "encode", "cannot encode a frame", slog.Uint64("conn", c.id),
+			slog.Any("error", err))
 		return
 	}
 	c.queueLocked()
 }
 
-// renew has the authenticator check a new token. That takes a goroutine, as it may have to fetch the issuer's keys. A connection
-// has one at a time.
+// renew has the authenticator check a new token. That takes a goroutine, as it may have to fetch the issuer's keys. A
+// connection has one at a time.
 func (c *conn) renew(token string) {
 	state, ok := c.beginRenewal()
 	if !ok {

@@ -34,10 +34,12 @@ import (
 const request = "GET /v1/connect HTTP/1.1\r\nHost: node\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +
 	"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
 
-// TestFramesBehindTheRequest: a client sends frames before the upgrade is answered, and offers no subprotocol, which stands for JSON.
+// TestFramesBehindTheRequest: a client sends frames before the upgrade is answered, and offers no subprotocol, which
+// stands for JSON.
 func TestFramesBehindTheRequest(t *testing.T) {
 	hasty := func(w *world) {
-		login := bytesOf(ws.MaskFrame(ws.NewTextFrame([]byte(`{"login": {"minVersion": 1, "maxVersion": 1, "user": "alice", "device": "phone"}}`))))
+		login := bytesOf(ws.MaskFrame(ws.NewTextFrame([]byte(
+			`{"login": {"minVersion": 1, "maxVersion": 1, "user": "alice", "device": "phone"}}`))))
 		call := bytesOf(ws.MaskFrame(ws.NewTextFrame([]byte(`{"query": {"requestId": "5"}}`))))
 		for cut := 0; cut < len(login)+len(call); cut += 7 {
 			nc, err := w.dial()
@@ -131,12 +133,15 @@ func TestTLS(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AddCert(certificate)
 	w := newWorld(t, nil, l, func() (net.Conn, error) {
-		return tls.Dial("tcp", l.Addr().String(), &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots, ServerName: "node"})
+		return tls.Dial("tcp", l.Addr().String(), &tls.Config{
+			MinVersion: tls.VersionTLS13, RootCAs: roots, ServerName: "node",
+		})
 	})
 	exchange(w, wire.Binary)
 }
 
-// TestManyAtOnce has clients connect, send, disappear and be disconnected, all at the same time, and checks that nothing leaks.
+// TestManyAtOnce has clients connect, send, disappear and be disconnected, all at the same time, and checks that
+// nothing leaks.
 func TestManyAtOnce(t *testing.T) {
 	w := loopback(t, func(c *gateway.Config) {
 		c.FrameRate, c.FrameBurst = 10_000, 10_000
@@ -188,7 +193,8 @@ func (w *world) scrape() string {
 		w.t.Fatal(err)
 	}
 	recorder := httptest.NewRecorder()
-	promhttp.HandlerFor(registry, promhttp.HandlerOpts{}).ServeHTTP(recorder, httptest.NewRequest(http.MethodGet, "/metrics", http.NoBody))
+	promhttp.HandlerFor(registry, promhttp.HandlerOpts{}).ServeHTTP(recorder,
+		httptest.NewRequest(http.MethodGet, "/metrics", http.NoBody))
 	return recorder.Body.String()
 }
 

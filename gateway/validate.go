@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// checkCall returns what is wrong with a call's arguments, nil if they are valid. The answer is INVALID_ARGUMENT, without a call of
-// MayInvite or of the backend.
+// checkCall returns what is wrong with a call's arguments, nil if they are valid. The answer is INVALID_ARGUMENT,
+// without a call of MayInvite or of the backend.
 func checkCall(user invitation.User, call *invitation.Call) *invitation.Refusal {
 	if call.Request == invitation.Send {
 		terms := invitation.Terms{
@@ -20,7 +20,9 @@ func checkCall(user invitation.User, call *invitation.Call) *invitation.Refusal 
 			return invitation.SendKey.Refusal()
 		}
 		if call.Group != "" && !invitation.ValidKey(call.Group) {
-			return &invitation.Refusal{Cause: invitation.SendKey, Message: "the group's name is malformed: use 1 to 64 letters and digits"}
+			return &invitation.Refusal{
+				Cause: invitation.SendKey, Message: "the group's name is malformed: use 1 to 64 letters and digits",
+			}
 		}
 		if r := call.Resumed; r != nil && !validResumed(r) {
 			return invitation.ResumedState.Refusal()
@@ -59,7 +61,9 @@ func (g *Gateway) mayInvite(caller, callee invitation.User) invitation.Answer {
 }
 
 // askHook calls MayInvite. A refusal that MayInvite returns as an error becomes why.
-func (g *Gateway) askHook(ctx context.Context, caller, callee invitation.User) (may bool, why *invitation.Refusal, err error) {
+func (g *Gateway) askHook(
+	ctx context.Context, caller, callee invitation.User,
+) (may bool, why *invitation.Refusal, err error) {
 	may, err = g.config.MayInvite(ctx, caller, callee)
 	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
 		return false, truncated(refusal), nil

@@ -8,8 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A waker wakes a poller: for each event of its epoll instance or, while it is paced, by a timer. It is another epoll instance with
-// these two in it, for which the runtime waits. A sleep of the poller would not do, as each event would still wake the runtime.
+// A waker wakes a poller: for each event of its epoll instance or, while it is paced, by a timer. It is another epoll
+// instance with these two in it, for which the runtime waits. A sleep of the poller would not do, as each event would
+// still wake the runtime.
 type waker struct {
 	file *os.File
 
@@ -28,7 +29,8 @@ func newWaker(sockets int) (*waker, error) {
 		return nil, errors.Join(os.NewSyscallError("timerfd_create", err), unix.Close(fd))
 	}
 	add := func(source int) error {
-		return os.NewSyscallError("epoll_ctl", unix.EpollCtl(fd, unix.EPOLL_CTL_ADD, source, &unix.EpollEvent{Events: unix.EPOLLIN}))
+		return os.NewSyscallError("epoll_ctl",
+			unix.EpollCtl(fd, unix.EPOLL_CTL_ADD, source, &unix.EpollEvent{Events: unix.EPOLLIN}))
 	}
 	if err := errors.Join(add(sockets), add(timer), unix.SetNonblock(fd, true)); err != nil {
 		return nil, errors.Join(err, unix.Close(fd), unix.Close(timer))
@@ -49,8 +51,8 @@ func (w *waker) run(poll func() (wait time.Duration)) {
 // stop ends run. It does not wait for that.
 func (w *waker) stop() { _ = w.file.SetReadDeadline(time.Unix(1, 0)) }
 
-// schedule sets the next wake-up: after wait, or with 0 at the next event. Its system calls do not allocate, so they fail only for
-// invalid arguments.
+// schedule sets the next wake-up: after wait, or with 0 at the next event. Its system calls do not allocate, so they
+// fail only for invalid arguments.
 func (w *waker) schedule(wait time.Duration) {
 	paced := wait > 0
 	if paced || w.paced {

@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestWaker: a paced waker wakes without input, again and again, and input that came meanwhile wakes it when the pacing ends.
+// TestWaker: a paced waker wakes without input, again and again, and input that came meanwhile wakes it when the pacing
+// ends.
 func TestWaker(t *testing.T) {
 	var pipe [2]int
 	sockets, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)

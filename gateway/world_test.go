@@ -53,7 +53,9 @@ func (b *backend) Say(conn uint64, _ invitation.User, _ invitation.Device, up in
 		b.log = append(b.log, fmt.Sprintf("say %d logout", conn))
 	}
 	if b.sayErr == nil && b.echo && up.Call != nil {
-		go b.g.Deliver(conn, invitation.Down{Answer: &invitation.Answer{Request: up.Call.Request, RequestID: up.Call.RequestID}})
+		go b.g.Deliver(conn, invitation.Down{
+			Answer: &invitation.Answer{Request: up.Call.Request, RequestID: up.Call.RequestID},
+		})
 	}
 	return b.sayErr
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// An app passes the commands of a script to a phone, prints the phone's messages and events, and passes the events to the judge.
+// An app passes the commands of a script to a phone, prints the phone's messages and events, and passes the events to
+// the judge.
 type app struct {
 	*phone.Scripted
 
@@ -133,7 +134,8 @@ func (p *app) receive(d *invitation.Down) {
 	}
 }
 
-// handle prints and judges the phone's events, and sends its messages. cause is the notice that the phone received, or nil.
+// handle prints and judges the phone's events, and sends its messages. cause is the notice that the phone received, or
+// nil.
 func (p *app) handle(out phone.Output, cause *invitation.Notice) {
 	for i := range out.Events {
 		e := &out.Events[i]
@@ -178,7 +180,8 @@ func (p *app) sendUp(up *invitation.Up) {
 		if p.Conn == 0 {
 			p.w.print("%s: %s %s has to wait", p.name, c.Request, name)
 		}
-		what, line = c.Request.String(), fmt.Sprintf("#%d %s %s%s", c.RequestID, c.Request, name, quoted(c.Content+c.Response))
+		what, line = c.Request.String(), fmt.Sprintf("#%d %s %s%s", c.RequestID, c.Request, name,
+			quoted(c.Content+c.Response))
 	}
 	if conn := p.Conn; conn != 0 {
 		p.w.print("%s > %s", p.name, line)

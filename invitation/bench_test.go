@@ -37,11 +37,12 @@ func newLine(calls int) *line {
 	for i := range calls {
 		l.keys = append(l.keys, fmt.Sprintf("send-key-of-128-bits-%011d", i))
 	}
-	l.host = homeplay.New(invitation.Time(time.Hour), session.Config{SendRate: 1e12, SendBurst: 1 << 30}.WithDefaults(), homeplay.Carrier{
-		Inside:   l.later,
-		Between:  func(_ *facts.Message, arrive func()) { l.later(arrive) },
-		ToDevice: func(conn uint64, down invitation.Down) { l.later(func() { l.hear(conn, down) }) },
-	})
+	l.host = homeplay.New(invitation.Time(time.Hour), session.Config{SendRate: 1e12, SendBurst: 1 << 30}.WithDefaults(),
+		homeplay.Carrier{
+			Inside:   l.later,
+			Between:  func(_ *facts.Message, arrive func()) { l.later(arrive) },
+			ToDevice: func(conn uint64, down invitation.Down) { l.later(func() { l.hear(conn, down) }) },
+		})
 	for _, conn := range []uint64{aliceConn, bobConn} {
 		d := deviceOf[conn]
 		l.host.Connect(d, 1, conn, &invitation.Login{User: d.User, Device: d.Name})
@@ -133,7 +134,9 @@ func BenchmarkWholeCall(b *testing.B) {
 
 // TestMessages holds how many messages a call is, those of the devices and within a node included.
 func TestMessages(t *testing.T) {
-	for request, want := range map[invitation.Request]int{invitation.Accept: 26, invitation.Refuse: 23, invitation.Cancel: 23} {
+	for request, want := range map[invitation.Request]int{
+		invitation.Accept: 26, invitation.Refuse: 23, invitation.Cancel: 23,
+	} {
 		l := newLine(1)
 		l.messages = 0
 		l.call(t, request)

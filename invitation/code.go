@@ -74,7 +74,8 @@ var Codes = []Code{
 	{OK, "OK", false, 200, "OK", "the request was carried out", "nothing"},
 	{
 		InvalidArgument, "INVALID_ARGUMENT", false, 400, "INVALID_ARGUMENT",
-		"over a length limit, not UTF-8 or with U+0000, bad user id, inviting oneself, a timer outside 1 s to 10 min", "correct the request",
+		"over a length limit, not UTF-8 or with U+0000, bad user id, inviting oneself, a timer outside 1 s to 10 min",
+		"correct the request",
 	},
 	{
 		NotStarted, "NOT_STARTED", false, 400, "FAILED_PRECONDITION",
@@ -91,7 +92,8 @@ var Codes = []Code{
 	},
 	{
 		AlreadySent, "ALREADY_SENT", false, 400, "FAILED_PRECONDITION",
-		"second send of one local invitation, or a send key that was used for another callee, content or channel", "make a new invitation to call again",
+		"second send of one local invitation, or a send key that was used for another callee, content or channel",
+		"make a new invitation to call again",
 	},
 	{
 		LimitExceeded, "LIMIT_EXCEEDED", true, 429, "RESOURCE_EXHAUSTED",
@@ -107,7 +109,8 @@ var Codes = []Code{
 	},
 	{
 		Unavailable, "UNAVAILABLE", true, 503, "UNAVAILABLE",
-		"overloaded, draining, or recovering after the loss of a node", "retry after the given time with the same request id and send key",
+		"overloaded, draining, or recovering after the loss of a node",
+		"retry after the given time with the same request id and send key",
 	},
 }
 
@@ -166,7 +169,8 @@ const Reasons = 14
 func (r Reason) String() string {
 	return name([]string{
 		"", "CALLER_CANCELED", "CALLER_LOGGED_OUT", "CALLER_GONE", "CALLEE_OFFLINE", "NO_RESPONSE", "EXPIRED",
-		"CALLER_OFFLINE", "ACCEPT_NOT_CONFIRMED", "CALLEE_LOST", "ANSWERED_ELSEWHERE", "REJECTED_ELSEWHERE", "OUTCOME_FORGOTTEN",
+		"CALLER_OFFLINE", "ACCEPT_NOT_CONFIRMED", "CALLEE_LOST", "ANSWERED_ELSEWHERE", "REJECTED_ELSEWHERE",
+		"OUTCOME_FORGOTTEN",
 		"CALLEE_BUSY",
 	}, int(r))
 }

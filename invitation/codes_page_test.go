@@ -30,11 +30,13 @@ var reasonMeanings = [invitation.Reasons]string{
 
 var (
 	localErrorMeanings = [invitation.LocalErrors]string{
-		"no failure", "the callee was offline at the end of the no-response time", "the callee was online, but no device acknowledged",
+		"no failure", "the callee was offline at the end of the no-response time",
+		"the callee was online, but no device acknowledged",
 		"ended without an answer; the reason says how", "send without a session",
 	}
 	remoteErrorMeanings = [invitation.RemoteErrors]string{
-		"no failure", "the caller was away when the accept was recorded, and stayed away", "the caller was online but did not confirm",
+		"no failure", "the caller was away when the accept was recorded, and stayed away",
+		"the caller was online but did not confirm",
 		"ended without an answer; the reason says how",
 	}
 )
@@ -78,18 +80,21 @@ func TestEveryConstantHasARow(t *testing.T) {
 		}
 	}
 	for kind, rows := range map[string]int{
-		"CallError": len(invitation.Codes), "End": len(invitation.Ends), "Cause": len(invitation.Causes), "Reason": invitation.Reasons,
-		"LocalError": invitation.LocalErrors, "RemoteError": invitation.RemoteErrors,
+		"CallError": len(invitation.Codes), "End": len(invitation.Ends), "Cause": len(invitation.Causes),
+		"Reason": invitation.Reasons, "LocalError": invitation.LocalErrors, "RemoteError": invitation.RemoteErrors,
 	} {
 		if found[kind] != rows {
-			t.Errorf("%d constants of type %s, but %d rows in its table, or counted in the constant after them", found[kind], kind, rows)
+			t.Errorf("%d constants of type %s, but %d rows in its table, or counted in the constant after them", found[kind],
+				kind, rows)
 		}
 	}
 }
 
 // TestEveryReasonIsToldToClients looks for each reason where the authors of clients find them.
 func TestEveryReasonIsToldToClients(t *testing.T) {
-	for file, place := range map[string]string{"../docs/spec.md": "the outcomes of §5", "../sdk/js/src/outcome.ts": "the type Reason"} {
+	for file, place := range map[string]string{
+		"../docs/spec.md": "the outcomes of §5", "../sdk/js/src/outcome.ts": "the type Reason",
+	} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -110,33 +115,38 @@ func codesPage() []byte {
 	write := func(format string, values ...any) { fmt.Fprintf(&page, format, values...) }
 	write("%s", codesIntro)
 
-	write("\n## Answers to requests\n\nIn `Answer.error`. A request that was answered with an error changed nothing. \"Again\": the same request may succeed " +
+	write("\n## Answers to requests\n\nIn `Answer.error`. A request that was answered with an error changed nothing. " +
+		"\"Again\": the same request may succeed " +
 		"later, with the same request id.\nIn Go test for `invitation.AlreadyEnd` and the like with errors.Is.\n\n" +
 		"| n | name | when | what the client does | again | HTTP | gRPC |\n|---|---|---|---|---|---|---|\n")
 	for _, c := range invitation.Codes {
 		write("| %d | %s | %s | %s | %s | %d | %s |\n", c.Error, c.Name, c.When, c.Do, yesNo(c.Retryable), c.HTTP, c.GRPC)
 	}
 
-	write("\n## Ends of a connection\n\nIn `Ending.code` and in the WebSocket close frame. 4000 to 4499: reconnect and resume, but for REPLACED. 4500 to 4999: do not.\n\n" +
+	write("\n## Ends of a connection\n\nIn `Ending.code` and in the WebSocket close frame. 4000 to 4499: reconnect " +
+		"and resume, but for REPLACED. 4500 to 4999: do not.\n\n" +
 		"| n | name | when | what the client does |\n|---|---|---|---|\n")
 	for _, c := range invitation.Ends {
 		write("| %d | %s | %s | %s |\n", c.End, c.Name, c.When, c.Do)
 	}
 
-	write("\n## Causes of a refusal\n\nIn the field `cause` of Ending, Answer and TokenState: the rule that was applied, where the code does not say all. The list grows, and a " +
+	write("\n## Causes of a refusal\n\nIn the field `cause` of Ending, Answer and TokenState: the rule that was " +
+		"applied, where the code does not say all. The list grows, and a " +
 		"deployment's\nhooks may give others. In Go errors.As finds an *invitation.Refusal.\n\n" +
 		"| cause | comes with | when | what to do |\n|---|---|---|---|\n")
 	for _, c := range invitation.Causes {
 		write("| %s | %s | %s | %s |\n", c.Cause, c.With, c.When, c.Do)
 	}
 
-	write("\n## States\n\n∎ ends the lifecycle. 3 and 4 are swapped between the sides.\n\n| n | LocalInvitationState | RemoteInvitationState |\n|---|---|---|\n")
+	write("\n## States\n\n∎ ends the lifecycle. 3 and 4 are swapped between the sides.\n\n| n | " +
+		"LocalInvitationState | RemoteInvitationState |\n|---|---|---|\n")
 	for n := range invitation.LocalStates {
 		local, remote := invitation.LocalState(n), invitation.RemoteState(n)
 		write("| %d | %s%s | %s%s |\n", n, local, endMark(local.Terminal()), remote, endMark(remote.Terminal()))
 	}
 
-	write("\n## Codes of a failure\n\nIn `code` of a view in FAILURE.\n\n| n | LocalInvitationError | when |\n|---|---|---|\n")
+	write("\n## Codes of a failure\n\nIn `code` of a view in FAILURE.\n\n| n | LocalInvitationError | when " +
+		"|\n|---|---|---|\n")
 	for n, when := range localErrorMeanings {
 		write("| %d | %s | %s |\n", n, invitation.LocalError(n), when)
 	}
@@ -145,7 +155,8 @@ func codesPage() []byte {
 		write("| %d | %s | %s |\n", n, invitation.RemoteError(n), when)
 	}
 
-	write("\n## Reasons\n\nIn `reason` of a view: the finer cause, beside state and code.\n\n| n | name | what happened |\n|---|---|---|\n")
+	write("\n## Reasons\n\nIn `reason` of a view: the finer cause, beside state and code.\n\n| n | name | what " +
+		"happened |\n|---|---|---|\n")
 	for n, meaning := range reasonMeanings {
 		name := invitation.Reason(n).String()
 		if name == "" {

@@ -2,8 +2,8 @@ package invitation
 
 import "time"
 
-// The types of this file are kept for programs that were written against earlier versions, in which each user had a session and
-// each invitation an arbiter.
+// The types of this file are kept for programs that were written against earlier versions, in which each user had a
+// session and each invitation an arbiter.
 
 // MessageKind is the kind of a [Message].
 //
@@ -14,16 +14,17 @@ type MessageKind uint8
 //
 // Deprecated: see [MessageKind].
 const (
-	MsgStart      MessageKind = 0  // caller: the sending device sent
-	MsgCancel     MessageKind = 1  // caller: the device canceled, or its session did (Reason)
-	MsgConfirm    MessageKind = 2  // caller: the device's word "confirmed"
-	MsgCallerDone MessageKind = 3  // caller: the device's word "done"
-	MsgCaller     MessageKind = 4  // caller: presence of the caller's side
-	MsgSeen       MessageKind = 5  // callee: a device's word "seen"; answers the offer
-	MsgAccept     MessageKind = 6  // callee: a device accepts
-	MsgRefuse     MessageKind = 7  // callee: a device refuses
-	MsgCalleeDone MessageKind = 8  // callee: a device's word "done"
-	MsgCallee     MessageKind = 9  // callee: presence of the callee's side; answers an offer that no device is shown, or that is repeated
+	MsgStart      MessageKind = 0 // caller: the sending device sent
+	MsgCancel     MessageKind = 1 // caller: the device canceled, or its session did (Reason)
+	MsgConfirm    MessageKind = 2 // caller: the device's word "confirmed"
+	MsgCallerDone MessageKind = 3 // caller: the device's word "done"
+	MsgCaller     MessageKind = 4 // caller: presence of the caller's side
+	MsgSeen       MessageKind = 5 // callee: a device's word "seen"; answers the offer
+	MsgAccept     MessageKind = 6 // callee: a device accepts
+	MsgRefuse     MessageKind = 7 // callee: a device refuses
+	MsgCalleeDone MessageKind = 8 // callee: a device's word "done"
+	// callee: presence of the callee's side; answers an offer that no device is shown, or that is repeated
+	MsgCallee     MessageKind = 9
 	MsgAbort      MessageKind = 10 // host: the actor panicked; end as a failure
 	MsgTick       MessageKind = 11 // host: the deadline is due
 	MsgResend     MessageKind = 12 // host: repeat what is unanswered now
@@ -71,7 +72,8 @@ type Message struct {
 	Fresh     bool   // callee: the session is new and may not know yet what its devices were shown
 	Concluded bool   // callee, callee done: every device that was shown the invitation is done
 	Ask       bool   // caller, callee: wants the current view
-	Permit    uint64 // start, caller, callee, seen: the number of the user's last change of presence; names the question that Ask puts
+	// start, caller, callee, seen: the number of the user's last change of presence; names the question that Ask puts
+	Permit uint64
 }
 
 // Reply was the answer to a [Message].

@@ -28,8 +28,8 @@ type Login struct {
 	Age time.Duration
 }
 
-// Busy is sent for a user who wants no calls for a while: new invitations to the user are refused at once. The zero value: the
-// user takes calls.
+// Busy is sent for a user who wants no calls for a while: new invitations to the user are refused at once. The zero
+// value: the user takes calls.
 type Busy struct {
 	For      time.Duration // from the time of sending
 	Response string        // sent to the callers, as with any refusal
@@ -38,13 +38,13 @@ type Busy struct {
 // Welcome is the answer to an accepted [Login]. Notices with the states of the user's live invitations follow.
 type Welcome struct {
 	Stamp uint64 // identifies the login on resume; a later login has a higher one
-	// Tell requests the word about every invitation that the device keeps, as on a resume. Only nodes of earlier versions set it,
-	// in a Welcome that may come at any time after the first.
+	// Tell requests the word about every invitation that the device keeps, as on a resume. Only nodes of earlier versions
+	// set it, in a Welcome that may come at any time after the first.
 	Tell bool
 }
 
-// Retell requests the state of one invitation, which the server may have lost: the device that sent a live invitation repeats its
-// send with [Resumed], and every device sends its word.
+// Retell requests the state of one invitation, which the server may have lost: the device that sent a live invitation
+// repeats its send with [Resumed], and every device sends its word.
 type Retell struct {
 	ID   ID
 	Side Side

@@ -1,5 +1,5 @@
-// Package invitation has the types of the call-invitation protocol: users, devices and invitations, their states and codes, and
-// the messages between devices and nodes. The state machines are in the packages below it:
+// Package invitation has the types of the call-invitation protocol: users, devices and invitations, their states and
+// codes, and the messages between devices and nodes. The state machines are in the packages below it:
 //
 //	device   the client's part: Local on the caller's device, Remote on a callee's device
 //	home     the node's part: a Home for each connected device, an Invitation for each invitation that it has sent
@@ -8,19 +8,19 @@
 //
 // # Purity
 //
-// This package and those below it are pure: no clock, socket, goroutine, lock, actor or generated type. Time ([Time]) and
-// randomness are arguments, and machines return their effects as data. So internal/verify/homesim runs the production code through every
-// interleaving of small worlds, and through millions of large ones.
+// This package and those below it are pure: no clock, socket, goroutine, lock, actor or generated type. Time ([Time])
+// and randomness are arguments, and machines return their effects as data. So internal/verify/homesim runs the
+// production code through every interleaving of small worlds, and through millions of large ones.
 //
 // # How agreement works
 //
-// Each side's device is the authority on its own word (docs/spec.md §7). A caller's device says "confirmed" or "canceled", never
-// both; a callee's device says "accepted" or "failed", never both. The server sends devices the state of the invitation
-// ([Notice]), and devices send their words ([Word]). Both may be lost, duplicated and reordered: each side repeats
-// what was not answered.
+// Each side's device is the authority on its own word (docs/spec.md §7). A caller's device says "confirmed" or
+// "canceled", never both; a callee's device says "accepted" or "failed", never both. The server sends devices the state
+// of the invitation ([Notice]), and devices send their words ([Word]). Both may be lost, duplicated and reordered: each
+// side repeats what was not answered.
 //
 // # Concurrency
 //
-// Values of this package are plain data. [Terms] and [View] are shared by pointer between actors of a node and must not be changed once
-// sent.
+// Values of this package are plain data. [Terms] and [View] are shared by pointer between actors of a node and must not
+// be changed once sent.
 package invitation

@@ -1,7 +1,7 @@
 package invitation
 
-// End is the reason for which the server ended a connection, and its WebSocket close code. 4000–4499: reconnect with back-off,
-// and resume. 4500–4999: do not reconnect automatically; the session has ended, or the client is at fault.
+// End is the reason for which the server ended a connection, and its WebSocket close code. 4000–4499: reconnect with
+// back-off, and resume. 4500–4999: do not reconnect automatically; the session has ended, or the client is at fault.
 type End uint16
 
 // The ends of a connection.
@@ -41,19 +41,37 @@ var Ends = []EndCode{
 	{EndIdle, "IDLE", "nothing was received for the idle time, not even a pong", "reconnect and resume"},
 	{EndOverloaded, "OVERLOADED", "the node is too busy for the login", "reconnect after the given time"},
 	{EndLoginTimeout, "LOGIN_TIMEOUT", "no login within the login time", "reconnect and log in at once"},
-	{EndReplaced, "REPLACED", "the same device connected again", "do not reconnect automatically: the newer connection continues"},
+	{
+		EndReplaced, "REPLACED", "the same device connected again",
+		"do not reconnect automatically: the newer connection continues",
+	},
 	{EndInternal, "INTERNAL", "a fault of the server", "reconnect and resume"},
-	{EndTokenExpired, "TOKEN_EXPIRED", "the token expired while connected, and no new one had come", "get a new token, then reconnect and resume"},
-	{EndRemoteLogin, "REMOTE_LOGIN", "the user logged in on another device (policy single)", "inform the user; do not reconnect automatically"},
-	{EndLoggedOut, "LOGGED_OUT", "the client logged out or an operator ended the session", "log in again when the user asks"},
-	{EndUnauthorized, "UNAUTHORIZED", "the token is missing, wrong, expired or for another user", "get a new token, then log in"},
+	{
+		EndTokenExpired, "TOKEN_EXPIRED", "the token expired while connected, and no new one had come",
+		"get a new token, then reconnect and resume",
+	},
+	{
+		EndRemoteLogin, "REMOTE_LOGIN", "the user logged in on another device (policy single)",
+		"inform the user; do not reconnect automatically",
+	},
+	{
+		EndLoggedOut, "LOGGED_OUT", "the client logged out or an operator ended the session",
+		"log in again when the user asks",
+	},
+	{
+		EndUnauthorized, "UNAUTHORIZED", "the token is missing, wrong, expired or for another user",
+		"get a new token, then log in",
+	},
 	{EndBadFrame, "BAD_FRAME", "a frame that is not of the protocol", "correct the client"},
 	{EndFrameTooLarge, "FRAME_TOO_LARGE", "a frame over the size limit", "correct the client"},
 	{EndRateExceeded, "RATE_EXCEEDED", "more frames per second than the limit allows", "correct the client"},
 	{EndBadVersion, "BAD_VERSION", "no protocol version in common", "update the client"},
 	{EndBadLogin, "BAD_LOGIN", "a login with a malformed user or device id", "correct the client"},
 	{EndTooMany, "TOO_MANY_DEVICES", "the user has as many devices as it may have", "log another device out first"},
-	{EndOriginRefused, "ORIGIN_REFUSED", "pages of this origin may not connect", "allow the origin in the node's setting --origins"},
+	{
+		EndOriginRefused, "ORIGIN_REFUSED", "pages of this origin may not connect",
+		"allow the origin in the node's setting --origins",
+	},
 }
 
 // Row returns the table's row of e; an unknown number gives a row named UNKNOWN.

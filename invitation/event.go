@@ -5,15 +5,17 @@ import "time"
 // EventKind is the kind of an event for the deployment's back end (docs/events.md).
 type EventKind uint8
 
-// The kinds of event. An invitation has at most one event of each kind, apart from repetitions; EventEnded is the last one.
-// EventGroupEnded belongs to a call to several users.
+// The kinds of event. An invitation has at most one event of each kind, apart from repetitions; EventEnded is the last
+// one. EventGroupEnded belongs to a call to several users.
 const (
 	EventSent          EventKind = 1 // the send was accepted
 	EventCalleeOffline EventKind = 2 // no device of the callee is connected, or none has acknowledged within a second
 	EventRinging       EventKind = 3 // a device of the callee has acknowledged
-	EventClose         EventKind = 4 // after EventCalleeOffline, or after an EventSent with a link: remove the notification that devices show
-	EventEnded         EventKind = 5 // the outcome
-	EventCallerOffline EventKind = 6 // a device of the callee has accepted, and the caller's device is offline, or has not confirmed within a second
+	// after EventCalleeOffline, or after an EventSent with a link: remove the notification that devices show
+	EventClose EventKind = 4
+	EventEnded EventKind = 5 // the outcome
+	// a device of the callee has accepted, and the caller's device is offline, or has not confirmed within a second
+	EventCallerOffline EventKind = 6
 	EventGroupEnded    EventKind = 7 // all invitations of a call to several users have ended
 )
 
@@ -22,7 +24,9 @@ const EventKinds = 8
 
 // String returns the kind's name, as it is part of an event's id and type.
 func (k EventKind) String() string {
-	return name([]string{"none", "sent", "callee_offline", "ringing", "close", "ended", "caller_offline", "group_ended"}, int(k))
+	return name([]string{
+		"none", "sent", "callee_offline", "ringing", "close", "ended", "caller_offline", "group_ended",
+	}, int(k))
 }
 
 // Event is one step of an invitation's life, for the deployment's back end.
@@ -44,22 +48,22 @@ type Event struct {
 	// SentOnly is set for a close without an EventCalleeOffline: only receivers that notify devices on EventSent need it.
 	SentOnly bool
 
-	// Close: the state of a device that did not answer. Ended: the state of the caller. Reason is also set for both offline
-	// kinds: CalleeOffline or NoResponse, and CallerOffline or AcceptNotConfirmed.
+	// Close: the state of a device that did not answer. Ended: the state of the caller. Reason is also set for both
+	// offline kinds: CalleeOffline or NoResponse, and CallerOffline or AcceptNotConfirmed.
 	Remote  RemoteState
 	Outcome Outcome
 	Local   LocalState
 	Code    LocalError
 	Reason  Reason
 
-	// Ended: from the send to the first ack; from there to the answer or, without one, to the end; from the send to the end. 0:
-	// did not happen.
+	// Ended: from the send to the first ack; from there to the answer or, without one, to the end; from the send to the
+	// end. 0: did not happen.
 	SetUp, Ring, Total time.Duration
 	// Recovered is set if the node that accepted the send was lost: the durations were lost with it, and are 0.
 	Recovered bool
 
-	// GroupResult is set for group_ended. ID, Callee, Outcome and so on are those of the callee who answered the call or, if none
-	// did, of the invitation that ended last.
+	// GroupResult is set for group_ended. ID, Callee, Outcome and so on are those of the callee who answered the call or,
+	// if none did, of the invitation that ended last.
 	GroupResult *GroupResult
 }
 

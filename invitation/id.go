@@ -27,8 +27,8 @@ type User string
 // letters, digits, spaces and characters of !#$%&()+-:;<=.>?@[]^_{}|~,
 type Device string
 
-// Agent is the device under which the server sends on behalf of a user. It gets no calls, does not make the user online, and does
-// not count for the limit of devices or for the policy of one login. Clients cannot log in as it.
+// Agent is the device under which the server sends on behalf of a user. It gets no calls, does not make the user
+// online, and does not count for the limit of devices or for the policy of one login. Clients cannot log in as it.
 const Agent Device = "api"
 
 // Valid reports whether u is a well-formed user id.
@@ -81,8 +81,8 @@ func wellFormed(s string) bool {
 	return s != ""
 }
 
-// Shards is the fixed number of shards of a deployment: the unit in which users, and their invitations, are placed on nodes.
-// Changing it breaks every id.
+// Shards is the fixed number of shards of a deployment: the unit in which users, and their invitations, are placed on
+// nodes. Changing it breaks every id.
 const Shards = 4_096
 
 // Shard is a unit of placement, 0 to [Shards]-1.
@@ -104,9 +104,9 @@ func ShardOf(u User) Shard {
 	return Shard(h % Shards)
 }
 
-// ID identifies one invitation for ever. It is issued by the server and opaque to clients: two bytes of the caller's shard, which
-// lead a node to the caller's home, and fourteen bytes of a hash of the sending device and the send key. So a repeated send names
-// the same invitation even after the server has lost all state (docs/adr/0003-derived-ids.md).
+// ID identifies one invitation for ever. It is issued by the server and opaque to clients: two bytes of the caller's
+// shard, which lead a node to the caller's home, and fourteen bytes of a hash of the sending device and the send key.
+// So a repeated send names the same invitation even after the server has lost all state (docs/adr/0003-derived-ids.md).
 type ID [16]byte
 
 // NewID returns the id of the invitation that a device of caller sends with key.

@@ -34,7 +34,8 @@ func TestIDGolden(t *testing.T) {
 	for _, g := range goldenIDs {
 		id := invitation.NewID(g.caller, g.device, g.key)
 		if id.String() != g.id || id.Shard() != g.shard || invitation.ShardOf(g.caller) != g.shard {
-			t.Errorf("NewID(%q, %q, %q) = %s of shard %d, want %s of shard %d", g.caller, g.device, g.key, id, id.Shard(), g.id, g.shard)
+			t.Errorf("NewID(%q, %q, %q) = %s of shard %d, want %s of shard %d", g.caller, g.device, g.key, id, id.Shard(), g.id,
+				g.shard)
 		}
 		parsed, err := invitation.ParseID(g.id)
 		if err != nil || parsed != id {
@@ -159,14 +160,16 @@ func TestUsersAndDevices(t *testing.T) {
 	for c := range 256 {
 		text, name := string([]byte{byte(c)}), strings.IndexByte(allowed, byte(c)) >= 0
 		user := name || strings.IndexByte("\"'*/\\`", byte(c)) >= 0
-		if u, d, k := invitation.User(text).Valid(), invitation.Device(text).Valid(), invitation.ValidKey(text); u != user || d != name || k != name {
+		if u, d, k := invitation.User(text).Valid(), invitation.Device(text).Valid(), invitation.ValidKey(text); u != user ||
+			d != name || k != name {
 			t.Errorf("byte %#x: user %v, device %v, key %v, want %v, %v, %v", c, u, d, k, user, name, name)
 		}
 	}
 	for _, length := range []int{0, 1, 63, 64, 65, 254, 255, 256, 1000} {
 		text := strings.Repeat("u", length)
 		user, name := length > 0 && length <= 255, length > 0 && length <= 64
-		if u, d, k := invitation.User(text).Valid(), invitation.Device(text).Valid(), invitation.ValidKey(text); u != user || d != name || k != name {
+		if u, d, k := invitation.User(text).Valid(), invitation.Device(text).Valid(), invitation.ValidKey(text); u != user ||
+			d != name || k != name {
 			t.Errorf("%d bytes: user %v, device %v, key %v, want %v, %v, %v", length, u, d, k, user, name, name)
 		}
 	}
@@ -206,7 +209,8 @@ func TestIDOrder(t *testing.T) {
 			other[at] = value
 			want := strings.Compare(middle.String(), other.String())
 			if bytes.Compare(middle[:], other[:]) != want || middle.Compare(other) != want || other.Compare(middle) != -want {
-				t.Errorf("%s is compared with %s as %d and %d, want %d", middle, other, middle.Compare(other), other.Compare(middle), want)
+				t.Errorf("%s is compared with %s as %d and %d, want %d", middle, other, middle.Compare(other),
+					other.Compare(middle), want)
 			}
 		}
 	}

@@ -17,8 +17,8 @@ var endings = [][]string{
 	{"drop alice", "drop bob", "advance 7m"},
 }
 
-// TestNothingIsKept: after both sides have reported the end, neither an invitation nor a copy at a home is left, and homes without
-// a device leave.
+// TestNothingIsKept: after both sides have reported the end, neither an invitation nor a copy at a home is left, and
+// homes without a device leave.
 func TestNothingIsKept(t *testing.T) {
 	for _, script := range endings {
 		w := newWorld(t)

@@ -12,7 +12,8 @@ const (
 	WordConfirmed WordKind = 2 // caller: the accept of Word.Named is confirmed; no cancel can follow
 	WordDone      WordKind = 3 // both: the application has received the terminal event; with the final state
 	WordSent      WordKind = 4 // caller: it was sent and has not ended; sent only to a server that may have lost it
-	WordAccepting WordKind = 5 // callee: this device has accepted, with Word.Response; sent only to a server that may have lost it
+	// callee: this device has accepted, with Word.Response; sent only to a server that may have lost it
+	WordAccepting WordKind = 5
 )
 
 // String returns the word's name.
@@ -29,8 +30,9 @@ type Word struct {
 	Local  LocalState  // done, caller: the terminal state
 	Remote RemoteState // done, callee: the terminal state
 
-	Response  string        // accepting
-	Remaining time.Duration // sent, seen, accepting, on a resume or on request: the last known time until that state expires
+	Response string // accepting
+	// sent, seen, accepting, on a resume or on request: the last known time until that state expires
+	Remaining time.Duration
 }
 
 // Request is the kind of a [Call].
@@ -54,8 +56,8 @@ func (r Request) String() string {
 	return name([]string{"none", "send", "cancel", "accept", "refuse", "query"}, int(r))
 }
 
-// Call is a request of a device for its user. The device chooses the request id. Calls are idempotent: repeated with the same
-// request id, a call gets the same answer.
+// Call is a request of a device for its user. The device chooses the request id. Calls are idempotent: repeated with
+// the same request id, a call gets the same answer.
 type Call struct {
 	Request   Request
 	RequestID uint64 // not 0; unique per device, over reconnects too
@@ -82,9 +84,9 @@ func (c *Call) About(user User, device Device) ID {
 	return c.ID
 }
 
-// Resumed is the state of an invitation that its device sends again, for a server that may have lost it: on a [Retell], and
-// whenever the send was not answered. A server that knows the invitation ignores it; another one recreates the invitation in this
-// state.
+// Resumed is the state of an invitation that its device sends again, for a server that may have lost it: on a [Retell],
+// and whenever the send was not answered. A server that knows the invitation ignores it; another one recreates the
+// invitation in this state.
 type Resumed struct {
 	Local     LocalState    // IDLE: the send was not answered; otherwise SENT_TO_REMOTE or RECEIVED_BY_REMOTE
 	Remaining time.Duration // until that state expires; limited by the timers; unused with IDLE

@@ -28,7 +28,8 @@ func TestNumbersAndNames(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
 		{
 			names[invitation.LocalState](invitation.LocalStates + 1),
-			"0 IDLE, 1 SENT_TO_REMOTE, 2 RECEIVED_BY_REMOTE, 3 ACCEPTED_BY_REMOTE, 4 REFUSED_BY_REMOTE, 5 CANCELED, 6 FAILURE, 7 UNKNOWN",
+			"0 IDLE, 1 SENT_TO_REMOTE, 2 RECEIVED_BY_REMOTE, 3 ACCEPTED_BY_REMOTE, 4 REFUSED_BY_REMOTE, 5 CANCELED, 6 " +
+				"FAILURE, 7 UNKNOWN",
 		},
 		{
 			names[invitation.RemoteState](invitation.RemoteStates + 1),
@@ -38,23 +39,36 @@ func TestNumbersAndNames(t *testing.T) {
 			names[invitation.LocalError](invitation.LocalErrors + 1),
 			"0 OK, 1 REMOTE_OFFLINE, 2 REMOTE_NO_RESPONSE, 3 EXPIRE, 4 NOT_LOGGED_IN, 5 UNKNOWN",
 		},
-		{names[invitation.RemoteError](invitation.RemoteErrors + 1), "0 OK, 1 LOCAL_OFFLINE, 2 ACCEPT_FAILURE, 3 EXPIRE, 4 UNKNOWN"},
+		{
+			names[invitation.RemoteError](invitation.RemoteErrors + 1),
+			"0 OK, 1 LOCAL_OFFLINE, 2 ACCEPT_FAILURE, 3 EXPIRE, 4 UNKNOWN",
+		},
 		{
 			names[invitation.Reason](invitation.Reasons + 1),
-			"0 , 1 CALLER_CANCELED, 2 CALLER_LOGGED_OUT, 3 CALLER_GONE, 4 CALLEE_OFFLINE, 5 NO_RESPONSE, 6 EXPIRED, 7 CALLER_OFFLINE, " +
-				"8 ACCEPT_NOT_CONFIRMED, 9 CALLEE_LOST, 10 ANSWERED_ELSEWHERE, 11 REJECTED_ELSEWHERE, 12 OUTCOME_FORGOTTEN, 13 CALLEE_BUSY, 14 UNKNOWN",
+			"0 , 1 CALLER_CANCELED, 2 CALLER_LOGGED_OUT, 3 CALLER_GONE, 4 CALLEE_OFFLINE, 5 NO_RESPONSE, 6 EXPIRED, 7 " +
+				"CALLER_OFFLINE, " +
+				"8 ACCEPT_NOT_CONFIRMED, 9 CALLEE_LOST, 10 ANSWERED_ELSEWHERE, 11 REJECTED_ELSEWHERE, 12 OUTCOME_FORGOTTEN, 13 " +
+				"CALLEE_BUSY, 14 UNKNOWN",
 		},
-		{names[invitation.Request](invitation.Requests + 1), "0 none, 1 send, 2 cancel, 3 accept, 4 refuse, 5 query, 6 UNKNOWN"},
+		{
+			names[invitation.Request](invitation.Requests + 1),
+			"0 none, 1 send, 2 cancel, 3 accept, 4 refuse, 5 query, 6 UNKNOWN",
+		},
 		{names[invitation.WordKind](7), "0 NONE, 1 SEEN, 2 CONFIRMED, 3 DONE, 4 SENT, 5 ACCEPTING, 6 UNKNOWN"},
-		{names[invitation.Stage](invitation.Stages + 1), "0 OFFERING, 1 RINGING, 2 ACCEPTING, 3 CONFIRMED, 4 ENDED, 5 UNKNOWN"},
+		{
+			names[invitation.Stage](invitation.Stages + 1),
+			"0 OFFERING, 1 RINGING, 2 ACCEPTING, 3 CONFIRMED, 4 ENDED, 5 UNKNOWN",
+		},
 		{names[invitation.Side](4), "0 none, 1 caller, 2 callee, 3 UNKNOWN"},
 		{
 			names[invitation.Outcome](invitation.Outcomes + 1),
-			"0 none, 1 accepted, 2 refused, 3 canceled, 4 undelivered, 5 expired, 6 unconfirmed, 7 callee_lost, 8 forgotten, 9 UNKNOWN",
+			"0 none, 1 accepted, 2 refused, 3 canceled, 4 undelivered, 5 expired, 6 unconfirmed, 7 callee_lost, 8 " +
+				"forgotten, 9 UNKNOWN",
 		},
 		{
 			names[invitation.MessageKind](invitation.MessageKinds + 1),
-			"0 START, 1 CANCEL, 2 CONFIRM, 3 CALLER_DONE, 4 CALLER, 5 SEEN, 6 ACCEPT, 7 REFUSE, 8 CALLEE_DONE, 9 CALLEE, 10 ABORT, " +
+			"0 START, 1 CANCEL, 2 CONFIRM, 3 CALLER_DONE, 4 CALLER, 5 SEEN, 6 ACCEPT, 7 REFUSE, 8 CALLEE_DONE, 9 " +
+				"CALLEE, 10 ABORT, " +
 				"11 TICK, 12 RESEND, 13 RECOVER, 14 CALLEE_LOST, 15 UNKNOWN",
 		},
 	} {
@@ -67,11 +81,13 @@ func TestNumbersAndNames(t *testing.T) {
 // TestConstants holds the constants against their numbers: 3 and 4 are swapped between the sides.
 func TestConstants(t *testing.T) {
 	local := []invitation.LocalState{
-		invitation.LocalIdle, invitation.LocalSentToRemote, invitation.LocalReceivedByRemote, invitation.LocalAcceptedByRemote,
+		invitation.LocalIdle, invitation.LocalSentToRemote, invitation.LocalReceivedByRemote,
+		invitation.LocalAcceptedByRemote,
 		invitation.LocalRefusedByRemote, invitation.LocalCanceled, invitation.LocalFailure,
 	}
 	remote := []invitation.RemoteState{
-		invitation.RemoteIdle, invitation.RemoteInvitationReceived, invitation.RemoteAcceptSentToLocal, invitation.RemoteRefused,
+		invitation.RemoteIdle, invitation.RemoteInvitationReceived, invitation.RemoteAcceptSentToLocal,
+		invitation.RemoteRefused,
 		invitation.RemoteAccepted, invitation.RemoteCanceled, invitation.RemoteFailure,
 	}
 	for i := range 7 {
@@ -124,7 +140,8 @@ func TestCallErrors(t *testing.T) {
 		t.Error("OK is an error")
 	}
 	err := fmt.Errorf("accept: %w", invitation.AlreadyEnd.Err())
-	if code := invitation.OK; !errors.Is(err, invitation.AlreadyEnd) || !errors.As(err, &code) || code != invitation.AlreadyEnd {
+	if code := invitation.OK; !errors.Is(err, invitation.AlreadyEnd) || !errors.As(err, &code) ||
+		code != invitation.AlreadyEnd {
 		t.Error("a wrapped call error cannot be told")
 	}
 	if unknown := invitation.CallError(99).Row(); unknown.Name != "UNKNOWN" || unknown.Error != 99 {
@@ -146,10 +163,12 @@ func TestEnds(t *testing.T) {
 		}
 		seen[row.Name] = true
 		// The device of a replaced connection has a newer one.
-		if want := row.End < 4500 && row.End != invitation.EndReplaced; row.End < 4000 || row.End > 4999 || row.End.Reconnect() != want {
+		if want := row.End < 4500 && row.End != invitation.EndReplaced; row.End < 4000 || row.End > 4999 ||
+			row.End.Reconnect() != want {
 			t.Errorf("%s (%d) reconnects: %v", row.Name, row.End, row.End.Reconnect())
 		}
-		if strings.Contains(row.Do, "reconnect and") != row.End.Reconnect() && row.End != invitation.EndShutdown && row.End != invitation.EndOverloaded {
+		if strings.Contains(row.Do, "reconnect and") != row.End.Reconnect() && row.End != invitation.EndShutdown &&
+			row.End != invitation.EndOverloaded {
 			t.Errorf("%s: the advice %q and Reconnect() = %v disagree", row.Name, row.Do, row.End.Reconnect())
 		}
 		if row.End.String() != row.Name || !strings.Contains(row.End.Error(), row.Name) {

@@ -5,12 +5,12 @@ import "time"
 // minRemaining is the remaining time after a deadline: 0 would mean that the remaining time is unknown.
 const minRemaining = time.Microsecond
 
-// Left returns the time until end for a message, at least a microsecond: 0 would mean that it is unknown, and less cannot be
-// encoded.
+// Left returns the time until end for a message, at least a microsecond: 0 would mean that it is unknown, and less
+// cannot be encoded.
 func Left(end, now Time) time.Duration { return max(minRemaining, end.Sub(now)) }
 
-// Older reduces a remaining time by the delay of its message. 0, which means that it is unknown, stays 0; other values stay above
-// 0.
+// Older reduces a remaining time by the delay of its message. 0, which means that it is unknown, stays 0; other values
+// stay above 0.
 func Older(remaining, by time.Duration) time.Duration {
 	if remaining == 0 {
 		return 0

@@ -7,7 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestOlder: a delay reduces the remaining time, which does not become 0, as that means unknown. Shared values are not changed.
+// TestOlder: a delay reduces the remaining time, which does not become 0, as that means unknown. Shared values are not
+// changed.
 func TestOlder(t *testing.T) {
 	for _, tt := range []struct{ remaining, by, want time.Duration }{
 		{0, time.Second, 0},
@@ -24,12 +25,14 @@ func TestOlder(t *testing.T) {
 	login := &invitation.Login{Words: []invitation.Word{{Remaining: 10 * time.Second}}}
 	call := &invitation.Call{Resumed: resumed}
 	got := [...]time.Duration{
-		call.Older(time.Second).Resumed.Remaining, word.Older(time.Second).Remaining, login.Older(time.Second).Words[0].Remaining,
+		call.Older(time.Second).Resumed.Remaining, word.Older(time.Second).Remaining,
+		login.Older(time.Second).Words[0].Remaining,
 	}
 	if want := [...]time.Duration{29 * time.Second, 19 * time.Second, 9 * time.Second}; got != want {
 		t.Errorf("after a second: %v, want %v", got, want)
 	}
-	if resumed.Remaining != 30*time.Second || word.Remaining != 20*time.Second || login.Words[0].Remaining != 10*time.Second {
+	if resumed.Remaining != 30*time.Second || word.Remaining != 20*time.Second ||
+		login.Words[0].Remaining != 10*time.Second {
 		t.Errorf("what others hold has changed: %v %v %v", resumed.Remaining, word.Remaining, login.Words[0].Remaining)
 	}
 	var none struct {

@@ -1,11 +1,12 @@
 package invitation
 
-// Cause is the rule by which a login, a token or a request was refused, for programs. It is finer than an [End] or a [CallError],
-// which determine what a client does next. [Causes] lists those of this package; nodes of other versions, and a deployment's own
-// hook, may return others.
+// Cause is the rule by which a login, a token or a request was refused, for programs. It is finer than an [End] or a
+// [CallError], which determine what a client does next. [Causes] lists those of this package; nodes of other versions,
+// and a deployment's own hook, may return others.
 type Cause string
 
-// Refusal is the cause of a refused login or request. It is an error, so that errors.As finds it in errors of package client:
+// Refusal is the cause of a refused login or request. It is an error, so that errors.As finds it in errors of package
+// client:
 //
 //	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok && refusal.Cause == invitation.TokenExpired { … }
 //
@@ -94,23 +95,59 @@ type CauseRow struct {
 
 // Causes is the public table from which docs/codes.md is generated.
 var Causes = []CauseRow{
-	{TokenMissing, "UNAUTHORIZED", "the login has no token", "send one in the login frame, or as `Authorization: Bearer TOKEN`"},
-	{TokenMalformed, "UNAUTHORIZED", "the token is not a signed JSON Web Token", "send the token as its issuer returned it"},
-	{TokenAlgorithm, "UNAUTHORIZED", "the node has no key for the token's algorithm", "sign with HS256, EdDSA, ES256 or RS256, whichever the node has a key for"},
-	{TokenKey, "UNAUTHORIZED", "the node does not know the key that the token names", "check that the node's keys are those of the token's issuer"},
-	{TokenSignature, "UNAUTHORIZED", "the token's signature does not match the node's keys", "check that the node's keys are those of the token's issuer"},
+	{
+		TokenMissing, "UNAUTHORIZED", "the login has no token",
+		"send one in the login frame, or as `Authorization: Bearer TOKEN`",
+	},
+	{
+		TokenMalformed, "UNAUTHORIZED", "the token is not a signed JSON Web Token",
+		"send the token as its issuer returned it",
+	},
+	{
+		TokenAlgorithm, "UNAUTHORIZED", "the node has no key for the token's algorithm",
+		"sign with HS256, EdDSA, ES256 or RS256, whichever the node has a key for",
+	},
+	{
+		TokenKey, "UNAUTHORIZED", "the node does not know the key that the token names",
+		"check that the node's keys are those of the token's issuer",
+	},
+	{
+		TokenSignature, "UNAUTHORIZED", "the token's signature does not match the node's keys",
+		"check that the node's keys are those of the token's issuer",
+	},
 	{TokenExpired, "UNAUTHORIZED", "the token has expired", "get a new token; check the clocks if it is new"},
 	{TokenNoExpiry, "UNAUTHORIZED", "the token has no exp", "issue tokens that expire"},
 	{TokenNotYetValid, "UNAUTHORIZED", "the token's nbf is in the future", "wait; check the clocks"},
-	{TokenIssuer, "UNAUTHORIZED", "the token's iss is missing or not the node's issuer", "use a token of that issuer, or correct the node's setting"},
-	{TokenAudience, "UNAUTHORIZED", "the token's aud is missing or does not name the node's audience", "ask the issuer for that audience, or correct the node's setting"},
+	{
+		TokenIssuer, "UNAUTHORIZED", "the token's iss is missing or not the node's issuer",
+		"use a token of that issuer, or correct the node's setting",
+	},
+	{
+		TokenAudience, "UNAUTHORIZED", "the token's aud is missing or does not name the node's audience",
+		"ask the issuer for that audience, or correct the node's setting",
+	},
 	{TokenSubject, "UNAUTHORIZED", "the token's user is missing or not a user id", "issue tokens with a user id"},
-	{TokenOtherUser, "UNAUTHORIZED", "the token is for another user than the login or the connection", "log in as the token's user"},
-	{NotLocal, "UNAUTHORIZED", "development authentication takes connections from this machine only", "connect from the node's machine, or configure token keys"},
+	{
+		TokenOtherUser, "UNAUTHORIZED", "the token is for another user than the login or the connection",
+		"log in as the token's user",
+	},
+	{
+		NotLocal, "UNAUTHORIZED", "development authentication takes connections from this machine only",
+		"connect from the node's machine, or configure token keys",
+	},
 	{UserID, "BAD_LOGIN", "the login's user is not a user id", "correct the client"},
-	{DeviceID, "BAD_LOGIN", "the login's device is missing or not a device id", "use 1 to 64 letters, digits and some signs; `api` is taken"},
-	{KeysUnavailable, "OVERLOADED", "the node cannot read the keys of the tokens' issuer", "retry; check the node's key URL"},
-	{AuthUnavailable, "OVERLOADED", "the node cannot authenticate clients", "retry after the given time; the node's log has the reason"},
+	{
+		DeviceID, "BAD_LOGIN", "the login's device is missing or not a device id",
+		"use 1 to 64 letters, digits and some signs; `api` is taken",
+	},
+	{
+		KeysUnavailable, "OVERLOADED", "the node cannot read the keys of the tokens' issuer",
+		"retry; check the node's key URL",
+	},
+	{
+		AuthUnavailable, "OVERLOADED", "the node cannot authenticate clients",
+		"retry after the given time; the node's log has the reason",
+	},
 	{UserLoginRate, "OVERLOADED", "this user logs in too often", "retry after the given time"},
 	{AddressLoginRate, "OVERLOADED", "too many logins come from this address", "retry after the given time"},
 	{NodeLoginRate, "OVERLOADED", "too many clients log in at this node", "retry after the given time"},
@@ -118,16 +155,35 @@ var Causes = []CauseRow{
 	{SendKey, "INVALID_ARGUMENT", "the send key is missing or malformed", "use 1 to 64 letters and digits"},
 	{CalleeID, "INVALID_ARGUMENT", "the callee is not a user id", "correct the callee"},
 	{CalleeIsCaller, "INVALID_ARGUMENT", "the callee is the caller", "invite another user"},
-	{ContentText, "INVALID_ARGUMENT", "the content has more than 8,192 bytes, is not UTF-8 or has U+0000", "shorten or correct it"},
-	{ChannelText, "INVALID_ARGUMENT", "the channel id has more than 64 bytes, is not UTF-8 or has U+0000", "shorten or correct it"},
-	{ResponseText, "INVALID_ARGUMENT", "the response has more than 8,192 bytes, is not UTF-8 or has U+0000", "shorten or correct it"},
+	{
+		ContentText, "INVALID_ARGUMENT", "the content has more than 8,192 bytes, is not UTF-8 or has U+0000",
+		"shorten or correct it",
+	},
+	{
+		ChannelText, "INVALID_ARGUMENT", "the channel id has more than 64 bytes, is not UTF-8 or has U+0000",
+		"shorten or correct it",
+	},
+	{
+		ResponseText, "INVALID_ARGUMENT", "the response has more than 8,192 bytes, is not UTF-8 or has U+0000",
+		"shorten or correct it",
+	},
 	{TimerRange, "INVALID_ARGUMENT", "a timer is outside 1 s to 10 min", "correct it, or leave it out"},
 	{ResumedState, "INVALID_ARGUMENT", "the send has an impossible state in resumed", "correct the client"},
 	{FrameRate, "LIMIT_EXCEEDED", "this connection sends frames too fast", "retry after the given time"},
 	{SendRate, "LIMIT_EXCEEDED", "this user sends invitations too fast", "retry after the given time"},
-	{OutgoingLimit, "LIMIT_EXCEEDED", "this user has as many live outgoing invitations as a user may have", "end one of them first, or raise `--max-outgoing`"},
-	{IncomingLimit, "LIMIT_EXCEEDED", "the callee has as many live incoming invitations as a user may have, of all callers or of this one", "retry later"},
-	{ClientLimit, "LIMIT_EXCEEDED", "this client has as many live invitations, or unread events, as its options allow; raised by the SDK", "end some, or raise MaxInvitations"},
+	{
+		OutgoingLimit, "LIMIT_EXCEEDED", "this user has as many live outgoing invitations as a user may have",
+		"end one of them first, or raise `--max-outgoing`",
+	},
+	{
+		IncomingLimit, "LIMIT_EXCEEDED",
+		"the callee has as many live incoming invitations as a user may have, of all callers or of this one", "retry later",
+	},
+	{
+		ClientLimit, "LIMIT_EXCEEDED",
+		"this client has as many live invitations, or unread events, as its options allow; raised by the SDK",
+		"end some, or raise MaxInvitations",
+	},
 	{NodeBusy, "OVERLOADED or UNAVAILABLE", "the node has too much to do", "retry after the given time"},
 	{HookUndecided, "UNAVAILABLE", "the deployment's check of who may invite whom failed", "retry after the given time"},
 	{NodeRecovering, "UNAVAILABLE", "the node is recovering after the loss of another one", "retry after the given time"},

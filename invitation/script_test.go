@@ -104,7 +104,8 @@ func (w *world) connection(command string, p *app) {
 func (w *world) request(command string, args []string) {
 	p, rest := w.phone(args[0]), args[1:]
 	requests := map[string]invitation.Request{
-		"accept": invitation.Accept, "refuse": invitation.Refuse, "cancel": invitation.Cancel, "query": invitation.Query, "send": invitation.Send,
+		"accept": invitation.Accept, "refuse": invitation.Refuse, "cancel": invitation.Cancel, "query": invitation.Query,
+		"send": invitation.Send,
 	}
 	switch command {
 	case "raw":

@@ -87,7 +87,9 @@ func exists(t *testing.T, name string) bool {
 		_, err := os.Stat(filepath.Join("testdata", "scenarios", scenario+".txt"))
 		return err == nil
 	}
-	for _, pattern := range []string{"*_test.go", filepath.Join("*", "*_test.go"), filepath.Join("..", "internal", "verify", "homesim", "*_test.go")} {
+	for _, pattern := range []string{
+		"*_test.go", filepath.Join("*", "*_test.go"), filepath.Join("..", "internal", "verify", "homesim", "*_test.go"),
+	} {
 		files, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)
@@ -108,13 +110,20 @@ func exists(t *testing.T, name string) bool {
 }
 
 var whoAndWhat = []sentence{
-	{section: "§1", says: "a user id is 1-255 bytes of printable ASCII; a device id and a send key are shorter, of fewer characters", by: "TestUsersAndDevices TestUsersOfDirectories"},
+	{
+		section: "§1",
+		says:    "a user id is 1-255 bytes of printable ASCII; a device id and a send key are shorter, of fewer characters",
+		by:      "TestUsersAndDevices TestUsersOfDirectories",
+	},
 	{
 		section: "§1", says: "online is a device connected now; the grace does not make a user online",
 		script: ringing + "drop bob; send alice to bob as c2; advance 30s",
 		want:   []string{"30s alice ! LocalInvitationFailure c2 1 REMOTE_OFFLINE (CALLEE_OFFLINE)"},
 	},
-	{section: "§1", says: "an id is unique, issued by the server", by: "TestIDGolden TestIDsDiffer TestParseIDIsStrict FuzzParseID"},
+	{
+		section: "§1", says: "an id is unique, issued by the server",
+		by: "TestIDGolden TestIDsDiffer TestParseIDIsStrict FuzzParseID",
+	},
 	{
 		section: "§1", says: "nothing is keyed by user: two invitations of one pair are two",
 		script: ringing + "send alice to bob as c2; refuse bob c1; accept bob c2",
@@ -130,7 +139,10 @@ var whoAndWhat = []sentence{
 		},
 		never: []string{"c1 FAILURE"},
 	},
-	{section: "§1", says: "content, channel id and response: lengths, UTF-8, optional", by: "TestTermsCheck TestLimits scenario/invalid_argument"},
+	{
+		section: "§1", says: "content, channel id and response: lengths, UTF-8, optional",
+		by: "TestTermsCheck TestLimits scenario/invalid_argument",
+	},
 	{
 		section: "§1", says: "the channel id is carried, never interpreted",
 		script: `login alice bob; send alice to bob as c1 channel="../会议 42"`,
@@ -146,7 +158,8 @@ var whoAndWhat = []sentence{
 		section: "§2", says: "both query the state at any time",
 		script: ringing + "query alice c1; query bob c1; advance 20s; query bob c1",
 		want: []string{
-			"0s alice < answer #2 query OK: c1 RECEIVED_BY_REMOTE 60s left", "0s bob < answer #1 query OK: c1 INVITATION_RECEIVED 60s left",
+			"0s alice < answer #2 query OK: c1 RECEIVED_BY_REMOTE 60s left",
+			"0s bob < answer #1 query OK: c1 INVITATION_RECEIVED 60s left",
 			"20s bob < answer #2 query OK: c1 INVITATION_RECEIVED 40s left",
 		},
 	},
@@ -169,10 +182,19 @@ var statesAndEvents = []sentence{
 	{
 		section: "§4", says: "RemoteInvitationReceived carries caller, content and channel id",
 		script: "login alice bob; send alice to bob as c1 text=hello channel=room",
-		want:   []string{`0s bob ! RemoteInvitationReceived c1 from alice "hello" channel "room"`, "0s alice ! LocalInvitationReceivedByPeer c1"},
+		want: []string{
+			`0s bob ! RemoteInvitationReceived c1 from alice "hello" channel "room"`,
+			"0s alice ! LocalInvitationReceivedByPeer c1",
+		},
 	},
-	{section: "§4", says: "until the callee's ack the caller's device knows whether the callee is online", by: "scenario/callee_offline_told scenario/node_lost_callee_offline"},
-	{section: "§4", says: "exactly one terminal event fires, nothing after it", by: "TestLocalSequences TestRemoteSequences TestScenarios"},
+	{
+		section: "§4", says: "until the callee's ack the caller's device knows whether the callee is online",
+		by: "scenario/callee_offline_told scenario/node_lost_callee_offline",
+	},
+	{
+		section: "§4", says: "exactly one terminal event fires, nothing after it",
+		by: "TestLocalSequences TestRemoteSequences TestScenarios",
+	},
 }
 
 var codes = []sentence{
@@ -188,7 +210,9 @@ var codes = []sentence{
 	{
 		section: "§5", says: "the offer is kept and delivered if the callee comes online inside the 30 s",
 		script: "login alice; send alice to bob as c1; advance 29999ms; login bob",
-		want:   []string{"29.999s bob ! RemoteInvitationReceived c1 from alice", "29.999s alice ! LocalInvitationReceivedByPeer c1"},
+		want: []string{
+			"29.999s bob ! RemoteInvitationReceived c1 from alice", "29.999s alice ! LocalInvitationReceivedByPeer c1",
+		},
 	},
 	{section: "§5", says: "REMOTE_NO_RESPONSE: online at the end, no ack", by: "scenario/no_response_online"},
 	{
@@ -207,19 +231,31 @@ var codes = []sentence{
 	},
 	{section: "§5", says: "INVALID_ARGUMENT", by: "scenario/invalid_argument TestTermsCheck TestRequests"},
 	{section: "§5", says: "NOT_STARTED: cancel before send", by: "scenario/not_started"},
-	{section: "§5", says: "ALREADY_END", by: "scenario/already_end scenario/already_end_while_lingering scenario/confirmed_cannot_cancel TestRequests"},
-	{section: "§5", says: "ALREADY_ACCEPT: second accept, or refuse, while the caller is asked", by: "scenario/already_accept TestRequests"},
+	{
+		section: "§5", says: "ALREADY_END",
+		by: "scenario/already_end scenario/already_end_while_lingering scenario/confirmed_cannot_cancel TestRequests",
+	},
+	{
+		section: "§5", says: "ALREADY_ACCEPT: second accept, or refuse, while the caller is asked",
+		by: "scenario/already_accept TestRequests",
+	},
 	{section: "§5", says: "ALREADY_SENT: second send", by: "scenario/already_sent"},
 	{section: "§5", says: "LIMIT_EXCEEDED", by: "scenario/limit_outgoing scenario/limit_incoming scenario/limit_rate"},
 	{section: "§5", says: "NOT_FOUND: no such invitation, or not yours", by: "scenario/not_found TestStranger"},
-	{section: "§5", says: "FORBIDDEN: the MayInvite hook said no", in: "gateway, root package: the hook is asked before a session is"},
+	{
+		section: "§5", says: "FORBIDDEN: the MayInvite hook said no",
+		in: "gateway, root package: the hook is asked before a session is",
+	},
 	{section: "§5", says: "UNAVAILABLE: overloaded or draining", in: "gateway, actors: queues and draining are theirs"},
 	{
 		section: "§5", says: "a call that breaks a rule changes nothing: the invitation goes on",
 		script: ringing + "raw bob cancel c1; raw alice accept c1; raw bob accept c1 bytes=8193; accept bob c1",
 		want:   []string{"0s bob < answer #1 cancel NOT_FOUND", "0s alice ! LocalInvitationAccepted c1"},
 	},
-	{section: "§5", says: "a repeated request id repeats its answer, a new one gets ALREADY_…", by: "scenario/repeated_requests scenario/repeated_accept_while_asked"},
+	{
+		section: "§5", says: "a repeated request id repeats its answer, a new one gets ALREADY_…",
+		by: "scenario/repeated_requests scenario/repeated_accept_while_asked",
+	},
 	{section: "§5", says: "the table of outcomes", by: "TestOutcomes TestLiveStages TestForgottenNotice"},
 	{
 		section: "§5", says: "not delivered: a callee who was never shown it is told nothing",
@@ -231,10 +267,17 @@ var codes = []sentence{
 		section: "§5", says: "not delivered: a callee whose ack was lost is told FAILURE (3)",
 		script: "login alice bob; lose bob seen; send alice to bob as c1; advance 30s",
 		want: []string{
-			"30s alice ! LocalInvitationFailure c1 2 REMOTE_NO_RESPONSE (NO_RESPONSE)", "30s bob ! RemoteInvitationFailure c1 3 EXPIRE (NO_RESPONSE)",
+			"30s alice ! LocalInvitationFailure c1 2 REMOTE_NO_RESPONSE (NO_RESPONSE)",
+			"30s bob ! RemoteInvitationFailure c1 3 EXPIRE (NO_RESPONSE)",
 		},
 	},
 	{section: "§5", says: "confirmed, callee lost", by: "scenario/callee_lost"},
-	{section: "§5", says: "other devices of the callee", by: "scenario/multi_answered_elsewhere scenario/multi_rejected_elsewhere"},
-	{section: "§5", says: "a side that is back after the linger", by: "scenario/outcome_forgotten scenario/outcome_forgotten_caller"},
+	{
+		section: "§5", says: "other devices of the callee",
+		by: "scenario/multi_answered_elsewhere scenario/multi_rejected_elsewhere",
+	},
+	{
+		section: "§5", says: "a side that is back after the linger",
+		by: "scenario/outcome_forgotten scenario/outcome_forgotten_caller",
+	},
 }

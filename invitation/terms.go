@@ -6,8 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// Time is a point on one node's monotonic clock, in nanoseconds since an arbitrary origin. Times of two nodes are unrelated:
-// between nodes a deadline is sent as the remaining time. The zero Time means "never" for optional deadlines.
+// Time is a point on one node's monotonic clock, in nanoseconds since an arbitrary origin. Times of two nodes are
+// unrelated: between nodes a deadline is sent as the remaining time. The zero Time means "never" for optional
+// deadlines.
 type Time int64
 
 // Add returns the time d after t.
@@ -89,8 +90,8 @@ type Terms struct {
 	Important bool   // from the back end: it rings although the callee is busy
 }
 
-// Check returns InvalidArgument for invalid terms, else OK. It does not check the caller, its device and the id, which the node
-// sets.
+// Check returns InvalidArgument for invalid terms, else OK. It does not check the caller, its device and the id, which
+// the node sets.
 func (t *Terms) Check() CallError {
 	if t.Refusal() != nil {
 		return InvalidArgument
@@ -98,8 +99,8 @@ func (t *Terms) Check() CallError {
 	return OK
 }
 
-// Repeats reports whether a send with the same key repeats an earlier one: it has the same callee, content and channel. Timers
-// are not compared: those of the first send apply.
+// Repeats reports whether a send with the same key repeats an earlier one: it has the same callee, content and channel.
+// Timers are not compared: those of the first send apply.
 func (t *Terms) Repeats(first *Terms) bool {
 	return t == first || t.Callee == first.Callee && t.Content == first.Content && t.ChannelID == first.ChannelID
 }
@@ -121,13 +122,14 @@ func (t *Terms) Refusal() *Refusal {
 	return nil
 }
 
-// ValidText reports whether s is UTF-8 of at most limit bytes, without U+0000, which databases such as PostgreSQL cannot store.
+// ValidText reports whether s is UTF-8 of at most limit bytes, without U+0000, which databases such as PostgreSQL
+// cannot store.
 func ValidText(s string, limit int) bool {
 	return len(s) <= limit && strings.IndexByte(s, 0) < 0 && utf8.ValidString(s)
 }
 
-// TextRefusal returns the one rule of [ValidText] that a text breaks; nil: none. kind is [ContentText], [ChannelText] or
-// [ResponseText].
+// TextRefusal returns the one rule of [ValidText] that a text breaks; nil: none. kind is [ContentText], [ChannelText]
+// or [ResponseText].
 func TextRefusal(kind Cause, text string) *Refusal {
 	name, limit, tooLong := "the response", MaxResponse, " has more than 8,192 bytes"
 	switch kind {

@@ -91,29 +91,41 @@ func TestTermsCheck(t *testing.T) {
 		change func(*invitation.Terms)
 		want   invitation.CallError
 	}{
-		"as it is":              {func(*invitation.Terms) {}, invitation.OK},
-		"nothing optional":      {func(x *invitation.Terms) { x.Content, x.ChannelID = "", "" }, invitation.OK},
-		"no callee":             {func(x *invitation.Terms) { x.Callee = "" }, invitation.InvalidArgument},
-		"bad callee":            {func(x *invitation.Terms) { x.Callee = "bo\nb" }, invitation.InvalidArgument},
-		"callee of 255":         {func(x *invitation.Terms) { x.Callee = invitation.User(strings.Repeat("b", 255)) }, invitation.OK},
-		"callee of 256":         {func(x *invitation.Terms) { x.Callee = invitation.User(strings.Repeat("b", 256)) }, invitation.InvalidArgument},
-		"oneself":               {func(x *invitation.Terms) { x.Callee = x.Caller }, invitation.InvalidArgument},
-		"content of 8,192":      {func(x *invitation.Terms) { x.Content = strings.Repeat("c", 8192) }, invitation.OK},
-		"content of 8,193":      {func(x *invitation.Terms) { x.Content = strings.Repeat("c", 8193) }, invitation.InvalidArgument},
-		"8,192 bytes of é":      {func(x *invitation.Terms) { x.Content = strings.Repeat("é", 4096) }, invitation.OK},
-		"8,194 bytes of é":      {func(x *invitation.Terms) { x.Content = strings.Repeat("é", 4097) }, invitation.InvalidArgument},
-		"content not UTF-8":     {func(x *invitation.Terms) { x.Content = "a\xffb" }, invitation.InvalidArgument},
-		"content cut":           {func(x *invitation.Terms) { x.Content = "a\xc3" }, invitation.InvalidArgument},
-		"content with a zero":   {func(x *invitation.Terms) { x.Content = "a\x00b" }, invitation.InvalidArgument},
-		"channel with a zero":   {func(x *invitation.Terms) { x.ChannelID = "room\x00" }, invitation.InvalidArgument},
-		"surrogate":             {func(x *invitation.Terms) { x.Content = "\xed\xa0\x80" }, invitation.InvalidArgument},
-		"channel of 64":         {func(x *invitation.Terms) { x.ChannelID = strings.Repeat("c", 64) }, invitation.OK},
-		"channel of 65":         {func(x *invitation.Terms) { x.ChannelID = strings.Repeat("c", 65) }, invitation.InvalidArgument},
+		"as it is":         {func(*invitation.Terms) {}, invitation.OK},
+		"nothing optional": {func(x *invitation.Terms) { x.Content, x.ChannelID = "", "" }, invitation.OK},
+		"no callee":        {func(x *invitation.Terms) { x.Callee = "" }, invitation.InvalidArgument},
+		"bad callee":       {func(x *invitation.Terms) { x.Callee = "bo\nb" }, invitation.InvalidArgument},
+		"callee of 255": {func(x *invitation.Terms) {
+			x.Callee = invitation.User(strings.Repeat("b", 255))
+		}, invitation.OK},
+		"callee of 256": {func(x *invitation.Terms) {
+			x.Callee = invitation.User(strings.Repeat("b", 256))
+		}, invitation.InvalidArgument},
+		"oneself":          {func(x *invitation.Terms) { x.Callee = x.Caller }, invitation.InvalidArgument},
+		"content of 8,192": {func(x *invitation.Terms) { x.Content = strings.Repeat("c", 8192) }, invitation.OK},
+		"content of 8,193": {func(x *invitation.Terms) {
+			x.Content = strings.Repeat("c", 8193)
+		}, invitation.InvalidArgument},
+		"8,192 bytes of é": {func(x *invitation.Terms) { x.Content = strings.Repeat("é", 4096) }, invitation.OK},
+		"8,194 bytes of é": {func(x *invitation.Terms) {
+			x.Content = strings.Repeat("é", 4097)
+		}, invitation.InvalidArgument},
+		"content not UTF-8":   {func(x *invitation.Terms) { x.Content = "a\xffb" }, invitation.InvalidArgument},
+		"content cut":         {func(x *invitation.Terms) { x.Content = "a\xc3" }, invitation.InvalidArgument},
+		"content with a zero": {func(x *invitation.Terms) { x.Content = "a\x00b" }, invitation.InvalidArgument},
+		"channel with a zero": {func(x *invitation.Terms) { x.ChannelID = "room\x00" }, invitation.InvalidArgument},
+		"surrogate":           {func(x *invitation.Terms) { x.Content = "\xed\xa0\x80" }, invitation.InvalidArgument},
+		"channel of 64":       {func(x *invitation.Terms) { x.ChannelID = strings.Repeat("c", 64) }, invitation.OK},
+		"channel of 65": {func(x *invitation.Terms) {
+			x.ChannelID = strings.Repeat("c", 65)
+		}, invitation.InvalidArgument},
 		"channel not UTF-8":     {func(x *invitation.Terms) { x.ChannelID = "\x80" }, invitation.InvalidArgument},
 		"channel in any script": {func(x *invitation.Terms) { x.ChannelID = "会议室" }, invitation.OK},
 		"timers in bounds":      {func(x *invitation.Terms) { x.Timers.Expire = time.Second }, invitation.OK},
-		"a timer too short":     {func(x *invitation.Terms) { x.Timers.Grace = time.Millisecond }, invitation.InvalidArgument},
-		"a timer too long":      {func(x *invitation.Terms) { x.Timers.Linger = time.Hour }, invitation.InvalidArgument},
+		"a timer too short": {func(x *invitation.Terms) {
+			x.Timers.Grace = time.Millisecond
+		}, invitation.InvalidArgument},
+		"a timer too long": {func(x *invitation.Terms) { x.Timers.Linger = time.Hour }, invitation.InvalidArgument},
 	} {
 		terms := good
 		c.change(&terms)
@@ -125,7 +137,8 @@ func TestTermsCheck(t *testing.T) {
 
 func TestLimits(t *testing.T) {
 	got := [...]int{
-		invitation.MaxUser, invitation.MaxDevice, invitation.MaxKey, invitation.MaxContent, invitation.MaxResponse, invitation.MaxChannel,
+		invitation.MaxUser, invitation.MaxDevice, invitation.MaxKey, invitation.MaxContent, invitation.MaxResponse,
+		invitation.MaxChannel,
 		invitation.Shards,
 	}
 	if want := [...]int{255, 64, 64, 8192, 8192, 64, 4096}; got != want {

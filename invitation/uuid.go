@@ -38,7 +38,8 @@ func (id ID) UUID() string {
 }
 
 // ErrBadUUID is returned by [ParseUUID] for a text that is not the UUID of an invitation.
-var ErrBadUUID = errors.New("invitation: not the UUID of an invitation: want what ID.UUID returns, 32 hexadecimal digits as 8-4-4-4-12")
+var ErrBadUUID = errors.New("invitation: not the UUID of an invitation: want what ID.UUID returns, 32 hexadecimal " +
+	"digits as 8-4-4-4-12")
 
 // ParseUUID reads what [ID.UUID] returns, in lower or upper case. For the result of [ID.CallUUID] it usually returns
 // an id that no invitation has.

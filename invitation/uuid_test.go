@@ -49,8 +49,9 @@ func TestCallUUID(t *testing.T) {
 func TestParseUUIDRefuses(t *testing.T) {
 	const good = "08f4bac9-4c92-c2d7-c4f4-a8bfd42be5c8"
 	for name, text := range map[string]string{
-		"empty": "", "an id": "13qbliacib1dfh7kl2vt8av5p0", "no hyphens": strings.ReplaceAll(good, "-", ""), "short": good[:35], "long": good + "0",
-		"in braces": "{" + good + "}", "a hyphen elsewhere": "08f4bac94-c92-c2d7-c4f4-a8bfd42be5c8", "not hexadecimal": good[:35] + "g",
+		"empty": "", "an id": "13qbliacib1dfh7kl2vt8av5p0", "no hyphens": strings.ReplaceAll(good, "-", ""),
+		"short": good[:35], "long": good + "0", "in braces": "{" + good + "}",
+		"a hyphen elsewhere": "08f4bac94-c92-c2d7-c4f4-a8bfd42be5c8", "not hexadecimal": good[:35] + "g",
 		"a hyphen for a digit": good[:35] + "-", "of no shard": "1" + good[1:], "not ASCII": good[:34] + "é",
 	} {
 		if id, err := invitation.ParseUUID(text); !errors.Is(err, invitation.ErrBadUUID) || !id.IsZero() {

@@ -130,8 +130,8 @@ func (v *View) Remote(device Device) (RemoteState, RemoteError, Reason) {
 	}
 }
 
-// Notice is the state of an invitation for one device. A device may receive it any number of times, and answers it with a [Word]
-// where one is due.
+// Notice is the state of an invitation for one device. A device may receive it any number of times, and answers it with
+// a [Word] where one is due.
 type Notice struct {
 	ID        ID
 	Side      Side

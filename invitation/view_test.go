@@ -14,8 +14,8 @@ type told struct {
 	reason invitation.Reason
 }
 
-// outcomes is the table of docs/spec.md §5: the states of both sides for each outcome. "chosen" is the device whose answer has
-// won or, if none answered, any device that has shown the invitation.
+// outcomes is the table of docs/spec.md §5: the states of both sides for each outcome. "chosen" is the device whose
+// answer has won or, if none answered, any device that has shown the invitation.
 var outcomes = []struct {
 	outcome invitation.Outcome
 	reason  invitation.Reason
@@ -169,8 +169,8 @@ func TestNotices(t *testing.T) {
 		Terms: terms, Stage: invitation.Accepting, Chosen: "phone", Response: "yes", Deadline: now.Add(7 * time.Second),
 	}
 	want := invitation.Notice{
-		ID: terms.ID, Side: invitation.Caller, Peer: "bob", Response: "yes", Local: invitation.LocalReceivedByRemote, Confirm: "phone",
-		Remaining: 7 * time.Second,
+		ID: terms.ID, Side: invitation.Caller, Peer: "bob", Response: "yes", Local: invitation.LocalReceivedByRemote,
+		Confirm: "phone", Remaining: 7 * time.Second,
 	}
 	if got := v.Notice(invitation.Caller, "pad", now); got != want {
 		t.Errorf("the caller is told %+v", got)
@@ -202,7 +202,8 @@ func TestNotices(t *testing.T) {
 		t.Errorf("an offer has %s, which begin with the ack", got.Remaining)
 	}
 	v = &invitation.View{
-		Terms: terms, Stage: invitation.Ended, Outcome: invitation.Accepted, Verdict: true, Settled: true, Deadline: now.Add(time.Minute),
+		Terms: terms, Stage: invitation.Ended, Outcome: invitation.Accepted, Verdict: true, Settled: true,
+		Deadline: now.Add(time.Minute),
 	}
 	if got := v.Notice(invitation.Caller, "pad", now); !got.Verdict || !got.Settled || got.Remaining != 0 {
 		t.Errorf("of the end the caller is told %+v", got)
@@ -215,7 +216,8 @@ func TestNotices(t *testing.T) {
 func TestForgottenNotice(t *testing.T) {
 	id := invitation.ID{7}
 	want := invitation.Notice{
-		ID: id, Side: invitation.Caller, Local: invitation.LocalFailure, Code: 3, Reason: invitation.OutcomeForgotten, Verdict: true, Settled: true,
+		ID: id, Side: invitation.Caller, Local: invitation.LocalFailure, Code: 3, Reason: invitation.OutcomeForgotten,
+		Verdict: true, Settled: true,
 	}
 	if got := invitation.ForgottenNotice(id, invitation.Caller); got != want {
 		t.Errorf("the caller is told %+v", got)

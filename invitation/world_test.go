@@ -16,8 +16,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// world plays scripts on the production machines: homes, invitations, the directory and phones in one goroutine. Messages are
-// delivered in order and without delay, and the script advances the clock. The messages of devices are recorded line by line.
+// world plays scripts on the production machines: homes, invitations, the directory and phones in one goroutine.
+// Messages are delivered in order and without delay, and the script advances the clock. The messages of devices are
+// recorded line by line.
 type world struct {
 	*homeplay.Host
 
@@ -68,8 +69,8 @@ func (w *world) start() {
 	})
 }
 
-// nameOf returns the names of a message between nodes for filters: a message of a home has the name of its user and of the event,
-// a message of an invitation or the directory that of its receiver.
+// nameOf returns the names of a message between nodes for filters: a message of a home has the name of its user and of
+// the event, a message of an invitation or the directory that of its receiver.
 func nameOf(m *facts.Message) (who, what string) {
 	switch {
 	case m.Sync == nil:

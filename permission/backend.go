@@ -45,7 +45,8 @@ func New(config Config) (*Backend, error) {
 	}
 	switch {
 	case len(config.Secrets) < 1 || len(config.Secrets) > 2:
-		return nil, fmt.Errorf("permission: want one secret or, while one is being replaced, two, not %d", len(config.Secrets))
+		return nil, fmt.Errorf("permission: want one secret or, while one is being replaced, two, not %d",
+			len(config.Secrets))
 	case config.Remember < 0:
 		return nil, errors.New("permission: Remember: want 0 or more")
 	}
@@ -65,8 +66,8 @@ type question struct {
 }
 
 // MayInvite implements gateway.Config.MayInvite. If the back end refuses with a cause or a message, the error is an
-// [*invitation.Refusal], which the caller receives. Any other error means that the back end has not answered before ctx was
-// done, or that the answer is malformed.
+// [*invitation.Refusal], which the caller receives. Any other error means that the back end has not answered before ctx
+// was done, or that the answer is malformed.
 func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User) (bool, error) {
 	q := question{caller, callee}
 	if a, ok := b.answers.get(q, time.Now()); ok {
@@ -92,7 +93,9 @@ func (b *Backend) ask(ctx context.Context, q question) (answer, time.Duration, e
 	if err != nil {
 		return answer{}, 0, fmt.Errorf("make the request: %w", err)
 	}
-	request.Header = http.Header{"Content-Type": {"application/json"}, "Accept": {"application/json"}, "User-Agent": {"ringfleet"}}
+	request.Header = http.Header{
+		"Content-Type": {"application/json"}, "Accept": {"application/json"}, "User-Agent": {"ringfleet"},
+	}
 	events.Sign(request.Header, b.config.Secrets, "ask_"+rand.Text(), time.Now(), body)
 	response, err := b.config.Client.Do(request)
 	if err != nil {

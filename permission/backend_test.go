@@ -44,7 +44,9 @@ func TestAnswers(t *testing.T) {
 	}{
 		`{"allow": true}`:  {may: true},
 		`{"allow": false}`: {},
-		`{"allow": false, "cause": "BLOCKED", "message": "bob takes no calls"}`: {reason: "BLOCKED", told: "bob takes no calls"},
+		`{"allow": false, "cause": "BLOCKED", "message": "bob takes no calls"}`: {
+			reason: "BLOCKED", told: "bob takes no calls",
+		},
 		`{"allow": "yes"}`: {reason: `want {"allow": true}`},
 		`{}`:               {reason: `want {"allow": true}`},
 		`null`:             {reason: `want {"allow": true}`},
@@ -53,14 +55,16 @@ func TestAnswers(t *testing.T) {
 	} {
 		b, _ := backend(t, func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
-			if err := events.Verify([]events.Secret{secret}, r.Header, body, time.Now()); err != nil || string(body) != `{"caller":"alice","callee":"bob"}` {
+			if err := events.Verify([]events.Secret{secret}, r.Header, body, time.Now()); err != nil ||
+				string(body) != `{"caller":"alice","callee":"bob"}` {
 				t.Errorf("asked %s, %v", body, err)
 			}
 			_, _ = io.WriteString(w, text)
 		}, permission.Config{})
 		may, err := b.MayInvite(t.Context(), "alice", "bob")
 		refusal, told := errors.AsType[*invitation.Refusal](err)
-		if may != want.may || (err == nil) != (want.reason == "") || err != nil && !strings.Contains(err.Error(), want.reason) ||
+		if may != want.may || (err == nil) != (want.reason == "") ||
+			err != nil && !strings.Contains(err.Error(), want.reason) ||
 			told != (want.told != "") || told && refusal.Message != want.told {
 			t.Errorf("%.80s: got %v, %v", text, may, err)
 		}
@@ -118,10 +122,17 @@ func TestRealBackEnds(t *testing.T) {
 
 func TestNoAnswer(t *testing.T) {
 	for name, answer := range map[string]http.HandlerFunc{
-		"answered 500":                        func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) },
-		"answered 302":                        func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/elsewhere", http.StatusFound) },
-		"EOF":                                 func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
-		"the back end did not answer in time": func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body); <-r.Context().Done() },
+		"answered 500": func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusInternalServerError)
+		},
+		"answered 302": func(w http.ResponseWriter, r *http.Request) {
+			http.Redirect(w, r, "/elsewhere", http.StatusFound)
+		},
+		"EOF": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
+		"the back end did not answer in time": func(_ http.ResponseWriter, r *http.Request) {
+			_, _ = io.Copy(io.Discard, r.Body)
+			<-r.Context().Done()
+		},
 	} {
 		b, _ := backend(t, answer, permission.Config{})
 		ctx, cancel := t.Context(), context.CancelFunc(func() {})

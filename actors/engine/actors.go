@@ -1,7 +1,7 @@
 package engine
 
-// actors are the live actors of a shard by key: a hash table that chains the actors themselves. Beside a map it takes a third of the
-// memory, and does not hash the key again. The zero value is empty.
+// actors are the live actors of a shard by key: a hash table that chains the actors themselves. Beside a map it takes a
+// third of the memory, and does not hash the key again. The zero value is empty.
 type actors[K comparable] struct {
 	chains []*activation[K] // as many as a power of two, by the bits of the hash above those that name the shard
 	count  int

@@ -15,8 +15,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// perCPU reports how many operations a core does per second, from the CPU time since start: steadier than the wall clock on a
-// shared machine.
+// perCPU reports how many operations a core does per second, from the CPU time since start: steadier than the wall
+// clock on a shared machine.
 func perCPU(b *testing.B, start time.Duration) {
 	b.ReportMetric(float64(b.N)/(osproc.CPUTime()-start).Seconds(), "op/cpu-s")
 }

@@ -6,18 +6,18 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Clock returns the node's monotonic time. Implementations must be safe for concurrent use, must never go backwards and must
-// never return 0, which means "never".
+// Clock returns the node's monotonic time. Implementations must be safe for concurrent use, must never go backwards and
+// must never return 0, which means "never".
 type Clock interface {
 	Now() invitation.Time
 }
 
-// startTime is the time of a new clock. It is so large that events on other nodes before the start of this one have a positive
-// time. It is a whole number of the usual ticks, so that tests can expect exact deadlines.
+// startTime is the time of a new clock. It is so large that events on other nodes before the start of this one have a
+// positive time. It is a whole number of the usual ticks, so that tests can expect exact deadlines.
 const startTime = 10_000 * time.Hour
 
-// NewClock returns a clock that follows the process's monotonic clock, so that a step of the wall clock does not change it. In a
-// synctest bubble it follows the time of the bubble.
+// NewClock returns a clock that follows the process's monotonic clock, so that a step of the wall clock does not change
+// it. In a synctest bubble it follows the time of the bubble.
 func NewClock() Clock { return monotonic{start: time.Now().Add(-startTime)} }
 
 type monotonic struct{ start time.Time }

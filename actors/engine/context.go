@@ -7,11 +7,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Behavior is the code of an actor. Its methods are called by one goroutine at a time, in the order of the messages, and must not
-// block: the workers serve all actors.
+// Behavior is the code of an actor. Its methods are called by one goroutine at a time, in the order of the messages,
+// and must not block: the workers serve all actors.
 type Behavior interface {
-	// Receive handles one message: one sent to the actor's key, or a [Tick]. Messages are shared with their senders and must not
-	// be changed.
+	// Receive handles one message: one sent to the actor's key, or a [Tick]. Messages are shared with their senders and
+	// must not be changed.
 	Receive(c *Context, msg any)
 
 	// OnPanic is called by the supervisor after Receive has panicked over msg, with the stack of the panic. The actor
@@ -20,8 +20,9 @@ type Behavior interface {
 	OnPanic(c *Context, recovered any, stack []byte, msg any)
 }
 
-// Tick is the message that an actor gets when its deadline has passed. It may be stale: an actor that changes its deadline while
-// a Tick waits in its mailbox still gets that Tick. So compare the deadline with Now, and arm it again if it is not due.
+// Tick is the message that an actor gets when its deadline has passed. It may be stale: an actor that changes its
+// deadline while a Tick waits in its mailbox still gets that Tick. So compare the deadline with Now, and arm it again
+// if it is not due.
 type Tick struct{}
 
 // tick is the shared value of all ticks.
@@ -39,8 +40,8 @@ type Context struct {
 // Now returns the node's time. It reads the clock.
 func (c *Context) Now() invitation.Time { return c.sys.clock.Now() }
 
-// Arm sets the actor's only deadline, replacing an earlier one. A [Tick] follows at the first tick of the wheel at or after it
-// ([Options.Tick]). 0 cancels. O(1), without allocation.
+// Arm sets the actor's only deadline, replacing an earlier one. A [Tick] follows at the first tick of the wheel at or
+// after it ([Options.Tick]). 0 cancels. O(1), without allocation.
 func (c *Context) Arm(deadline invitation.Time) {
 	if deadline == 0 {
 		c.sys.wheel.Disarm(&c.timer)
@@ -49,12 +50,14 @@ func (c *Context) Arm(deadline invitation.Time) {
 	c.sys.wheel.Arm(&c.timer, deadline)
 }
 
-// Leave ends the actor after Receive has returned: it handles no further message and its deadline is canceled. Messages in its
-// mailbox go to the next actor of the same key, in the same order, or to the directory's Miss. Calling it again does nothing.
+// Leave ends the actor after Receive has returned: it handles no further message and its deadline is canceled. Messages
+// in its mailbox go to the next actor of the same key, in the same order, or to the directory's Miss. Calling it again
+// does nothing.
 func (c *Context) Leave() { c.sys.root.Stop(c.pid) }
 
-// Tell appends a message to the actor's own mailbox. Unlike [Directory.Tell] it has no limit: an actor that sends itself more
-// messages than it receives grows for ever. If the actor leaves first, the message is handled like the others in the mailbox.
+// Tell appends a message to the actor's own mailbox. Unlike [Directory.Tell] it has no limit: an actor that sends
+// itself more messages than it receives grows for ever. If the actor leaves first, the message is handled like the
+// others in the mailbox.
 func (c *Context) Tell(msg any) { c.sys.root.Send(c.pid, msg) }
 
 // PID returns the actor's PID, with which other protoactor actors can send it messages, watch it and stop it. The PID

@@ -1,7 +1,7 @@
 package engine
 
-// TellLive sends msg to the actor of key if it exists, and reports whether it did. The limit of the mailbox does not apply. If
-// the actor leaves first, msg goes to the next actor of the key or to Miss, as with [Directory.Tell].
+// TellLive sends msg to the actor of key if it exists, and reports whether it did. The limit of the mailbox does not
+// apply. If the actor leaves first, msg goes to the next actor of the key or to Miss, as with [Directory.Tell].
 func (d *Directory[K]) TellLive(key K, msg any) bool {
 	defer d.sys.recoverPanic("directory")
 	s, hash := d.shard(key)
@@ -15,6 +15,6 @@ func (d *Directory[K]) TellLive(key K, msg any) bool {
 	return true
 }
 
-// TellAlways is [Directory.Tell] without the limits on the mailbox and on live actors, for messages that must not be lost and
-// whose number is limited elsewhere. The error is [ErrStopped] or [ErrPanic].
+// TellAlways is [Directory.Tell] without the limits on the mailbox and on live actors, for messages that must not be
+// lost and whose number is limited elsewhere. The error is [ErrStopped] or [ErrPanic].
 func (d *Directory[K]) TellAlways(key K, msg any) error { return d.tell(key, msg, false) }

@@ -25,18 +25,19 @@ var (
 
 // DirectoryOptions configure a [Directory].
 type DirectoryOptions[K comparable] struct {
-	// Activate returns a new actor for key, whose first message is msg, or nil if there is to be none. It is called under a lock:
-	// it must be fast, and must not send messages. Required.
+	// Activate returns a new actor for key, whose first message is msg, or nil if there is to be none. It is called under
+	// a lock: it must be fast, and must not send messages. Required.
 	Activate func(key K, msg any) Behavior
-	// Miss handles each message for which Activate returned nil, on the goroutine of the sender or, for a message that an actor
-	// left behind, of that actor. No lock is held. The default drops them.
+	// Miss handles each message for which Activate returned nil, on the goroutine of the sender or, for a message that an
+	// actor left behind, of that actor. No lock is held. The default drops them.
 	Miss func(key K, msg any)
 	// Hash returns the hash of a key, of which the low 32 bits count. The default is hash/maphash.
 	Hash func(key K) uint64
-	// Mailbox is how many messages may wait for one actor; over it, Tell returns ErrBusy. Ticks, and messages of an actor to
-	// itself, count but are never refused. The default is 1,024.
+	// Mailbox is how many messages may wait for one actor; over it, Tell returns ErrBusy. Ticks, and messages of an actor
+	// to itself, count but are never refused. The default is 1,024.
 	Mailbox int
-	// Limit is how many actors may be live; over it, a Tell that needs a new one returns ErrFull. The default is 8,388,608.
+	// Limit is how many actors may be live; over it, a Tell that needs a new one returns ErrFull. The default is
+	// 8,388,608.
 	Limit int
 }
 
@@ -46,15 +47,16 @@ const (
 	defaultLimit   = 8 << 20
 )
 
-// Directory has the actors of one kind on this node, by key. An actor is created by the first message for its key and ends when
-// it leaves ([Context.Leave]).
+// Directory has the actors of one kind on this node, by key. An actor is created by the first message for its key and
+// ends when it leaves ([Context.Leave]).
 //
 // # Guarantees
 //
-// Every message for which Tell returned nil is handled exactly once: by the Receive of an actor of the key, or by Miss. The only
-// exception is [System.Stop], which drops waiting messages and counts them. There is at most one actor of a key at a time, and
-// all messages of a key are handled in the order in which Tell accepted them, also when one actor replaces another. Two Tells by
-// one goroutine are accepted in their order. Messages that go to Miss are ordered only among themselves.
+// Every message for which Tell returned nil is handled exactly once: by the Receive of an actor of the key, or by Miss.
+// The only exception is [System.Stop], which drops waiting messages and counts them. There is at most one actor of a
+// key at a time, and all messages of a key are handled in the order in which Tell accepted them, also when one actor
+// replaces another. Two Tells by one goroutine are accepted in their order. Messages that go to Miss are ordered only
+// among themselves.
 //
 // All methods are safe for concurrent use, by actors too, and never block for longer than another
 // Tell to the same shard takes.
@@ -70,8 +72,8 @@ type Directory[K comparable] struct {
 	shards   [shards]shard[K]
 }
 
-// shard is a part of a directory. Messages are posted under its lock. So after an actor was removed from live under that lock, no
-// message follows those in its mailbox.
+// shard is a part of a directory. Messages are posted under its lock. So after an actor was removed from live under
+// that lock, no message follows those in its mailbox.
 type shard[K comparable] struct {
 	dir      *Directory[K]
 	props    *actor.Props
@@ -229,8 +231,8 @@ func (d *Directory[K]) callMiss(key K, msg any) {
 // Len returns how many actors are live. O(1).
 func (d *Directory[K]) Len() int { return int(d.live.Load()) }
 
-// Keys returns the keys of the live actors. It copies the keys of one shard at a time under its lock, so the loop may call the
-// directory; actors that start or end meanwhile may be missing or included. O(n).
+// Keys returns the keys of the live actors. It copies the keys of one shard at a time under its lock, so the loop may
+// call the directory; actors that start or end meanwhile may be missing or included. O(n).
 func (d *Directory[K]) Keys() iter.Seq[K] {
 	return func(yield func(K) bool) {
 		var keys []K
@@ -262,7 +264,8 @@ type DirectoryStats struct {
 	Busy        uint64 // messages refused with ErrBusy
 }
 
-// Stats returns the counts. While the directory is in use they are not from one instant. It takes each shard's lock once.
+// Stats returns the counts. While the directory is in use they are not from one instant. It takes each shard's lock
+// once.
 func (d *Directory[K]) Stats() DirectoryStats {
 	stats := DirectoryStats{Live: d.Len(), Missed: d.missed.Load()}
 	for i := range d.shards {

@@ -119,8 +119,8 @@ func TestTellOverTheLimitIsBusy(t *testing.T) {
 	})
 }
 
-// TestLeaveHandsOver: the messages that an actor leaves behind go to the next one before any later message, including those to
-// itself, but not its tick.
+// TestLeaveHandsOver: the messages that an actor leaves behind go to the next one before any later message, including
+// those to itself, but not its tick.
 func TestLeaveHandsOver(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		gate := make(chan struct{})

@@ -12,9 +12,9 @@
 //	...
 //	err = sys.Stop(ctx)
 //
-// An actor is a [Behavior]. The engine calls it with one message at a time. Through its [Context] the actor arms its only
-// deadline, for which it gets a [Tick], and leaves when it has no more state to keep. An idle actor needs no goroutine and no
-// processor time.
+// An actor is a [Behavior]. The engine calls it with one message at a time. Through its [Context] the actor arms its
+// only deadline, for which it gets a [Tick], and leaves when it has no more state to keep. An idle actor needs no
+// goroutine and no processor time.
 //
 // # The way of a message
 //
@@ -22,12 +22,13 @@
 //  2. It sends the message to the actor's PID. The mailbox queues itself on the pool (mailbox.go, pool.go).
 //  3. A worker runs the mailbox, which passes the message to protoactor. protoactor calls the actor's Receive with an
 //     actor.Context, and the actor calls its behavior.
-//  4. [Context.Leave] stops the PID. On actor.Stopping the actor leaves the directory and passes on its waiting messages.
+//  4. [Context.Leave] stops the PID. On actor.Stopping the actor leaves the directory and passes on its waiting
+//     messages.
 //
 // # Guarantees
 //
-// See [Directory] for the order of messages, exactly-once handling within the process, and messages to an actor that leaves, and
-// [Context.Arm] for deadlines. Everything is in memory: a crash loses the actors and their messages.
+// See [Directory] for the order of messages, exactly-once handling within the process, and messages to an actor that
+// leaves, and [Context.Arm] for deadlines. Everything is in memory: a crash loses the actors and their messages.
 //
 // # Failure
 //
@@ -38,6 +39,6 @@
 //
 // # Testing
 //
-// A system works in a testing/synctest bubble if it is started and stopped there: its workers wait on channels, and its wheel
-// sleeps while no deadline is armed.
+// A system works in a testing/synctest bubble if it is started and stopped there: its workers wait on channels, and its
+// wheel sleeps while no deadline is armed.
 package engine

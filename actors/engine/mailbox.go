@@ -14,14 +14,14 @@ const (
 	running              // queued on the pool, or being run by one worker
 )
 
-// mailbox implements actor.Mailbox: lock-free, any number of producers, one consumer at a time, no memory while it is empty.
-// System messages come before user messages; each kind is first in, first out. It is embedded in the activation, which saves an
-// allocation. Compared with protoactor's own mailbox, short-lived actors start 1.2 to 1.35 times as fast in 0.6 times the memory;
-// a flood of messages to long-lived actors is 0.8 times as fast, as each message takes 24 bytes, where protoactor keeps a ring
-// buffer of the longest queue.
+// mailbox implements actor.Mailbox: lock-free, any number of producers, one consumer at a time, no memory while it is
+// empty. System messages come before user messages; each kind is first in, first out. It is embedded in the activation,
+// which saves an allocation. Compared with protoactor's own mailbox, short-lived actors start 1.2 to 1.35 times as fast
+// in 0.6 times the memory; a flood of messages to long-lived actors is 0.8 times as fast, as each message takes 24
+// bytes, where protoactor keeps a ring buffer of the longest queue.
 //
-// Producers push onto a stack. When the consumer has no message left, it takes the whole stack and reverses it, which restores
-// the order of arrival.
+// Producers push onto a stack. When the consumer has no message left, it takes the whole stack and reverses it, which
+// restores the order of arrival.
 //
 // Messages may be posted before RegisterHandlers and Start: protoactor registers a process before it calls those.
 type mailbox struct {
@@ -43,8 +43,8 @@ type item struct {
 	msg  any
 }
 
-// itemPool reuses items, which saves a quarter of a call's allocations. An item is on one stack or list at a time, and a stack is
-// emptied as a whole, so reuse cannot cause an ABA problem.
+// itemPool reuses items, which saves a quarter of a call's allocations. An item is on one stack or list at a time, and
+// a stack is emptied as a whole, so reuse cannot cause an ABA problem.
 var itemPool = sync.Pool{New: func() any { return new(item) }}
 
 // release returns the message of an item, and the item to the pool.
@@ -79,8 +79,8 @@ func popAll(stack *atomic.Pointer[item]) *item {
 	return oldest
 }
 
-// PostUserMessage implements actor.Mailbox. It has no limit, as it cannot return an error: [Directory.Tell] checks the limit
-// first.
+// PostUserMessage implements actor.Mailbox. It has no limit, as it cannot return an error: [Directory.Tell] checks the
+// limit first.
 func (m *mailbox) PostUserMessage(msg any) {
 	m.waiting.Add(1)
 	push(&m.user, msg)

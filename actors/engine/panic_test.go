@@ -79,7 +79,8 @@ func TestPanicInCallbacksOfTheSystem(t *testing.T) {
 		clock.ahead.Store(int64(time.Minute))
 		time.Sleep(2 * time.Second)
 		if stalls.Load() != 1 || ticks.Load() != 1 || sys.Stats().Panics < 3 {
-			t.Errorf("%d stalls, %d ticks, %+v; want one stall, one tick and the panics", stalls.Load(), ticks.Load(), sys.Stats())
+			t.Errorf("%d stalls, %d ticks, %+v; want one stall, one tick and the panics", stalls.Load(), ticks.Load(),
+				sys.Stats())
 		}
 		if err := sys.Stop(t.Context()); err != nil {
 			t.Error(err)

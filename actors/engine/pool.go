@@ -12,19 +12,20 @@ import (
 // throughput is how many messages of one actor a worker handles before it turns to the next actor.
 const throughput = 64
 
-// task is the work of a worker: a mailbox with messages. A pointer in an interface is scheduled without an allocation, unlike the
-// closure of actor.Dispatcher.
+// task is the work of a worker: a mailbox with messages. A pointer in an interface is scheduled without an allocation,
+// unlike the closure of actor.Dispatcher.
 type task interface{ run() }
 
-// pool is the dispatcher of all actors of a System: a fixed number of workers that take mailboxes from one queue. Scheduling
-// never blocks, so an actor that sends cannot wait for itself. A mailbox is queued at most once, so the live actors limit the
-// length of the queue.
+// pool is the dispatcher of all actors of a System: a fixed number of workers that take mailboxes from one queue.
+// Scheduling never blocks, so an actor that sends cannot wait for itself. A mailbox is queued at most once, so the live
+// actors limit the length of the queue.
 //
-// Waking a worker costs more than most tasks. So while few tasks wait, they are left to the active goroutines: workers, and
-// callers of help. Each of these looks for tasks before it rests. If an actor blocks one of them, a watchdog wakes another
-// worker.
+// Waking a worker costs more than most tasks. So while few tasks wait, they are left to the active goroutines: workers,
+// and callers of help. Each of these looks for tasks before it rests. If an actor blocks one of them, a watchdog wakes
+// another worker.
 //
-// protoactor's own dispatcher starts a goroutine for each run of a mailbox; docs/adr/0005-protoactor-engine.md has the cost.
+// protoactor's own dispatcher starts a goroutine for each run of a mailbox; docs/adr/0005-protoactor-engine.md has the
+// cost.
 type pool struct {
 	queue         taskQueue
 	backlog       int           // see Options.Backlog
@@ -49,8 +50,8 @@ const (
 	helperTasks = 256
 	// heldTasks is how many tasks may wait for a release.
 	heldTasks = 256
-	// watchdogDelay limits how long a task can wait for an actor that blocks, or for a thread that the operating system does not
-	// run.
+	// watchdogDelay limits how long a task can wait for an actor that blocks, or for a thread that the operating system
+	// does not run.
 	watchdogDelay = 50 * time.Millisecond
 )
 
@@ -99,7 +100,8 @@ func (p *pool) run(limit int) {
 	}
 }
 
-// deactivate ends the active state of the calling goroutine. Senders that relied on its flush did so before that: it flushes now.
+// deactivate ends the active state of the calling goroutine. Senders that relied on its flush did so before that: it
+// flushes now.
 func (p *pool) deactivate() {
 	p.active.Add(-1)
 	p.flush()
@@ -195,7 +197,8 @@ func (p *pool) onWatchdog() {
 // backlogged reports whether more than half of the backlog waits, so that work which can wait should.
 func (p *pool) backlogged() bool { return p.queue.len() > p.backlog/2 }
 
-// stop ends the workers after they have run the queued tasks. Later tasks may never run, so the caller stops the actors first.
+// stop ends the workers after they have run the queued tasks. Later tasks may never run, so the caller stops the actors
+// first.
 func (p *pool) stop() {
 	p.watchdog.Stop()
 	close(p.quit)

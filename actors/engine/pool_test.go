@@ -25,7 +25,8 @@ func TestPoolHelps(t *testing.T) {
 			relied = p.willFlush()
 		})
 		if ran != 2 || !relied || settled.Load() != 1 || p.resting.Load() != 2 {
-			t.Errorf("%d tasks ran, relied on: %t, settled %d times, %d workers rest", ran, relied, settled.Load(), p.resting.Load())
+			t.Errorf("%d tasks ran, relied on: %t, settled %d times, %d workers rest", ran, relied, settled.Load(),
+				p.resting.Load())
 		}
 		if p.willFlush() {
 			t.Error("somebody is to settle while all rest")

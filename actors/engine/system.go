@@ -20,21 +20,21 @@ import (
 type Options struct {
 	// Logger gets panics, and the messages of protoactor. The default discards.
 	Logger *slog.Logger
-	// Clock is the node's time. The default is NewClock. Another clock must run at the same speed, as the wheel sleeps by the
-	// process's own time.
+	// Clock is the node's time. The default is NewClock. Another clock must run at the same speed, as the wheel sleeps by
+	// the process's own time.
 	Clock Clock
 	// Workers is how many goroutines run the actors. The default is 4 × GOMAXPROCS.
 	Workers int
-	// Backlog is how many actors may wait for a worker before Stats.Overflow counts them. From half of it on, deadlines wait. The
-	// default is 16,384.
+	// Backlog is how many actors may wait for a worker before Stats.Overflow counts them. From half of it on, deadlines
+	// wait. The default is 16,384.
 	Backlog int
-	// Flush sends the messages that the actors have queued; see [System.WillFlush]. A goroutine that runs actors calls it before it
-	// rests, and now and then while it runs. It must not block. The default does nothing.
+	// Flush sends the messages that the actors have queued; see [System.WillFlush]. A goroutine that runs actors calls it
+	// before it rests, and now and then while it runs. It must not block. The default does nothing.
 	Flush func()
 	// Tick is the resolution of deadlines. The default is 25 ms.
 	Tick time.Duration
-	// Stall is called when the process was suspended for at least StallAfter, before the deadlines of that time expire. The
-	// default does nothing.
+	// Stall is called when the process was suspended for at least StallAfter, before the deadlines of that time expire.
+	// The default does nothing.
 	Stall func(standstill time.Duration)
 	// StallAfter must be some ticks. The default is 3 s.
 	StallAfter time.Duration
@@ -111,19 +111,19 @@ func New(options Options) *System {
 // Now returns the system's time.
 func (s *System) Now() invitation.Time { return s.clock.Now() }
 
-// DeliverAndRun calls deliver, which may send messages to actors, and then runs actors on this goroutine for a while, as that
-// is cheaper than to wake a worker. An actor must not call it.
+// DeliverAndRun calls deliver, which may send messages to actors, and then runs actors on this goroutine for a while,
+// as that is cheaper than to wake a worker. An actor must not call it.
 func (s *System) DeliverAndRun(deliver func()) { s.pool.help(deliver) }
 
-// Hold lets actors and Options.Flush wait for [System.Release], so that messages of many senders are handled together. They do
-// not wait if some hundred actors have messages, nor for more than 50 ms. There may be several holds at a time.
+// Hold lets actors and Options.Flush wait for [System.Release], so that messages of many senders are handled together.
+// They do not wait if some hundred actors have messages, nor for more than 50 ms. There may be several holds at a time.
 func (s *System) Hold() { s.pool.hold() }
 
 // Release ends one hold, runs the waiting actors on this goroutine and flushes. An actor must not call it.
 func (s *System) Release() { s.pool.release() }
 
-// Enqueue calls f after the actors that are waiting for a worker now have run: to measure how long that takes. It does not
-// block. After Stop, f may never be called.
+// Enqueue calls f after the actors that are waiting for a worker now have run: to measure how long that takes. It does
+// not block. After Stop, f may never be called.
 func (s *System) Enqueue(f func()) { s.pool.submit(funcTask(func() { s.Contain("enqueue", f) })) }
 
 // Contain calls f on this goroutine, and logs and counts a panic of f like that of an actor. It is for work beside the
@@ -133,8 +133,8 @@ func (s *System) Contain(where string, f func()) {
 	f()
 }
 
-// WillFlush reports whether Options.Flush will be called soon, as a goroutine runs actors. That call sends all that was queued
-// before this one.
+// WillFlush reports whether Options.Flush will be called soon, as a goroutine runs actors. That call sends all that was
+// queued before this one.
 func (s *System) WillFlush() bool { return s.pool.willFlush() }
 
 // ActorSystem returns protoactor's system, in which all actors of the directories are spawned. Its event stream reports
@@ -151,9 +151,10 @@ func (s *System) addDirectory(d directory) {
 	}
 }
 
-// Stop ends the system: the directories accept no more messages, each actor finishes its current message and stops, waiting
-// messages are dropped and counted, and all goroutines end. It returns an error if that takes longer than ctx allows; the stop
-// then continues when the actors have finished. Calling it again waits again. An actor must not call it.
+// Stop ends the system: the directories accept no more messages, each actor finishes its current message and stops,
+// waiting messages are dropped and counted, and all goroutines end. It returns an error if that takes longer than ctx
+// allows; the stop then continues when the actors have finished. Calling it again waits again. An actor must not call
+// it.
 func (s *System) Stop(ctx context.Context) error {
 	s.mu.Lock()
 	if !s.stopping.Swap(true) {

@@ -195,8 +195,8 @@ func TestWhatFailsStops(t *testing.T) {
 	})
 }
 
-// TestProcess: an actor is a process of protoactor. With its PID it can be sent messages, watched and stopped; after that the PID
-// has no process.
+// TestProcess: an actor is a process of protoactor. With its PID it can be sent messages, watched and stopped; after
+// that the PID has no process.
 func TestProcess(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		var got []any
@@ -267,7 +267,8 @@ func TestProcess(t *testing.T) {
 	})
 }
 
-// TestStopUnderLoad: when the system stops while messages arrive, each accepted message was handled or is counted as dropped.
+// TestStopUnderLoad: when the system stops while messages arrive, each accepted message was handled or is counted as
+// dropped.
 func TestStopUnderLoad(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		var handled, taken, refused atomic.Int64

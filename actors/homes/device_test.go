@@ -71,8 +71,8 @@ func (m *mute) call(c invitation.Call) *invitation.Answer {
 	return &m.answers[len(m.answers)-1]
 }
 
-// TestMuteDevice: a phone that is connected and reports nothing, as its system has suspended it, does not keep a call from ending in
-// time. It receives the end.
+// TestMuteDevice: a phone that is connected and reports nothing, as its system has suspended it, does not keep a call
+// from ending in time. It receives the end.
 func TestMuteDevice(t *testing.T) {
 	for _, noResponse := range []time.Duration{time.Second, 2 * time.Second} { // the offer is repeated after a second
 		testMuteDevice(t, noResponse)
@@ -91,18 +91,21 @@ func testMuteDevice(t *testing.T, noResponse time.Duration) {
 		if err := l.Send(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if err := l.Wait(t.Context()); err != nil || l.Reason() != invitation.NoResponse || time.Since(began) > noResponse+time.Second {
+		if err := l.Wait(t.Context()); err != nil || l.Reason() != invitation.NoResponse ||
+			time.Since(began) > noResponse+time.Second {
 			t.Errorf("it ended as %v after %v, %v", l.Reason(), time.Since(began), err)
 		}
 		s.isOver(t, 1)
-		if n := bob.notices; len(n) < 2 || n[0].Remote != invitation.RemoteInvitationReceived || !n[len(n)-1].Remote.Terminal() {
+		if n := bob.notices; len(n) < 2 || n[0].Remote != invitation.RemoteInvitationReceived ||
+			!n[len(n)-1].Remote.Terminal() {
 			t.Errorf("the device was told %+v", n)
 		}
 		_ = bob.Close()
 	})
 }
 
-// TestOnlineLate: a callee who logs in shortly before the deadline is rung, also if messages between nodes are lost for a while.
+// TestOnlineLate: a callee who logs in shortly before the deadline is rung, also if messages between nodes are lost for
+// a while.
 func TestOnlineLate(t *testing.T) {
 	for name, lossy := range map[string]time.Duration{"a good link": 0, "messages are lost": 2 * time.Second} {
 		t.Run(name, func(t *testing.T) {
@@ -134,7 +137,9 @@ func TestOnlineLate(t *testing.T) {
 func TestUnknownInvitation(t *testing.T) {
 	in(t, 2, session.Config{}, func(t *testing.T, w *world) {
 		alice := w.nodes[0].mute(invitation.Login{User: "alice", Device: "a"})
-		for _, request := range []invitation.Request{invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query} {
+		for _, request := range []invitation.Request{
+			invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query,
+		} {
 			a := alice.call(invitation.Call{Request: request, RequestID: uint64(request), ID: invitation.ID{15: 1}})
 			if a == nil || a.Request != request || a.Error != invitation.NotFound {
 				t.Errorf("%v was answered %+v, want NOT_FOUND", request, a)
@@ -144,7 +149,8 @@ func TestUnknownInvitation(t *testing.T) {
 	})
 }
 
-// TestRepeatedSend: a repeated send of a call that has ended rings no phone, on the same connection or on one to another node.
+// TestRepeatedSend: a repeated send of a call that has ended rings no phone, on the same connection or on one to
+// another node.
 func TestRepeatedSend(t *testing.T) {
 	for name, next := range map[string]int{"same node": 0, "another node": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -161,7 +167,8 @@ func TestRepeatedSend(t *testing.T) {
 				}
 				synctest.Wait()
 				word := invitation.Word{
-					Kind: invitation.WordDone, ID: invitation.NewID("alice", "a", "k"), Side: invitation.Caller, Local: invitation.LocalRefusedByRemote,
+					Kind: invitation.WordDone, ID: invitation.NewID("alice", "a", "k"), Side: invitation.Caller,
+					Local: invitation.LocalRefusedByRemote,
 				}
 				if err := alice.Say(invitation.Up{Word: &word}); err != nil {
 					t.Error(err)
@@ -239,10 +246,12 @@ func TestLooks(t *testing.T) {
 		l, r := alice.call(t, bob)
 		synctest.Wait()
 		for range 3 {
-			if d, err := host.Device(t.Context(), bobs); err != nil || d == nil || !d.Connected || len(d.Incoming) != 1 || d.Incoming[0].Terms.ID != l.ID() {
+			if d, err := host.Device(t.Context(), bobs); err != nil || d == nil || !d.Connected || len(d.Incoming) != 1 ||
+				d.Incoming[0].Terms.ID != l.ID() {
 				t.Errorf("the callee's device: %+v, %v", d, err)
 			}
-			if i, err := host.Invitation(t.Context(), l.ID()); err != nil || i == nil || i.View.Stage != invitation.Ringing || i.Sent == 0 {
+			if i, err := host.Invitation(t.Context(), l.ID()); err != nil || i == nil || i.View.Stage != invitation.Ringing ||
+				i.Sent == 0 {
 				t.Errorf("the invitation: %+v, %v", i, err)
 			}
 		}
@@ -255,7 +264,8 @@ func TestLooks(t *testing.T) {
 		synctest.Wait()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if d, err := host.Device(ctx, facts.Device{User: "carol", Name: "c"}); d != nil || !errors.Is(err, context.DeadlineExceeded) {
+		if d, err := host.Device(ctx, facts.Device{User: "carol", Name: "c"}); d != nil ||
+			!errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a device whose home is busy: %+v, %v", d, err)
 		}
 		close(busy)
@@ -272,8 +282,8 @@ func TestLooks(t *testing.T) {
 	})
 }
 
-// TestPanics: a panic over a call ends that invitation or home, and its device's connection. The device connects again and reports what
-// it knows, and the call goes on. Other calls are not touched.
+// TestPanics: a panic over a call ends that invitation or home, and its device's connection. The device connects again
+// and reports what it knows, and the call goes on. Other calls are not touched.
 func TestPanics(t *testing.T) {
 	for _, where := range []string{"invitation", "home"} {
 		t.Run(where, func(t *testing.T) {
@@ -290,7 +300,9 @@ func TestPanics(t *testing.T) {
 					return false
 				}
 				if where == "home" {
-					w.nodes[1].fails = func(down *invitation.Down) bool { return once(down.Notice != nil && down.Notice.Peer == "alice") }
+					w.nodes[1].fails = func(down *invitation.Down) bool {
+						return once(down.Notice != nil && down.Notice.Peer == "alice")
+					}
 				} else {
 					s.panics = func(stage Stage) bool { return once(stage.View.Terms.Callee == "bob") }
 				}
@@ -339,7 +351,8 @@ func TestPanicAndLimits(t *testing.T) {
 	})
 }
 
-// TestCallAcrossACut: a call is sent while the caller's node does not see the callee's. The phone rings when the nodes see each other.
+// TestCallAcrossACut: a call is sent while the caller's node does not see the callee's. The phone rings when the nodes
+// see each other.
 func TestCallAcrossACut(t *testing.T) {
 	in(t, 2, session.Config{}, func(t *testing.T, w *world) {
 		a, b := w.nodes[0], w.nodes[1]
@@ -369,8 +382,9 @@ func TestCallAcrossACut(t *testing.T) {
 	})
 }
 
-// TestWelcomeComesFirst: a device reports an invitation in its login. The invitation's actor must not send it anything before
-// the Welcome, however late that is: a client cannot answer yet, so the call would wait a second for the next Retell.
+// TestWelcomeComesFirst: a device reports an invitation in its login. The invitation's actor must not send it anything
+// before the Welcome, however late that is: a client cannot answer yet, so the call would wait a second for the next
+// Retell.
 func TestWelcomeComesFirst(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		n, sent := w.nodes[0], make(chan *invitation.Down, 10)
@@ -382,7 +396,9 @@ func TestWelcomeComesFirst(t *testing.T) {
 			return false
 		}
 		report := invitation.Word{ID: invitation.NewID("alice", "d", "k"), Side: invitation.Caller, Kind: invitation.WordSent}
-		if err := n.host.Connect(1, 0, &invitation.Login{User: "alice", Device: "d", Resume: true, Words: []invitation.Word{report}}); err != nil {
+		if err := n.host.Connect(1, 0, &invitation.Login{
+			User: "alice", Device: "d", Resume: true, Words: []invitation.Word{report},
+		}); err != nil {
 			t.Fatal(err)
 		}
 		if first, second := <-sent, <-sent; first.Welcome == nil || second.Retell == nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// directoryParts is the node's part of the directory. It is split into tables with a lock each, so that two users rarely share
-// one.
+// directoryParts is the node's part of the directory. It is split into tables with a lock each, so that two users
+// rarely share one.
 type directoryParts struct {
 	host  *Host
 	seed  maphash.Seed
@@ -103,8 +103,8 @@ func (d *directoryParts) membersChanged() {
 
 func (d *directoryParts) started() { d.each((*directory.Table).ClusterStarted) }
 
-// expirePause is the time between two batches of expire. Without it, calls on a node with millions of users would wait for the
-// locks for tens of milliseconds.
+// expirePause is the time between two batches of expire. Without it, calls on a node with millions of users would wait
+// for the locks for tens of milliseconds.
 const expirePause = time.Millisecond
 
 // expire removes the entries that were not renewed.

@@ -28,7 +28,8 @@ func TestDirectoryServesWhileItExpires(t *testing.T) {
 		register := func(users []invitation.User) {
 			for _, u := range users {
 				d.receive(&facts.Message{
-					From: facts.Address{Node: n.self, Device: facts.Device{User: u, Name: "d"}}, To: facts.Address{Node: n.self, Device: facts.Device{User: u}},
+					From:     facts.Address{Node: n.self, Device: facts.Device{User: u, Name: "d"}},
+					To:       facts.Address{Node: n.self, Device: facts.Device{User: u}},
 					Register: &facts.Register{Place: facts.Place{Number: facts.LoginNumber(1), Node: n.self}},
 				})
 			}

@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// Network sends the messages of machines to other nodes and to devices. Its methods must not block, must not change their
-// arguments, and may drop messages: the machines send again.
+// Network sends the messages of machines to other nodes and to devices. Its methods must not block, must not change
+// their arguments, and may drop messages: the machines send again.
 type Network interface {
 	// Send sends a message to the node m.To.Node, which is not this one. With Options.Pool it must not keep m.
 	Send(m *facts.Message)
@@ -28,7 +28,8 @@ type Options struct {
 	Self    facts.Member   // required
 	Network Network        // required
 	Session session.Config // zero fields: the defaults
-	// System runs the actors. Its owner stops it, and calls [Host.Suspended] after the process was suspended for [home.MaxPause].
+	// System runs the actors. Its owner stops it, and calls [Host.Suspended] after the process was suspended for
+	// [home.MaxPause].
 	System *engine.System // required
 	// WallClock is the source of login numbers. The default is time.Now.
 	WallClock func() time.Time
@@ -37,22 +38,22 @@ type Options struct {
 	// DelaySent delays EventSent until the callee's side has answered, for a second at most. It is for a back end that
 	// wakes phones on that event, because the callee may turn out to be busy.
 	DelaySent bool
-	// MoveDone is called after [Host.Move] has sent a device to another node: when the device connects again, or when its time for that
-	// is over. returned reports whether it is connected to this node. It must not block. nil: not called.
+	// MoveDone is called after [Host.Move] has sent a device to another node: when the device connects again, or when its
+	// time for that is over. returned reports whether it is connected to this node. It must not block. nil: not called.
 	MoveDone func(returned bool)
 	// Expired is called with an outcome that perhaps only a callee's home knows, at most once for each device; see
 	// [home.Effect]. It must not block. nil: not called.
 	Expired func(*invitation.View)
-	// Query is called with the answer NOT_FOUND to a device that asks for an invitation which its home does not know. It must
-	// send this answer or a better one, and must not block. nil: the answer is sent.
+	// Query is called with the answer NOT_FOUND to a device that asks for an invitation which its home does not know. It
+	// must send this answer or a better one, and must not block. nil: the answer is sent.
 	Query func(d facts.Device, conn uint64, a *invitation.Answer)
-	// Busy returns until when a user wants no calls, in addition to what the user's devices report. It must not block. nil:
-	// never.
+	// Busy returns until when a user wants no calls, in addition to what the user's devices report. It must not block.
+	// nil: never.
 	Busy func(invitation.User) facts.Busy
 	// Overloaded reports whether the node rejects new sends; see [home.Senders]. It must not block. nil: never.
 	Overloaded func() bool
-	// Pool makes the messages of the machines, and gets back all that were handled, including those passed to [Host.Receive]. It must
-	// be safe for concurrent use. nil: no message is reused.
+	// Pool makes the messages of the machines, and gets back all that were handled, including those passed to
+	// [Host.Receive]. It must be safe for concurrent use. nil: no message is reused.
 	Pool *facts.Pool
 	// MaxHomes and MaxInvitations limit the live actors; over them an input that needs a new one is refused with
 	// [engine.ErrFull]. The default of each is 8,388,608.
@@ -94,7 +95,9 @@ func New(options Options) *Host {
 	h.steps.New = func() any { return &home.Step{Pool: options.Pool} }
 	h.connects.New = func() any { return new(connect) }
 	self := options.Self
-	h.members = home.View{Self: self, Members: facts.Members{self}, Owner: func(invitation.User) facts.Member { return self }}
+	h.members = home.View{Self: self, Members: facts.Members{self}, Owner: func(invitation.User) facts.Member {
+		return self
+	}}
 	h.updateView()
 	h.homes = engine.NewDirectory(h.system, engine.DirectoryOptions[facts.Device]{
 		Activate: h.newHome, Miss: h.noHome, Limit: options.MaxHomes,
@@ -110,8 +113,8 @@ func New(options Options) *Host {
 	return h
 }
 
-// Suspended is to be called when the process was resumed. Devices may have connected to other nodes meanwhile: devices whose
-// login was waiting have to connect again, and the node makes no phone ring for [home.QuietAfterPause].
+// Suspended is to be called when the process was resumed. Devices may have connected to other nodes meanwhile: devices
+// whose login was waiting have to connect again, and the node makes no phone ring for [home.QuietAfterPause].
 func (h *Host) Suspended() {
 	h.resumedAt.Store(int64(h.system.Now()))
 	h.updateView()
@@ -150,11 +153,12 @@ func (h *Host) updateView() {
 	h.view.Store(&v)
 }
 
-// ClusterStarted is to be called on a node that is alone or the first of its cluster: users without a connection are offline, not unknown.
+// ClusterStarted is to be called on a node that is alone or the first of its cluster: users without a connection are
+// offline, not unknown.
 func (h *Host) ClusterStarted() { h.directory.started() }
 
-// BeforeTakeover is to be called before this node's part of the directory gets more users, because it joins a cluster or another
-// node gives up its part. Their devices are yet to register here.
+// BeforeTakeover is to be called before this node's part of the directory gets more users, because it joins a cluster
+// or another node gives up its part. Their devices are yet to register here.
 func (h *Host) BeforeTakeover() { h.directory.membersChanged() }
 
 // updateAll makes every machine look at the new view. If a mailbox is full, its next input does that.
@@ -167,8 +171,8 @@ func (h *Host) updateAll() {
 	}
 }
 
-// Connect handles a device's authenticated connection. Messages to the device are sent through [Network].Device. age is how long
-// ago the connection was opened: a device's newest connection wins, whichever login arrives last.
+// Connect handles a device's authenticated connection. Messages to the device are sent through [Network].Device. age is
+// how long ago the connection was opened: a device's newest connection wins, whichever login arrives last.
 func (h *Host) Connect(conn uint64, age time.Duration, login *invitation.Login) error {
 	m := h.connects.Get().(*connect)
 	now := h.system.Now()
@@ -212,7 +216,9 @@ func (h *Host) send(m *facts.Message) {
 }
 
 // receive passes a message to its machine on this node.
-func (h *Host) receive(m *facts.Message, toHome func(facts.Device, any) error, toInvitation func(invitation.ID, any) error) error {
+func (h *Host) receive(
+	m *facts.Message, toHome func(facts.Device, any) error, toInvitation func(invitation.ID, any) error,
+) error {
 	switch home.TargetOf(m) {
 	case home.ForDirectory:
 		h.directory.receive(m)

@@ -26,7 +26,10 @@ func closeAll(t *testing.T, phones ...*phone) {
 }
 
 // ends waits for both sides, and compares how they have ended.
-func ends(t *testing.T, l *client.LocalInvitation, r *client.RemoteInvitation, local invitation.LocalState, remote invitation.RemoteState) {
+func ends(
+	t *testing.T, l *client.LocalInvitation, r *client.RemoteInvitation, local invitation.LocalState,
+	remote invitation.RemoteState,
+) {
 	t.Helper()
 	if err := l.Wait(t.Context()); err != nil && local != l.State() {
 		t.Error(err)
@@ -105,8 +108,8 @@ func TestNodeLost(t *testing.T) {
 	}
 }
 
-// TestPresence is asked of the node that has the user's part of the directory. On that node a device is online when it is told of its
-// login, and offline when it is told of its logout.
+// TestPresence is asked of the node that has the user's part of the directory. On that node a device is online when it
+// is told of its login, and offline when it is told of its logout.
 func TestPresence(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		host := w.nodes[0].host
@@ -135,7 +138,8 @@ func (f told) Receive(down invitation.Down) { f(down) }
 
 func (told) Lost(error) {}
 
-// TestPresenceAfterJoining: a node that joins late, when it has run for long, knows of no user at first whether she is connected.
+// TestPresenceAfterJoining: a node that joins late, when it has run for long, knows of no user at first whether she is
+// connected.
 func TestPresenceAfterJoining(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		sleep(time.Minute)
@@ -170,14 +174,16 @@ func TestSuspended(t *testing.T) {
 	})
 }
 
-// TestLoginDuringAStandstill: a device that was about to log in while the process stood still has to connect again, and leaves no
-// home behind.
+// TestLoginDuringAStandstill: a device that was about to log in while the process stood still has to connect again, and
+// leaves no home behind.
 func TestLoginDuringAStandstill(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		n := w.nodes[0]
 		n.system.Hold() // the login waits in the mailbox of its new home
 		var ended []error
-		link, err := n.Dial(t.Context(), invitation.Login{User: "bob", Device: "b"}, hears(func(err error) { ended = append(ended, err) }))
+		link, err := n.Dial(t.Context(), invitation.Login{User: "bob", Device: "b"}, hears(func(err error) {
+			ended = append(ended, err)
+		}))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -207,7 +213,9 @@ func TestWordsAreNotLost(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 5_000 {
-			word := invitation.Word{Kind: invitation.WordSeen, ID: invitation.NewID("alice", "a", strconv.Itoa(i)), Side: invitation.Callee}
+			word := invitation.Word{
+				Kind: invitation.WordSeen, ID: invitation.NewID("alice", "a", strconv.Itoa(i)), Side: invitation.Callee,
+			}
 			if err := link.Say(invitation.Up{Word: &word}); err != nil {
 				t.Errorf("word %d: %v", i, err)
 				break

@@ -43,7 +43,8 @@ func (c *crowd) join(n *node, users int) {
 	}
 }
 
-// answers calls every user, one each 100 ms, and waits until all have ended: each has to ring and to answer within a time.
+// answers calls every user, one each 100 ms, and waits until all have ended: each has to ring and to answer within a
+// time.
 func (c *crowd) answers(when string, within time.Duration) {
 	c.t.Helper()
 	c.calls(when, within)()
@@ -61,7 +62,8 @@ func (c *crowd) calls(when string, within time.Duration) (wait func()) {
 				err = l.Wait(context.Background())
 			}
 			if err != nil || l.State() != invitation.LocalRefusedByRemote || time.Since(began) > within {
-				c.t.Errorf("%s: %s has answered %v (%v, %v) after %v", when, u.User(), l.State(), l.Reason(), err, time.Since(began))
+				c.t.Errorf("%s: %s has answered %v (%v, %v) after %v", when, u.User(), l.State(), l.Reason(), err,
+					time.Since(began))
 			}
 		})
 	}
@@ -74,7 +76,8 @@ func (c *crowd) areKnown(when string, w *world) {
 	for _, u := range c.users {
 		owner := w.nodes[0].host.view.Load().Owner(u.User())
 		for _, n := range w.nodes {
-			if p := n.host.Places(u.User()); n.self == owner && (len(p) != 1 || p[0].Place.Lost || n.host.Presence(u.User()) != invitation.PresenceOnline) {
+			if p := n.host.Places(u.User()); n.self == owner &&
+				(len(p) != 1 || p[0].Place.Lost || n.host.Presence(u.User()) != invitation.PresenceOnline) {
 				c.t.Errorf("%s: %s knows of %s only %+v", when, n.self.Name(), u.User(), p)
 			}
 		}
@@ -87,7 +90,8 @@ func (c *crowd) end() {
 	}
 }
 
-// withLoss runs a test in a bubble on some nodes, with and without lost messages. within is the longest time for an answer.
+// withLoss runs a test in a bubble on some nodes, with and without lost messages. within is the longest time for an
+// answer.
 func withLoss(t *testing.T, nodes int, do func(w *world, within time.Duration)) {
 	t.Helper()
 	for _, c := range []struct {
@@ -106,8 +110,8 @@ func withLoss(t *testing.T, nodes int, do func(w *world, within time.Duration)) 
 // settled is how long the directory needs after a change of members to know all devices, with lost messages.
 const settled = 15 * time.Second
 
-// TestMembersChange: when a node joins or is lost, the users who are then in its or the others' part of the directory are known there, and
-// can be called meanwhile.
+// TestMembersChange: when a node joins or is lost, the users who are then in its or the others' part of the directory
+// are known there, and can be called meanwhile.
 func TestMembersChange(t *testing.T) {
 	withLoss(t, 3, func(w *world, within time.Duration) {
 		c := w.crowd(10, w.nodes...)
@@ -127,8 +131,8 @@ func TestMembersChange(t *testing.T) {
 	})
 }
 
-// TestMembersDisagree: nodes see different members for a while, and each finds users at another one. Calls get through, and all are known
-// where they belong once the nodes agree.
+// TestMembersDisagree: nodes see different members for a while, and each finds users at another one. Calls get through,
+// and all are known where they belong once the nodes agree.
 func TestMembersDisagree(t *testing.T) {
 	withLoss(t, 4, func(w *world, within time.Duration) {
 		a, b, c, d := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3]
@@ -165,7 +169,8 @@ func TestJoinerIsLost(t *testing.T) {
 	})
 }
 
-// TestBackAfterACut: two nodes do not see each other, and users connect to each. When they see each other again, all can be called.
+// TestBackAfterACut: two nodes do not see each other, and users connect to each. When they see each other again, all
+// can be called.
 func TestBackAfterACut(t *testing.T) {
 	withLoss(t, 2, func(w *world, within time.Duration) {
 		a, b := w.nodes[0], w.nodes[1]
@@ -184,8 +189,8 @@ func TestBackAfterACut(t *testing.T) {
 	})
 }
 
-// TestLoginsBeforeTheDirectoryBegan: of two logins on nodes that did not see each other the later one stays, also if a node that was
-// started after both finds them.
+// TestLoginsBeforeTheDirectoryBegan: of two logins on nodes that did not see each other the later one stays, also if a
+// node that was started after both finds them.
 func TestLoginsBeforeTheDirectoryBegan(t *testing.T) {
 	in(t, 2, session.Config{Policy: session.Single}, func(t *testing.T, w *world) {
 		a, b := w.nodes[0], w.nodes[1]
@@ -205,7 +210,8 @@ func TestLoginsBeforeTheDirectoryBegan(t *testing.T) {
 		sleep(settled)
 		for i := range later {
 			if earlier[i].Connected() || !later[i].Connected() {
-				t.Errorf("%s: the earlier device is connected: %v, the later: %v", later[i].User(), earlier[i].Connected(), later[i].Connected())
+				t.Errorf("%s: the earlier device is connected: %v, the later: %v", later[i].User(), earlier[i].Connected(),
+					later[i].Connected())
 			}
 		}
 		closeAll(t, later...)

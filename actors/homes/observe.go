@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// answerTimeout is how long a connected device may take to answer before it counts as unreachable: the connection of a phone
-// whose system has suspended it stays open for a minute.
+// answerTimeout is how long a connected device may take to answer before it counts as unreachable: the connection of a
+// phone whose system has suspended it stays open for a minute.
 const answerTimeout = time.Second
 
 // reported is what Options.Observer and Options.Events have received about an invitation.
@@ -66,8 +66,8 @@ func (a *invitationActor) observe(now invitation.Time) {
 func (a *invitationActor) stage(s *home.Summary, now invitation.Time) Stage {
 	w := &a.reported
 	return Stage{
-		View: s.View, Now: now, Sent: w.sent, From: w.stage, Since: w.reached, Rang: w.rang, Answered: w.answered, Recovered: s.Sent == 0,
-		Guessed: s.Guessed, OfflineKnown: w.offlineSent, SentEnded: w.sentEnded,
+		View: s.View, Now: now, Sent: w.sent, From: w.stage, Since: w.reached, Rang: w.rang, Answered: w.answered,
+		Recovered: s.Sent == 0, Guessed: s.Guessed, OfflineKnown: w.offlineSent, SentEnded: w.sentEnded,
 	}
 }
 
@@ -125,7 +125,8 @@ func (a *invitationActor) delaysSent(s *home.Summary, now invitation.Time) bool 
 	return a.host.options.DelaySent && undecided && now < a.reported.reached.Add(answerTimeout)
 }
 
-// unreachable returns why the awaited device does not answer: the callee's before it rings, the caller's after an accept.
+// unreachable returns why the awaited device does not answer: the callee's before it rings, the caller's after an
+// accept.
 func (a *invitationActor) unreachable(s *home.Summary, now invitation.Time) invitation.Reason {
 	late := now >= a.reported.reached.Add(answerTimeout)
 	switch {

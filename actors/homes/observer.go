@@ -26,29 +26,30 @@ type Stage struct {
 	SentEnded    bool              // with EventClose: the invitation had already ended at its EventSent
 }
 
-// Observer receives the stages of each invitation on this node. Its methods are called by actors: they must be quick, must not
-// block, and may be called for several invitations at once; for one invitation they are called in order.
+// Observer receives the stages of each invitation on this node. Its methods are called by actors: they must be quick,
+// must not block, and may be called for several invitations at once; for one invitation they are called in order.
 type Observer interface {
-	// StageReached is called when an invitation reaches a stage: from Offering, when it is sent, to Ended, which comes once. Stages may
-	// be skipped.
+	// StageReached is called when an invitation reaches a stage: from Offering, when it is sent, to Ended, which comes
+	// once. Stages may be skipped.
 	StageReached(s Stage)
 	// Settled is called when an ended invitation is removed from memory.
 	Settled(s Stage)
-	// Departed is called when an invitation moves to another node with the caller's device, Arrived when it comes from another node.
-	// From is its stage.
+	// Departed is called when an invitation moves to another node with the caller's device, Arrived when it comes from
+	// another node. From is its stage.
 	Departed(s Stage)
 	Arrived(s Stage)
 	// Late is called with the delay of each deadline that is handled.
 	Late(by time.Duration)
 }
 
-// Events receives the events of each invitation for the deployment's back end. Its methods are called like those of [Observer].
+// Events receives the events of each invitation for the deployment's back end. Its methods are called like those of
+// [Observer].
 type Events interface {
-	// Happened is called for each event, with the state of the invitation in s.View. The kinds come in order, each once while the
-	// invitation is on this node. An invitation that is recreated after the loss of a node repeats the events that still apply
-	// (Stage.Recovered).
+	// Happened is called for each event, with the state of the invitation in s.View. The kinds come in order, each once
+	// while the invitation is on this node. An invitation that is recreated after the loss of a node repeats the events
+	// that still apply (Stage.Recovered).
 	//
-	// The last event is EventEnded with final set. An EventEnded without final may precede it: a provisional outcome, which is
-	// reported before any device receives it. Only the outcome "accepted" can follow a final one, and correct it.
+	// The last event is EventEnded with final set. An EventEnded without final may precede it: a provisional outcome,
+	// which is reported before any device receives it. Only the outcome "accepted" can follow a final one, and correct it.
 	Happened(kind invitation.EventKind, s Stage, final bool)
 }

@@ -154,7 +154,8 @@ func TestTimers(t *testing.T) {
 	}
 }
 
-// TestRoaming: the phones of both sides connect to other nodes while it rings. The call goes on, and its deadline stays.
+// TestRoaming: the phones of both sides connect to other nodes while it rings. The call goes on, and its deadline
+// stays.
 func TestRoaming(t *testing.T) {
 	for name, c := range map[string]struct {
 		local  invitation.LocalState
@@ -191,7 +192,8 @@ func TestRoaming(t *testing.T) {
 					t.Error(err)
 				}
 				ends(t, l, r, c.local, c.remote)
-				if took := time.Since(began); c.remote == invitation.RemoteFailure && (took < time.Minute || took > time.Minute+time.Second) {
+				if took := time.Since(began); c.remote == invitation.RemoteFailure &&
+					(took < time.Minute || took > time.Minute+time.Second) {
 					t.Errorf("it expired after %v", took)
 				}
 				s.isOver(t, 1)

@@ -124,7 +124,9 @@ func TestPanicInsideATable(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		host := w.nodes[0].host
 		host.directory.each(func(*directory.Table) { panic("a fault of the test") })
-		message := &facts.Message{To: facts.Address{Node: w.nodes[0].self, Device: facts.Device{User: "bob"}}, Sync: &facts.Sync{}}
+		message := &facts.Message{
+			To: facts.Address{Node: w.nodes[0].self, Device: facts.Device{User: "bob"}}, Sync: &facts.Sync{},
+		}
 		table := host.directory.part("bob")
 		intact := table.table
 		table.table = nil

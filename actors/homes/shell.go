@@ -30,8 +30,9 @@ func (h *Host) step(now invitation.Time, input func(*home.Step)) {
 	s.Now, s.View = now, h.view.Load()
 	input(s)
 	out := s.Out
-	// The order matters. The directory gets a login before the device gets its Welcome, as the device may then query its own
-	// presence. Invitations come last: they send to the device from other goroutines, and must not overtake the Welcome.
+	// The order matters. The directory gets a login before the device gets its Welcome, as the device may then query its
+	// own presence. Invitations come last: they send to the device from other goroutines, and must not overtake the
+	// Welcome.
 	for i := range out {
 		if out[i].ToDevice == nil && out[i].ToInvitation == nil {
 			h.carryOut(&out[i])
@@ -93,7 +94,8 @@ func (h *Host) rejectInvitation(m *home.ToInvitation) {
 	if m.FromDevice != nil && m.FromDevice.Call != nil {
 		call := m.FromDevice.Call
 		h.options.Network.Device(m.Caller.Conn, &invitation.Down{Answer: &invitation.Answer{
-			Request: call.Request, RequestID: call.RequestID, Error: invitation.Unavailable, Refusal: invitation.NodeBusy.Refusal(),
+			Request: call.Request, RequestID: call.RequestID, Error: invitation.Unavailable,
+			Refusal: invitation.NodeBusy.Refusal(),
 		}})
 	}
 	_ = h.homes.TellAlways(m.Caller.Device, &home.ToHome{Device: m.Caller.Device, ID: m.ID, Done: true, Rejected: true})
@@ -119,8 +121,8 @@ func (h *Host) newHome(d facts.Device, msg any) engine.Behavior {
 	return &homeActor{host: h, machine: *home.New(d, &h.config, h.senders)}
 }
 
-// stale reports whether a login was waiting while the process was suspended: the device may have connected to another node
-// meanwhile.
+// stale reports whether a login was waiting while the process was suspended: the device may have connected to another
+// node meanwhile.
 func (h *Host) stale(m *connect) bool { return invitation.Time(h.resumedAt.Load()) > m.at }
 
 // noHome handles messages to a device that has no home here.

@@ -26,11 +26,12 @@ type world struct {
 	config session.Config
 	mu     sync.Mutex // guards nodes while messages are sent
 	nodes  []*node
-	sent   atomic.Int64                              // messages between nodes
-	loss   float64                                   // the share of them that is lost, beside those for a node that is gone; not to be changed while any are sent
-	delay  time.Duration                             // that messages between nodes take
-	seen   *seen                                     // observes all nodes; may be nil
-	lost   atomic.Pointer[func(*facts.Message) bool] // whether a message between nodes is lost; may be nil
+	sent   atomic.Int64 // messages between nodes
+	// the share of them that is lost, beside those for a node that is gone; not to be changed while any are sent
+	loss  float64
+	delay time.Duration                             // that messages between nodes take
+	seen  *seen                                     // observes all nodes; may be nil
+	lost  atomic.Pointer[func(*facts.Message) bool] // whether a message between nodes is lost; may be nil
 }
 
 // loses has the world lose the messages between nodes that the function reports.

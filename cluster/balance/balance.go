@@ -1,5 +1,5 @@
-// Package balance equalizes the numbers of connections of the nodes of a cluster. Behind a load balancer a node can only
-// disconnect a device, which then connects to any node. Each node knows the numbers of the others, and acts alone:
+// Package balance equalizes the numbers of connections of the nodes of a cluster. Behind a load balancer a node can
+// only disconnect a device, which then connects to any node. Each node knows the numbers of the others, and acts alone:
 //
 //	var b balance.Balancer
 //	each second: send away b.Next(now, connections, mean) devices
@@ -39,8 +39,8 @@ type Balancer struct {
 	resumeAt time.Time
 }
 
-// Next returns how many devices to send away in this second. mean is the mean number of connections of all nodes. A node starts
-// when it exceeds the mean by 10 % and by more than chance explains, and stops at a quarter of that.
+// Next returns how many devices to send away in this second. mean is the mean number of connections of all nodes. A
+// node starts when it exceeds the mean by 10 % and by more than chance explains, and stops at a quarter of that.
 func (b *Balancer) Next(now time.Time, connections int, mean float64) int {
 	surplus := float64(connections) - mean
 	begin := max(leastExcess*mean, 2*math.Sqrt(mean))
@@ -59,8 +59,8 @@ func (b *Balancer) Next(now time.Time, connections int, mean float64) int {
 	return n
 }
 
-// Moved records whether a device that was sent away has returned to this node. It returns true if most devices do: then the node
-// pauses, for a minute at first, and for up to an hour if that happens again and again.
+// Moved records whether a device that was sent away has returned to this node. It returns true if most devices do: then
+// the node pauses, for a minute at first, and for up to an hour if that happens again and again.
 func (b *Balancer) Moved(now time.Time, returned bool) (pinned bool) {
 	b.moved++
 	if returned {

@@ -28,13 +28,14 @@ func (r *request) offer() {
 			r.forwardTo(d, &sync)
 		}
 	}
-	// A recreated invitation is older than a cluster that has just started: the callee's devices may reconnect, as the caller's
-	// has.
+	// A recreated invitation is older than a cluster that has just started: the callee's devices may reconnect, as the
+	// caller's has.
 	recreated := sync.WantReply && !sync.Ring
 	offline := !online && (r.now >= r.table.completeAt || r.table.started && !recreated) &&
-		r.owner(r.in.To.Device.User) == r.in.To.Node // otherwise another node is the owner, and homes register here only after this node has noticed the change
-	// Send the invitation the places of the devices if the forwarded message may have been lost, if no device is connected, or if
-	// the user is busy.
+		// otherwise another node is the owner, and homes register here only after this node has noticed the change
+		r.owner(r.in.To.Device.User) == r.in.To.Node
+	// Send the invitation the places of the devices if the forwarded message may have been lost, if no device is
+	// connected, or if the user is busy.
 	if online && sync.WantReply || offline || refused {
 		r.sendSync(r.in.From, &facts.Sync{
 			ID: sync.ID, Side: invitation.Caller, Facts: r.in.Sync.Facts.Reply(places.Recipients),
@@ -43,7 +44,8 @@ func (r *request) offer() {
 	}
 }
 
-// refuseIfBusy refuses an invitation if the user is busy, and reports whether it did. The refusal is recorded for one device.
+// refuseIfBusy refuses an invitation if the user is busy, and reports whether it did. The refusal is recorded for one
+// device.
 func (r *request) refuseIfBusy(f, places *facts.Facts) bool {
 	for i := range r.entry.devices {
 		if d := &r.entry.devices[i]; d.validBusy(r.now, r.members).Refuses(r.now, f) {
@@ -60,7 +62,8 @@ func (r *request) refuseIfBusy(f, places *facts.Facts) bool {
 	if !b.Refuses(r.now, f) {
 		return false
 	}
-	p := facts.Recipient{Name: invitation.Agent, Place: facts.Place{Lost: true, Empty: true}} // stands for a user without devices
+	// stands for a user without devices
+	p := facts.Recipient{Name: invitation.Agent, Place: facts.Place{Lost: true, Empty: true}}
 	if len(places.Recipients) > 0 {
 		// A home of an older node informs only this device of the call, so a connected device is preferred.
 		connected := slices.IndexFunc(places.Recipients, func(d facts.Recipient) bool { return r.members.Reach(d.Place) })
@@ -71,7 +74,8 @@ func (r *request) refuseIfBusy(f, places *facts.Facts) bool {
 	return true
 }
 
-// remember stores the caller. If the user is offline and the limit of waiting callers is reached, it does not, and returns true.
+// remember stores the caller. If the user is offline and the limit of waiting callers is reached, it does not, and
+// returns true.
 func (r *request) remember(online bool) (full bool) {
 	sync, e, config := r.in.Sync, r.entry, &r.table.config
 	if online && e.count > 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// TestAllCallersLearnOfADevice: a home that asks for as long as callers are named that it does not know brings all of them, whether or not
-// the user was connected elsewhere. They are sent its place by and by, the oldest first.
+// TestAllCallersLearnOfADevice: a home that asks for as long as callers are named that it does not know brings all of
+// them, whether or not the user was connected elsewhere. They are sent its place by and by, the oldest first.
 func TestAllCallersLearnOfADevice(t *testing.T) {
 	const callers = 1_000
 	node := facts.NewMember("a", 1)
@@ -22,7 +22,8 @@ func TestAllCallersLearnOfADevice(t *testing.T) {
 		register := func(name invitation.Device, find bool) []*facts.Message {
 			support := facts.Device{User: "support", Name: name}
 			return receive(&facts.Message{
-				From: facts.Address{Node: node, Device: support}, To: facts.Address{Node: node, Device: facts.Device{User: support.User}},
+				From:     facts.Address{Node: node, Device: support},
+				To:       facts.Address{Node: node, Device: facts.Device{User: support.User}},
 				Register: &facts.Register{Place: facts.Place{Number: 1, Node: node}, Round: 1, FindCallers: find},
 			})
 		}
@@ -55,7 +56,8 @@ func TestAllCallersLearnOfADevice(t *testing.T) {
 	}
 }
 
-// BenchmarkRepeatedOffer has the callers of one user, who is offline, repeat their offers: each costs the same, however many wait.
+// BenchmarkRepeatedOffer has the callers of one user, who is offline, repeat their offers: each costs the same, however
+// many wait.
 func BenchmarkRepeatedOffer(b *testing.B) {
 	node := facts.NewMember("a", 1)
 	owner := func(invitation.User) facts.Member { return node }
@@ -69,7 +71,8 @@ func BenchmarkRepeatedOffer(b *testing.B) {
 			now := Time(1)
 			next := func(i int) {
 				now = now.Add(10 * time.Second / time.Duration(callers)) // each repeats its offer after 10 s
-				if out := table.Receive(now, facts.Members{node}, owner, offers[i%callers]); len(out) > 1 || len(out) == 1 && out[0].Sync.CalleeFull {
+				if out := table.Receive(now, facts.Members{node}, owner, offers[i%callers]); len(out) > 1 ||
+					len(out) == 1 && out[0].Sync.CalleeFull {
 					b.Fatalf("offer %d was answered with %d messages, %+v", i, len(out), out[0].Sync)
 				}
 			}

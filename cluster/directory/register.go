@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// register stores where a device is connected, and answers with the current place. It sends a new place to the device's earlier
-// home and to all callers of the user.
+// register stores where a device is connected, and answers with the current place. It sends a new place to the device's
+// earlier home and to all callers of the user.
 func (r *request) register() {
 	in, name := r.in.Register, r.in.From.Device.Name
 	if name == invitation.Agent { // the API has no place here
@@ -25,10 +25,14 @@ func (r *request) register() {
 	d := &r.entry.devices[i]
 	before, newer := d.place, in.Place.Compare(d.place) > 0
 	switch {
-	case !newer && before != in.Place && !in.Place.Lost && in.ConnectedAt > d.connectedAt: // the later connection has the lower number
-		r.sendRegistered(r.in.From, &facts.Registered{Number: in.Place.Number, Place: before, RaisedFrom: d.raisedFrom, Raise: true})
+	case !newer && before != in.Place && !in.Place.Lost && in.ConnectedAt > d.connectedAt:
+		// the later connection has the lower number
+		r.sendRegistered(r.in.From, &facts.Registered{
+			Number: in.Place.Number, Place: before, RaisedFrom: d.raisedFrom, Raise: true,
+		})
 		return
-	case newer && !before.Lost && in.ConnectedAt < d.connectedAt && before.Node != in.Place.Node: // the earlier connection has the higher number
+	case newer && !before.Lost && in.ConnectedAt < d.connectedAt && before.Node != in.Place.Node:
+		// the earlier connection has the higher number
 		r.sendHome(d, facts.Registered{Place: in.Place, RaisedFrom: in.RaisedFrom, Raise: true})
 		return
 	}
@@ -76,16 +80,16 @@ func (r *request) register() {
 		next = r.entry.nextCallers()
 	}
 	r.sendRegistered(r.in.From, &facts.Registered{
-		Number: in.Place.Number, Place: d.place, RaisedFrom: d.raisedFrom, Round: round, LoginAt: d.loginAt, Callers: r.callers(),
-		NoCallers: r.noCallers(),
+		Number: in.Place.Number, Place: d.place, RaisedFrom: d.raisedFrom, Round: round, LoginAt: d.loginAt,
+		Callers: r.callers(), NoCallers: r.noCallers(),
 	})
 	if len(next) > 0 {
 		r.sendCallers(next, r.entry.places())
 	}
 }
 
-// evictDisconnected makes room for a device: at most limit disconnected devices are kept, as all places are sent to every caller.
-// It removes the one with the oldest registration.
+// evictDisconnected makes room for a device: at most limit disconnected devices are kept, as all places are sent to
+// every caller. It removes the one with the oldest registration.
 func (e *entry) evictDisconnected(limit int) {
 	away, first := 0, 0
 	for i := range e.devices {
@@ -109,8 +113,9 @@ func (r *request) sendHome(d *device, m facts.Registered) {
 	r.sendRegistered(facts.Address{Node: d.place.Node, Device: facts.Device{User: r.in.To.Device.User, Name: d.name}}, &m)
 }
 
-// callersAtOnce is how many callers are sent a place at once, the oldest first. The home asks for the others every 300 ms: some
-// 1,000 a second, so that a user with very many callers overloads neither the node nor the device's connection.
+// callersAtOnce is how many callers are sent a place at once, the oldest first. The home asks for the others every 300
+// ms: some 1,000 a second, so that a user with very many callers overloads neither the node nor the device's
+// connection.
 const callersAtOnce = 300
 
 // nextCallers returns the callers that are sent the place next. After the last one it starts again.
@@ -124,7 +129,8 @@ func (e *entry) nextCallers() []*caller {
 	return e.callers[from:e.informed]
 }
 
-// callers returns the invitations that wait for the user, and those that are yet to be sent the place, at most callersAtOnce.
+// callers returns the invitations that wait for the user, and those that are yet to be sent the place, at most
+// callersAtOnce.
 func (r *request) callers() (ids []invitation.ID) {
 	all, informed := r.entry.callers, int(r.entry.informed)
 	for i := range all {
@@ -155,8 +161,8 @@ func (r *request) sendCallers(callers []*caller, recipients []facts.Recipient) {
 	}
 }
 
-// displace enforces the policy for several logins. over reports whether the login of d has ended or must get a higher number,
-// displaces whether d ends the login of another connected device.
+// displace enforces the policy for several logins. over reports whether the login of d has ended or must get a higher
+// number, displaces whether d ends the login of another connected device.
 func (r *request) displace(d *device) (over, displaces bool) {
 	if !r.table.config.Single {
 		return r.tooMany(d), false
@@ -190,8 +196,8 @@ func (r *request) displace(d *device) (over, displaces bool) {
 	return false, displaces
 }
 
-// compareLogin orders logins by measured time; known is false if the times do not suffice. A login is never later than the
-// device's connection.
+// compareLogin orders logins by measured time; known is false if the times do not suffice. A login is never later than
+// the device's connection.
 func (d *device) compareLogin(o *device) (order int, known bool) {
 	switch {
 	case d.loginAt != 0 && o.loginAt != 0:

@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// TestLaterLoginWithoutTimes: of the later login the directory has only the message that its home was removed, which has no times.
-// The earlier login is ended by its number, and is not asked to raise that.
+// TestLaterLoginWithoutTimes: of the later login the directory has only the message that its home was removed, which
+// has no times. The earlier login is ended by its number, and is not asked to raise that.
 func TestLaterLoginWithoutTimes(t *testing.T) {
 	node, now := facts.NewMember("a", 1), Time(time.Hour)
 	table := New(1, Config{Single: true, MaxDevices: 2, MaxCallers: 1, MaxPerCaller: 1})
@@ -19,9 +19,12 @@ func TestLaterLoginWithoutTimes(t *testing.T) {
 			To:   facts.Address{Node: node, Device: facts.Device{User: "bob"}}, Register: &r,
 		})
 	}
-	register("later", facts.Register{Place: facts.Place{Number: facts.LoginNumber(2), Node: node, Lost: true, Empty: true}})
+	register("later", facts.Register{
+		Place: facts.Place{Number: facts.LoginNumber(2), Node: node, Lost: true, Empty: true},
+	})
 	out := register("earlier", facts.Register{
-		Place: facts.Place{Number: facts.LoginNumber(1), Node: node}, Round: 1, ConnectedAt: now, LoginAt: now.Add(-time.Minute),
+		Place: facts.Place{Number: facts.LoginNumber(1), Node: node}, Round: 1, ConnectedAt: now,
+		LoginAt: now.Add(-time.Minute),
 	})
 	if len(out) != 1 {
 		t.Fatalf("%d messages, want 1", len(out))

@@ -87,8 +87,8 @@ func New(now Time, config Config) *Table {
 // ClusterStarted notes that the cluster has just started: users without a connection are offline, not unknown.
 func (t *Table) ClusterStarted() { t.started = true }
 
-// MembersChanged is to be called when homes may have to register here again: after a change of members, and after the process was
-// suspended.
+// MembersChanged is to be called when homes may have to register here again: after a change of members, and after the
+// process was suspended.
 func (t *Table) MembersChanged(now Time) { t.completeAt, t.started = now.Add(registrationTime), false }
 
 // Complete reports whether all connected devices have had enough time to register.
@@ -126,8 +126,8 @@ func (t *Table) Expire(now Time) { t.ExpireInBatches(now, func() {}) }
 // expireBatch is how many users ExpireInBatches checks between two pauses.
 const expireBatch = 256
 
-// ExpireInBatches is [Table.Expire] for a table that others wait for: it calls pause after each batch of users. The table may be
-// used during pause.
+// ExpireInBatches is [Table.Expire] for a table that others wait for: it calls pause after each batch of users. The
+// table may be used during pause.
 func (t *Table) ExpireInBatches(now Time, pause func()) {
 	checked := 0
 	for u, s := range t.users {
@@ -176,9 +176,11 @@ func (s *slot) sweep(now Time) {
 	s.sweepAt = max(next, now.Add(sweepEvery))
 }
 
-// Receive handles a message to the directory and returns the messages to send. The next call reuses their slice. members are the members
-// that the node reaches, and owner returns the one that has a user's part of the directory.
-func (t *Table) Receive(now Time, members facts.Members, owner func(invitation.User) facts.Member, m *facts.Message) []*facts.Message {
+// Receive handles a message to the directory and returns the messages to send. The next call reuses their slice.
+// members are the members that the node reaches, and owner returns the one that has a user's part of the directory.
+func (t *Table) Receive(
+	now Time, members facts.Members, owner func(invitation.User) facts.Member, m *facts.Message,
+) []*facts.Message {
 	stored := t.users[m.To.Device.User]
 	r := request{table: t, now: now, members: members, owner: owner, in: m, slot: stored, out: t.out}
 	if r.entry == nil {

@@ -9,18 +9,24 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// TestOddMessages: a message that lacks what it is about changes nothing and is not answered. How the directory works is tested in
-// internal/verify/homesim.
+// TestOddMessages: a message that lacks what it is about changes nothing and is not answered. How the directory works
+// is tested in internal/verify/homesim.
 func TestOddMessages(t *testing.T) {
 	node := facts.NewMember("a", 1)
-	from, to := facts.Address{Node: node, Device: facts.Device{User: "alice", Name: "a"}}, facts.Address{Node: node, Device: facts.Device{User: "bob"}}
+	from, to := facts.Address{Node: node, Device: facts.Device{User: "alice", Name: "a"}}, facts.Address{
+		Node: node, Device: facts.Device{User: "bob"},
+	}
 	for what, m := range map[string]*facts.Message{
-		"nothing":               {From: from, To: to},
-		"an offer of nothing":   {From: from, To: to, Sync: &facts.Sync{Side: invitation.Callee, Ring: true, WantReply: true}},
+		"nothing": {From: from, To: to},
+		"an offer of nothing": {
+			From: from, To: to, Sync: &facts.Sync{Side: invitation.Callee, Ring: true, WantReply: true},
+		},
 		"a question for nobody": {From: from, To: to, Route: facts.Lookup, Sync: &facts.Sync{Side: invitation.Callee}},
 	} {
 		table := New(1, Config{MaxDevices: 1, MaxCallers: 1, MaxPerCaller: 1})
-		if out := table.Receive(2, facts.Members{node}, func(invitation.User) facts.Member { return node }, m); len(out) != 0 {
+		if out := table.Receive(2, facts.Members{node}, func(invitation.User) facts.Member {
+			return node
+		}, m); len(out) != 0 {
 			t.Errorf("%s was answered with %+v", what, out[0])
 		}
 		if table.Expire(3); len(table.users) != 0 {
@@ -41,7 +47,8 @@ func TestManyDevices(t *testing.T) {
 					table.Receive(Time(i+2), facts.Members{node}, func(invitation.User) facts.Member { return node }, &facts.Message{
 						From: facts.Address{Node: node, Device: from}, To: facts.Address{Node: node, Device: facts.Device{User: "bob"}},
 						Register: &facts.Register{
-							Place: facts.Place{Number: facts.LoginNumber(i + 1), Node: node, Lost: lost, Empty: empty}, Round: 1, ConnectedAt: Time(i + 2),
+							Place: facts.Place{Number: facts.LoginNumber(i + 1), Node: node, Lost: lost, Empty: empty}, Round: 1,
+							ConnectedAt: Time(i + 2),
 						},
 					})
 				}
@@ -74,7 +81,8 @@ func TestExpire(t *testing.T) {
 	}{{4 * time.Minute, 1, 2}, {5 * time.Minute, 1, 1}, {6 * time.Minute, 1, 0}, {25 * time.Minute, 1, 0}} {
 		table.Expire(Time(want.at))
 		if e := table.users["support"]; len(e.devices) != want.devices || len(e.callers) != want.callers {
-			t.Errorf("after %v: %d devices and %d callers, want %d and %d", want.at, len(e.devices), len(e.callers), want.devices, want.callers)
+			t.Errorf("after %v: %d devices and %d callers, want %d and %d", want.at, len(e.devices), len(e.callers),
+				want.devices, want.callers)
 		}
 	}
 	if table.Expire(Time(26 * time.Minute)); len(table.users) != 0 {

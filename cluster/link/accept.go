@@ -156,12 +156,13 @@ func (s *Stream) readHandshake(raw net.Conn) (conn net.Conn, reader *frameReader
 	return conn, reader, in, nil
 }
 
-// logRefusal logs a refusal. Peers that are not members are logged at level Debug: a node that joins, or was away, is not a
-// member at first.
+// logRefusal logs a refusal. Peers that are not members are logged at level Debug: a node that joins, or was away, is
+// not a member at first.
 func (s *Stream) logRefusal(raw net.Conn, hello *peerpb.Hello, refusal peerpb.Refusal) {
 	if refusal == peerpb.Refusal_REFUSAL_STRANGER || refusal == peerpb.Refusal_REFUSAL_NODE {
 		s.counts.refused.Add(1)
-		s.config.Logger.Debug("a peer is refused", slog.String("peer", hello.GetNode()), slog.Any("error", &refusedError{refusal}))
+		s.config.Logger.Debug("a peer is refused", slog.String("peer", hello.GetNode()),
+			slog.Any("error", &refusedError{refusal}))
 		return
 	}
 	s.refuse(refusal.String(), raw.RemoteAddr(), &refusedError{refusal}, slog.String("peer", hello.GetNode()),
@@ -265,7 +266,8 @@ func (a *inboundBatch) deliver() {
 		} else {
 			a.stream.counts.received.Add(1)
 			a.stream.receive(a.from, body, a.ages.age(now))
-			if now-a.ponged > ticks(a.stream.config.Timeout/2/time.Microsecond) { // a ping waits behind all undelivered envelopes
+			// a ping waits behind all undelivered envelopes
+			if now-a.ponged > ticks(a.stream.config.Timeout/2/time.Microsecond) {
 				a.err = a.pong(now)
 			}
 		}

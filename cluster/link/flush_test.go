@@ -84,7 +84,8 @@ func TestStreamFlushLeavesOut(t *testing.T) {
 	a.SetPeers([]cluster.Member{b.member, c.member})
 	eventually(t, "connected", connected(a, 2))
 	sent, once := 0, 0
-	eventually(t, "written once, five times in a row", func() bool { // it does not wait for ever, and that moment may have come
+	// it does not wait for ever, and that moment may have come
+	eventually(t, "written once, five times in a row", func() bool {
 		before := a.Stats().Writes
 		if err := a.SendBatched(b.member, []byte("later")); err != nil {
 			t.Fatal(err)
@@ -101,8 +102,8 @@ func TestStreamFlushLeavesOut(t *testing.T) {
 	eventually(t, "arrived", func() bool { return len(b.received()) == sent && len(c.received()) == sent })
 }
 
-// TestStreamFlushAtOnce: many goroutines send and flush concurrently, more than a socket buffers; the peer disconnects and
-// reconnects.
+// TestStreamFlushAtOnce: many goroutines send and flush concurrently, more than a socket buffers; the peer disconnects
+// and reconnects.
 func TestStreamFlushAtOnce(t *testing.T) {
 	promise := new(scheduler)
 	promise.promise.Store(true)
@@ -131,7 +132,8 @@ func TestStreamFlushAtOnce(t *testing.T) {
 	}
 }
 
-// TestStreamBatchedWhileBusy: flushes for another peer, which postpone the timer, do not keep a batched envelope waiting.
+// TestStreamBatchedWhileBusy: flushes for another peer, which postpone the timer, do not keep a batched envelope
+// waiting.
 func TestStreamBatchedWhileBusy(t *testing.T) {
 	promise := new(scheduler)
 	promise.promise.Store(true)

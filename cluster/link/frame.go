@@ -52,8 +52,8 @@ func newFrameReader(r io.Reader) *frameReader {
 	return &frameReader{r: bufio.NewReaderSize(r, readBuffer)}
 }
 
-// next reads a frame of at most limit bytes; its body is valid until the next call. The error of a longer frame wraps errGarbage,
-// and is returned before the body is read or allocated.
+// next reads a frame of at most limit bytes; its body is valid until the next call. The error of a longer frame wraps
+// errGarbage, and is returned before the body is read or allocated.
 func (f *frameReader) next(limit int) (frameType, []byte, error) {
 	if _, err := f.r.Discard(f.skip); err != nil {
 		return 0, nil, err
@@ -101,8 +101,8 @@ func (f *frameReader) ready() bool {
 // errOtherFrame means that the next frame is neither an envelope nor a stamp.
 var errOtherFrame = errors.New("another type of frame")
 
-// fill reads once into the buffer, and returns the number of bytes. It returns errOtherFrame if the next frame is not one for a
-// batch, and bufio.ErrBufferFull if it is larger than the buffer.
+// fill reads once into the buffer, and returns the number of bytes. It returns errOtherFrame if the next frame is not
+// one for a batch, and bufio.ErrBufferFull if it is larger than the buffer.
 func (f *frameReader) fill() (int, error) {
 	if _, err := f.r.Discard(f.skip); err != nil {
 		return 0, err

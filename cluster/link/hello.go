@@ -32,8 +32,8 @@ func (e *refusedError) Error() string {
 	return fmt.Sprintf("refused for a reason %d that this version does not know", e.refusal)
 }
 
-// provesDeath reports whether an error of a connection is evidence that the peer is dead. A node that refuses this node, for
-// whatever this node is, lives.
+// provesDeath reports whether an error of a connection is evidence that the peer is dead. A node that refuses this
+// node, for whatever this node is, lives.
 func provesDeath(err error) bool {
 	var refused *refusedError
 	return !errors.As(err, &refused) || refused.refusal == peerpb.Refusal_REFUSAL_NODE

@@ -9,14 +9,14 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
-// A node that works in batches handles envelopes only when a batch begins. Waking up earlier to read them would be wasted. So during
-// a hold the readers of connections are parked, and the goroutine that runs the batch reads for them.
+// A node that works in batches handles envelopes only when a batch begins. Waking up earlier to read them would be
+// wasted. So during a hold the readers of connections are parked, and the goroutine that runs the batch reads for them.
 
 // maxBatchBytes is how much a Release reads from one connection. The connection's reader takes the rest.
 const maxBatchBytes = 4 * readBuffer
 
-// maxParked is how long a reader stays parked without input. Then it reads for itself, and so notices a silent peer, or a hold
-// that is not released.
+// maxParked is how long a reader stays parked without input. Then it reads for itself, and so notices a silent peer, or
+// a hold that is not released.
 func (s *Stream) maxParked() time.Duration { return s.config.Ping / 4 }
 
 // holds are the calls of Hold without a Release, and the readers that are parked for them.
@@ -34,8 +34,8 @@ type parkedReader struct {
 	timer  *time.Timer   // runs for maxParked
 }
 
-// Hold lets incoming envelopes wait for [Stream.Release], for a quarter of StreamConfig.Ping at most. There may be several
-// holds at a time.
+// Hold lets incoming envelopes wait for [Stream.Release], for a quarter of StreamConfig.Ping at most. There may be
+// several holds at a time.
 func (s *Stream) Hold() {
 	s.holds.mu.Lock()
 	defer s.holds.mu.Unlock()

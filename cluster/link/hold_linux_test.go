@@ -13,8 +13,11 @@ import (
 // neverPing keeps the readers of a stream parked unless a Release resumes them.
 const neverPing = time.Hour
 
-// heldPair returns two connected ends with their intervals of pings, and the scheduler of the second one, which has a hold.
-func heldPair(t *testing.T, files func(name string) *link.TLS, pingA, pingB time.Duration) (a, b *end, reader *scheduler) {
+// heldPair returns two connected ends with their intervals of pings, and the scheduler of the second one, which has a
+// hold.
+func heldPair(
+	t *testing.T, files func(name string) *link.TLS, pingA, pingB time.Duration,
+) (a, b *end, reader *scheduler) {
 	t.Helper()
 	reader = new(scheduler)
 	a = open(t, "a", 1, func(c *link.StreamConfig) { c.TLS, c.Ping, c.Timeout = files("a"), pingA, 2*neverPing })
@@ -35,8 +38,8 @@ func (e *end) nextBatch() {
 	e.Release()
 }
 
-// TestStreamHold: during a hold, Release delivers envelopes itself. All arrive in order, also between pings, if they are larger than
-// the read buffer, and when holds end and begin.
+// TestStreamHold: during a hold, Release delivers envelopes itself. All arrive in order, also between pings, if they
+// are larger than the read buffer, and when holds end and begin.
 func TestStreamHold(t *testing.T) {
 	for name, files := range map[string]func(string) *link.TLS{"plain": noTLS, "TLS": newAuthority(t).node} {
 		t.Run(name, func(t *testing.T) {

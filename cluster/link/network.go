@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/cluster"
 )
 
-// Receive handles an envelope of a peer, and must not keep it. age is how long the envelope was delayed, as far as that can be
-// measured; 0: not longer than usual. It must not block.
+// Receive handles an envelope of a peer, and must not keep it. age is how long the envelope was delayed, as far as that
+// can be measured; 0: not longer than usual. It must not block.
 type Receive func(from string, envelope []byte, age time.Duration)
 
 // DefaultQueue is how many envelopes may be in flight from one node of a [Network] to another.
@@ -18,8 +18,8 @@ const DefaultQueue = 4_096
 
 // NetworkOptions configure a [Network]. The zero value is a perfect network.
 type NetworkOptions struct {
-	// Queue is how many envelopes may be in flight from one node to another; over it, Send returns cluster.ErrBusy. The default
-	// value is 4,096.
+	// Queue is how many envelopes may be in flight from one node to another; over it, Send returns cluster.ErrBusy. The
+	// default value is 4,096.
 	Queue int
 	// Fault, if set, returns the fate of each envelope. The sender calls it, one call at a time.
 	Fault func(from, to string, envelope []byte) Fate
@@ -32,9 +32,10 @@ type Fate struct {
 	Delay time.Duration // over 0: later envelopes may overtake it
 }
 
-// Network is a network in memory, for several nodes in one process and for tests with faults. Envelopes are encoded, as between
-// processes, and have an age. Without a Fault with delays, envelopes between two nodes arrive in order. Each node has one
-// goroutine, until its link is closed. Safe for concurrent use, and usable in a testing/synctest bubble if it was created there.
+// Network is a network in memory, for several nodes in one process and for tests with faults. Envelopes are encoded, as
+// between processes, and have an age. Without a Fault with delays, envelopes between two nodes arrive in order. Each
+// node has one goroutine, until its link is closed. Safe for concurrent use, and usable in a testing/synctest bubble if
+// it was created there.
 type Network struct {
 	options NetworkOptions
 	fault   sync.Mutex // held while Fault decides
@@ -52,8 +53,8 @@ func NewNetwork(options NetworkOptions) *Network {
 	return &Network{options: options, nodes: map[string]*Memory{}, cuts: map[[2]string]bool{}}
 }
 
-// Join adds a node and returns its link. The node cannot be reached before the link is started. It returns an error if a node has
-// this name already.
+// Join adds a node and returns its link. The node cannot be reached before the link is started. It returns an error if
+// a node has this name already.
 func (n *Network) Join(name string) (*Memory, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -65,8 +66,8 @@ func (n *Network) Join(name string) (*Memory, error) {
 	return m, nil
 }
 
-// Cut drops all that one node sends to another from now on. It cuts one direction; a full cut takes two calls. Senders get no
-// error, as with an unplugged cable.
+// Cut drops all that one node sends to another from now on. It cuts one direction; a full cut takes two calls. Senders
+// get no error, as with an unplugged cable.
 func (n *Network) Cut(from, to string) { n.setCut(from, to, true) }
 
 // Mend ends a cut.
@@ -217,8 +218,8 @@ func (m *Memory) run(receive Receive, done chan struct{}) {
 	}
 }
 
-// Close removes the node from the network, as a crash would: envelopes in flight to it are lost. It returns after the last call
-// of Receive, which therefore must not call it.
+// Close removes the node from the network, as a crash would: envelopes in flight to it are lost. It returns after the
+// last call of Receive, which therefore must not call it.
 func (m *Memory) Close() {
 	m.network.mu.Lock()
 	if m.network.nodes[m.name] == m {

@@ -86,9 +86,9 @@ func (p *peer) send(envelope []byte, later bool) error {
 	return nil
 }
 
-// tooSlowLocked reports whether the peer reads more slowly than this node sends. Messages that arrive much too late were repeated
-// by then, which would keep the peer overloaded. The time to connect does not count, and neither does one round trip,
-// because a full TCP window opens no sooner than that.
+// tooSlowLocked reports whether the peer reads more slowly than this node sends. Messages that arrive much too late
+// were repeated by then, which would keep the peer overloaded. The time to connect does not count, and neither does one
+// round trip, because a full TCP window opens no sooner than that.
 func (p *peer) tooSlowLocked() bool {
 	return p.up && p.waiting.bytes > 0 && p.stream.now().sub(p.since) > maxQueueTime+p.roundTrip
 }
@@ -217,8 +217,8 @@ func (p *peer) handshake(conn net.Conn) (net.Conn, *frameReader, error) {
 // errNoPong is the error of a connection on which nothing was received within the timeout.
 var errNoPong = errors.New("no pong within the timeout")
 
-// serve writes the queue until the connection breaks or the member leaves the view. A write may take as long as pongs arrive: the
-// peer is busy then.
+// serve writes the queue until the connection breaks or the member leaves the view. A write may take as long as pongs
+// arrive: the peer is busy then.
 func (p *peer) serve(conn net.Conn, reader *frameReader) error {
 	ended := make(chan error, 1)
 	p.stream.running.Go(func() {

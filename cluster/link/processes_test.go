@@ -36,7 +36,9 @@ func certificates(dir string) *link.TLS {
 	if dir == "plain" {
 		return nil
 	}
-	return &link.TLS{Cert: filepath.Join(dir, "n.pem"), Key: filepath.Join(dir, "n-key.pem"), CA: filepath.Join(dir, "ca.pem")}
+	return &link.TLS{
+		Cert: filepath.Join(dir, "n.pem"), Key: filepath.Join(dir, "n-key.pem"), CA: filepath.Join(dir, "ca.pem"),
+	}
 }
 
 // receiver prints its address, receives as many envelopes as its input requests, and prints the CPU time for them.
@@ -65,8 +67,8 @@ func receiver(dir string) error {
 	return nil
 }
 
-// BenchmarkProcesses sends envelopes of 200 bytes to another process, as fast as possible or 20,000 a second, and reports the CPU
-// time of both sides for each.
+// BenchmarkProcesses sends envelopes of 200 bytes to another process, as fast as possible or 20,000 a second, and
+// reports the CPU time of both sides for each.
 func BenchmarkProcesses(b *testing.B) {
 	dir := benchCertificates(b)
 	for _, c := range []struct {

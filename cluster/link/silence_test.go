@@ -193,7 +193,8 @@ func TestOverload(t *testing.T) {
 	})
 }
 
-// TestSentTooMuch: a node that is sent three times what it can do gets what is new, and nothing is late soon after that ends.
+// TestSentTooMuch: a node that is sent three times what it can do gets what is new, and nothing is late soon after that
+// ends.
 func TestSentTooMuch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()
@@ -244,7 +245,8 @@ func TestStuckWriter(t *testing.T) {
 		p := newPipes()
 		evidence := make(chan error, 10)
 		a, err := Listen(StreamConfig{
-			Node: "a", Boot: 1, listener: newPipes(), dial: p.dial, Evidence: func(_ string, _ uint64, err error) { evidence <- err },
+			Node: "a", Boot: 1, listener: newPipes(), dial: p.dial,
+			Evidence: func(_ string, _ uint64, err error) { evidence <- err },
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -303,7 +305,9 @@ func TestUnknownFrames(t *testing.T) {
 		}
 		defer b.Close()
 		var got []string
-		if err := b.Start(func(from string, e []byte, _ time.Duration) { got = append(got, from+":"+string(e)) }); err != nil {
+		if err := b.Start(func(from string, e []byte, _ time.Duration) {
+			got = append(got, from+":"+string(e))
+		}); err != nil {
 			t.Fatal(err)
 		}
 		conn, err := p.dial(t.Context(), "")
@@ -319,7 +323,8 @@ func TestUnknownFrames(t *testing.T) {
 		if _, err := conn.Write(hello); err != nil {
 			t.Fatal(err)
 		}
-		if answer, err := readAnswer(newFrameReader(conn)); err != nil || answer.GetMaxEnvelope() != cluster.DefaultMaxEnvelope {
+		if answer, err := readAnswer(newFrameReader(conn)); err != nil ||
+			answer.GetMaxEnvelope() != cluster.DefaultMaxEnvelope {
 			t.Fatalf("answered %v, %v", answer, err)
 		}
 		frames := append(appendHeader(nil, 99, 3), "new"...)
@@ -336,7 +341,9 @@ func TestUnknownFrames(t *testing.T) {
 
 func FuzzFrames(f *testing.F) {
 	f.Add([]byte("ringpeer\x01\x00\x00\x02\xff\xff"))
-	hello, err := (&Stream{clockStart: time.Now(), config: StreamConfig{Cluster: "c", Node: "a", Boot: 1}}).hello(cluster.Member{Name: "b"})
+	hello, err := (&Stream{clockStart: time.Now(), config: StreamConfig{Cluster: "c", Node: "a", Boot: 1}}).hello(
+		cluster.Member{Name: "b"},
+	)
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -28,18 +28,20 @@ type StreamConfig struct {
 	TLS *TLS
 	// Admit reports whether a node is a member; others are refused. It must not block. The default admits all.
 	Admit func(node string, boot uint64) bool
-	// Evidence is called when a connection to or from a peer was refused or broke, unless this node closed it. It must not block.
-	// The default does nothing.
+	// Evidence is called when a connection to or from a peer was refused or broke, unless this node closed it. It must not
+	// block. The default does nothing.
 	Evidence func(node string, boot uint64, cause error)
 	// Queue is how many bytes may wait for a peer. Over it, and when the oldest have waited for a second plus
 	// the round trip, Send returns cluster.ErrBusy. The default value is 4 MiB.
 	Queue int
-	// MaxEnvelope is the largest envelope that is accepted from a peer, in bytes, at most 8 MiB. The default value is 256 KiB.
+	// MaxEnvelope is the largest envelope that is accepted from a peer, in bytes, at most 8 MiB. The default value is 256
+	// KiB.
 	MaxEnvelope int
 	// MaxPeers is how many peers may be connected to this node. The default value is 1,024.
 	MaxPeers int
-	// Ping is the interval of pings, and Timeout how long a peer may send nothing before its connection is closed. The default
-	// values are 1 s and 5 s. The gossip detects suspended processes sooner, and a busy process should not count as dead.
+	// Ping is the interval of pings, and Timeout how long a peer may send nothing before its connection is closed. The
+	// default values are 1 s and 5 s. The gossip detects suspended processes sooner, and a busy process should not count
+	// as dead.
 	Ping, Timeout time.Duration
 	// Scheduler runs the actors. The default is none: the link's own goroutines pass on each envelope, and write.
 	Scheduler Scheduler
@@ -50,8 +52,8 @@ type StreamConfig struct {
 	dial     func(ctx context.Context, addr string) (net.Conn, error) // tests: instead of TCP
 }
 
-// Scheduler runs the actors on the goroutines that read envelopes, and writes on those that run actors. That saves waking
-// another goroutine, which at low load costs more than the work.
+// Scheduler runs the actors on the goroutines that read envelopes, and writes on those that run actors. That saves
+// waking another goroutine, which at low load costs more than the work.
 type Scheduler interface {
 	// DeliverAndRun calls deliver, which passes on envelopes that came together, and then may run actors for a while.
 	DeliverAndRun(deliver func())
@@ -64,20 +66,24 @@ const (
 	defaultMaxPeers = 1_024
 	largestEnvelope = 8 << 20
 	batchDelay      = 20 * time.Millisecond // the longest delay of SendBatched
-	maxQueueTime    = time.Second           // the longest time that envelopes may wait for a slow peer before Send returns ErrBusy
-	kernelBuffer    = 256 << 10             // the size of the kernel buffers of a connection on each side, which do not count as waiting
-	maxHandshakes   = 64                    // the limit of connections that have not sent their hello
-	firstBackoff    = 50 * time.Millisecond
-	lastBackoff     = time.Second
-	dialTimeout     = 2 * time.Second // for TCP's handshake, plus the measured round trip; TLS and the hello have StreamConfig.Timeout
-	maxRoundTrip    = time.Second     // the longest round trip that timeouts follow
+	// the longest time that envelopes may wait for a slow peer before Send returns ErrBusy
+	maxQueueTime = time.Second
+	// the size of the kernel buffers of a connection on each side, which do not count as waiting
+	kernelBuffer  = 256 << 10
+	maxHandshakes = 64 // the limit of connections that have not sent their hello
+	firstBackoff  = 50 * time.Millisecond
+	lastBackoff   = time.Second
+	// for TCP's handshake, plus the measured round trip; TLS and the hello have StreamConfig.Timeout
+	dialTimeout  = 2 * time.Second
+	maxRoundTrip = time.Second // the longest round trip that timeouts follow
 )
 
 func (c StreamConfig) withDefaults() (StreamConfig, error) {
 	if c.Node == "" || len(c.Node) > cluster.MaxName || c.Boot == 0 {
 		return c, fmt.Errorf("link: a node has a name of 1 to %d bytes and a boot number", cluster.MaxName)
 	}
-	if c.MaxEnvelope > largestEnvelope || c.MaxEnvelope < 0 || c.Queue < 0 || c.MaxPeers < 0 || c.Ping < 0 || c.Timeout < 0 {
+	if c.MaxEnvelope > largestEnvelope || c.MaxEnvelope < 0 || c.Queue < 0 || c.MaxPeers < 0 || c.Ping < 0 ||
+		c.Timeout < 0 {
 		return c, errors.New("link: a bound is below 0, or the largest envelope over 8 MiB")
 	}
 	setDefault(&c.Listen, "127.0.0.1:7947")
@@ -144,8 +150,8 @@ type Stream struct {
 	offsets    map[string]*clockOffset // by name
 }
 
-// Listen opens the port. Nothing is received before Start; envelopes can be sent at once. The error names the invalid setting, or
-// the address that cannot be opened.
+// Listen opens the port. Nothing is received before Start; envelopes can be sent at once. The error names the invalid
+// setting, or the address that cannot be opened.
 func Listen(config StreamConfig) (*Stream, error) {
 	config, err := config.withDefaults()
 	if err != nil {
@@ -158,7 +164,8 @@ func Listen(config StreamConfig) (*Stream, error) {
 	}
 	s := &Stream{
 		config: config, once: logsample.New(config.Logger), listener: config.listener,
-		inbound: map[string]*inbound{}, conns: map[net.Conn]bool{}, offsets: map[string]*clockOffset{}, clockStart: time.Now(),
+		inbound: map[string]*inbound{}, conns: map[net.Conn]bool{}, offsets: map[string]*clockOffset{},
+		clockStart: time.Now(),
 	}
 	if s.listener == nil {
 		if s.listener, err = net.Listen("tcp", config.Listen); err != nil {
@@ -282,7 +289,8 @@ func (s *Stream) willFlush() bool {
 	return s.config.Scheduler.WillFlush()
 }
 
-// Close closes all connections and drops the queues. It returns after the last call of Receive, which therefore must not call it.
+// Close closes all connections and drops the queues. It returns after the last call of Receive, which therefore must
+// not call it.
 func (s *Stream) Close() {
 	s.mu.Lock()
 	s.cancel()

@@ -33,7 +33,8 @@ func TestStreamCarries(t *testing.T) {
 		t.Errorf("received %q", got)
 	}
 	eventually(t, "counted", func() bool { return a.Stats().Sent == 5_000 })
-	if s := a.Stats(); s.Writes > s.Sent || s.Peers != 1 || s.Connected != 1 || s.Inbound != 1 || s.Received != 2 || s.Dropped+s.Busy+s.Broken != 0 {
+	if s := a.Stats(); s.Writes > s.Sent || s.Peers != 1 || s.Connected != 1 || s.Inbound != 1 || s.Received != 2 ||
+		s.Dropped+s.Busy+s.Broken != 0 {
 		t.Errorf("counted %+v", s)
 	}
 }
@@ -65,7 +66,9 @@ func TestStreamSizes(t *testing.T) {
 func TestStreamIsBounded(t *testing.T) {
 	hold := make(chan struct{})
 	a := open(t, "a", 1, func(c *link.StreamConfig) { c.Queue = 64 << 10; c.Timeout = time.Minute })
-	b, err := link.Listen(link.StreamConfig{Cluster: "test", Node: "b", Boot: 2, Listen: "127.0.0.1:0", Timeout: time.Minute})
+	b, err := link.Listen(link.StreamConfig{
+		Cluster: "test", Node: "b", Boot: 2, Listen: "127.0.0.1:0", Timeout: time.Minute,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,10 +141,14 @@ func TestStreamRefuses(t *testing.T) {
 		"stranger":        {change: func(c *link.StreamConfig) { c.Node = "stranger" }},
 		"another boot":    {peer: func(m *cluster.Member) { m.Boot = 77 }, dead: true},
 		"another name":    {peer: func(m *cluster.Member) { m.Name = "c" }, dead: true},
-		"its own name":    {change: func(c *link.StreamConfig) { c.Node = "b" }, peer: func(m *cluster.Member) { m.Name = "x" }},
+		"its own name": {change: func(c *link.StreamConfig) {
+			c.Node = "b"
+		}, peer: func(m *cluster.Member) { m.Name = "x" }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := open(t, "b", 2, func(c *link.StreamConfig) { c.Admit = func(node string, _ uint64) bool { return node != "stranger" } })
+			b := open(t, "b", 2, func(c *link.StreamConfig) {
+				c.Admit = func(node string, _ uint64) bool { return node != "stranger" }
+			})
 			a := open(t, "a", 1, c.change)
 			member := b.member
 			if c.peer != nil {
@@ -177,7 +184,8 @@ func TestStreamGarbage(t *testing.T) {
 	eventually(t, "connected", connected(a, 1))
 	for _, garbage := range []string{
 		"", "x", "GET / HTTP/1.1\r\nHost: x\r\n\r\n", "\x16\x03\x01\x02\x00\x01", strings.Repeat("\xff", 100_000),
-		"ringpeer", "ringpeer\xff\xff\xff\xff", "ringpeer\x01\xff\xff\xff", "ringpeer\x01\x00\x00\x02\xff\xff", "ringpeer\x03\x00\x00\x01x",
+		"ringpeer", "ringpeer\xff\xff\xff\xff", "ringpeer\x01\xff\xff\xff", "ringpeer\x01\x00\x00\x02\xff\xff",
+		"ringpeer\x03\x00\x00\x01x",
 		"ringpeer\x01\x00\x00\x00", "ringpeer\x01\x00\x00\x10x",
 	} {
 		refused := b.Stats().Refused

@@ -12,8 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
-// TLS configures mutual TLS: each node has a certificate for the same name from a common authority. The files are read again when
-// they have changed, so certificates can be renewed while the node runs; open connections are not affected.
+// TLS configures mutual TLS: each node has a certificate for the same name from a common authority. The files are read
+// again when they have changed, so certificates can be renewed while the node runs; open connections are not affected.
 type TLS struct {
 	// Cert and Key are this node's certificate, with the chain to the authority, and its key. PEM files. The
 	// certificate must be good for both client and server.

@@ -96,8 +96,8 @@ func withTLS(c *link.TLS) func(*link.StreamConfig) {
 	return func(s *link.StreamConfig) { s.TLS = c }
 }
 
-// TestTLS: nodes with certificates of one authority connect. Without a certificate, with one of another authority, or with one
-// that is not for a node, they are refused, in both directions.
+// TestTLS: nodes with certificates of one authority connect. Without a certificate, with one of another authority, or
+// with one that is not for a node, they are refused, in both directions.
 func TestTLS(t *testing.T) {
 	ours, theirs := newAuthority(t), newAuthority(t)
 	a, b := open(t, "a", 1, withTLS(ours.node("a"))), open(t, "b", 2, withTLS(ours.node("b")))
@@ -105,7 +105,8 @@ func TestTLS(t *testing.T) {
 	sendAll(t, a, b.member, "hello")
 	sendAll(t, b, a.member, strings.Repeat("x", 200_000))
 	eventually(t, "arrived", func() bool { return len(b.received()) == 1 && len(a.received()) == 1 })
-	if got := a.received()[0]; got != "b:"+strings.Repeat("x", 200_000) || !slices.Equal(b.received(), []string{"a:hello"}) {
+	if got := a.received()[0]; got != "b:"+strings.Repeat("x", 200_000) ||
+		!slices.Equal(b.received(), []string{"a:hello"}) {
 		t.Error("what has arrived is not what was sent")
 	}
 	for name, config := range map[string]*link.TLS{
@@ -129,7 +130,9 @@ func TestTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	conn, err := tls.Dial("tcp", b.member.Peer, &tls.Config{Certificates: []tls.Certificate{pair}, InsecureSkipVerify: true})
+	conn, err := tls.Dial("tcp", b.member.Peer, &tls.Config{
+		Certificates: []tls.Certificate{pair}, InsecureSkipVerify: true,
+	})
 	if err == nil { // with TLS 1.3 the client is done before the server has looked at its certificate
 		defer conn.Close()
 		_, _ = conn.Write([]byte("ringpeer"))

@@ -7,12 +7,12 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
-// The queue of a peer is written in batches, by one writer at a time: either by flush, which goroutines that run actors call and
-// which does not block, or by the peer's own goroutine, which may block. If flush cannot write all of a batch, it leaves the rest
-// to that goroutine.
+// The queue of a peer is written in batches, by one writer at a time: either by flush, which goroutines that run actors
+// call and which does not block, or by the peer's own goroutine, which may block. If flush cannot write all of a batch,
+// it leaves the rest to that goroutine.
 
-// flush writes the queue, as far as possible without blocking. It skips a queue with batched envelopes only, unless all is set.
-// It returns false if the connection does not support this.
+// flush writes the queue, as far as possible without blocking. It skips a queue with batched envelopes only, unless all
+// is set. It returns false if the connection does not support this.
 func (p *peer) flush(all bool) bool {
 	p.mu.Lock()
 	try := p.nonBlocking

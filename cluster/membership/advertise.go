@@ -13,8 +13,8 @@ import (
 // machine has the inputs of the choice of an address.
 type machine struct {
 	addresses []ownAddress
-	// source returns this machine's source address for packets to another one, the zero value if there is no route. It sends
-	// nothing.
+	// source returns this machine's source address for packets to another one, the zero value if there is no route. It
+	// sends nothing.
 	source func(to netip.Addr) netip.Addr
 }
 
@@ -28,7 +28,8 @@ type ownAddress struct {
 var virtualInterface = regexp.MustCompile(
 	`^(docker|veth|virbr|cni|podman|lxcbr|lxdbr|incusbr|flannel|cali|cilium|kube-|vmnet|vboxnet)|^br-[0-9a-f]{12}$`)
 
-// documentationAddresses are addresses for documentation, which no machine has. The routes to them are the default routes.
+// documentationAddresses are addresses for documentation, which no machine has. The routes to them are the default
+// routes.
 var documentationAddresses = []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("2001:db8::1")}
 
 // thisMachine reads the addresses of this machine.
@@ -65,9 +66,9 @@ func sourceTo(to netip.Addr) netip.Addr {
 	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()
 }
 
-// advertise returns the IP at which others reach a node that listens on every interface: one that a seed names, or the source
-// address to a seed; else a private one, that of the default route first; else that of the default route. wildcard is the address
-// that the node listens on, 0.0.0.0 or ::; its family is preferred.
+// advertise returns the IP at which others reach a node that listens on every interface: one that a seed names, or the
+// source address to a seed; else a private one, that of the default route first; else that of the default route.
+// wildcard is the address that the node listens on, 0.0.0.0 or ::; its family is preferred.
 func (m machine) advertise(wildcard netip.Addr, seeds []netip.Addr) (netip.Addr, bool) {
 	usable := func(ip netip.Addr) bool { return ip.IsGlobalUnicast() && m.has(ip) }
 	for _, seed := range seeds {
@@ -120,7 +121,8 @@ func rank(wildcard, ip netip.Addr) int {
 }
 
 // errNoAddress is the error of a node that listens on every interface of a machine without a usable address.
-var errNoAddress = errors.New("membership: this machine has no address that others could reach: set the advertised address " +
+var errNoAddress = errors.New("membership: this machine has no address that others could reach: set the " +
+	"advertised address " +
 	"(gossip-advertise), or listen on one address")
 
 // findAdvertised returns the IP to advertise for a node that listens on every interface, otherwise "".

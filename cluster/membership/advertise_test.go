@@ -19,21 +19,38 @@ func TestAdvertise(t *testing.T) {
 		seeds     []string
 		want      string // "": none
 	}{
-		"a public address and Docker":        {addresses: public, out4: public, want: public},
-		"the same, joining others":           {addresses: public, out4: public, seeds: []string{"203.0.113.9"}, want: public},
-		"a private address and Docker":       {addresses: private, out4: private, want: private},
-		"private beside public":              {addresses: public + " " + private, out4: public, want: private},
-		"the seeds are reached by public":    {addresses: public + " " + private, out4: public, seeds: []string{"198.51.100.1"}, want: public},
-		"two private, one leads to a seed":   {addresses: private + " " + other, out4: private, ways: map[string]string{"192.168.7.9": other}, seeds: []string{"192.168.7.9"}, want: other},
-		"a seed is this machine":             {addresses: private + " " + other, out4: private, seeds: []string{"10.0.0.9", other}, want: other},
-		"a seed on loopback says nothing":    {addresses: private, out4: private, ways: map[string]string{"127.0.0.1": "127.0.0.1"}, seeds: []string{"127.0.0.1"}, want: private},
-		"every interface of IPv6":            {addresses: private + " " + public6, out4: private, out6: public6, wildcard: "::", want: public6},
-		"the same without IPv6":              {addresses: private + " " + link6, out4: private, wildcard: "::", want: private},
+		"a public address and Docker":  {addresses: public, out4: public, want: public},
+		"the same, joining others":     {addresses: public, out4: public, seeds: []string{"203.0.113.9"}, want: public},
+		"a private address and Docker": {addresses: private, out4: private, want: private},
+		"private beside public":        {addresses: public + " " + private, out4: public, want: private},
+		"the seeds are reached by public": {
+			addresses: public + " " + private, out4: public, seeds: []string{"198.51.100.1"}, want: public,
+		},
+		"two private, one leads to a seed": {
+			addresses: private + " " + other, out4: private, ways: map[string]string{"192.168.7.9": other},
+			seeds: []string{"192.168.7.9"}, want: other,
+		},
+		"a seed is this machine": {
+			addresses: private + " " + other, out4: private, seeds: []string{"10.0.0.9", other}, want: other,
+		},
+		"a seed on loopback says nothing": {
+			addresses: private, out4: private, ways: map[string]string{"127.0.0.1": "127.0.0.1"}, seeds: []string{"127.0.0.1"},
+			want: private,
+		},
+		"every interface of IPv6": {
+			addresses: private + " " + public6, out4: private, out6: public6, wildcard: "::", want: public6,
+		},
+		"the same without IPv6": {
+			addresses: private + " " + link6, out4: private, wildcard: "::", want: private,
+		},
 		"every interface of IPv4, IPv6 only": {addresses: private6, out6: private6, want: private6},
-		"the same, joining by IPv4":          {addresses: private + " " + public6, out4: private, out6: public6, wildcard: "::", seeds: []string{"10.0.0.9"}, want: private},
-		"no default route":                   {addresses: other, want: other},
-		"Docker alone":                       {want: docker},
-		"loopback alone":                     {addresses: "-"},
+		"the same, joining by IPv4": {
+			addresses: private + " " + public6, out4: private, out6: public6, wildcard: "::", seeds: []string{"10.0.0.9"},
+			want: private,
+		},
+		"no default route": {addresses: other, want: other},
+		"Docker alone":     {want: docker},
+		"loopback alone":   {addresses: "-"},
 	} {
 		m := machine{addresses: []ownAddress{{ip: netip.MustParseAddr("127.0.0.1")}, {ip: netip.MustParseAddr("::1")}}}
 		if tt.addresses == "-" {
@@ -73,7 +90,8 @@ func TestAdvertise(t *testing.T) {
 func TestVirtualInterfaces(t *testing.T) {
 	for name, want := range map[string]bool{
 		"docker0": true, "br-0123456789ab": true, "virbr0": true, "vethab12": true, "cni0": true,
-		"eth0": false, "enp3s0": false, "br-ex": false, "br0": false, "vmbr0": false, "bond0": false, "wg0": false, "tailscale0": false,
+		"eth0": false, "enp3s0": false, "br-ex": false, "br0": false, "vmbr0": false, "bond0": false, "wg0": false,
+		"tailscale0": false,
 	} {
 		if got := virtualInterface.MatchString(name); got != want {
 			t.Errorf("%s: %v", name, got)

@@ -7,9 +7,10 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Gossip repeats news for less than a second, so a short outage makes a node miss it. Until the next Timing.Sync that node would
-// disagree with the others about who owns a shard, and calls would not find some of its users. So each answer to a probe has a
-// checksum of the sender's member list, and a node whose own checksum differs compares lists with the sender at once.
+// Gossip repeats news for less than a second, so a short outage makes a node miss it. Until the next Timing.Sync that
+// node would disagree with the others about who owns a shard, and calls would not find some of its users. So each
+// answer to a probe has a checksum of the sender's member list, and a node whose own checksum differs compares lists
+// with the sender at once.
 
 // catchUpInterval is the shortest time between two of these comparisons.
 const catchUpInterval = time.Second

@@ -9,13 +9,14 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 )
 
-// TestMissedNews: a node loses all packets with the news of a drain, and later those of a join. Each time it learns the news from its
-// next probes. Nodes that have the same members compare no lists.
+// TestMissedNews: a node loses all packets with the news of a drain, and later those of a join. Each time it learns the
+// news from its next probes. Nodes that have the same members compare no lists.
 func TestMissedNews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		start := func(name string, i int) *member {
-			return w.start(name, i, func(c *membership.Config) { c.Timing.Sync = 100 * 365 * 24 * time.Hour }) // no periodic comparison
+			// no periodic comparison
+			return w.start(name, i, func(c *membership.Config) { c.Timing.Sync = 100 * 365 * 24 * time.Hour })
 		}
 		drained, other, late := start("drained", 0), start("other", 1), start("late", 2)
 		w.await("joined", 10*time.Second, see([]*member{drained, other, late}, "drained", "other", "late"))

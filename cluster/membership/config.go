@@ -38,9 +38,10 @@ type Timing struct {
 	Gossip time.Duration
 	// Sync is how often the complete list is compared with that of another member. The default value is 15 s.
 	Sync time.Duration
-	// Rejoin is how often a node with others tries to join its seeds and lost members. The default value is 10 s. After the
-	// loss of a member the interval is a twentieth of the time since the loss, between Rejoin/10 and Rejoin. A node that is alone
-	// starts with 200 ms and doubles that up to the current interval, or up to Rejoin/10 while it is joining.
+	// Rejoin is how often a node with others tries to join its seeds and lost members. The default value is 10 s. After
+	// the loss of a member the interval is a twentieth of the time since the loss, between Rejoin/10 and Rejoin. A node
+	// that is alone starts with 200 ms and doubles that up to the current interval, or up to Rejoin/10 while it is
+	// joining.
 	Rejoin time.Duration
 }
 
@@ -58,8 +59,8 @@ type Config struct {
 	// Cluster is the name of the cluster; nodes of another one are refused. The default value is
 	// "ringfleet".
 	Cluster string
-	// Namespace is the namespace of the cluster, for example in Kubernetes. Nodes of different namespaces refuse each other:
-	// clusters of the same name may reuse addresses of each other. The default is none, which matches all.
+	// Namespace is the namespace of the cluster, for example in Kubernetes. Nodes of different namespaces refuse each
+	// other: clusters of the same name may reuse addresses of each other. The default is none, which matches all.
 	Namespace string
 	// Name is the name of this node, the same after a restart. Required.
 	Name string
@@ -68,11 +69,11 @@ type Config struct {
 	// Bind is the address of the gossip, IP:port, for UDP and TCP. Port 0 selects a free one. The default value is
 	// "127.0.0.1:7946".
 	Bind string
-	// Advertise is the IP:port at which others reach Bind. The default is Bind. If that is every interface, it is the source
-	// address to a seed, else a private address, else that of the default route.
+	// Advertise is the IP:port at which others reach Bind. The default is Bind. If that is every interface, it is the
+	// source address to a seed, else a private address, else that of the default route.
 	Advertise string
-	// Peer and Gateway are the addresses for peers and for clients, host:port, as sent to other members. If the host is empty or
-	// every interface, the host of the gossip is sent.
+	// Peer and Gateway are the addresses for peers and for clients, host:port, as sent to other members. If the host is
+	// empty or every interface, the host of the gossip is sent.
 	Peer, Gateway string
 	// Build is the version of the software, for people.
 	Build string
@@ -80,17 +81,17 @@ type Config struct {
 	Features cluster.Features
 	// Lifecycle is the first lifecycle of this node. The default is cluster.Joining.
 	Lifecycle cluster.Lifecycle
-	// Seeds are addresses of other members: IP:port; name:port, where the name may resolve to several addresses; file:PATH, a
-	// file with one of these on each line. They are looked up again for each attempt. The default port is 7946. The default is
-	// none: others must find this node.
+	// Seeds are addresses of other members: IP:port; name:port, where the name may resolve to several addresses;
+	// file:PATH, a file with one of these on each line. They are looked up again for each attempt. The default port is 7946.
+	// The default is none: others must find this node.
 	Seeds []string
 	// Keys encrypt the gossip: 16, 24 or 32 bytes each. The first one encrypts, all of them decrypt. The
 	// default is none: the gossip is neither secret nor authenticated.
 	Keys [][]byte
 	// OnView is called with each new view, for the first one before Start returns. It should be fast.
 	OnView func(cluster.View)
-	// OnConflict is called when another node of this name, which started earlier, is alive. This node is in no view then, and
-	// should end. The default is to log only.
+	// OnConflict is called when another node of this name, which started earlier, is alive. This node is in no view then,
+	// and should end. The default is to log only.
 	OnConflict func(error)
 	// NameTimeout is how long a node that is still joining waits for that other node to end, before OnConflict is
 	// called. Its view is empty meanwhile. The default is not to wait.
@@ -173,7 +174,8 @@ func (c *Config) check() error {
 			return err
 		}
 		if port == 0 || net.ParseIP(ip).IsUnspecified() {
-			return fmt.Errorf("membership: the advertised address %s is none that others could connect to: want an IP of this machine, "+
+			return fmt.Errorf("membership: the advertised address %s is none that others could connect to: want an IP of "+
+				"this machine, "+
 				"and a port", c.Advertise)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 // countValid is how long a member's number of connections is valid: two of three messages may be lost.
 const countValid = 35 * time.Second
 
-// SendConnections sends the other members the number of devices that are connected to this node. Call it every 10 s. Messages may
-// be lost.
+// SendConnections sends the other members the number of devices that are connected to this node. Call it every 10 s.
+// Messages may be lost.
 func (m *Membership) SendConnections(count int) {
 	m.mu.Lock()
 	var others []memberlist.Address
@@ -31,8 +31,8 @@ func (m *Membership) SendConnections(count int) {
 	}
 }
 
-// Connections returns the number of devices that are connected to each other member that serves, in no order. ok is false if the
-// number of one of them is older than [countValid].
+// Connections returns the number of devices that are connected to each other member that serves, in no order. ok is
+// false if the number of one of them is older than [countValid].
 func (m *Membership) Connections() (counts []int, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

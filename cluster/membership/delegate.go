@@ -88,8 +88,8 @@ func (a *admission) NotifyAlive(n *memberlist.Node) error {
 	return err
 }
 
-// NotifyMerge refuses to compare lists with a node of another cluster, and with a node whose list has only nodes that would be
-// refused.
+// NotifyMerge refuses to compare lists with a node of another cluster, and with a node whose list has only nodes that
+// would be refused.
 func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
 	var first error
 	suitable := false
@@ -132,5 +132,6 @@ func (m *Membership) admit(n *memberlist.Node) (cause string, err error) {
 
 func logRefusal(once *logsample.Logger, r *refusal, member cluster.Member, n *memberlist.Node) {
 	once.Log(slog.LevelWarn, "refused "+r.cause+" "+n.Name, "node refused: it does not belong to this cluster",
-		renamed.WithOldKeys(slog.String("node", member.Name), slog.String("gossip", n.Address()), slog.String("reason", r.text))...)
+		renamed.WithOldKeys(slog.String("node", member.Name), slog.String("gossip", n.Address()),
+			slog.String("reason", r.text))...)
 }

@@ -1,5 +1,5 @@
-// Package membership keeps the list of members by gossip (hashicorp/memberlist), and publishes it as cluster.View for the router.
-// No other package depends on memberlist.
+// Package membership keeps the list of members by gossip (hashicorp/memberlist), and publishes it as cluster.View for
+// the router. No other package depends on memberlist.
 //
 //	m, err := membership.Start(membership.Config{
 //		Cluster: "calls", Name: "node-0", Bind: "10.0.0.7:7946", Peer: "10.0.0.7:7947",
@@ -19,30 +19,32 @@
 //
 // # Guarantees
 //
-// A view has each name once. It includes this node, unless its name is contested. Nodes that can reach each other get the same
-// members and lifecycles; their epochs are unrelated. A node that has missed the gossip about a change finds that out with its next
-// probe. A node of another cluster, with another number of shards, or without a common protocol version is in no view; both sides
-// log the cause once.
+// A view has each name once. It includes this node, unless its name is contested. Nodes that can reach each other get
+// the same members and lifecycles; their epochs are unrelated. A node that has missed the gossip about a change finds
+// that out with its next probe. A node of another cluster, with another number of shards, or without a common protocol
+// version is in no view; both sides log the cause once.
 //
 // # Failure detection
 //
-// memberlist probes members: with the default timing a lost node is removed within some seconds. Other sources can be faster,
-// like a link whose connection was refused or broke. They call [Membership.Evidence]: then the member is probed at once, directly
-// and through three others, and removed from the view if none reaches it, after some 600 ms. This result applies to this node
-// only, until memberlist agrees. The member is probed again every second, and returns to the view when it answers.
+// memberlist probes members: with the default timing a lost node is removed within some seconds. Other sources can be
+// faster, like a link whose connection was refused or broke. They call [Membership.Evidence]: then the member is probed
+// at once, directly and through three others, and removed from the view if none reaches it, after some 600 ms. This
+// result applies to this node only, until memberlist agrees. The member is probed again every second, and returns to
+// the view when it answers.
 //
 // The timeouts of these probes follow the round trip. Each second a node pings one member to measure it, and waits that
 // much longer for the member's answers. This needs cluster.FeaturePing in the member's [Config].Features.
 //
-// A node keeps trying to join its seeds and, for a day, the last addresses of lost members, so that a cluster heals after a
-// partition. It tries most often right after the loss; see [Timing].Rejoin.
+// A node keeps trying to join its seeds and, for a day, the last addresses of lost members, so that a cluster heals
+// after a partition. It tries most often right after the loss; see [Timing].Rejoin.
 //
 // # Concurrency
 //
-// All methods are safe for concurrent use; their comments say which of them wait. OnView and OnConflict are called from one
-// goroutine, one call at a time.
+// All methods are safe for concurrent use; their comments say which of them wait. OnView and OnConflict are called from
+// one goroutine, one call at a time.
 //
 // # Testing
 //
-// [Network] is a gossip network in memory with cuts and loss, for testing/synctest bubbles and for several nodes in one process.
+// [Network] is a gossip network in memory with cuts and loss, for testing/synctest bubbles and for several nodes in one
+// process.
 package membership

@@ -25,8 +25,8 @@ func lose(t *testing.T, n int, timing Timing) loss {
 		var nodes []*Membership
 		for i := range n {
 			m, err := Start(Config{
-				Name: fmt.Sprint("node-", i), Bind: fmt.Sprintf("10.0.0.%d:7946", i+1), Seeds: []string{"10.0.0.1"}, Network: network,
-				Lifecycle: cluster.Serving, Timing: timing,
+				Name: fmt.Sprint("node-", i), Bind: fmt.Sprintf("10.0.0.%d:7946", i+1), Seeds: []string{"10.0.0.1"},
+				Network: network, Lifecycle: cluster.Serving, Timing: timing,
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -66,7 +66,10 @@ func TestTheDeadDoNotMakeTheLivingIll(t *testing.T) {
 		n      int
 		timing Timing
 	}{
-		{3, Timing{}}, {5, Timing{}}, {5, Timing{Probe: 500 * time.Millisecond, ProbeTimeout: 300 * time.Millisecond}}, {5, Timing{Probe: time.Second}},
+		{3, Timing{}},
+		{5, Timing{}},
+		{5, Timing{Probe: 500 * time.Millisecond, ProbeTimeout: 300 * time.Millisecond}},
+		{5, Timing{Probe: time.Second}},
 	} {
 		n := tt.n
 		var times []time.Duration
@@ -78,6 +81,7 @@ func TestTheDeadDoNotMakeTheLivingIll(t *testing.T) {
 			times = append(times, l.seen)
 		}
 		slices.Sort(times)
-		t.Logf("one of %d, %+v: out of all views after %v to %v, half the times %v", n, tt.timing, times[0], times[len(times)-1], times[len(times)/2])
+		t.Logf("one of %d, %+v: out of all views after %v to %v, half the times %v", n, tt.timing, times[0],
+			times[len(times)-1], times[len(times)/2])
 	}
 }

@@ -23,8 +23,8 @@ const (
 type Seeds struct {
 	// Rounds counts the rounds since the start.
 	Rounds int
-	// Rejected are the addresses of seeds that answered but cannot be joined: their gossip keys, cluster name, number of shards
-	// or protocol versions differ from this node's, or they are other programs.
+	// Rejected are the addresses of seeds that answered but cannot be joined: their gossip keys, cluster name, number of
+	// shards or protocol versions differ from this node's, or they are other programs.
 	Rejected []string
 	// OnlySelf reports that all seeds were looked up, and that their only address is this node's own.
 	OnlySelf bool
@@ -65,8 +65,9 @@ func (m *Membership) join() {
 	}
 }
 
-// rejoinInterval returns the time until the next round. It is short after a loss, as calls wait for the end of a partition, and
-// grows with the age of the loss. It is also short while this node is joining, because clients wait for that.
+// rejoinInterval returns the time until the next round. It is short after a loss, as calls wait for the end of a
+// partition, and grows with the age of the loss. It is also short while this node is joining, because clients wait for
+// that.
 func (m *Membership) rejoinInterval() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -142,8 +143,8 @@ func (m *Membership) hasMember(address string) bool {
 	return false
 }
 
-// joinAll joins several addresses in parallel, as each attempt can take seconds. It returns the addresses of nodes that answered
-// but cannot be joined.
+// joinAll joins several addresses in parallel, as each attempt can take seconds. It returns the addresses of nodes that
+// answered but cannot be joined.
 func (m *Membership) joinAll(targets []string) (rejected []string) {
 	var mu sync.Mutex
 	var running sync.WaitGroup

@@ -118,7 +118,8 @@ func (m *meter) report(what string, nodes int) (packets, bytes float64) {
 	p, s, b := m.packets-before.packets, m.streams-before.streams, m.bytes-before.bytes
 	each := took.Seconds() * float64(nodes)
 	packets, bytes = float64(p)/each, float64(b)/each
-	m.world.t.Logf("%-36s %8v, %7d packets, %5d streams, %6d KiB; each node a second: %5.1f packets, %5.2f streams, %7.0f B",
+	m.world.t.Logf("%-36s %8v, %7d packets, %5d streams, %6d KiB; each node a second: %5.1f packets, %5.2f "+
+		"streams, %7.0f B",
 		what+":", took, p, s, b>>10, packets, float64(s)/each, bytes)
 	return packets, bytes
 }

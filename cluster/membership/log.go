@@ -12,8 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
-// memberlistLog returns a writer for the log of memberlist, lines like "2026/11/22 20:21:22 [WARN] memberlist: what". Warnings
-// and errors are logged once for each cause, all else at level Debug.
+// memberlistLog returns a writer for the log of memberlist, lines like "2026/11/22 20:21:22 [WARN] memberlist: what".
+// Warnings and errors are logged once for each cause, all else at level Debug.
 func memberlistLog(logger *slog.Logger, once *logsample.Logger) io.Writer {
 	return &logWriter{logger, once}
 }
@@ -23,8 +23,8 @@ type logWriter struct {
 	once   *logsample.Logger
 }
 
-// variable matches the parts in which two messages of one cause differ: decimal and hexadecimal numbers, and quoted text, which
-// may be truncated.
+// variable matches the parts in which two messages of one cause differ: decimal and hexadecimal numbers, and quoted
+// text, which may be truncated.
 var variable = regexp.MustCompile(`'[^']*'|"(\\.|[^"\\])*("|\\?$)|\b[0-9a-f]{6,}\b|\d+`)
 
 // from matches the address of a peer, without its port, at the end of a line: elsewhere the text may come from a peer.
@@ -70,7 +70,8 @@ func (w *logWriter) Write(line []byte) (int, error) {
 	case isOwnRefusal(text):
 		// NotifyAlive and NotifyMerge have logged it.
 	case level == slog.LevelDebug:
-		w.logger.LogAttrs(context.Background(), slog.LevelDebug, "gossip", renamed.WithOldKeys(slog.String("detail", message))...)
+		w.logger.LogAttrs(context.Background(), slog.LevelDebug, "gossip",
+			renamed.WithOldKeys(slog.String("detail", message))...)
 	default:
 		// causeOf needs the whole line, as it does not recognize truncated parts.
 		w.once.Log(level, causeOf(string(text)), "gossip", renamed.WithOldKeys(slog.String("detail", message))...)

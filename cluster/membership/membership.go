@@ -62,8 +62,8 @@ type Stats struct {
 	Refusals uint64 // messages about refused nodes
 }
 
-// Start starts the gossip, and keeps joining other nodes until [Membership.Stop]. It returns when the sockets are open, also if
-// no other node is reachable. The error names the invalid setting, or the address that cannot be opened.
+// Start starts the gossip, and keeps joining other nodes until [Membership.Stop]. It returns when the sockets are open,
+// also if no other node is reachable. The error names the invalid setting, or the address that cannot be opened.
 func Start(config Config) (*Membership, error) {
 	given := config.Timing.ProbeTimeout
 	config, err := config.withDefaults()
@@ -176,8 +176,8 @@ func (m *Membership) View() cluster.View {
 	return m.view
 }
 
-// Knows reports whether this start of a node is in the gossip, so that it may connect as a peer. That includes members that this
-// node has found dead, as this node may be the one that is cut off.
+// Knows reports whether this start of a node is in the gossip, so that it may connect as a peer. That includes members
+// that this node has found dead, as this node may be the one that is cut off.
 func (m *Membership) Knows(name string, boot uint64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -269,7 +269,8 @@ func (m *Membership) logChanges(before, after cluster.View) {
 }
 
 func (m *Membership) log(change string, member cluster.Member, epoch uint64) {
-	m.config.Logger.LogAttrs(m.ctx, slog.LevelInfo, "membership changed", slog.String("change", change), slog.String("member", member.Name),
+	m.config.Logger.LogAttrs(m.ctx, slog.LevelInfo, "membership changed", slog.String("change", change),
+		slog.String("member", member.Name),
 		slog.String("lifecycle", member.Lifecycle.String()), slog.String("gossip", member.Gossip),
 		slog.String("peer", member.Peer), slog.String("build", member.Build), slog.Uint64("epoch", epoch))
 }
@@ -284,8 +285,8 @@ const (
 	leaveTimeout = 3 * time.Second
 )
 
-// SetLifecycle changes the lifecycle of this node, and sends it to the others. It waits until gossip has sent the news often
-// enough, at most half a second; after that the gossip spreads it in the background. Use Leave for cluster.Left.
+// SetLifecycle changes the lifecycle of this node, and sends it to the others. It waits until gossip has sent the news
+// often enough, at most half a second; after that the gossip spreads it in the background. Use Leave for cluster.Left.
 func (m *Membership) SetLifecycle(l cluster.Lifecycle) error { return m.setLifecycle(l, updateTimeout) }
 
 func (m *Membership) setLifecycle(l cluster.Lifecycle, wait time.Duration) error {
@@ -303,8 +304,8 @@ func (m *Membership) setLifecycle(l cluster.Lifecycle, wait time.Duration) error
 	return nil
 }
 
-// SetKeys replaces the keys of the gossip: the first one encrypts, all of them decrypt. To change the key of a running cluster,
-// set on each node first (old, new), then (new, old), then (new). It cannot turn encryption on or off.
+// SetKeys replaces the keys of the gossip: the first one encrypts, all of them decrypt. To change the key of a running
+// cluster, set on each node first (old, new), then (new, old), then (new). It cannot turn encryption on or off.
 func (m *Membership) SetKeys(keys [][]byte) error {
 	ring := m.ring
 	switch {
@@ -337,8 +338,8 @@ func (m *Membership) SetKeys(keys [][]byte) error {
 	return nil
 }
 
-// KeyIDs returns an identifier of each key, to compare the keys of nodes: the first 8 hexadecimal digits of its SHA-256. The
-// first key encrypts. It returns nil if the gossip is not encrypted.
+// KeyIDs returns an identifier of each key, to compare the keys of nodes: the first 8 hexadecimal digits of its
+// SHA-256. The first key encrypts. It returns nil if the gossip is not encrypted.
 func (m *Membership) KeyIDs() []string {
 	if m.ring == nil {
 		return nil
@@ -351,9 +352,9 @@ func (m *Membership) KeyIDs() []string {
 	return ids
 }
 
-// Leave informs the others that this node leaves, so that they need not detect it, and stops. It waits until gossip has sent the
-// news often enough, usually some 0.6 s, and at most until the deadline of ctx or some 3 s. If ctx is canceled already, it does not
-// wait. After an error the node has stopped, too, but others may not know.
+// Leave informs the others that this node leaves, so that they need not detect it, and stops. It waits until gossip has
+// sent the news often enough, usually some 0.6 s, and at most until the deadline of ctx or some 3 s. If ctx is canceled
+// already, it does not wait. After an error the node has stopped, too, but others may not know.
 func (m *Membership) Leave(ctx context.Context) error {
 	if err := m.setLifecycle(cluster.Left, timeLeft(ctx, updateTimeout)); err != nil {
 		return err
@@ -377,8 +378,8 @@ func timeLeft(ctx context.Context, limit time.Duration) time.Duration {
 	return max(limit, time.Nanosecond)
 }
 
-// Stop ends the gossip without informing others, as a crash would. It waits for running operations, some seconds if a node that
-// is being joined does not answer. Calling it again does nothing.
+// Stop ends the gossip without informing others, as a crash would. It waits for running operations, some seconds if a
+// node that is being joined does not answer. Calling it again does nothing.
 func (m *Membership) Stop() {
 	m.mu.Lock()
 	m.left = true

@@ -20,7 +20,8 @@ func TestAlone(t *testing.T) {
 		w := newWorld(t)
 		m := w.start("node-0", 0, func(c *membership.Config) { c.Lifecycle = cluster.Joining })
 		want := cluster.Member{
-			Name: "node-0", Boot: m.Self().Boot, Peer: "node-0:7947", Gateway: "node-0:8080", Gossip: "10.0.0.1:7946", Build: "v1",
+			Name: "node-0", Boot: m.Self().Boot, Peer: "node-0:7947", Gateway: "node-0:8080", Gossip: "10.0.0.1:7946",
+			Build: "v1",
 		}
 		if v := m.View(); v.Epoch != 1 || len(v.Members) != 1 || v.Members[0] != want || len(m.views) != 1 {
 			t.Errorf("the first view is %+v", v)
@@ -72,7 +73,8 @@ func TestJoin(t *testing.T) {
 		t.Logf("three nodes have joined after %v", took)
 		for _, m := range all {
 			for _, other := range all {
-				if boot := other.Self().Boot; m.Knows(other.Self().Name, boot) == (m == other) || m.Knows(other.Self().Name, boot+1) {
+				if boot := other.Self().Boot; m.Knows(other.Self().Name, boot) == (m == other) ||
+					m.Knows(other.Self().Name, boot+1) {
 					t.Errorf("%s does not know whether %s is a member", m.Self().Name, other.Self().Name)
 				}
 				if got, ok := m.View().Member(other.Self().Name); !ok || got != other.Self() {
@@ -136,8 +138,9 @@ func TestCrash(t *testing.T) {
 	})
 }
 
-// TestEvidence: a broken connection is checked by a probe, and a death is acted on after two rounds of probes, or up to four by a
-// node that doubts itself, as it has just missed the answer to a probe of memberlist's; a false alarm changes nothing.
+// TestEvidence: a broken connection is checked by a probe, and a death is acted on after two rounds of probes, or up to
+// four by a node that doubts itself, as it has just missed the answer to a probe of memberlist's; a false alarm changes
+// nothing.
 func TestEvidence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -334,15 +337,17 @@ func TestLoss(t *testing.T) {
 	})
 }
 
-// TestAddressOfAnotherCluster: two clusters of one name and one key, as of one set of manifests in two namespaces, stay apart when
-// a node of one gets the address that a node of the other had, and is looked for there.
+// TestAddressOfAnotherCluster: two clusters of one name and one key, as of one set of manifests in two namespaces, stay
+// apart when a node of one gets the address that a node of the other had, and is looked for there.
 func TestAddressOfAnotherCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		in := func(namespace string, seed int) func(*membership.Config) {
 			return func(c *membership.Config) { c.Namespace, c.Seeds = namespace, []string{address(seed)} }
 		}
-		calls := []*member{w.start("node-0", 0, in("calls", 0)), w.start("node-1", 1, in("calls", 0)), w.start("node-2", 2, in("calls", 0))}
+		calls := []*member{
+			w.start("node-0", 0, in("calls", 0)), w.start("node-1", 1, in("calls", 0)), w.start("node-2", 2, in("calls", 0)),
+		}
 		tests := []*member{w.start("node-0", 10, in("tests", 10)), w.start("node-1", 11, in("tests", 10))}
 		w.await("joined", 10*time.Second, see(calls, "node-0", "node-1", "node-2"))
 		w.await("joined", 10*time.Second, see(tests, "node-0", "node-1"))

@@ -85,7 +85,9 @@ func decodeMeta(in place, gossip, address string, data []byte) (cluster.Member, 
 	case meta.GetShards() != invitation.Shards:
 		return m, refuse("shards", "it has %d shards, this node has %d", meta.GetShards(), invitation.Shards)
 	case meta.GetMinVersion() > cluster.ProtocolVersion || meta.GetMaxVersion() < cluster.ProtocolVersion:
-		return m, refuse("version", "it speaks versions %d to %d of the peer protocol, this node speaks %d: docs/upgrading.md has the way from one to the other",
+		return m, refuse("version",
+			"it speaks versions %d to %d of the peer protocol, this node speaks %d: docs/upgrading.md has the way from one "+
+				"to the other",
 			meta.GetMinVersion(), meta.GetMaxVersion(), cluster.ProtocolVersion)
 	case m.Name == "" || len(m.Name) > MaxName || gossipName(m.Name, m.Boot) != gossip:
 		return m, refuse("name", "its name is %q, in the gossip it is %q", m.Name, gossip)

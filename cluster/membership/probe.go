@@ -18,23 +18,24 @@ import (
 const (
 	// helpers is how many other members are asked to probe a member.
 	helpers = 3
-	// maxMissed is how many rounds of probes a member may miss before it counts as dead, and extraMissed how many more at most
-	// while this node may be slow itself. maxRounds limits all rounds, including those that do not count because this node was
-	// late by more than maxLate.
+	// maxMissed is how many rounds of probes a member may miss before it counts as dead, and extraMissed how many more at
+	// most while this node may be slow itself. maxRounds limits all rounds, including those that do not count because this
+	// node was late by more than maxLate.
 	maxMissed   = 3
 	extraMissed = 2
 	maxRounds   = 8
 	maxLate     = 100 * time.Millisecond
-	// maxHelping is how many probe requests are handled at once; further ones are dropped, and the sender has two other helpers.
+	// maxHelping is how many probe requests are handled at once; further ones are dropped, and the sender has two other
+	// helpers.
 	maxHelping = 16
 )
 
 // errContested is the evidence against a member whose name another node claims, too.
 var errContested = errors.New("another node has this name")
 
-// Evidence reports a sign that a member is dead: a connection that was refused or that broke. The member is probed at once, and
-// removed from the view if it cannot be reached. boot is the start of the member; 0 stands for the one in the view. It does not
-// wait, and may be called often.
+// Evidence reports a sign that a member is dead: a connection that was refused or that broke. The member is probed at
+// once, and removed from the view if it cannot be reached. boot is the start of the member; 0 stands for the one in the
+// view. It does not wait, and may be called often.
 func (m *Membership) Evidence(name string, boot uint64, cause error) {
 	m.mu.Lock()
 	gossip, ok := m.roster.find(name, boot)
@@ -62,9 +63,9 @@ func (m *Membership) startProbe(gossip string, cause error) {
 	})
 }
 
-// probe reports whether a node answers this one, or one of some others. A node that gets no processor in time looks dead. So it
-// may miss a round, and more of them while this node may be slow itself: by memberlist's health score, or because the round took
-// longer than its timeouts.
+// probe reports whether a node answers this one, or one of some others. A node that gets no processor in time looks
+// dead. So it may miss a round, and more of them while this node may be slow itself: by memberlist's health score, or
+// because the round took longer than its timeouts.
 func (m *Membership) probe(gossip, address string) bool {
 	pong := m.nextPong(gossip) // shared by all rounds, so that a late pong counts, too
 	for round, silent := 0, 0; silent < maxMissed+min(m.list.GetHealthScore(), extraMissed) && round < maxRounds; round++ {
@@ -184,7 +185,8 @@ func (m *Membership) nameTaken(gossip string) {
 	if waits || told {
 		return
 	}
-	err := fmt.Errorf("membership: the name %s is in use by %s, which answers: give this node another name, or stop that one",
+	err := fmt.Errorf("membership: the name %s is in use by %s, which answers: give this node another name, or "+
+		"stop that one",
 		m.config.Name, gossip)
 	m.config.Logger.Error("name conflict: this node is not a member of the cluster", slog.Any("error", err))
 	if m.config.OnConflict != nil {
@@ -207,7 +209,9 @@ func (m *Membership) probeAgain() {
 }
 
 // askHelpers asks some other members to probe a node, and returns how many, and the longest round trip to them.
-func (m *Membership) askHelpers(gossip, address string) (number uint64, answers chan bool, asked int, furthest time.Duration) {
+func (m *Membership) askHelpers(
+	gossip, address string,
+) (number uint64, answers chan bool, asked int, furthest time.Duration) {
 	m.mu.Lock()
 	m.asked++
 	number = m.asked
@@ -282,7 +286,8 @@ func (m *Membership) receive(data []byte) {
 	}
 }
 
-// answerProbe probes a node for another member. It probes only known nodes, so that it cannot be used to send packets elsewhere.
+// answerProbe probes a node for another member. It probes only known nodes, so that it cannot be used to send packets
+// elsewhere.
 func (m *Membership) answerProbe(p *peerpb.Probe) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -298,7 +303,8 @@ func (m *Membership) answerProbe(p *peerpb.Probe) {
 	m.helping++
 	m.running.Go(func() {
 		reached := address != "" && m.ping(p.GetGossipName(), address, m.nextPong(p.GetGossipName()))
-		_ = m.send(to, &peerpb.GossipMessage{Message: &peerpb.GossipMessage_ProbeAnswer{ // if it is lost, the sender has other helpers
+		// if it is lost, the sender has other helpers
+		_ = m.send(to, &peerpb.GossipMessage{Message: &peerpb.GossipMessage_ProbeAnswer{
 			ProbeAnswer: &peerpb.ProbeAnswer{Number: p.GetNumber(), Reached: reached},
 		}})
 		m.mu.Lock()

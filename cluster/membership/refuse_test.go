@@ -51,8 +51,8 @@ func (l *logBuffer) String() string {
 
 func goodMeta() *peerpb.NodeMeta {
 	return &peerpb.NodeMeta{
-		Cluster: "test", Name: "stranger", Boot: 7, MinVersion: cluster.ProtocolVersion, MaxVersion: cluster.ProtocolVersion, Shards: invitation.Shards,
-		Lifecycle: peerpb.Lifecycle_LIFECYCLE_SERVING,
+		Cluster: "test", Name: "stranger", Boot: 7, MinVersion: cluster.ProtocolVersion, MaxVersion: cluster.ProtocolVersion,
+		Shards: invitation.Shards, Lifecycle: peerpb.Lifecycle_LIFECYCLE_SERVING,
 	}
 }
 
@@ -93,7 +93,8 @@ func TestRefused(t *testing.T) {
 	}
 	t.Run("garbage", func(t *testing.T) {
 		text, names := visit(t, bytes.Repeat([]byte{0xff}, 512))
-		if fmt.Sprint(names) != "[node-0 node-1]" || strings.Count(text, `reason="its metadata is invalid" why="its metadata is invalid"`) != 1 {
+		if fmt.Sprint(names) != "[node-0 node-1]" ||
+			strings.Count(text, `reason="its metadata is invalid" why="its metadata is invalid"`) != 1 {
 			t.Errorf("the members are %v, logged\n%s", names, text)
 		}
 	})
@@ -102,7 +103,8 @@ func TestRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text, names := visit(t, data); fmt.Sprint(names) != "[node-0 node-1 stranger]" || strings.Contains(text, "node refused") {
+		if text, names := visit(t, data); fmt.Sprint(names) != "[node-0 node-1 stranger]" ||
+			strings.Contains(text, "node refused") {
 			t.Errorf("the members are %v, logged\n%s", names, text)
 		}
 	})
@@ -117,8 +119,8 @@ func visit(t *testing.T, meta []byte) (said string, names []string) {
 		var nodes []*Membership
 		for i, logger := range []*slog.Logger{slog.New(slog.NewTextHandler(&text, nil)), nil} {
 			m, err := Start(Config{
-				Cluster: "test", Namespace: "calls", Name: fmt.Sprintf("node-%d", i), Bind: fmt.Sprintf("10.0.0.%d:7946", i+1), Network: n,
-				Seeds: []string{"10.0.0.1"}, Lifecycle: cluster.Serving, Logger: logger,
+				Cluster: "test", Namespace: "calls", Name: fmt.Sprintf("node-%d", i), Bind: fmt.Sprintf("10.0.0.%d:7946", i+1),
+				Network: n, Seeds: []string{"10.0.0.1"}, Lifecycle: cluster.Serving, Logger: logger,
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -157,15 +159,16 @@ func visit(t *testing.T, meta []byte) (said string, names []string) {
 func TestMeta(t *testing.T) {
 	long := strings.Repeat("x", 100)
 	want := cluster.Member{
-		Name: long, Boot: 1 << 63, Peer: long, Gateway: long, Gossip: "10.0.0.1:1", Lifecycle: cluster.Left, Build: long[:MaxBuild],
-		Features: 1<<64 - 1,
+		Name: long, Boot: 1 << 63, Peer: long, Gateway: long, Gossip: "10.0.0.1:1", Lifecycle: cluster.Left,
+		Build: long[:MaxBuild], Features: 1<<64 - 1,
 	}
 	data, err := encodeMeta(place{long[:MaxCluster], long[:MaxCluster]}, want)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("at most %d bytes of meta data", len(data))
-	got, err := decodeMeta(place{long[:MaxCluster], long[:MaxCluster]}, gossipName(want.Name, want.Boot), want.Gossip, data)
+	got, err := decodeMeta(place{long[:MaxCluster], long[:MaxCluster]}, gossipName(want.Name, want.Boot), want.Gossip,
+		data)
 	if err != nil || got != want {
 		t.Errorf("decoded %+v, %v", got, err)
 	}
@@ -224,8 +227,10 @@ func TestMemberlistLog(t *testing.T) {
 	logger := slog.New(slog.NewTextHandler(&text, nil))
 	l := log.New(memberlistLog(logger, logsample.New(logger)), "", log.LstdFlags)
 	for port := range 100 {
-		l.Printf("[ERR] memberlist: Decrypt packet failed: no installed keys could decrypt the message from=10.0.0.1:%d", 5000+port)
-		l.Printf("[ERR] memberlist: discarding packet with unacceptable label %q: from=127.0.0.1:%d", fmt.Sprintf("\"%c: \\", port), port)
+		l.Printf("[ERR] memberlist: Decrypt packet failed: no installed keys could decrypt the message from=10.0.0.1:%d",
+			5000+port)
+		l.Printf("[ERR] memberlist: discarding packet with unacceptable label %q: from=127.0.0.1:%d",
+			fmt.Sprintf("\"%c: \\", port), port)
 		l.Printf("[ERR] memberlist: discarding packet with unacceptable label %q", strings.Repeat(fmt.Sprint(port), 500))
 		l.Printf("[ERR] memberlist: discarding packet with unacceptable label %q: from=10.0.0.2:%d",
 			strings.Repeat("x", 200+port%7)+strings.Repeat("\"\\", port), port)
@@ -234,7 +239,8 @@ func TestMemberlistLog(t *testing.T) {
 		l.Printf("[WARN] memberlist: ignoring alive message for 'x': %s", refuse("cluster", "it is of another one"))
 	}
 	l.Print("[WARN] memberlist: something else")
-	if out := text.String(); strings.Count(out, "\n") != 6 || !strings.Contains(out, "Decrypt") || !strings.Contains(out, "something else") {
+	if out := text.String(); strings.Count(out, "\n") != 6 || !strings.Contains(out, "Decrypt") ||
+		!strings.Contains(out, "something else") {
 		t.Errorf("logged\n%s", out)
 	}
 }

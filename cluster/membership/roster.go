@@ -130,8 +130,8 @@ func (r *roster) find(name string, boot uint64) (string, bool) {
 	return best, found
 }
 
-// members returns the members of the view, ascending by name, and the names in the gossip of the nodes whose name another node,
-// which started later, claims, too.
+// members returns the members of the view, ascending by name, and the names in the gossip of the nodes whose name
+// another node, which started later, claims, too.
 func (r *roster) members() (members []cluster.Member, contested []string) {
 	first := map[string]string{} // by name: the node that started first
 	boot := func(gossip string) uint64 {
@@ -171,8 +171,8 @@ func (r *roster) members() (members []cluster.Member, contested []string) {
 	return members, contested
 }
 
-// checksum returns a checksum of the nodes in the gossip and their lifecycles. The results of this node's own probes are left out:
-// comparing lists does not change them.
+// checksum returns a checksum of the nodes in the gossip and their lifecycles. The results of this node's own probes
+// are left out: comparing lists does not change them.
 func (r *roster) checksum() []byte {
 	of := func(m cluster.Member) uint32 {
 		if m.Lifecycle == cluster.Left {

@@ -52,11 +52,13 @@ func TestSeeds(t *testing.T) {
 		}
 	}
 	for form, as := range forms.Files() {
-		if err := os.WriteFile(file, []byte(as("# ours\n10.1.0.1:7000 # the first\n\"one\"\nfd00::9, 10.0.0.9\n")), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(as("# ours\n10.1.0.1:7000 # the first\n\"one\"\nfd00::9, 10.0.0.9\n")),
+			0o600); err != nil {
 			t.Fatal(err)
 		}
 		got, err := addresses(t.Context(), dns, []string{"file:" + file})
-		if want := []string{"10.0.0.3:7946", "10.0.0.9:7946", "10.1.0.1:7000", "[fd00::9]:7946"}; !slices.Equal(got, want) || err != nil {
+		if want := []string{"10.0.0.3:7946", "10.0.0.9:7946", "10.1.0.1:7000", "[fd00::9]:7946"}; !slices.Equal(got, want) ||
+			err != nil {
 			t.Errorf("%s: got %v, %v; want %v", form, got, err, want)
 		}
 	}

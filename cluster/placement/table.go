@@ -16,15 +16,16 @@ const MaxMembers = 1_024
 // ErrMembers is wrapped by the errors of [New].
 var ErrMembers = errors.New("placement: cannot place shards")
 
-// Table has the owner of each shard. It is immutable and safe for concurrent use. The zero value and nil are tables without
-// members.
+// Table has the owner of each shard. It is immutable and safe for concurrent use. The zero value and nil are tables
+// without members.
 type Table struct {
 	names  []string // ascending
 	owners [invitation.Shards]uint16
 }
 
-// New returns the table for the names of members, in any order; repeated names count once. It takes O(shards × members), some 7
-// µs for each member. The error wraps [ErrMembers]: an empty name, or more than [MaxMembers]. New keeps no reference to names.
+// New returns the table for the names of members, in any order; repeated names count once. It takes O(shards ×
+// members), some 7 µs for each member. The error wraps [ErrMembers]: an empty name, or more than [MaxMembers]. New
+// keeps no reference to names.
 func New(names []string) (*Table, error) {
 	t := &Table{names: slices.Clone(names)}
 	slices.Sort(t.names)
@@ -45,7 +46,8 @@ func New(names []string) (*Table, error) {
 	return t, nil
 }
 
-// highest returns the index of the member with the highest score for a shard; of equal scores, the one with the lowest name.
+// highest returns the index of the member with the highest score for a shard; of equal scores, the one with the lowest
+// name.
 func highest(shard uint64, seeds []uint64) uint16 {
 	salt := mix(shard + 1)
 	best, owner := uint64(0), 0

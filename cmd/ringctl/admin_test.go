@@ -36,14 +36,16 @@ func TestAcceptMembers(t *testing.T) {
 		{nil, []string{"--token", mine}, exitError, "the node is in no cluster"},
 	} {
 		node, err := ringfleet.Start(ringfleet.Config{
-			AdminAddress: "127.0.0.1:0", AdminTokenFile: tokens, Cluster: tt.cluster, Gateway: gateway.Config{Authenticator: auth.Development{}},
+			AdminAddress: "127.0.0.1:0", AdminTokenFile: tokens, Cluster: tt.cluster,
+			Gateway: gateway.Config{Authenticator: auth.Development{}},
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer
 		args := append([]string{"accept-members", "--admin", "http://" + node.AdminAddress().String()}, tt.token...)
-		if status := run(t.Context(), args, strings.NewReader(""), &out, &out); status != tt.status || !strings.Contains(out.String(), tt.says) {
+		if status := run(t.Context(), args, strings.NewReader(""), &out, &out); status != tt.status ||
+			!strings.Contains(out.String(), tt.says) {
 			t.Errorf("%v: status %d, %s; want %d and %q", tt.token, status, &out, tt.status, tt.says)
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)

@@ -28,8 +28,8 @@ import (
 
 // apiCommands are the commands that use the API, with the number of arguments of each.
 var apiCommands = map[string]struct{ least, most int }{
-	"get": {2, 3}, "send": {0, 0}, "cancel": {1, 3}, "accept": {1, 1}, "refuse": {1, 1}, "end": {1, 2}, "cluster": {0, 0}, "watch": {0, 0}, "drain": {1, 1},
-	"accept-members": {0, 0},
+	"get": {2, 3}, "send": {0, 0}, "cancel": {1, 3}, "accept": {1, 1}, "refuse": {1, 1}, "end": {1, 2}, "cluster": {0, 0},
+	"watch": {0, 0}, "drain": {1, 1}, "accept-members": {0, 0},
 }
 
 // The defaults of the API's commands.
@@ -174,7 +174,8 @@ func (o *apiOptions) validate(words []string) error {
 	switch {
 	case len(rest) < n.least || len(rest) > n.most:
 		return fmt.Errorf("%s: want %s", command, map[string]string{
-			"get": "\"invitation ID\", \"user ID\" or \"group USER KEY\"", "cancel": anID + ", or \"group USER KEY\"", "accept": anID, "refuse": anID, "end": "a user, and maybe a device", "drain": "a node",
+			"get": "\"invitation ID\", \"user ID\" or \"group USER KEY\"", "cancel": anID + ", or \"group USER KEY\"",
+			"accept": anID, "refuse": anID, "end": "a user, and maybe a device", "drain": "a node",
 		}[command])
 	case command == "get" && rest[0] != "invitation" && rest[0] != "user" && rest[0] != "group":
 		return fmt.Errorf("get %s: want \"get invitation ID\", \"get user ID\" or \"get group USER KEY\"", rest[0])
@@ -235,7 +236,9 @@ func describeError(err error) (string, bool) {
 		if detail, ok := value.(*apipb.ErrorDetail); ok {
 			name := strings.TrimPrefix(detail.GetCode().String(), "INVITATION_API_CALL_ERROR_")
 			finer := []string{name, detail.GetCause()}
-			if finer = slices.DeleteFunc(finer, func(s string) bool { return s == "" || s == "OK_UNSPECIFIED" || s == text }); len(finer) > 0 {
+			if finer = slices.DeleteFunc(finer, func(s string) bool {
+				return s == "" || s == "OK_UNSPECIFIED" || s == text
+			}); len(finer) > 0 {
 				text += " (" + strings.Join(finer, ", ") + ")"
 			}
 			return text + ": " + failed.Message(), detail.GetRetryable()
@@ -264,7 +267,8 @@ func newAPIClient(o *apiOptions, token string, out io.Writer) *apiClient {
 	url := strings.TrimRight(o.url, "/")
 	return &apiClient{
 		options: o, out: out, invitations: apipbconnect.NewInvitationServiceClient(h, url),
-		answers: apipbconnect.NewAnswerServiceClient(h, url), groups: apipbconnect.NewGroupServiceClient(h, url), users: apipbconnect.NewUserServiceClient(h, url), nodes: apipbconnect.NewClusterServiceClient(h, url),
+		answers: apipbconnect.NewAnswerServiceClient(h, url), groups: apipbconnect.NewGroupServiceClient(h, url),
+		users: apipbconnect.NewUserServiceClient(h, url), nodes: apipbconnect.NewClusterServiceClient(h, url),
 	}
 }
 
@@ -310,13 +314,19 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 			r, err := c.groups.CancelGroup(ctx, connect.NewRequest(&apipb.CancelGroupRequest{Caller: words[2], Key: words[3]}))
 			return show(c, r, err, func(m *apipb.CancelGroupResponse) { c.group(m.GetGroup(), nil) })
 		}
-		r, err := c.invitations.CancelInvitation(ctx, connect.NewRequest(&apipb.CancelInvitationRequest{InvitationId: words[1], AnyDevice: c.options.anyDevice}))
+		r, err := c.invitations.CancelInvitation(ctx, connect.NewRequest(&apipb.CancelInvitationRequest{
+			InvitationId: words[1], AnyDevice: c.options.anyDevice,
+		}))
 		return show(c, r, err, func(m *apipb.CancelInvitationResponse) { c.invitation(m.GetInvitation()) })
 	case "accept":
-		r, err := c.answers.AcceptInvitation(ctx, connect.NewRequest(&apipb.AcceptInvitationRequest{InvitationId: words[1], Response: c.options.response}))
+		r, err := c.answers.AcceptInvitation(ctx, connect.NewRequest(&apipb.AcceptInvitationRequest{
+			InvitationId: words[1], Response: c.options.response,
+		}))
 		return show(c, r, err, func(m *apipb.AcceptInvitationResponse) { c.invitation(m.GetInvitation()) })
 	case "refuse":
-		r, err := c.answers.RefuseInvitation(ctx, connect.NewRequest(&apipb.RefuseInvitationRequest{InvitationId: words[1], Response: c.options.response}))
+		r, err := c.answers.RefuseInvitation(ctx, connect.NewRequest(&apipb.RefuseInvitationRequest{
+			InvitationId: words[1], Response: c.options.response,
+		}))
 		return show(c, r, err, func(m *apipb.RefuseInvitationResponse) { c.invitation(m.GetInvitation()) })
 	case "end":
 		return c.end(ctx, words[1:])
@@ -333,13 +343,15 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 
 func (o *apiOptions) send() *apipb.SendInvitationRequest {
 	return &apipb.SendInvitationRequest{
-		Caller: o.from, Key: o.key, Callee: o.to[0], Content: o.content, ChannelId: o.channel, Timers: o.timersMessage(), Important: o.important,
+		Caller: o.from, Key: o.key, Callee: o.to[0], Content: o.content, ChannelId: o.channel, Timers: o.timersMessage(),
+		Important: o.important,
 	}
 }
 
 func (o *apiOptions) sendGroup() *apipb.SendGroupRequest {
 	return &apipb.SendGroupRequest{
-		Caller: o.from, Key: o.key, Callees: o.to, Content: o.content, ChannelId: o.channel, Timers: o.timersMessage(), Open: o.open,
+		Caller: o.from, Key: o.key, Callees: o.to, Content: o.content, ChannelId: o.channel, Timers: o.timersMessage(),
+		Open: o.open,
 	}
 }
 
@@ -395,7 +407,9 @@ func (c *apiClient) getUser(ctx context.Context, name string) error {
 		return err
 	}
 	live, err := allPages(func(token string) ([]*apipb.UserInvitation, string, error) {
-		r, err := c.users.ListUserInvitations(ctx, connect.NewRequest(&apipb.ListUserInvitationsRequest{User: name, PageSize: pageSize, PageToken: token}))
+		r, err := c.users.ListUserInvitations(ctx, connect.NewRequest(&apipb.ListUserInvitationsRequest{
+			User: name, PageSize: pageSize, PageToken: token,
+		}))
 		if err != nil {
 			return nil, "", err
 		}
@@ -405,7 +419,9 @@ func (c *apiClient) getUser(ctx context.Context, name string) error {
 		return err
 	}
 	outcomes, err := allPages(func(token string) ([]*apipb.UserInvitation, string, error) {
-		r, err := c.users.ListUserOutcomes(ctx, connect.NewRequest(&apipb.ListUserOutcomesRequest{User: name, PageSize: pageSize, PageToken: token}))
+		r, err := c.users.ListUserOutcomes(ctx, connect.NewRequest(&apipb.ListUserOutcomesRequest{
+			User: name, PageSize: pageSize, PageToken: token,
+		}))
 		if err != nil {
 			return nil, "", err
 		}
@@ -464,7 +480,9 @@ func allPages(next func(token string) ([]*apipb.UserInvitation, string, error)) 
 func (c *apiClient) end(ctx context.Context, words []string) error {
 	if len(words) == 2 {
 		r, err := c.users.EndDevice(ctx, connect.NewRequest(&apipb.EndDeviceRequest{User: words[0], Device: words[1]}))
-		return show(c, r, err, func(*apipb.EndDeviceResponse) { fmt.Fprintf(c.out, "%s is logged out on %s\n", words[0], words[1]) })
+		return show(c, r, err, func(*apipb.EndDeviceResponse) {
+			fmt.Fprintf(c.out, "%s is logged out on %s\n", words[0], words[1])
+		})
 	}
 	r, err := c.users.EndSession(ctx, connect.NewRequest(&apipb.EndSessionRequest{User: words[0]}))
 	return show(c, r, err, func(m *apipb.EndSessionResponse) {

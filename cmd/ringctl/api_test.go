@@ -58,7 +58,9 @@ func apiNode(t *testing.T) (*ringfleet.Node, func(args ...string) (int, string, 
 // TestSavedToken: a token file is read alike in every encoding, and with any line ends.
 func TestSavedToken(t *testing.T) {
 	var got string
-	node := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got = r.Header.Get("Authorization") }))
+	node := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		got = r.Header.Get("Authorization")
+	}))
 	defer node.Close()
 	for form, as := range forms.Values() {
 		file := filepath.Join(t.TempDir(), "token")
@@ -71,12 +73,16 @@ func TestSavedToken(t *testing.T) {
 			t.Errorf("%s: it brings %q; %s", form, got, out.String())
 		}
 	}
-	for text, want := range map[string]string{`"sesame"`: "Bearer sesame", "bearer sesame\r": "Bearer sesame", `{"access_token": "sesame"}`: "", "push read sesame": ""} {
+	for text, want := range map[string]string{
+		`"sesame"`: "Bearer sesame", "bearer sesame\r": "Bearer sesame", `{"access_token": "sesame"}`: "",
+		"push read sesame": "",
+	} {
 		got = ""
 		t.Setenv(tokenVariable, text)
 		var out bytes.Buffer
 		run(t.Context(), []string{"cluster", "--api", node.URL, "--token", "-"}, strings.NewReader(""), &out, &out)
-		if got != want || want == "" && (!strings.Contains(out.String(), "want the token alone") || strings.Contains(out.String(), "sesame")) {
+		if got != want || want == "" &&
+			(!strings.Contains(out.String(), "want the token alone") || strings.Contains(out.String(), "sesame")) {
 			t.Errorf("%s in the variable: it brings %q, want %q; %s", text, got, want, out.String())
 		}
 	}
@@ -86,14 +92,16 @@ func TestSavedToken(t *testing.T) {
 func TestIDsWithADash(t *testing.T) {
 	_, ringctl := apiNode(t)
 	for _, args := range []string{
-		"get user -100123", "get --output json user -100123", "get user --output json -100123", "get user -100123 --output json", "get user -- -100123",
+		"get user -100123", "get --output json user -100123", "get user --output json -100123",
+		"get user -100123 --output json", "get user -- -100123",
 	} {
 		if status, out, errs := ringctl(strings.Fields(args)...); status != exitOK || !strings.Contains(out, "-100123") {
 			t.Errorf("ringctl %s: status %d, %s%s", args, status, out, errs)
 		}
 	}
 	for args, want := range map[string]string{
-		"get user --no-such": "there is no flag --no-such", "get -100123": "there is no flag --100123", "get user alice -100123": "there is no flag --100123",
+		"get user --no-such": "there is no flag --no-such", "get -100123": "there is no flag --100123",
+		"get user alice -100123":                   "there is no flag --100123",
 		"send --expire 30 --from a --to b --key c": `--expire "30": want a time with its unit, as 30s`,
 	} {
 		if status, out, errs := ringctl(strings.Fields(args)...); status != exitUsage || !strings.Contains(errs, want) {
@@ -113,7 +121,8 @@ func TestGetBusyUser(t *testing.T) {
 	if _, out, _ := ringctl("get", "user", "bob"); strings.Contains(out, "BUSY") {
 		t.Errorf("a user who takes calls:\n%s", out)
 	}
-	if err := errors.Join(bob.SetBusy(time.Hour, "in a call"), bob.SetDoNotDisturb(t.Context(), 2*time.Hour, "later")); err != nil {
+	if err := errors.Join(bob.SetBusy(time.Hour, "in a call"),
+		bob.SetDoNotDisturb(t.Context(), 2*time.Hour, "later")); err != nil {
 		t.Fatal(err)
 	}
 	_, _ = bob.Query(t.Context(), invitation.NewID("bob", "desk", "none")) // waits until the node has handled the Busy
@@ -146,14 +155,17 @@ func TestAPICommands(t *testing.T) {
 		}
 		return out
 	}
-	call := []string{"send", "--from", "alice", "--to", "bob", "--key", "k1", "--content", "taxi\x1b[2J", "--output", "json"}
+	call := []string{
+		"send", "--from", "alice", "--to", "bob", "--key", "k1", "--content", "taxi\x1b[2J", "--output", "json",
+	}
 	var sent struct {
 		Invitation struct {
 			ID    string `json:"id"`
 			State string `json:"localState"`
 		} `json:"invitation"`
 	}
-	if err := json.Unmarshal([]byte(want(exitOK, call)), &sent); err != nil || sent.Invitation.ID == "" || sent.Invitation.State == "" {
+	if err := json.Unmarshal([]byte(want(exitOK, call)), &sent); err != nil || sent.Invitation.ID == "" ||
+		sent.Invitation.State == "" {
 		t.Fatalf("%v: %+v", err, sent)
 	}
 	id := sent.Invitation.ID
@@ -166,7 +178,8 @@ func TestAPICommands(t *testing.T) {
 		User     struct{ Devices []any }
 		Outcomes []any
 	}
-	if err := json.Unmarshal([]byte(want(exitOK, []string{"get", "--output=json", "user", "bob"})), &user); err != nil || len(user.Outcomes) != 1 || len(user.User.Devices) != 1 {
+	if err := json.Unmarshal([]byte(want(exitOK, []string{"get", "--output=json", "user", "bob"})), &user); err != nil ||
+		len(user.Outcomes) != 1 || len(user.User.Devices) != 1 {
 		t.Errorf("%v: %+v", err, user)
 	}
 	call[6] = "k2"
@@ -176,7 +189,9 @@ func TestAPICommands(t *testing.T) {
 	want(exitOK, []string{"refuse", sent.Invitation.ID, "--response", "we are closed"}, "REFUSED")
 	want(exitError, []string{"accept", sent.Invitation.ID}, "ALREADY_END", "it has ended: refused")
 	want(exitUsage, []string{"accept"}, "an invitation's id")
-	team := []string{"send", "--open", "--from", "alice", "--to", "bob", "--to", "carol", "--to", "alice-2", "--key", "leak"}
+	team := []string{
+		"send", "--open", "--from", "alice", "--to", "bob", "--to", "carol", "--to", "alice-2", "--key", "leak",
+	}
 	want(exitOK, team, "alice calls a team: ", "bob  ", "carol  ")
 	want(exitOK, []string{"get", "group", "alice", "leak"}, "alice calls a team: ", "carol  ", "alice-2")
 	want(exitOK, []string{"cancel", "group", "alice", "leak"}, "CANCELED CALLER_CANCELED")
@@ -208,7 +223,9 @@ func TestWatch(t *testing.T) {
 	if err := os.WriteFile(token, []byte(strings.Repeat("0123456789abcdef", 4)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	status := run(ctx, []string{"watch", "--output", "json", "--token", token, "--api", "http://" + node.APIAddress().String()}, nil, seen, &errs)
+	status := run(ctx, []string{
+		"watch", "--output", "json", "--token", token, "--api", "http://" + node.APIAddress().String(),
+	}, nil, seen, &errs)
 	if status != exitOK || !strings.Contains(seen.all, `"lifecycle":"LIFECYCLE_SERVING"`) {
 		t.Errorf("status %d, %s%s", status, seen.all, errs.String())
 	}
@@ -243,7 +260,8 @@ func TestFirstWord(t *testing.T) {
 func TestOutputIsEscaped(t *testing.T) {
 	_, ringctl := apiNode(t)
 	const text = "é\u202ea\u009b2J\x1b[H\u2066\nSTATE"
-	status, out, errs := ringctl("send", "--from", "alice", "--to", "bob", "--key", "k", "--content", text, "--output", "json")
+	status, out, errs := ringctl("send", "--from", "alice", "--to", "bob", "--key", "k", "--content", text, "--output",
+		"json")
 	var sent struct{ Invitation struct{ ID, Content string } }
 	if err := json.Unmarshal([]byte(out), &sent); err != nil || status != exitOK || sent.Invitation.Content != text {
 		t.Fatalf("status %d, %+q, %s, %v", status, out, errs, err)

@@ -40,7 +40,8 @@ func runDemo(ctx context.Context, o *options, out io.Writer) error {
 		return fmt.Errorf("log in to %s: %w", strings.Join(o.targets, ", "), err)
 	}
 	if err != nil {
-		return fmt.Errorf("log in to %s: %w (is a node running? %s starts one)", strings.Join(o.targets, ", "), err, guide.Command("ringfleet"))
+		return fmt.Errorf("log in to %s: %w (is a node running? %s starts one)", strings.Join(o.targets, ", "), err,
+			guide.Command("ringfleet"))
 	}
 	defer alice.Close()
 	bob, err := connect("bob")
@@ -104,14 +105,18 @@ func next(ctx context.Context, rings <-chan *client.RemoteInvitation) (*client.R
 }
 
 // demoTeam calls bob and carol at once. Carol accepts when both phones ring.
-func demoTeam(ctx context.Context, t *trace, alice, bob *client.Client, connect func(name string) (*client.Client, error)) error {
+func demoTeam(
+	ctx context.Context, t *trace, alice, bob *client.Client, connect func(name string) (*client.Client, error),
+) error {
 	t.printf("\n== a team: bob and carol ring, and carol answers first")
 	carol, err := connect("carol")
 	if err != nil {
 		return err
 	}
 	defer carol.Close()
-	rings := map[*client.Client]chan *client.RemoteInvitation{bob: make(chan *client.RemoteInvitation, 1), carol: make(chan *client.RemoteInvitation, 1)}
+	rings := map[*client.Client]chan *client.RemoteInvitation{
+		bob: make(chan *client.RemoteInvitation, 1), carol: make(chan *client.RemoteInvitation, 1),
+	}
 	for c, shown := range rings {
 		c.OnRemoteInvitation(func(r *client.RemoteInvitation) { shown <- r })
 	}
@@ -128,7 +133,8 @@ func demoTeam(ctx context.Context, t *trace, alice, bob *client.Client, connect 
 	if err != nil {
 		return err
 	}
-	return errors.Join(carols.Accept(ctx, "on my way"), team.Wait(ctx), bobs.Wait(ctx), carols.Wait(ctx), carol.Logout(ctx))
+	return errors.Join(carols.Accept(ctx, "on my way"), team.Wait(ctx), bobs.Wait(ctx), carols.Wait(ctx),
+		carol.Logout(ctx))
 }
 
 func demoCall(ctx context.Context, t *trace, alice *client.Client, bob invitation.User, title, content string,

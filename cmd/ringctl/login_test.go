@@ -73,13 +73,23 @@ func TestRefusedLogin(t *testing.T) {
 	}{
 		{[]string{"phone", "--user", "alice"}, "UNAUTHORIZED: TOKEN_MISSING: the token is missing (send one"},
 		{[]string{"demo"}, "UNAUTHORIZED: TOKEN_MISSING: the token is missing (send one"},
-		{[]string{"phone", "--user", "alice", "--token", tokenFile(t, jwt.MapClaims{"sub": "alice", "aud": "mail"})}, `TOKEN_AUDIENCE: the token's aud is "mail"`},
-		{[]string{"phone", "--user", "alice", "--token", tokenFile(t, jwt.MapClaims{"sub": "alice", "exp": 1})}, "TOKEN_EXPIRED: the token has expired"},
-		{[]string{"phone", "--user", "alice", "--token", tokenFile(t, jwt.MapClaims{"sub": "bob"})}, "TOKEN_OTHER_USER: the token is for another user"},
+		{
+			[]string{"phone", "--user", "alice", "--token", tokenFile(t, jwt.MapClaims{"sub": "alice", "aud": "mail"})},
+			`TOKEN_AUDIENCE: the token's aud is "mail"`,
+		},
+		{
+			[]string{"phone", "--user", "alice", "--token", tokenFile(t, jwt.MapClaims{"sub": "alice", "exp": 1})},
+			"TOKEN_EXPIRED: the token has expired",
+		},
+		{
+			[]string{"phone", "--user", "alice", "--token", tokenFile(t, jwt.MapClaims{"sub": "bob"})},
+			"TOKEN_OTHER_USER: the token is for another user",
+		},
 	} {
 		var out, errs bytes.Buffer
 		code := run(timeout(t), append(tt.args, "--target", url), strings.NewReader(""), &out, &errs)
-		if code != exitError || !strings.Contains(errs.String(), tt.want) || strings.Contains(errs.String(), "eyJ") || strings.Contains(errs.String(), "is a node running") {
+		if code != exitError || !strings.Contains(errs.String(), tt.want) || strings.Contains(errs.String(), "eyJ") ||
+			strings.Contains(errs.String(), "is a node running") {
 			t.Errorf("ringctl %s: status %d, %s; want %s", tt.args, code, errs.String(), tt.want)
 		}
 	}
@@ -116,7 +126,8 @@ func TestCallsOfDirectoryUsers(t *testing.T) {
 	url := startWith(t, auth.JWTConfig{Keys: []auth.Key{key}})
 	const pat, app = "pat.o'brien@example.com", "spiffe://example.org/ns/calls/sa/desk"
 	first := startPhone(t, timeout(t), "--target", url, "--user", pat, "--token", tokenFile(t, jwt.MapClaims{"sub": pat}))
-	second := startPhone(t, timeout(t), "--target", url, "--json", "--user", app, "--token", tokenFile(t, jwt.MapClaims{"sub": app}))
+	second := startPhone(t, timeout(t), "--target", url, "--json", "--user", app, "--token",
+		tokenFile(t, jwt.MapClaims{"sub": app}))
 	first.types("call " + app + " hello")
 	second.expect("invitation 1: " + pat + ` calls: "hello"`)
 	second.types("accept")

@@ -46,7 +46,8 @@ func TestDemo(t *testing.T) {
 	t.Parallel()
 	for _, extra := range [][]string{nil, {"--json"}} {
 		var out, errs bytes.Buffer
-		code := run(timeout(t), append([]string{"demo", "--target", startNode(t)}, extra...), strings.NewReader(""), &out, &errs)
+		code := run(timeout(t), append([]string{"demo", "--target", startNode(t)}, extra...), strings.NewReader(""), &out,
+			&errs)
 		if code != exitOK || errs.Len() != 0 {
 			t.Fatalf("status %d, %q", code, errs.String())
 		}
@@ -62,7 +63,8 @@ func TestDemo(t *testing.T) {
 			{`carol .*RemoteInvitationAccepted`, `bob .*\[CANCELED ANSWERED_ELSEWHERE\]`},
 		} {
 			for _, want := range append(ends[:],
-				`alice .*→ send   \[IDLE\]`, `alice .*← answer: send OK   \[(SENT_TO|RECEIVED_BY)_REMOTE\]`, `alice .*LocalInvitationReceivedByPeer`,
+				`alice .*→ send   \[IDLE\]`, `alice .*← answer: send OK   \[(SENT_TO|RECEIVED_BY)_REMOTE\]`,
+				`alice .*LocalInvitationReceivedByPeer`,
 				`bob .*report: seen   \[INVITATION_RECEIVED\]`) {
 				if !regexp.MustCompile(want).MatchString(calls[i]) {
 					t.Errorf("call %d shows no %q:\n%s", i+1, want, calls[i])
@@ -104,7 +106,8 @@ func TestWrongArguments(t *testing.T) {
 	} {
 		var out, errs bytes.Buffer
 		code := run(t.Context(), strings.Fields(args), strings.NewReader(""), &out, &errs)
-		if code != exitUsage || !strings.Contains(errs.String(), want) || !strings.Contains(errs.String(), "ringctl demo") || out.Len() != 0 {
+		if code != exitUsage || !strings.Contains(errs.String(), want) || !strings.Contains(errs.String(), "ringctl demo") ||
+			out.Len() != 0 {
 			t.Errorf("ringctl %s: status %d, %q; want 2, a reason with %q and the usage", args, code, errs.String(), want)
 		}
 	}
@@ -124,7 +127,8 @@ func TestWrongArguments(t *testing.T) {
 func TestVersion(t *testing.T) {
 	for _, args := range [][]string{{"version"}, {"--version"}, {"get", "user", "alice", "--version"}} {
 		var out, errs bytes.Buffer
-		if code := run(t.Context(), args, strings.NewReader(""), &out, &errs); code != exitOK || !strings.HasPrefix(out.String(), "ringctl ") || strings.Count(out.String(), "\n") != 1 {
+		if code := run(t.Context(), args, strings.NewReader(""), &out, &errs); code != exitOK ||
+			!strings.HasPrefix(out.String(), "ringctl ") || strings.Count(out.String(), "\n") != 1 {
 			t.Errorf("ringctl %v: status %d, %q, %q", args, code, out.String(), errs.String())
 		}
 	}
@@ -133,7 +137,8 @@ func TestVersion(t *testing.T) {
 func TestHelp(t *testing.T) {
 	for _, args := range [][]string{{"help"}, {"--help"}, {"-h"}, {"phone", "--help"}} {
 		var out, errs bytes.Buffer
-		if code := run(t.Context(), args, strings.NewReader(""), &out, &errs); code != exitOK || !strings.Contains(out.String(), "ringctl phone --user ID") {
+		if code := run(t.Context(), args, strings.NewReader(""), &out, &errs); code != exitOK ||
+			!strings.Contains(out.String(), "ringctl phone --user ID") {
 			t.Errorf("ringctl %v: status %d, %q, %q", args, code, out.String(), errs.String())
 		}
 	}
@@ -160,7 +165,11 @@ func startPhone(t *testing.T, ctx context.Context, args ...string) *testPhone { 
 }
 
 // startPhoneNoLogin does not wait for the login.
-func startPhoneNoLogin(t *testing.T, ctx context.Context, args ...string) *testPhone { //nolint:revive // the test comes first
+func startPhoneNoLogin(
+	t *testing.T,
+	ctx context.Context,
+	args ...string,
+) *testPhone { //nolint:revive // the test comes first
 	t.Helper()
 	in, keys := io.Pipe()
 	h := &testPhone{t: t, ctx: ctx, in: keys, done: make(chan int, 1), more: make(chan struct{})}

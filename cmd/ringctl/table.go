@@ -37,7 +37,8 @@ func (c *apiClient) invitation(i *apipb.Invitation) {
 		}
 	}
 	if i.GetRemainingMs() > 0 {
-		lines = append(lines, "REMAINING\t"+(time.Duration(i.GetRemainingMs())*time.Millisecond).Round(time.Second/10).String())
+		lines = append(lines, "REMAINING\t"+
+			(time.Duration(i.GetRemainingMs())*time.Millisecond).Round(time.Second/10).String())
 	}
 	lines = append(lines, "SENT\t"+clock(i.GetSentTimeMs()), "ENDED\t"+clock(i.GetEndedTimeMs()))
 	c.table(lines...)
@@ -45,13 +46,15 @@ func (c *apiClient) invitation(i *apipb.Invitation) {
 
 // group prints a call to several users: its state, then each callee.
 func (c *apiClient) group(g *apipb.Group, notCalled []*apipb.NotCalled) {
-	fmt.Fprintf(c.out, "%s calls a team: %s\n\n", printable.Text(g.GetCaller()), strings.TrimPrefix(g.GetLocalState().String(), "LOCAL_INVITATION_STATE_"))
+	fmt.Fprintf(c.out, "%s calls a team: %s\n\n", printable.Text(g.GetCaller()),
+		strings.TrimPrefix(g.GetLocalState().String(), "LOCAL_INVITATION_STATE_"))
 	lines := []string{"CALLEE\tSTATE\tID"}
 	for _, i := range g.GetInvitations() {
 		lines = append(lines, printable.Text(i.GetCallee())+"\t"+stateOf(i)+"\t"+i.GetId())
 	}
 	for _, n := range notCalled {
-		lines = append(lines, printable.Text(n.GetCallee())+"\tnot called: "+strings.TrimPrefix(n.GetError().String(), "INVITATION_API_CALL_ERROR_")+"\t-")
+		lines = append(lines, printable.Text(n.GetCallee())+"\tnot called: "+
+			strings.TrimPrefix(n.GetError().String(), "INVITATION_API_CALL_ERROR_")+"\t-")
 	}
 	c.table(lines...)
 }
@@ -90,7 +93,8 @@ func clock(ms uint64) string {
 }
 
 func (c *apiClient) user(u *apipb.User, live, outcomes []*apipb.UserInvitation) {
-	fmt.Fprintf(c.out, "%s, on node %s: %d outgoing, %d incoming\n\n", printable.Text(u.GetUser()), u.GetNode(), u.GetOutgoing(), u.GetIncoming())
+	fmt.Fprintf(c.out, "%s, on node %s: %d outgoing, %d incoming\n\n", printable.Text(u.GetUser()), u.GetNode(),
+		u.GetOutgoing(), u.GetIncoming())
 	lines := []string{"DEVICE\tCONNECTED\tNODE"}
 	for _, d := range u.GetDevices() {
 		lines = append(lines, fmt.Sprintf("%s\t%v\t%s", printable.Text(d.GetDevice()), d.GetConnected(), d.GetNode()))
@@ -137,7 +141,8 @@ func (c *apiClient) list(title string, of []*apipb.UserInvitation) {
 			peer = "from " + i.GetInvitation().GetCaller()
 		}
 		lines = append(lines, strings.Join([]string{
-			i.GetInvitation().GetId(), printable.Text(peer), stateOf(i.GetInvitation()), clock(i.GetInvitation().GetEndedTimeMs()),
+			i.GetInvitation().GetId(), printable.Text(peer), stateOf(i.GetInvitation()),
+			clock(i.GetInvitation().GetEndedTimeMs()),
 		}, "\t"))
 	}
 	c.table(lines...)
@@ -152,7 +157,8 @@ func (c *apiClient) cluster(v *apipb.Cluster) {
 	lines := []string{"NODE\tLIFECYCLE\tSHARDS\tCLIENTS\tPEERS\tBUILD"}
 	for _, m := range v.GetMembers() {
 		lines = append(lines, fmt.Sprintf("%s\t%s\t%d\t%s\t%s\t%s", m.GetName(),
-			strings.ToLower(strings.TrimPrefix(m.GetLifecycle().String(), "LIFECYCLE_")), m.GetShards(), m.GetClientAddress(), m.GetPeerAddress(), m.GetBuild()))
+			strings.ToLower(strings.TrimPrefix(m.GetLifecycle().String(), "LIFECYCLE_")), m.GetShards(), m.GetClientAddress(),
+			m.GetPeerAddress(), m.GetBuild()))
 	}
 	c.table(lines...)
 }

@@ -52,7 +52,8 @@ func (t *trace) observer(user invitation.User) func(client.Observation) {
 
 // withAnswerState returns o with the state after the answer to a send; the client reports the state before it.
 func withAnswerState(o client.Observation) client.Observation {
-	if o.Step == client.StepAnswered && o.Request == invitation.Send && o.Err == nil && o.LocalState == invitation.LocalIdle {
+	if o.Step == client.StepAnswered && o.Request == invitation.Send && o.Err == nil &&
+		o.LocalState == invitation.LocalIdle {
 		o.LocalState = invitation.LocalSentToRemote
 		if o.Notice != nil {
 			o.LocalState, o.LocalCode, o.Reason = o.Notice.Local, invitation.LocalError(o.Notice.Code), o.Notice.Reason

@@ -97,7 +97,8 @@ func server(t *testing.T) *httptest.Server {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		// The public key of RFC 8037, appendix A.2.
-		_, _ = w.Write([]byte(`{"keys": [{"kty": "OKP", "crv": "Ed25519", "x": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}]}`))
+		_, _ = w.Write([]byte(
+			`{"keys": [{"kty": "OKP", "crv": "Ed25519", "x": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}]}`))
 	}))
 	t.Cleanup(s.Close)
 	return s
@@ -131,7 +132,8 @@ func ended(t *testing.T) values {
 	observe.NewInvitations().Describe(descs)
 	close(descs)
 	for d := range descs {
-		if strings.Contains(d.String(), `"ringfleet_invitations_ended_total"`) && strings.Contains(d.String(), "variableLabels: {outcome,reason}") {
+		if strings.Contains(d.String(), `"ringfleet_invitations_ended_total"`) &&
+			strings.Contains(d.String(), "variableLabels: {outcome,reason}") {
 			v := values{"outcome": {}, "reason": {"": true}}
 			for o := invitation.Accepted; o <= invitation.Forgotten; o++ {
 				v["outcome"][o.String()] = true
@@ -244,8 +246,9 @@ func TestMetricsExist(t *testing.T) {
 		`ringfleet_shards{place="lost"}`:                          "ringfleet_shards has no place lost",
 		`ringfleet_shards{job="x",state="held"}`:                  "ringfleet_shards has no label state",
 		`ringfleet_invitations_ended_total{outcome=~"expired|x"}`: "ringfleet_invitations_ended_total has no outcome x",
-		`ringfleet_invitation_commit_seconds`:                     "ringfleet_invitation_commit_seconds is a histogram: want its _bucket, _sum or _count",
-		`sum(ringfleet_invitation_commit_seconds_bucket)`:         "",
+		`ringfleet_invitation_commit_seconds`: "ringfleet_invitation_commit_seconds is a histogram: " +
+			"want its _bucket, _sum or _count",
+		`sum(ringfleet_invitation_commit_seconds_bucket)`: "",
 	} {
 		if faults, _ := unknown(expr, metrics, histograms); strings.Join(faults, "") != want {
 			t.Errorf("%s: %v, want %q", expr, faults, want)

@@ -18,11 +18,16 @@ func TestDockerfile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m := regexp.MustCompile(`(?m)^# *syntax=|--mount|--link|--chmod|<<|\$\{?(TARGET|BUILD)(PLATFORM|OS|ARCH)`).Find(text); m != nil {
+	if m := regexp.MustCompile(
+		`(?m)^# *syntax=|--mount|--link|--chmod|<<|\$\{?(TARGET|BUILD)(PLATFORM|OS|ARCH)`,
+	).Find(
+		text,
+	); m != nil {
 		t.Errorf("only BuildKit knows %s", m)
 	}
 	instructions := regexp.MustCompile(`(?m)^[A-Z]+ .*$`).FindAllString(strings.ReplaceAll(string(text), "\\\n", ""), -1)
-	if !slices.Contains(instructions, "RUN mkdir /out/node-image && mv /out/ringfleet /out/node-image/ && ln -s ringfleet /out/node-image/node") {
+	if !slices.Contains(instructions,
+		"RUN mkdir /out/node-image && mv /out/ringfleet /out/node-image/ && ln -s ringfleet /out/node-image/node") {
 		t.Error("the image has no /node, which containers may be started with")
 	}
 	var from, last []string

@@ -200,7 +200,8 @@ var (
 	// The promises cover the loss of one node at a time, and the generator does not know that all were lost. Then a
 	// call may run out of time before it rings, or end in two different ways, of which neither is "accepted".
 	notRung  = regexp.MustCompile(`^  P5 fair race: it ended as undelivered `)
-	twoKinds = regexp.MustCompile(`^  P1 one outcome: (Canceled|Refused|Failure) \w* on the caller's side, (Canceled|Refused|Failure) `)
+	twoKinds = regexp.MustCompile(
+		`^  P1 one outcome: (Canceled|Refused|Failure) \w* on the caller's side, (Canceled|Refused|Failure) `)
 )
 
 // fitsOutage reports whether the loss of all nodes explains the calls that were lost. Only those that were in progress

@@ -83,7 +83,9 @@ func TestPorts(t *testing.T) {
 		if len(p.container.Ports) != len(want) {
 			t.Errorf("%s: %d container ports, want %d", p.overlay, len(p.container.Ports), len(want))
 		}
-		for setting, port := range map[string]int32{"gossip-advertise": gossip, "peer-advertise": peers, "client-advertise": clients} {
+		for setting, port := range map[string]int32{
+			"gossip-advertise": gossip, "peer-advertise": peers, "client-advertise": clients,
+		} {
 			if want := net.JoinHostPort(podIP, strconv.Itoa(int(port))); p.setting(t, setting) != want {
 				t.Errorf("%s: %s is %q, want %q", p.overlay, setting, p.setting(t, setting), want)
 			}
@@ -109,7 +111,8 @@ func (p pod) testServices(t *testing.T, want map[string][]string, ports map[stri
 		for _, port := range s.Spec.Ports {
 			names = append(names, port.TargetPort.StrVal)
 			if got := fmt.Sprintf("%d/%s", port.Port, port.Protocol); got != ports[port.TargetPort.StrVal] {
-				t.Errorf("%s: port %s of service %s is %s, want %s", p.overlay, port.Name, s.Name, got, ports[port.TargetPort.StrVal])
+				t.Errorf("%s: port %s of service %s is %s, want %s", p.overlay, port.Name, s.Name, got,
+					ports[port.TargetPort.StrVal])
 			}
 		}
 		if !slices.Equal(names, want[s.Name]) {
@@ -120,7 +123,8 @@ func (p pod) testServices(t *testing.T, want map[string][]string, ports map[stri
 		}
 		headless := s.Spec.ClusterIP == corev1.ClusterIPNone && s.Spec.PublishNotReadyAddresses
 		if headless != (s.Name == "ringfleet-admin" || s.Name == "ringfleet-nodes") {
-			t.Errorf("%s: service %s: those of operators and nodes are headless, with pods that are not ready", p.overlay, s.Name)
+			t.Errorf("%s: service %s: those of operators and nodes are headless, with pods that are not ready", p.overlay,
+				s.Name)
 		}
 	}
 }
@@ -183,7 +187,8 @@ func places(peers []networkingv1.NetworkPolicyPeer, pods labels.Set) []string {
 	var names []string
 	for _, p := range peers {
 		switch {
-		case p.PodSelector != nil && p.NamespaceSelector == nil && labels.SelectorFromSet(p.PodSelector.MatchLabels).Matches(pods):
+		case p.PodSelector != nil && p.NamespaceSelector == nil &&
+			labels.SelectorFromSet(p.PodSelector.MatchLabels).Matches(pods):
 			names = append(names, "nodes")
 		case p.NamespaceSelector != nil && p.PodSelector == nil:
 			names = append(names, "namespace "+labels.FormatLabels(p.NamespaceSelector.MatchLabels))
@@ -277,12 +282,14 @@ func TestOneMachine(t *testing.T) {
 		if want, ok := replicas[overlay]; ok && (set.Spec.Replicas == nil || *set.Spec.Replicas != want) {
 			t.Errorf("%s: want %d replicas", overlay, want)
 		}
-		if n := set.Spec.Replicas; n != nil && int64(*n)*spec.Containers[0].Resources.Requests.Cpu().MilliValue() > 2000-reserved {
+		if n := set.Spec.Replicas; n != nil &&
+			int64(*n)*spec.Containers[0].Resources.Requests.Cpu().MilliValue() > 2000-reserved {
 			t.Errorf("%s: %d pods request %v processors each", overlay, *n, spec.Containers[0].Resources.Requests.Cpu())
 		}
 		budget := one[*policyv1.PodDisruptionBudget](t, overlay)
 		s, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)
-		if err != nil || !s.Matches(labels.Set(set.Spec.Template.Labels)) || *budget.Spec.MaxUnavailable != intstr.FromInt32(1) {
+		if err != nil || !s.Matches(labels.Set(set.Spec.Template.Labels)) ||
+			*budget.Spec.MaxUnavailable != intstr.FromInt32(1) {
 			t.Errorf("%s: the budget is %v (%v)", overlay, budget.Spec, err)
 		}
 	}
@@ -290,7 +297,8 @@ func TestOneMachine(t *testing.T) {
 		t.Error("with an autoscaler, applying the manifests again would set the number of nodes back")
 	}
 	scaler := one[*autoscalingv2.HorizontalPodAutoscaler](t, everything)
-	if to := scaler.Spec.ScaleTargetRef; to.Kind != "StatefulSet" || to.Name != "ringfleet" || *scaler.Spec.MinReplicas != 3 {
+	if to := scaler.Spec.ScaleTargetRef; to.Kind != "StatefulSet" || to.Name != "ringfleet" ||
+		*scaler.Spec.MinReplicas != 3 {
 		t.Errorf("the autoscaler scales %v from %d", to, *scaler.Spec.MinReplicas)
 	}
 }
@@ -311,15 +319,18 @@ func TestRestricted(t *testing.T) {
 			t.Errorf("%s: the pod gets a token or something of its host", overlay)
 		}
 		for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
-			if s := c.SecurityContext; s == nil || !is(s.AllowPrivilegeEscalation, false) || !is(s.ReadOnlyRootFilesystem, true) ||
-				s.Capabilities == nil || !slices.Equal(s.Capabilities.Drop, []corev1.Capability{"ALL"}) || len(s.Capabilities.Add) > 0 {
+			if s := c.SecurityContext; s == nil || !is(s.AllowPrivilegeEscalation, false) ||
+				!is(s.ReadOnlyRootFilesystem, true) ||
+				s.Capabilities == nil || !slices.Equal(s.Capabilities.Drop, []corev1.Capability{"ALL"}) ||
+				len(s.Capabilities.Add) > 0 {
 				t.Errorf("%s: the security context of %s is %v", overlay, c.Name, s)
 			}
 			if c.ImagePullPolicy != corev1.PullIfNotPresent {
 				t.Errorf("%s: %s is pulled %s", overlay, c.Name, c.ImagePullPolicy)
 			}
 			r := c.Resources
-			if r.Requests.Cpu().IsZero() || r.Limits.Cpu().IsZero() || r.Requests.Memory().IsZero() || r.Limits.Memory().IsZero() {
+			if r.Requests.Cpu().IsZero() || r.Limits.Cpu().IsZero() || r.Requests.Memory().IsZero() ||
+				r.Limits.Memory().IsZero() {
 				t.Errorf("%s: %s lacks requests or limits", overlay, c.Name)
 			}
 			for _, m := range c.VolumeMounts {

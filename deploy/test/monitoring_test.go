@@ -16,7 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-var update = flag.Bool("update", false, "write deploy/k8s/components/monitoring/prometheusrule.yaml anew from deploy/monitoring/rules.yml")
+var update = flag.Bool("update", false,
+	"write deploy/k8s/components/monitoring/prometheusrule.yaml anew from deploy/monitoring/rules.yml")
 
 const ruleHead = `# Generated from deploy/monitoring/rules.yml. Do not edit: run "go test -run PrometheusRule . -update" in deploy/test.
 apiVersion: monitoring.coreos.com/v1

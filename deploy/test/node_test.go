@@ -25,7 +25,11 @@ var binaries = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	build := regexp.MustCompile(`(?m)^RUN go build (.+) -buildvcs=true -ldflags "(.+)" -o /out/ (.+)$`).FindStringSubmatch(string(dockerfile))
+	build := regexp.MustCompile(
+		`(?m)^RUN go build (.+) -buildvcs=true -ldflags "(.+)" -o /out/ (.+)$`,
+	).FindStringSubmatch(
+		string(dockerfile),
+	)
 	if build == nil {
 		return "", errors.New("the Dockerfile has no RUN go build of the known form")
 	}
@@ -84,7 +88,8 @@ func settings(t *testing.T) map[string]string {
 			name = m[1]
 			found[name] = ""
 		}
-		if m := regexp.MustCompile(`\(default "?(.*?)"?\)$`).FindStringSubmatch(strings.TrimSpace(line)); m != nil && name != "" {
+		if m := regexp.MustCompile(`\(default "?(.*?)"?\)$`).FindStringSubmatch(strings.TrimSpace(line)); m != nil &&
+			name != "" {
 			found[name] = m[1]
 		}
 	}
@@ -167,7 +172,9 @@ func resolve(t *testing.T, c corev1.Container, v corev1.EnvVar, before map[strin
 			return value
 		})
 	case v.ValueFrom.FieldRef != nil:
-		value, ok := map[string]string{"metadata.name": podName, "metadata.namespace": "ringfleet", "status.podIP": podIP}[v.ValueFrom.FieldRef.FieldPath]
+		value, ok := map[string]string{
+			"metadata.name": podName, "metadata.namespace": "ringfleet", "status.podIP": podIP,
+		}[v.ValueFrom.FieldRef.FieldPath]
 		if !ok {
 			t.Errorf("%s: unexpected field %s", v.Name, v.ValueFrom.FieldRef.FieldPath)
 		}
@@ -221,7 +228,8 @@ func (p pod) mounted(t *testing.T) []string {
 func TestSettings(t *testing.T) {
 	for _, p := range nodes(t) {
 		if len(p.container.Command)+len(p.container.Args) > 0 {
-			t.Errorf("%s has arguments: want the settings in the environment, where they can be overridden one by one", p.overlay)
+			t.Errorf("%s has arguments: want the settings in the environment, where they can be overridden one by one",
+				p.overlay)
 		}
 		check := func(env ...string) error {
 			cmd := exec.Command(command(t, "ringfleet"), "--check")

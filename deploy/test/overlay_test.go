@@ -20,7 +20,8 @@ import (
 // documented returns the example overlay in docs/operations.md.
 func documented(t *testing.T, file string) string {
 	t.Helper()
-	m := regexp.MustCompile("(?s)```yaml\n(# deploy/k8s/overlays/mine/" + file + "\\b.*?)```").FindSubmatch(document(t, "operations.md"))
+	m := regexp.MustCompile("(?s)```yaml\n(# deploy/k8s/overlays/mine/" + file + "\\b.*?)```").FindSubmatch(document(t,
+		"operations.md"))
 	if m == nil {
 		t.Fatalf("docs/operations.md has no %s of an overlay of one's own", file)
 	}
@@ -75,7 +76,8 @@ func TestOwnOverlays(t *testing.T) {
 				t.Errorf("%s: %s %s is in the namespace %q, the cluster in %q", name, r.GetKind(), r.GetName(), where, tt.namespace)
 			}
 		}
-		if kinds["HorizontalPodAutoscaler"] != 1 || kinds["ServiceMonitor"] != 1 || kinds["NetworkPolicy"] != 8 || kinds["StatefulSet"] != 1 {
+		if kinds["HorizontalPodAutoscaler"] != 1 || kinds["ServiceMonitor"] != 1 || kinds["NetworkPolicy"] != 8 ||
+			kinds["StatefulSet"] != 1 {
 			t.Errorf("%s has %v", name, kinds)
 		}
 	}
@@ -90,7 +92,9 @@ func TestIngress(t *testing.T) {
 	}
 	to := ingress.Spec.Rules[0].HTTP.Paths[0].Backend.Service
 	for _, s := range all[*corev1.Service](t, production) {
-		if s.Name == to.Name && slices.ContainsFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Name == to.Port.Name }) {
+		if s.Name == to.Name && slices.ContainsFunc(s.Spec.Ports, func(p corev1.ServicePort) bool {
+			return p.Name == to.Port.Name
+		}) {
 			return
 		}
 	}
@@ -132,7 +136,8 @@ func TestNamespaces(t *testing.T) {
 func TestAutoscalerTakesOver(t *testing.T) {
 	const command = "annotate statefulset/ringfleet " + corev1.LastAppliedConfigAnnotation + "-"
 	comment, err := os.ReadFile(filepath.Join(root, "deploy", "k8s", "components", "hpa", "kustomization.yaml"))
-	if err != nil || !strings.Contains(string(comment), command) || !strings.Contains(string(document(t, "operations.md")), command) {
+	if err != nil || !strings.Contains(string(comment), command) ||
+		!strings.Contains(string(document(t, "operations.md")), command) {
 		t.Errorf("%q is not in the component and the documents: %v", command, err)
 	}
 	encode := func(set *appsv1.StatefulSet) []byte {

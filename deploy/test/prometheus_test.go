@@ -76,12 +76,14 @@ func TestPrometheus(t *testing.T) {
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})) // takes events
 	t.Cleanup(receiver.Close)
 	secret := filepath.Join(dir, "secret")
-	if err := os.WriteFile(secret, []byte("whsec_"+base64.StdEncoding.EncodeToString(make([]byte, 32))), 0o600); err != nil {
+	if err := os.WriteFile(secret, []byte("whsec_"+base64.StdEncoding.EncodeToString(make([]byte, 32))),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	row := regexp.MustCompile(`^node-\d +(ws://\S+)/v1/connect +http://(\S+)`)
 	fleet := start(t, []*regexp.Regexp{row, row, row}, command(t, "ringfleet"), "--nodes", "3",
-		"--client-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--gossip-address=127.0.0.1:0", "--peer-address=127.0.0.1:0",
+		"--client-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--gossip-address=127.0.0.1:0",
+		"--peer-address=127.0.0.1:0",
 		"--webhook-url="+receiver.URL, "--webhook-secret-file="+secret)
 	rules, err := filepath.Abs(filepath.Join(root, "deploy", "monitoring", "rules.yml"))
 	if err != nil {

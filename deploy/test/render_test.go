@@ -137,7 +137,8 @@ var decoder = sync.OnceValues(func() (runtime.Decoder, error) {
 			return nil, err
 		}
 	}
-	return json.NewSerializerWithOptions(json.DefaultMetaFactory, scheme, scheme, json.SerializerOptions{Yaml: true, Strict: true}), nil
+	return json.NewSerializerWithOptions(json.DefaultMetaFactory, scheme, scheme,
+		json.SerializerOptions{Yaml: true, Strict: true}), nil
 })
 
 func decode(text []byte) (runtime.Object, error) {
@@ -161,7 +162,8 @@ func render(t *testing.T, overlay string) []runtime.Object {
 	if err != nil {
 		t.Fatal(err)
 	}
-	resources, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), filepath.Join(dir, "overlays", overlay))
+	resources, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(),
+		filepath.Join(dir, "overlays", overlay))
 	if err != nil {
 		t.Fatalf("%s does not render: %v", overlay, err)
 	}
@@ -206,7 +208,8 @@ func one[T runtime.Object](t *testing.T, overlay string) T {
 // TestKinds renders each overlay, decodes every object strictly, and counts the kinds.
 func TestKinds(t *testing.T) {
 	node := []string{
-		"ConfigMap", "Namespace", "NetworkPolicy", "NetworkPolicy", "PodDisruptionBudget", "Service", "Service", "ServiceAccount", "StatefulSet",
+		"ConfigMap", "Namespace", "NetworkPolicy", "NetworkPolicy", "PodDisruptionBudget", "Service", "Service",
+		"ServiceAccount", "StatefulSet",
 	}
 	cluster := slices.Concat(node, []string{"NetworkPolicy", "Secret", "Secret", "Secret", "Secret", "Service"})
 	for overlay, want := range map[string][]string{

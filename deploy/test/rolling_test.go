@@ -23,21 +23,22 @@ import (
 
 var rolling = flag.String("rolling", "", "restart real nodes under load: short or full (make rolling-test)")
 
-// TestRolling restarts three nodes one after the other, as a StatefulSet does, while a load outlasts it: no call fails, no
-// promise is broken, and clients are told before they lose a connection. Entrypoint and signal are the
-// Dockerfile's; environment, secrets, probes, grace period and the order of things are those of the rendered overlay.
-// What is not: each pod has an address of its own of 127.0.0.0/8 instead of a network, and the names of the services are
-// resolved by the test.
+// TestRolling restarts three nodes one after the other, as a StatefulSet does, while a load outlasts it: no call fails,
+// no promise is broken, and clients are told before they lose a connection. Entrypoint and signal are the Dockerfile's;
+// environment, secrets, probes, grace period and the order of things are those of the rendered overlay. What is not:
+// each pod has an address of its own of 127.0.0.0/8 instead of a network, and the names of the services are resolved by
+// the test.
 //
-// Then the same with SIGKILL in place of preStop and SIGTERM. Calls survive that, too, as their devices bring them back;
-// what is lost is that clients are told. That this test would see a call that fails, nodes show that are killed and whose
-// recovery is broken.
+// Then the same with SIGKILL in place of preStop and SIGTERM. Calls survive that, too, as their devices bring them
+// back; what is lost is that clients are told. That this test would see a call that fails, nodes show that are killed
+// and whose recovery is broken.
 func TestRolling(t *testing.T) {
 	if *rolling != "short" && *rolling != "full" {
 		t.Skip("make rolling-test runs this")
 	}
 	drained := roll(t, command(t, entrypoint(t)), true)
-	if drained.Violations+drained.Failed+drained.Errors+drained.Excused > 0 || drained.Completed == 0 || drained.Completed != drained.Calls {
+	if drained.Violations+drained.Failed+drained.Errors+drained.Excused > 0 || drained.Completed == 0 ||
+		drained.Completed != drained.Calls {
 		t.Errorf("a rolling restart is not without loss:\n%s", drained.said)
 	}
 	if drained.Losses["broken"] > 0 || drained.Reconnects == 0 {
@@ -54,7 +55,8 @@ func TestRolling(t *testing.T) {
 	if broken.Violations+broken.Failed == 0 {
 		t.Error("nodes whose recovery is broken were killed, and no call failed: this test shows nothing")
 	}
-	t.Logf("with the drain:\n%v\nkilled instead:\n%v\nkilled, with a recovery that is broken:\n%v", drained, killed, broken)
+	t.Logf("with the drain:\n%v\nkilled instead:\n%v\nkilled, with a recovery that is broken:\n%v", drained, killed,
+		broken)
 }
 
 // brokenNode builds a node whose recovery is broken.
@@ -79,9 +81,12 @@ type rollReport struct {
 // String returns a summary.
 func (r *rollReport) String() string {
 	ringing := r.Latency[figures.Ringing]
-	return fmt.Sprintf("  %d calls, %d completed, %d violations, %d failed %v, %d errors %v, %d excused %v; three restarts in %v\n"+
-		"  %d connections lost %v, %d calls with a side away, %d requests repeated; ringing after p50 %.1f p99 %.0f max %.0f ms",
-		r.Calls, r.Completed, r.Violations, r.Failed, r.FailedBy, r.Errors, r.ErrorTexts, r.Excused, r.ExcusedBy, r.took.Round(time.Second),
+	return fmt.Sprintf("  %d calls, %d completed, %d violations, %d failed %v, %d errors %v, %d excused %v; three "+
+		"restarts in %v\n"+
+		"  %d connections lost %v, %d calls with a side away, %d requests repeated; ringing after p50 %.1f p99 %.0f "+
+		"max %.0f ms",
+		r.Calls, r.Completed, r.Violations, r.Failed, r.FailedBy, r.Errors, r.ErrorTexts, r.Excused, r.ExcusedBy,
+		r.took.Round(time.Second),
 		r.Reconnects, r.Losses, r.Delayed, r.Repeats, ringing.P50, ringing.P99, ringing.Max)
 }
 
@@ -151,7 +156,9 @@ type running struct {
 func stopSignal(t *testing.T) syscall.Signal {
 	t.Helper()
 	name := instruction(t, `(?m)^STOPSIGNAL (\w+)$`)
-	signal, ok := map[string]syscall.Signal{"SIGTERM": syscall.SIGTERM, "SIGINT": syscall.SIGINT, "SIGQUIT": syscall.SIGQUIT}[name]
+	signal, ok := map[string]syscall.Signal{
+		"SIGTERM": syscall.SIGTERM, "SIGINT": syscall.SIGINT, "SIGQUIT": syscall.SIGQUIT,
+	}[name]
 	if !ok {
 		t.Fatalf("the image is stopped by %s", name)
 	}
@@ -188,7 +195,9 @@ func (k *kubelet) name(i int) string { return k.set.Name + "-" + strconv.Itoa(i)
 func (k *kubelet) start(i int) {
 	k.Helper()
 	k.addresses++
-	r := &running{ip: fmt.Sprintf("127.%d.%d.%d", 1+os.Getpid()%250, k.service.number, k.addresses), ended: make(chan struct{})}
+	r := &running{
+		ip: fmt.Sprintf("127.%d.%d.%d", 1+os.Getpid()%250, k.service.number, k.addresses), ended: make(chan struct{}),
+	}
 	p := k.pod
 	p.env = map[string]string{}
 	for name, value := range k.pod.env {
@@ -323,8 +332,10 @@ func (k *kubelet) load(takeover time.Duration) (*rollReport, func()) {
 		users, rate = "600", "200"
 	}
 	var said strings.Builder
-	cmd := exec.Command(command(k.T, "loadtest"), "--target", "ws://"+k.service.address(), "--users", users, "--rate", rate, "--duration", "1h",
-		"--allow-reconnects", "--takeover", takeover.String(), "--seed", "1", "--json", file, "--jwt-audience", k.pod.env["RINGFLEET_TOKEN_AUDIENCE"],
+	cmd := exec.Command(command(k.T, "loadtest"), "--target", "ws://"+k.service.address(), "--users", users, "--rate",
+		rate, "--duration", "1h",
+		"--allow-reconnects", "--takeover", takeover.String(), "--seed", "1", "--json", file, "--jwt-audience",
+		k.pod.env["RINGFLEET_TOKEN_AUDIENCE"],
 		"--jwt-key-file", filepath.Join(dir, "overlays", production, "secrets", "tokens-key.pem"))
 	cmd.Stdout, cmd.Stderr = &said, &said
 	if err := cmd.Start(); err != nil {

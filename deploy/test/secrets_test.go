@@ -41,7 +41,8 @@ func newSecretsBed(t *testing.T) *secretsBed {
 			t.Fatal(err)
 		}
 	}
-	b.write(filepath.Join(dir, "overlay", "kustomization.yaml"), "kind: Kustomization\nnamespace: calls # ours\nresources: [../default]\n")
+	b.write(filepath.Join(dir, "overlay", "kustomization.yaml"),
+		"kind: Kustomization\nnamespace: calls # ours\nresources: [../default]\n")
 	b.write(filepath.Join(b.fake, "kubectl"), kubectl)
 	b.write(filepath.Join(b.fake, "context"), "production\n")
 	return b
@@ -83,13 +84,14 @@ const madeFiles = "admin-tokens ca-key.pem ca.pem gossip-keys node-key.pem node.
 func TestSecretsOfARunningCluster(t *testing.T) {
 	b := newSecretsBed(t)
 	b.write(filepath.Join(b.fake, "running"), "")
-	if out, ok := b.run(b.folder); ok || !strings.Contains(out, "a cluster runs in the namespace calls of production") || b.files() != "" {
+	if out, ok := b.run(b.folder); ok || !strings.Contains(out, "a cluster runs in the namespace calls of production") ||
+		b.files() != "" {
 		t.Fatalf("it made %q and said %s", b.files(), out)
 	}
 	want := map[string]string{}
 	for file, secret := range map[string]string{
-		"gossip-keys": "gossip.keys", "admin-tokens": "admin.tokens", "node.pem": "peers.tls.crt", "node-key.pem": "peers.tls.key",
-		"ca.pem": "peers.ca.crt", "tokens.pem": "tokens.public-keys.pem",
+		"gossip-keys": "gossip.keys", "admin-tokens": "admin.tokens", "node.pem": "peers.tls.crt",
+		"node-key.pem": "peers.tls.key", "ca.pem": "peers.ca.crt", "tokens.pem": "tokens.public-keys.pem",
 	} {
 		want[file] = strings.Repeat("of the cluster: "+secret+"\n", 20)
 		b.write(filepath.Join(b.fake, "secret-of-"+secret), base64.StdEncoding.EncodeToString([]byte(want[file])))

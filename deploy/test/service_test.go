@@ -36,7 +36,9 @@ func newService(t *testing.T, where func(*running) string) *service {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &service{t: t, number: int(services.Add(1)), listener: listener, names: filepath.Join(t.TempDir(), "names"), where: where}
+	s := &service{
+		t: t, number: int(services.Add(1)), listener: listener, names: filepath.Join(t.TempDir(), "names"), where: where,
+	}
 	s.resolve(nil)
 	go s.serve()
 	t.Cleanup(func() { _ = listener.Close() }) // nobody needs it any more
@@ -52,7 +54,8 @@ func (s *service) resolve(pods map[string]*running) {
 	for _, p := range pods {
 		text.WriteString(p.ip + ":7946\n")
 	}
-	if err := errors.Join(os.WriteFile(s.names+".next", []byte(text.String()), 0o600), os.Rename(s.names+".next", s.names)); err != nil {
+	if err := errors.Join(os.WriteFile(s.names+".next", []byte(text.String()), 0o600),
+		os.Rename(s.names+".next", s.names)); err != nil {
 		s.t.Fatal(err)
 	}
 }

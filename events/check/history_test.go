@@ -27,8 +27,8 @@ import (
 // database is a PostgreSQL server on a socket in a folder of its own.
 type database struct{ dir string }
 
-// command returns a command of PostgreSQL. If the test runs as root, it runs as the user postgres, as the server refuses root. Without
-// PostgreSQL the test is skipped.
+// command returns a command of PostgreSQL. If the test runs as root, it runs as the user postgres, as the server
+// refuses root. Without PostgreSQL the test is skipped.
 func (d *database) command(t *testing.T, name string, args ...string) *exec.Cmd {
 	t.Helper()
 	path, err := exec.LookPath(name)
@@ -74,7 +74,8 @@ func startDatabase(t *testing.T) *database {
 			t.Fatal(err)
 		}
 	}
-	if out, err := d.command(t, "initdb", "-D", dir+"/data", "-U", "postgres", "-A", "trust", "--no-sync").CombinedOutput(); err != nil {
+	if out, err := d.command(t, "initdb", "-D", dir+"/data", "-U", "postgres", "-A", "trust",
+		"--no-sync").CombinedOutput(); err != nil {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
 	run := d.command(t, "postgres", "-D", dir+"/data", "-k", dir, "-c", "listen_addresses=", "-c", "fsync=off")
@@ -174,15 +175,20 @@ func TestHistory(t *testing.T) {
 		t.Errorf("calls rang for %s ms, 95 %% for %s", median, p95)
 	}
 	last := regexp.MustCompile(`(?m)\|[^|]*$`).ReplaceAllString(query(callsOf, "alice"), "") // without when
-	if !strings.HasPrefix(last, "alice|carol|canceled|CALLER_CANCELED\nalice|bob|refused|") || strings.Count(last, "\n") != 9 {
+	if !strings.HasPrefix(last, "alice|carol|canceled|CALLER_CANCELED\nalice|bob|refused|") ||
+		strings.Count(last, "\n") != 9 {
 		t.Errorf("alice's last calls are\n%s", last)
 	}
 
 	// Events that are repeated, late, or twice in one request.
 	before := query("select count(*) from events")
 	event := func(second int, outcome string) string {
-		return fmt.Sprintf(`{"id": "x.ended", "type": "com.ringfleet.invitation.ended", "subject": "x", "time": "2026-01-01T00:00:0%dZ",
-			"data": {"caller": "a", "callee": "b", "outcome": "%s"}}`, second, outcome)
+		return fmt.Sprintf(
+			`{"id": "x.ended", "type": "com.ringfleet.invitation.ended", "subject": "x", "time": "2026-01-01T00:00:0%dZ",
+			"data": {"caller": "a", "callee": "b", "outcome": "%s"}}`,
+			second,
+			outcome,
+		)
 	}
 	for _, body := range []struct{ events, want string }{
 		{event(1, "canceled"), "canceled"},
@@ -223,7 +229,9 @@ func makeCalls(ctx context.Context, t *testing.T, node *ringfleet.Node) {
 		t.Fatal(err)
 	}
 	defer alice.Close()
-	for i, content := range []string{"accept", "accept", "accept", "accept", "accept", "accept", "refuse", "refuse", "refuse", "cancel"} {
+	for i, content := range []string{
+		"accept", "accept", "accept", "accept", "accept", "accept", "refuse", "refuse", "refuse", "cancel",
+	} {
 		callee := invitation.User("bob")
 		if content == "cancel" {
 			callee = "carol"

@@ -31,7 +31,9 @@ func broker(t *testing.T, dir string, port int) *server.Server {
 	if port == 0 {
 		port = server.RANDOM_PORT
 	}
-	s, err := server.NewServer(&server.Options{Host: "127.0.0.1", Port: port, JetStream: true, StoreDir: dir, NoLog: true, NoSigs: true})
+	s, err := server.NewServer(&server.Options{
+		Host: "127.0.0.1", Port: port, JetStream: true, StoreDir: dir, NoLog: true, NoSigs: true,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,12 +68,15 @@ func TestJetStream(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stored, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "RINGFLEET", Subjects: []string{"ringfleet.events.>"}})
+	stored, err := js.CreateStream(ctx, jetstream.StreamConfig{
+		Name: "RINGFLEET", Subjects: []string{"ringfleet.events.>"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	stream, err := events.New(events.Config{Sinks: []events.SinkConfig{{
-		Name: "nats", Sink: publisher, Timeout: 2 * time.Second, First: 50 * time.Millisecond, Longest: 500 * time.Millisecond,
+		Name: "nats", Sink: publisher, Timeout: 2 * time.Second, First: 50 * time.Millisecond,
+		Longest: 500 * time.Millisecond,
 	}}})
 	if err != nil {
 		t.Fatal(err)
@@ -129,7 +134,8 @@ func TestJetStream(t *testing.T) {
 		}
 		before := map[string]string{"sent": "", "ringing": "sent", "ended": "ringing"}
 		kind := e.Type[len("com.ringfleet.invitation."):]
-		if last[e.Subject] != before[kind] || m.Subject() != "ringfleet.events."+kind || !strings.HasPrefix(m.Headers().Get("Nats-Msg-Id"), e.ID) {
+		if last[e.Subject] != before[kind] || m.Subject() != "ringfleet.events."+kind ||
+			!strings.HasPrefix(m.Headers().Get("Nats-Msg-Id"), e.ID) {
 			t.Errorf("%s came after %q, as %s", e.ID, last[e.Subject], m.Subject())
 		}
 		last[e.Subject] = kind
@@ -161,8 +167,8 @@ func connected(t *testing.T, config sink.Config) (*sink.Sink, *client.Conn, jets
 	return publisher, conn, js
 }
 
-// TestJetStreamWithoutAcknowledgements: while there is a subscriber but no stream, no event is acknowledged. All of them are stored once the
-// stream exists.
+// TestJetStreamWithoutAcknowledgements: while there is a subscriber but no stream, no event is acknowledged. All of
+// them are stored once the stream exists.
 func TestJetStreamWithoutAcknowledgements(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -175,7 +181,9 @@ func TestJetStreamWithoutAcknowledgements(t *testing.T) {
 	}
 	batch := make([]events.Encoded, 500)
 	for i := range batch {
-		batch[i] = events.Encoded{ID: fmt.Sprint("call-", i, ".sent"), Type: "com.ringfleet.invitation.sent", Body: []byte("{}")}
+		batch[i] = events.Encoded{
+			ID: fmt.Sprint("call-", i, ".sent"), Type: "com.ringfleet.invitation.sent", Body: []byte("{}"),
+		}
 	}
 	deliver := func(wait time.Duration) error {
 		ctx, cancel := context.WithTimeout(ctx, wait)
@@ -187,7 +195,9 @@ func TestJetStreamWithoutAcknowledgements(t *testing.T) {
 			t.Fatal("events are delivered that nobody has stored")
 		}
 	}
-	if _, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "RINGFLEET", Subjects: []string{"ringfleet.events.>"}}); err != nil {
+	if _, err := js.CreateStream(ctx, jetstream.StreamConfig{
+		Name: "RINGFLEET", Subjects: []string{"ringfleet.events.>"},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	for err := deliver(5 * time.Second); err != nil; err = deliver(5 * time.Second) {
@@ -202,7 +212,9 @@ func TestJetStreamCorrection(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	publisher, _, js := connected(t, sink.Config{})
-	stored, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "RINGFLEET", Subjects: []string{"ringfleet.events.>"}})
+	stored, err := js.CreateStream(ctx, jetstream.StreamConfig{
+		Name: "RINGFLEET", Subjects: []string{"ringfleet.events.>"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +223,9 @@ func TestJetStreamCorrection(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer stream.Close()
-	for _, outcome := range []invitation.Outcome{invitation.Canceled, invitation.Canceled, invitation.Accepted, invitation.Accepted} {
+	for _, outcome := range []invitation.Outcome{
+		invitation.Canceled, invitation.Canceled, invitation.Accepted, invitation.Accepted,
+	} {
 		e := ended("one")
 		e.Outcome, e.Total = outcome, e.Total+time.Second // a repeat may know other times
 		stream.Emit(e)

@@ -1,8 +1,9 @@
-// Package jetstream publishes events to NATS JetStream. The operator creates the stream, for the subject of the events. The Nats-Msg-Id is
-// the id of the event, with a hash of the outcome if it has one, so that the broker drops duplicates within the stream's duplicate window.
-// An event is delivered when the stream has stored it.
+// Package jetstream publishes events to NATS JetStream. The operator creates the stream, for the subject of the events.
+// The Nats-Msg-Id is the id of the event, with a hash of the outcome if it has one, so that the broker drops duplicates
+// within the stream's duplicate window. An event is delivered when the stream has stored it.
 //
-// A [Sink] is safe for concurrent use. While the broker is unreachable the client reconnects, and the events are retried.
+// A [Sink] is safe for concurrent use. While the broker is unreachable the client reconnects, and the events are
+// retried.
 package jetstream
 
 import (
@@ -46,8 +47,8 @@ type Sink struct {
 	stream  jetstream.JetStream
 }
 
-// New returns a sink. Its client connects in the background, and reconnects until [Sink.Close]. The error says what is wrong with the
-// configuration.
+// New returns a sink. Its client connects in the background, and reconnects until [Sink.Close]. The error says what is
+// wrong with the configuration.
 func New(config Config) (*Sink, error) {
 	if config.Subject == "" {
 		config.Subject = DefaultSubject

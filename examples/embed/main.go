@@ -165,7 +165,9 @@ func (h *host) show(ctx context.Context, out io.Writer, outcomes <-chan ringflee
 }
 
 // call rings bob, and waits until both this device and the observer know how it ended.
-func call(ctx context.Context, out io.Writer, carrier client.Carrier, user invitation.User, outcomes <-chan ringfleet.Outcome) error {
+func call(
+	ctx context.Context, out io.Writer, carrier client.Carrier, user invitation.User, outcomes <-chan ringfleet.Outcome,
+) error {
 	device, err := client.Dial(ctx, carrier, client.Options{User: user})
 	if err != nil {
 		return fmt.Errorf("log in as %s: %w", user, err)

@@ -54,7 +54,9 @@ func TestServe(t *testing.T) {
 			url, _, _ = strings.Cut(after, "/v1/connect; ")
 		}
 	}
-	for key, want := range map[string]error{"alices-key": nil, "no-key": invitation.EndUnauthorized, "": invitation.EndUnauthorized} {
+	for key, want := range map[string]error{
+		"alices-key": nil, "no-key": invitation.EndUnauthorized, "": invitation.EndUnauthorized,
+	} {
 		carrier := &client.WebSocket{URLs: []string{url}, Token: client.StaticToken(key)}
 		c, err := client.Dial(ctx, carrier, client.Options{User: "alice"})
 		if !errors.Is(err, want) {

@@ -27,8 +27,8 @@ func (h *helpline) open(ctx context.Context, carrier client.Carrier, user invita
 	return h.device.Login(ctx)
 }
 
-// answer finds an agent for a call, and accepts it once one has accepted. Each agent is asked once: who does not answer is away, until
-// their app says otherwise.
+// answer finds an agent for a call, and accepts it once one has accepted. Each agent is asked once: who does not answer
+// is away, until their app says otherwise.
 func (h *helpline) answer(ctx context.Context, call *client.RemoteInvitation) {
 	waits, stop := context.WithTimeout(ctx, h.patience)
 	defer stop()
@@ -57,7 +57,8 @@ func (h *helpline) answer(ctx context.Context, call *client.RemoteInvitation) {
 // ask rings an agent, who joins the caller's channel, and reports whether the agent has accepted.
 func (h *helpline) ask(ctx context.Context, agent invitation.User, call *client.RemoteInvitation) bool {
 	l := h.device.NewLocalInvitation(agent)
-	_, _ = l.SetContent(string(call.Caller())+" needs help"), l.SetChannelID(call.ChannelID()) // a new invitation takes them
+	// a new invitation takes them
+	_, _ = l.SetContent(string(call.Caller())+" needs help"), l.SetChannelID(call.ChannelID())
 	_ = l.SetTimers(invitation.Timers{NoResponse: h.ring, Expire: h.ring})
 	if l.Send(ctx) != nil || l.Wait(ctx) != nil { // too late: the caller has hung up, or waited for too long
 		canceled, stop := context.WithTimeout(context.WithoutCancel(ctx), h.ring)

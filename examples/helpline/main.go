@@ -2,9 +2,9 @@
 //
 //	go run ./examples/helpline
 //
-// What to look at: the type helpline. It is a program that is logged in as "help", so a caller sees the call ring. It rings one agent
-// after the other, with the caller's channel, and accepts the call once an agent has. If nobody does in time it accepts to record a
-// message. A helpline of your own does the same with a client.WebSocket, beside any node.
+// What to look at: the type helpline. It is a program that is logged in as "help", so a caller sees the call ring. It
+// rings one agent after the other, with the caller's channel, and accepts the call once an agent has. If nobody does in
+// time it accepts to record a message. A helpline of your own does the same with a client.WebSocket, beside any node.
 package main
 
 import (
@@ -51,11 +51,13 @@ func show(ctx context.Context, node client.Carrier, h *helpline) error {
 	}
 	defer h.device.Close()
 	for _, agent := range []invitation.User{"bob", "carol"} {
-		phone, err := client.Dial(ctx, node, client.Options{User: agent, OnRemoteInvitation: func(r *client.RemoteInvitation) {
-			if agent == "carol" {
-				_ = r.Accept(ctx, "") // then the app joins r.ChannelID()
-			}
-		}})
+		phone, err := client.Dial(ctx, node, client.Options{
+			User: agent, OnRemoteInvitation: func(r *client.RemoteInvitation) {
+				if agent == "carol" {
+					_ = r.Accept(ctx, "") // then the app joins r.ChannelID()
+				}
+			},
+		})
 		if err != nil {
 			return err
 		}

@@ -65,7 +65,9 @@ func TestHangUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		var ringing *client.RemoteInvitation
-		agent, err := client.Dial(t.Context(), node, client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing = r }})
+		agent, err := client.Dial(t.Context(), node, client.Options{
+			User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing = r },
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

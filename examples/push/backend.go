@@ -96,7 +96,9 @@ func (b *backEnd) handle(m *events.Message) {
 		if !b.first("push for " + d.Invitation) {
 			return // both events have come: one push is enough
 		}
-		b.provider.push(d.Callee, push{Invitation: d.Invitation, Caller: d.Caller, Expires: *d.ExpiresAt, ValidURL: d.ValidURL})
+		b.provider.push(d.Callee, push{
+			Invitation: d.Invitation, Caller: d.Caller, Expires: *d.ExpiresAt, ValidURL: d.ValidURL,
+		})
 	case events.Type(invitation.EventClose):
 		b.provider.push(d.Callee, push{Invitation: d.Invitation, Close: true, Except: d.CalleeDevice, Why: d.Reason})
 	case events.Type(invitation.EventCallerOffline):

@@ -1,5 +1,5 @@
-// Command push is a platform's back-end that wakes phones: it receives events of invitations that no device of the callee
-// shows, sends a push, and takes the notification away when it is of no use any more.
+// Command push is a platform's back-end that wakes phones: it receives events of invitations that no device of the
+// callee shows, sends a push, and takes the notification away when it is of no use any more.
 //
 //	go run ./examples/push
 //
@@ -7,8 +7,8 @@
 //
 //	go run ./examples/push --listen 127.0.0.1:8000 --secret-file webhook-secret
 //
-// What to look at: [backEnd] receives the events, which are signed, and sends pushes by a [provider], here a mock in the
-// place of Apple's and Google's; [phone] is what the app does when it is woken: it asks the signed link whether the
+// What to look at: [backEnd] receives the events, which are signed, and sends pushes by a [provider], here a mock in
+// the place of Apple's and Google's; [phone] is what the app does when it is woken: it asks the signed link whether the
 // invitation still waits, and only then connects and rings. Its app may be closed, or suspended by the phone's system a
 // moment ago: then its connection stands, and reads nothing.
 package main
@@ -35,7 +35,8 @@ import (
 
 func main() {
 	listen := flag.String("listen", "", "run the back-end alone at this `address`, for events of a node of your own")
-	secretFile := flag.String("secret-file", "webhook-secret", "with --listen: the `file` that the node has as --webhook-secret-file")
+	secretFile := flag.String("secret-file", "webhook-secret",
+		"with --listen: the `file` that the node has as --webhook-secret-file")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -85,7 +86,9 @@ func run(ctx context.Context, out io.Writer) error {
 
 // startNode starts a node that tells a back-end at an URL, and makes links for phones that reach it at another.
 func startNode(backEnd, phones string, secret events.Secret, httpClient *http.Client) (*ringfleet.Node, error) {
-	hook, err := events.NewWebhook(events.WebhookConfig{URL: backEnd, Secrets: []events.Secret{secret}, Client: httpClient})
+	hook, err := events.NewWebhook(events.WebhookConfig{
+		URL: backEnd, Secrets: []events.Secret{secret}, Client: httpClient,
+	})
 	if err != nil {
 		return nil, err
 	}

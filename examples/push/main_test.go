@@ -119,7 +119,8 @@ func TestWokenAfterFiveSeconds(t *testing.T) {
 		if w.bob.rings() != 1 || w.back.faults != 0 {
 			t.Errorf("bob's phone rang %d times, %d requests were refused", w.bob.rings(), w.back.faults)
 		}
-		if last := w.pushes.sent[len(w.pushes.sent)-1]; !last.Close || last.Except != "phone" || last.Why != "ANSWERED_ELSEWHERE" {
+		if last := w.pushes.sent[len(w.pushes.sent)-1]; !last.Close || last.Except != "phone" ||
+			last.Why != "ANSWERED_ELSEWHERE" {
 			t.Errorf("the last push is %+v", last)
 		}
 		if got := fmt.Sprint(w.bob.log); !strings.Contains(got, "woken: alice calls, 24") {
@@ -149,7 +150,8 @@ func TestCanceledAfterFourSeconds(t *testing.T) {
 		if len(w.pushes.sent) != 2 || !w.pushes.sent[1].Close || w.pushes.sent[1].Why != "CALLER_CANCELED" {
 			t.Errorf("the pushes are %+v", w.pushes.sent)
 		}
-		if got := fmt.Sprint(w.bob.log); !strings.Contains(got, "came too late") || !strings.Contains(got, "taken away: CALLER_CANCELED") {
+		if got := fmt.Sprint(w.bob.log); !strings.Contains(got, "came too late") ||
+			!strings.Contains(got, "taken away: CALLER_CANCELED") {
 			t.Errorf("the phone says %s", got)
 		}
 	})
@@ -175,7 +177,9 @@ func TestForged(t *testing.T) {
 func TestOnePushForAnInvitation(t *testing.T) {
 	expires := time.Now().Add(time.Minute)
 	event := func(kind invitation.EventKind, id, link string) *events.Message {
-		return &events.Message{Type: events.Type(kind), Data: events.Data{Invitation: id, Callee: "bob", ExpiresAt: &expires, ValidURL: link}}
+		return &events.Message{
+			Type: events.Type(kind), Data: events.Data{Invitation: id, Callee: "bob", ExpiresAt: &expires, ValidURL: link},
+		}
 	}
 	pushes := newMock(0)
 	b := &backEnd{provider: pushes}

@@ -80,8 +80,8 @@ func (p *phone) goOnline() {
 	}
 }
 
-// suspend is what the phone's system does to the app when the phone was locked: the connection stands, and the app reads
-// nothing from it.
+// suspend is what the phone's system does to the app when the phone was locked: the connection stands, and the app
+// reads nothing from it.
 func (p *phone) suspend() {
 	if p.suspended.CompareAndSwap(false, true) {
 		p.awake.Lock()

@@ -26,7 +26,9 @@ func serve(ctx context.Context, out io.Writer, address, secretFile string) error
 		return err
 	}
 	p := &printer{out: out}
-	server := &http.Server{Handler: &backEnd{secrets: secrets, provider: p, observe: p.event}, ReadHeaderTimeout: 5 * time.Second}
+	server := &http.Server{
+		Handler: &backEnd{secrets: secrets, provider: p, observe: p.event}, ReadHeaderTimeout: 5 * time.Second,
+	}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	p.print("waiting for events at http://%s", listener.Addr())
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
@@ -49,7 +51,8 @@ func (p *printer) print(format string, args ...any) {
 
 func (p *printer) event(m *events.Message) {
 	kind := m.Type[strings.LastIndexByte(m.Type, '.')+1:]
-	line := fmt.Sprintf("event %s: %s calls %s %s", kind, m.Data.Caller, m.Data.Callee, cmp.Or(m.Data.Outcome, m.Data.Reason))
+	line := fmt.Sprintf("event %s: %s calls %s %s", kind, m.Data.Caller, m.Data.Callee,
+		cmp.Or(m.Data.Outcome, m.Data.Reason))
 	p.print("%s", strings.TrimSpace(line))
 }
 
@@ -63,6 +66,7 @@ func (p *printer) push(user string, m push) {
 	case m.Confirm:
 		p.print("push to %s: connect, your call is answered", user)
 	default:
-		p.print("push to %s: %s calls until %s; ring if this is valid: %s", user, m.Caller, m.Expires.Format(time.TimeOnly), m.ValidURL)
+		p.print("push to %s: %s calls until %s; ring if this is valid: %s", user, m.Caller, m.Expires.Format(time.TimeOnly),
+			m.ValidURL)
 	}
 }

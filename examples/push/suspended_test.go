@@ -29,7 +29,9 @@ func newSockets(t *testing.T) *sockets {
 	back := httptest.NewServer(&backEnd{secrets: []events.Secret{secret}, provider: s.pushes})
 	t.Cleanup(back.Close)
 	var phones atomic.Pointer[http.Handler]
-	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { (*phones.Load()).ServeHTTP(w, r) }))
+	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		(*phones.Load()).ServeHTTP(w, r)
+	}))
 	t.Cleanup(front.Close)
 	node, err := startNode(back.URL, front.URL, secret, nil)
 	if err != nil {
@@ -80,14 +82,15 @@ func answered(t *testing.T, call *client.LocalInvitation) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	if err := call.Wait(ctx); err != nil || call.State() != invitation.LocalAcceptedByRemote || call.Response() != "just woke up" {
+	if err := call.Wait(ctx); err != nil || call.State() != invitation.LocalAcceptedByRemote ||
+		call.Response() != "just woke up" {
 		t.Fatalf("the call ended as %v, %v with %q, %v", call.State(), call.Reason(), call.Response(), err)
 	}
 }
 
 // TestSuspendedCallee: the callee's phone was locked a moment ago, so that its connection stands and reads nothing. The
-// back-end wakes it, with a link that says whether to ring, and it answers. How soon that is, package ringfleet tests on a
-// clock of its own.
+// back-end wakes it, with a link that says whether to ring, and it answers. How soon that is, package ringfleet tests
+// on a clock of its own.
 func TestSuspendedCallee(t *testing.T) {
 	t.Parallel()
 	s := newSockets(t)
@@ -124,7 +127,8 @@ func TestSuspendedCaller(t *testing.T) {
 		t.Fatal(err)
 	}
 	answered(t, call)
-	if first, second := s.push(t, call.ID(), false), s.push(t, call.ID(), true); first.ValidURL == "" || second.Expires.IsZero() {
+	if first, second := s.push(t, call.ID(), false), s.push(t, call.ID(), true); first.ValidURL == "" ||
+		second.Expires.IsZero() {
 		t.Errorf("the pushes are %+v and %+v", first, second)
 	}
 	if bob.rings() != 1 {

@@ -132,28 +132,48 @@ func TestForgedTokens(t *testing.T) {
 		token string
 		want  error
 	}{
-		"no token":             {strict, "", auth.ErrNoToken},
-		"not a token":          {strict, "hello", auth.ErrBadToken},
-		"alg none":             {strict, none(ours()), auth.ErrAlgorithm},
-		"alg none, signed":     {strict, none(ours()) + part[2], auth.ErrAlgorithm},
-		"another secret":       {strict, sign(t, jwt.SigningMethodHS256, []byte(strings.Repeat("x", 32)), ours()), auth.ErrSignature},
-		"public key as secret": {edOnly, sign(t, jwt.SigningMethodHS256, []byte(k.edPublic), alice(time.Hour)), auth.ErrAlgorithm},
+		"no token":         {strict, "", auth.ErrNoToken},
+		"not a token":      {strict, "hello", auth.ErrBadToken},
+		"alg none":         {strict, none(ours()), auth.ErrAlgorithm},
+		"alg none, signed": {strict, none(ours()) + part[2], auth.ErrAlgorithm},
+		"another secret": {
+			strict, sign(t, jwt.SigningMethodHS256, []byte(strings.Repeat("x", 32)), ours()), auth.ErrSignature,
+		},
+		"public key as secret": {
+			edOnly, sign(t, jwt.SigningMethodHS256, []byte(k.edPublic), alice(time.Hour)), auth.ErrAlgorithm,
+		},
 		"public PEM as secret": {edOnly, sign(t, jwt.SigningMethodHS256, pkix, alice(time.Hour)), auth.ErrAlgorithm},
 		"a longer hash":        {strict, sign(t, jwt.SigningMethodHS512, secret, ours()), auth.ErrAlgorithm},
 		"RSA with another pad": {strict, sign(t, jwt.SigningMethodPS256, k.rsaPrivate, ours()), auth.ErrAlgorithm},
 		"signature cut":        {strict, part[0] + "." + part[1] + ".", auth.ErrSignature},
-		"claims exchanged":     {strict, part[0] + "." + encode(with(ours(), "sub", "eve")) + "." + part[2], auth.ErrSignature},
-		"expired":              {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "exp", time.Now().Add(-time.Minute).Unix())), auth.ErrExpired},
-		"expired and forged":   {edOnly, sign(t, jwt.SigningMethodHS256, secret, alice(-time.Minute)), auth.ErrAlgorithm},
-		"no expiry":            {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "exp", nil)), auth.ErrClaims},
-		"not yet valid":        {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "nbf", time.Now().Add(time.Minute).Unix())), auth.ErrNotYet},
-		"no subject":           {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "sub", nil)), auth.ErrClaims},
-		"subject not a user":   {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "sub", "a\tb")), auth.ErrClaims},
-		"another issuer":       {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "iss", "them")), auth.ErrIssuer},
-		"no issuer":            {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "iss", nil)), auth.ErrIssuer},
-		"another audience":     {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "aud", "mail")), auth.ErrAudience},
-		"critical header":      {strict, sign(t, jwt.SigningMethodHS256, secret, ours(), "crit", "b64"), auth.ErrBadToken},
-		"another key id":       {named, sign(t, jwt.SigningMethodHS256, secret, alice(time.Hour), "kid", "2025"), auth.ErrNoKey},
+		"claims exchanged": {
+			strict, part[0] + "." + encode(with(ours(), "sub", "eve")) + "." + part[2], auth.ErrSignature,
+		},
+		"expired": {
+			strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "exp", time.Now().Add(-time.Minute).Unix())),
+			auth.ErrExpired,
+		},
+		"expired and forged": {edOnly, sign(t, jwt.SigningMethodHS256, secret, alice(-time.Minute)), auth.ErrAlgorithm},
+		"no expiry":          {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "exp", nil)), auth.ErrClaims},
+		"not yet valid": {
+			strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "nbf", time.Now().Add(time.Minute).Unix())),
+			auth.ErrNotYet,
+		},
+		"no subject": {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "sub", nil)), auth.ErrClaims},
+		"subject not a user": {
+			strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "sub", "a\tb")), auth.ErrClaims,
+		},
+		"another issuer": {
+			strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "iss", "them")), auth.ErrIssuer,
+		},
+		"no issuer": {strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "iss", nil)), auth.ErrIssuer},
+		"another audience": {
+			strict, sign(t, jwt.SigningMethodHS256, secret, with(ours(), "aud", "mail")), auth.ErrAudience,
+		},
+		"critical header": {strict, sign(t, jwt.SigningMethodHS256, secret, ours(), "crit", "b64"), auth.ErrBadToken},
+		"another key id": {
+			named, sign(t, jwt.SigningMethodHS256, secret, alice(time.Hour), "kid", "2025"), auth.ErrNoKey,
+		},
 	} {
 		_, err := c.j.Authenticate(t.Context(), auth.Request{Token: c.token})
 		if !errors.Is(err, c.want) || !errors.Is(auth.Refusal(err), c.want) {
@@ -247,7 +267,9 @@ func pemOf(kind string, der []byte) []byte {
 
 func TestParsePublicKey(t *testing.T) {
 	k := newKeys(t)
-	for want, public := range map[string]any{"EdDSA": k.edPublic, "ES256": &k.ecPrivate.PublicKey, "RS256": &k.rsaPrivate.PublicKey} {
+	for want, public := range map[string]any{
+		"EdDSA": k.edPublic, "ES256": &k.ecPrivate.PublicKey, "RS256": &k.rsaPrivate.PublicKey,
+	} {
 		der, err := x509.MarshalPKIXPublicKey(public)
 		if err != nil {
 			t.Fatal(err)
@@ -287,7 +309,10 @@ func TestDevelopmentSaysWhatToDo(t *testing.T) {
 		request auth.Request
 		want    string
 	}{
-		{auth.Request{Address: here, Host: "10.0.2.2:8080"}, "run adb reverse tcp:8080 tcp:8080, and connect to ws://127.0.0.1:8080"},
+		{
+			auth.Request{Address: here, Host: "10.0.2.2:8080"},
+			"run adb reverse tcp:8080 tcp:8080, and connect to ws://127.0.0.1:8080",
+		},
 		{auth.Request{Address: here, Host: "10.0.2.2:18080"}, "adb reverse tcp:18080 tcp:18080"},
 		{auth.Request{Address: here, Host: "10.0.2.2"}, "adb reverse tcp:8080 tcp:8080"},
 		{auth.Request{Address: here, Host: "10.0.2.2:80; rm"}, "adb reverse tcp:8080 tcp:8080"},
@@ -304,9 +329,9 @@ func TestDevelopmentSaysWhatToDo(t *testing.T) {
 
 func TestCheckLoopback(t *testing.T) {
 	for address, ok := range map[string]bool{
-		"127.0.0.1:8080": true, "127.8.9.1:80": true, "[::1]:8080": true, "localhost:8080": true, "[::ffff:127.0.0.1]:1": true,
-		":8080": false, "0.0.0.0:8080": false, "[::]:8080": false, "192.0.2.1:80": false, "example.com:80": false,
-		"localhost.example.com:80": false, "127.0.0.1": false, "": false,
+		"127.0.0.1:8080": true, "127.8.9.1:80": true, "[::1]:8080": true, "localhost:8080": true,
+		"[::ffff:127.0.0.1]:1": true, ":8080": false, "0.0.0.0:8080": false, "[::]:8080": false, "192.0.2.1:80": false,
+		"example.com:80": false, "localhost.example.com:80": false, "127.0.0.1": false, "": false,
 	} {
 		if err := auth.CheckLoopback(address); (err == nil) != ok {
 			t.Errorf("%q: got %v", address, err)

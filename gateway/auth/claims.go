@@ -34,7 +34,8 @@ func (j *JWT) identity(claims jwt.MapClaims, now time.Time) (Identity, error) {
 	case err != nil:
 		return Identity{}, err
 	case now.Before(notBefore.Add(-j.config.Leeway)):
-		return Identity{}, refuse(ErrNotYet, "the token is not valid yet: its nbf is in the future", "at "+notBefore.UTC().Format(time.RFC3339))
+		return Identity{}, refuse(ErrNotYet, "the token is not valid yet: its nbf is in the future",
+			"at "+notBefore.UTC().Format(time.RFC3339))
 	}
 	if err := j.checkIssuer(claims); err != nil {
 		return Identity{}, err
@@ -76,9 +77,11 @@ func (j *JWT) checkIssuer(claims jwt.MapClaims) error {
 	case want:
 		return nil
 	case "":
-		return missing(ErrIssuer, "the token has no iss, and the node takes tokens of one issuer only", fmt.Sprintf("want %q", want))
+		return missing(ErrIssuer, "the token has no iss, and the node takes tokens of one issuer only",
+			fmt.Sprintf("want %q", want))
 	default:
-		return refuse(ErrIssuer, fmt.Sprintf("the token's iss is %s, which is not the node's issuer", quote(got)), fmt.Sprintf("want %q", want))
+		return refuse(ErrIssuer, fmt.Sprintf("the token's iss is %s, which is not the node's issuer", quote(got)),
+			fmt.Sprintf("want %q", want))
 	}
 }
 
@@ -92,9 +95,11 @@ func (j *JWT) checkAudience(claims jwt.MapClaims) error {
 	case slices.Contains(got, want):
 		return nil
 	case len(got) == 0:
-		return missing(ErrAudience, "the token has no aud, and the node takes tokens for its own audience only", fmt.Sprintf("want %q", want))
+		return missing(ErrAudience, "the token has no aud, and the node takes tokens for its own audience only",
+			fmt.Sprintf("want %q", want))
 	}
-	return refuse(ErrAudience, fmt.Sprintf("the token's aud is %s, which is not the node's audience", quote(strings.Join(got, " "))), fmt.Sprintf("want %q", want))
+	return refuse(ErrAudience, fmt.Sprintf("the token's aud is %s, which is not the node's audience",
+		quote(strings.Join(got, " "))), fmt.Sprintf("want %q", want))
 }
 
 // missing returns the refusal of a token that lacks a required claim.
@@ -117,7 +122,8 @@ func (j *JWT) user(claims jwt.MapClaims) (invitation.User, error) {
 		user = invitation.User(value)
 	case json.Number:
 		if _, err := strconv.ParseInt(value.String(), 10, 64); err != nil {
-			return "", refuse(ErrSubject, fmt.Sprintf("the token's %s is a number that is not whole or too large: want a text", name), "")
+			return "", refuse(ErrSubject,
+				fmt.Sprintf("the token's %s is a number that is not whole or too large: want a text", name), "")
 		}
 		user = invitation.User(value.String())
 	default:

@@ -11,10 +11,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Development accepts the user that a connection claims, and ignores tokens. Anybody who can reach the port can call as any user, so
-// call [CheckLoopback] with each address that the program listens on. In addition, Development refuses connections from other
-// machines, through proxies, and with another host in the request (DNS rebinding). It does not detect a proxy on this machine that
-// sets no header.
+// Development accepts the user that a connection claims, and ignores tokens. Anybody who can reach the port can call as
+// any user, so call [CheckLoopback] with each address that the program listens on. In addition, Development refuses
+// connections from other machines, through proxies, and with another host in the request (DNS rebinding). It does not
+// detect a proxy on this machine that sets no header.
 type Development struct{}
 
 // Authenticate returns the claimed user.
@@ -23,7 +23,9 @@ func (Development) Authenticate(_ context.Context, r Request) (Identity, error) 
 		return Identity{User: r.User}, nil // a pipe of this process
 	}
 	if r.Forwarded || !r.Address.Unmap().IsLoopback() || r.Host != "" && !isLoopback(hostOf(r.Host)) {
-		return Identity{}, fmt.Errorf("%w: %w", ErrNotLocal, &invitation.Refusal{Cause: invitation.NotLocal, Message: notLocal(r)})
+		return Identity{}, fmt.Errorf("%w: %w", ErrNotLocal, &invitation.Refusal{
+			Cause: invitation.NotLocal, Message: notLocal(r),
+		})
 	}
 	return Identity{User: r.User}, nil
 }
@@ -43,7 +45,8 @@ func notLocal(r Request) string {
 			port = strconv.FormatUint(n, 10)
 		}
 	}
-	return fmt.Sprintf("%sask for 127.0.0.1. From an Android emulator or phone: run adb reverse tcp:%s tcp:%s, and connect to ws://127.0.0.1:%s",
+	return fmt.Sprintf("%sask for 127.0.0.1. From an Android emulator or phone: run adb reverse tcp:%s tcp:%s, and "+
+		"connect to ws://127.0.0.1:%s",
 		text, port, port, port)
 }
 
@@ -60,8 +63,8 @@ func hostOf(host string) string {
 	return strings.Trim(host, "[]")
 }
 
-// CheckLoopback returns an error if other machines can reach address, which has the form for net.Listen. It resolves no names, and
-// accepts only "localhost". An address without a host means all interfaces, and is refused.
+// CheckLoopback returns an error if other machines can reach address, which has the form for net.Listen. It resolves no
+// names, and accepts only "localhost". An address without a host means all interfaces, and is refused.
 func CheckLoopback(address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -70,6 +73,7 @@ func CheckLoopback(address string) error {
 	if isLoopback(host) {
 		return nil
 	}
-	return fmt.Errorf("auth: development authentication lets anybody log in as any user, and would listen on %q, which others can reach: "+
+	return fmt.Errorf("auth: development authentication lets anybody log in as any user, and would listen on %q, "+
+		"which others can reach: "+
 		"listen on 127.0.0.1, or configure token keys", address)
 }

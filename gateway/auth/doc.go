@@ -7,10 +7,10 @@
 // # Errors
 //
 // An error that is, or wraps, one of the sentinels of this package or an [*invitation.Refusal] refuses the login: the
-// connection ends with invitation.EndUnauthorized, and the client receives the cause and the text that [Explain] returns.
-// Any other error means that authentication has failed, for example because the key server is unavailable: the connection ends with
-// invitation.EndOverloaded, and the client retries. The text of the error itself is only logged, and sampled. It may contain what a
-// client must not know, but never a token or part of one.
+// connection ends with invitation.EndUnauthorized, and the client receives the cause and the text that [Explain]
+// returns. Any other error means that authentication has failed, for example because the key server is unavailable: the
+// connection ends with invitation.EndOverloaded, and the client retries. The text of the error itself is only logged,
+// and sampled. It may contain what a client must not know, but never a token or part of one.
 //
 // Other authenticators can give reasons of their own:
 //
@@ -29,8 +29,8 @@ import (
 
 // Authenticator decides which user a connection belongs to. This package has two: [JWT] and [Development].
 type Authenticator interface {
-	// Authenticate returns the user of a connection. It is called once for each login, in a goroutine of that login, and may block until
-	// ctx is done, after gateway.Config.LoginTimeout.
+	// Authenticate returns the user of a connection. It is called once for each login, in a goroutine of that login, and
+	// may block until ctx is done, after gateway.Config.LoginTimeout.
 	Authenticate(ctx context.Context, r Request) (Identity, error)
 }
 
@@ -102,8 +102,8 @@ func Refusal(err error) error {
 	return nil
 }
 
-// Explain returns the refusal that the client receives for err: the [*invitation.Refusal] in it, else that of the sentinel that
-// [Refusal] returns. It returns nil for other errors.
+// Explain returns the refusal that the client receives for err: the [*invitation.Refusal] in it, else that of the
+// sentinel that [Refusal] returns. It returns nil for other errors.
 func Explain(err error) *invitation.Refusal {
 	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
 		return refusal

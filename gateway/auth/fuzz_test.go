@@ -41,7 +41,8 @@ func FuzzToken(f *testing.F) {
 	f.Add("")
 	f.Add("a.b.c")
 	f.Add(part(`{"alg":"none"}`) + "." + part(`{"sub":"alice","aud":"ringfleet","exp":4102444800}`) + ".")
-	f.Add(part(`{"alg":"HS256"}`) + "." + part(`{"sub":"alice","aud":["ringfleet"],"exp":1e99}`) + "." + part("0123456789abcdef0123456789abcdef"))
+	f.Add(part(`{"alg":"HS256"}`) + "." + part(`{"sub":"alice","aud":["ringfleet"],"exp":1e99}`) + "." +
+		part("0123456789abcdef0123456789abcdef"))
 	f.Add(part(`{"alg":"EdDSA","crit":["x"],"kid":7}`) + "." + part(`{"sub":7}`) + "." + part(strings.Repeat("s", 64)))
 	f.Add(good[:len(good)-4])
 	f.Fuzz(func(t *testing.T, token string) {

@@ -29,8 +29,8 @@ const (
 	JWKSRetry = 30 * time.Second
 )
 
-// ErrKeysAway means that the key set could not be fetched, so that a token cannot be verified. It is not a refusal: the client
-// retries.
+// ErrKeysAway means that the key set could not be fetched, so that a token cannot be verified. It is not a refusal: the
+// client retries.
 var ErrKeysAway = errors.New("auth: the keys of the token's issuer cannot be had")
 
 // JWKSConfig configures a [JWKS]. Each zero field has a default, except URL.
@@ -47,10 +47,10 @@ type JWKSConfig struct {
 	Logger *slog.Logger
 }
 
-// JWKS has the keys that an issuer publishes. Only tokens start fetches, at most one in [JWKSInterval]: the first token, a token with an
-// unknown key, which waits for the fetch, and any token when the keys are older than Refresh, which does not. While the issuer is
-// unavailable, the last keys stay valid for Keep; for tokens with other keys the error is [ErrKeysAway]. Make it with [NewJWKS]; it is
-// safe for concurrent use.
+// JWKS has the keys that an issuer publishes. Only tokens start fetches, at most one in [JWKSInterval]: the first
+// token, a token with an unknown key, which waits for the fetch, and any token when the keys are older than Refresh,
+// which does not. While the issuer is unavailable, the last keys stay valid for Keep; for tokens with other keys the
+// error is [ErrKeysAway]. Make it with [NewJWKS]; it is safe for concurrent use.
 type JWKS struct {
 	config   JWKSConfig
 	shownURL string // without a password
@@ -73,7 +73,8 @@ func NewJWKS(c JWKSConfig) (*JWKS, error) {
 	case err != nil || u.Host == "":
 		return nil, fmt.Errorf("auth: JWKS: %q is not the URL of a key set", redacted(u))
 	case !isSecure(u):
-		return nil, fmt.Errorf("auth: JWKS: %s: want https, as otherwise others on the network could replace the keys", redacted(u))
+		return nil, fmt.Errorf("auth: JWKS: %s: want https, as otherwise others on the network could replace the keys",
+			redacted(u))
 	case c.Refresh < 0 || c.Keep < 0:
 		return nil, fmt.Errorf("auth: JWKS: Refresh is %v and Keep %v: want 0 (the default) or more", c.Refresh, c.Keep)
 	}
@@ -84,7 +85,8 @@ func NewJWKS(c JWKSConfig) (*JWKS, error) {
 		c.Keep = 24 * time.Hour
 	}
 	if c.Keep < c.Refresh {
-		return nil, fmt.Errorf("auth: JWKS: keys are kept for %v and fetched every %v: want longer than that", c.Keep, c.Refresh)
+		return nil, fmt.Errorf("auth: JWKS: keys are kept for %v and fetched every %v: want longer than that", c.Keep,
+			c.Refresh)
 	}
 	if c.Transport == nil {
 		c.Transport = http.DefaultTransport
@@ -92,12 +94,14 @@ func NewJWKS(c JWKSConfig) (*JWKS, error) {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	client := &http.Client{Transport: c.Transport, Timeout: JWKSTimeout, CheckRedirect: func(r *http.Request, via []*http.Request) error {
-		if len(via) > 3 || !isSecure(r.URL) {
-			return errors.New("too many redirects, or one to a URL without https")
-		}
-		return nil
-	}}
+	client := &http.Client{
+		Transport: c.Transport, Timeout: JWKSTimeout, CheckRedirect: func(r *http.Request, via []*http.Request) error {
+			if len(via) > 3 || !isSecure(r.URL) {
+				return errors.New("too many redirects, or one to a URL without https")
+			}
+			return nil
+		},
+	}
 	return &JWKS{config: c, shownURL: u.Redacted(), client: client}, nil
 }
 
@@ -113,8 +117,8 @@ func redacted(u *url.URL) string {
 	return u.Redacted()
 }
 
-// Refresh fetches the set, or waits for the current fetch, and returns its error. Within [JWKSInterval] of the last fetch it returns the
-// error of that one.
+// Refresh fetches the set, or waits for the current fetch, and returns its error. Within [JWKSInterval] of the last
+// fetch it returns the error of that one.
 func (j *JWKS) Refresh(ctx context.Context) error {
 	j.mu.Lock()
 	done := j.running
@@ -134,8 +138,8 @@ func (j *JWKS) Refresh(ctx context.Context) error {
 	return j.failure
 }
 
-// Ready returns nil once the set was fetched, else the reason why it was not. Until then Ready also starts a fetch if one is due,
-// without waiting for it: a node that is not ready gets no logins that would start one.
+// Ready returns nil once the set was fetched, else the reason why it was not. Until then Ready also starts a fetch if
+// one is due, without waiting for it: a node that is not ready gets no logins that would start one.
 func (j *JWKS) Ready() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -167,8 +171,8 @@ func (j *JWKS) find(ctx context.Context, match func(Key) bool) ([]Key, error) {
 	}
 }
 
-// tryFind returns the keys that match, or a function to wait with before the next try. before is the number of fetches that had started
-// when the token was received: only a later fetch proves that there is no such key.
+// tryFind returns the keys that match, or a function to wait with before the next try. before is the number of fetches
+// that had started when the token was received: only a later fetch proves that there is no such key.
 func (j *JWKS) tryFind(before uint64, match func(Key) bool) (keys []Key, wait func(context.Context) error, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -309,8 +313,8 @@ func (j *JWKS) fetch() ([]Key, error) {
 	return ParseJWKS(text)
 }
 
-// ParseJWKS parses a key set (RFC 7517 §5). It leaves out keys for other uses or algorithms, and secrets and private keys, which do not
-// belong in a published set. It returns an error if no key is left.
+// ParseJWKS parses a key set (RFC 7517 §5). It leaves out keys for other uses or algorithms, and secrets and private
+// keys, which do not belong in a published set. It returns an error if no key is left.
 func ParseJWKS(text []byte) ([]Key, error) {
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`

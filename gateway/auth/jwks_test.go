@@ -111,7 +111,8 @@ func check(t *testing.T, j *auth.JWT, token string, want error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
-	if who, err := j.Authenticate(ctx, auth.Request{Token: token}); !errors.Is(err, want) || err == nil && who.User != "alice" {
+	if who, err := j.Authenticate(ctx, auth.Request{Token: token}); !errors.Is(err, want) ||
+		err == nil && who.User != "alice" {
 		t.Errorf("%+v, %v; want %v", who, err, want)
 	}
 }
@@ -320,7 +321,9 @@ func TestWrongJWKS(t *testing.T) {
 
 func FuzzParseJWKS(f *testing.F) {
 	f.Add([]byte(`{"keys":[{"kty":"OKP","crv":"Ed25519","kid":"1","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}]}`))
-	f.Add([]byte(`{"keys":[{"kty":"RSA","n":"AQAB","e":"AQAB"},{"kty":"EC","crv":"P-256","x":"AA","y":"AA"},{"kty":"oct","k":"c2VjcmV0"},7]}`))
+	f.Add([]byte(
+		`{"keys":[{"kty":"RSA","n":"AQAB","e":"AQAB"},{"kty":"EC","crv":"P-256","x":"AA","y":"AA"},{"kty":"oct","k":"c2VjcmV0"},7]}`,
+	))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		keys, err := auth.ParseJWKS(text)
 		if err == nil && len(keys) == 0 {

@@ -14,15 +14,16 @@ import (
 // DefaultLeeway is how much the issuer's clock may differ from the node's.
 const DefaultLeeway = 10 * time.Second
 
-// MaxKeys bounds the keys of a [JWT], except those of a [JWKS]. This also bounds the signatures that are checked for a token.
+// MaxKeys bounds the keys of a [JWT], except those of a [JWKS]. This also bounds the signatures that are checked for a
+// token.
 const MaxKeys = 32
 
 // JWTConfig says which tokens are valid. At least one of Keys, Current and JWKS is required.
 type JWTConfig struct {
 	// Keys verify the signatures of tokens.
 	Keys []Key
-	// Current, if set, returns further keys, which may change while the node runs. It is called for each token, and must not block. Of
-	// all keys the first MaxKeys count.
+	// Current, if set, returns further keys, which may change while the node runs. It is called for each token, and must
+	// not block. Of all keys the first MaxKeys count.
 	Current func() []Key
 	// JWKS, if set, has the keys that an issuer publishes.
 	JWKS *JWKS
@@ -36,9 +37,9 @@ type JWTConfig struct {
 	Leeway time.Duration
 }
 
-// JWT authenticates with JSON Web Tokens (RFC 7519). A token must be signed by one of the keys, and must have an exp; nbf is checked
-// as well. A token with a critical header (RFC 7515 §4.1.11) is refused, as none is supported, and so is alg "none". A JWT is safe for
-// concurrent use.
+// JWT authenticates with JSON Web Tokens (RFC 7519). A token must be signed by one of the keys, and must have an exp;
+// nbf is checked as well. A token with a critical header (RFC 7515 §4.1.11) is refused, as none is supported, and so is
+// alg "none". A JWT is safe for concurrent use.
 type JWT struct {
 	config JWTConfig // with its defaults
 	parser *jwt.Parser
@@ -66,11 +67,13 @@ func NewJWT(c JWTConfig) (*JWT, error) {
 	c.Keys = slices.Clone(c.Keys)
 	registerEd25519()
 	// candidates checks that the key is for the algorithm, and identity checks the claims.
-	return &JWT{config: c, parser: jwt.NewParser(jwt.WithValidMethods(names), jwt.WithJSONNumber(), jwt.WithoutClaimsValidation())}, nil
+	return &JWT{
+		config: c, parser: jwt.NewParser(jwt.WithValidMethods(names), jwt.WithJSONNumber(), jwt.WithoutClaimsValidation()),
+	}, nil
 }
 
-// Ready returns nil if the JWT has keys. Until those of a [JWKS] were fetched once, it starts to fetch them and returns an error. It
-// does not block.
+// Ready returns nil if the JWT has keys. Until those of a [JWKS] were fetched once, it starts to fetch them and returns
+// an error. It does not block.
 func (j *JWT) Ready() error {
 	if j.config.JWKS == nil {
 		return nil
@@ -78,8 +81,8 @@ func (j *JWT) Ready() error {
 	return j.config.JWKS.Ready()
 }
 
-// Authenticate returns the user that the token names. The gateway checks that the login claims the same one. It blocks only while a
-// [JWKS] is fetched.
+// Authenticate returns the user that the token names. The gateway checks that the login claims the same one. It blocks
+// only while a [JWKS] is fetched.
 func (j *JWT) Authenticate(ctx context.Context, r Request) (Identity, error) {
 	text := strings.TrimSpace(r.Token)
 	if text == "" {
@@ -144,8 +147,8 @@ func (c *candidates) fromMemory(t *jwt.Token) (any, error) {
 	return set, nil
 }
 
-// explain returns the refusal of a token whose signature is not verified. It does not wrap the library's error, which may hold parts of
-// the token.
+// explain returns the refusal of a token whose signature is not verified. It does not wrap the library's error, which
+// may hold parts of the token.
 func (c *candidates) explain(text string, token *jwt.Token, err error) error {
 	switch {
 	case errors.Is(err, ErrKeysAway):

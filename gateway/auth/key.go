@@ -22,8 +22,8 @@ const (
 	MinRSABits     = 2_048 // RS256, RFC 7518 §3.3
 )
 
-// Key verifies the signatures of tokens, with one algorithm. A token that names another algorithm is refused, so that a public key is
-// never used as an HMAC secret.
+// Key verifies the signatures of tokens, with one algorithm. A token that names another algorithm is refused, so that a
+// public key is never used as an HMAC secret.
 type Key struct {
 	id        string
 	algorithm string // HS256, EdDSA, ES256 or RS256
@@ -88,8 +88,8 @@ func PublicKey(key any) (Key, error) {
 	return Key{}, fmt.Errorf("auth: a key of type %T: want an Ed25519, P-256 or RSA public key", key)
 }
 
-// ParsePublicKey parses a PEM block "PUBLIC KEY" (PKIX), as `openssl pkey -pubout` writes it, with an Ed25519, P-256 or RSA key. It
-// refuses private keys, which should not be on a node.
+// ParsePublicKey parses a PEM block "PUBLIC KEY" (PKIX), as `openssl pkey -pubout` writes it, with an Ed25519, P-256 or
+// RSA key. It refuses private keys, which should not be on a node.
 func ParsePublicKey(text []byte) (Key, error) {
 	text, err := textfile.PEM(text)
 	if err != nil {

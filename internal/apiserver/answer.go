@@ -15,7 +15,9 @@ import (
 type answers struct{ *Server }
 
 // AcceptInvitation implements apipbconnect.AnswerServiceHandler.
-func (s answers) AcceptInvitation(ctx context.Context, r *connect.Request[apipb.AcceptInvitationRequest]) (*connect.Response[apipb.AcceptInvitationResponse], error) {
+func (s answers) AcceptInvitation(
+	ctx context.Context, r *connect.Request[apipb.AcceptInvitationRequest],
+) (*connect.Response[apipb.AcceptInvitationResponse], error) {
 	found, err := s.answer(ctx, r.Msg.GetInvitationId(), r.Msg.GetResponse(), true)
 	if err != nil {
 		return nil, err
@@ -24,7 +26,9 @@ func (s answers) AcceptInvitation(ctx context.Context, r *connect.Request[apipb.
 }
 
 // RefuseInvitation implements apipbconnect.AnswerServiceHandler.
-func (s answers) RefuseInvitation(ctx context.Context, r *connect.Request[apipb.RefuseInvitationRequest]) (*connect.Response[apipb.RefuseInvitationResponse], error) {
+func (s answers) RefuseInvitation(
+	ctx context.Context, r *connect.Request[apipb.RefuseInvitationRequest],
+) (*connect.Response[apipb.RefuseInvitationResponse], error) {
 	found, err := s.answer(ctx, r.Msg.GetInvitationId(), r.Msg.GetResponse(), false)
 	if err != nil {
 		return nil, err

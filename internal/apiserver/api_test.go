@@ -147,9 +147,13 @@ func TestErrorsAreTyped(t *testing.T) {
 		want connect.Code
 		text string
 	}{
-		"of the backend": {func(context.Context, string) error { return apierror.Call(invitation.AlreadyEnd, "it has ended") }, connect.CodeFailedPrecondition, "it has ended"},
-		"of no type":     {func(context.Context, string) error { return errors.New("secret /path") }, connect.CodeInternal, "a fault of the node"},
-		"a panic":        {func(context.Context, string) error { panic("oh") }, connect.CodeInternal, "a fault of the node"},
+		"of the backend": {func(context.Context, string) error {
+			return apierror.Call(invitation.AlreadyEnd, "it has ended")
+		}, connect.CodeFailedPrecondition, "it has ended"},
+		"of no type": {func(context.Context, string) error {
+			return errors.New("secret /path")
+		}, connect.CodeInternal, "a fault of the node"},
+		"a panic": {func(context.Context, string) error { panic("oh") }, connect.CodeInternal, "a fault of the node"},
 		"too slow": {func(ctx context.Context, _ string) error {
 			<-ctx.Done()
 			return ctx.Err()
@@ -166,7 +170,8 @@ func TestErrorsAreTyped(t *testing.T) {
 			t.Errorf("%s: %v has no detail", name, err)
 		}
 	}
-	if log := w.logged(); !strings.Contains(log, "panic while handling an API request") || !strings.Contains(log, "level=ERROR") {
+	if log := w.logged(); !strings.Contains(log, "panic while handling an API request") ||
+		!strings.Contains(log, "level=ERROR") {
 		t.Errorf("the log:\n%s", log)
 	}
 }
@@ -178,7 +183,8 @@ func TestDeadlineOfTheCaller(t *testing.T) {
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, w.http.URL+apipbconnect.UserServiceGetUserProcedure, strings.NewReader(`{"user":"a"}`))
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, w.http.URL+apipbconnect.UserServiceGetUserProcedure,
+		strings.NewReader(`{"user":"a"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -207,13 +213,18 @@ func TestBodiesThatAreNone(t *testing.T) {
 		{isJSON + "; charset=utf-8", `[]`, "see the schema: line 1, character 1"},
 		{"application/proto", "\xff\xff\xff", "see the schema"},
 	} {
-		answer, err := http.Post(w.http.URL+apipbconnect.UserServiceGetUserProcedure, tt.contentType, strings.NewReader(tt.body)) //nolint:noctx // this server
+		answer, err := http.Post(
+			w.http.URL+apipbconnect.UserServiceGetUserProcedure,
+			tt.contentType,
+			strings.NewReader(tt.body),
+		) //nolint:noctx // this server
 		if err != nil {
 			t.Fatal(err)
 		}
 		text, _ := io.ReadAll(answer.Body)
 		answer.Body.Close()
-		if answer.StatusCode != http.StatusBadRequest || !strings.Contains(string(text), "ErrorDetail") || !strings.Contains(string(text), tt.want) ||
+		if answer.StatusCode != http.StatusBadRequest || !strings.Contains(string(text), "ErrorDetail") ||
+			!strings.Contains(string(text), tt.want) ||
 			strings.Contains(string(text), "sesame") || strings.Contains(string(text), "4711") {
 			t.Errorf("%s %q: %d %s, want %q", tt.contentType, tt.body, answer.StatusCode, text, tt.want)
 		}
@@ -232,16 +243,29 @@ func TestRefusals(t *testing.T) {
 		status                             int
 		code                               string
 	}{
-		"no procedure":    {http.MethodPost, "/ringfleet.api.v1.UserService/Nothing", "application/json", "", "{}", 404, "unimplemented"},
-		"no path":         {http.MethodGet, "/", "", "", "", 404, "unimplemented"},
-		"another method":  {http.MethodPut, getUser, "application/json", "", "{}", 405, "unimplemented"},
-		"another kind":    {http.MethodPost, getUser, "text/plain", "", "{}", 415, "invalid_argument"},
-		"a stream":        {http.MethodPost, apipbconnect.ClusterServiceWatchClusterProcedure, "application/json", "", "{}", 415, "invalid_argument"},
-		"too large":       {http.MethodPost, getUser, "application/json", "", `{"user":"` + strings.Repeat("a", apiserver.MaxRequest) + `"}`, 413, "resource_exhausted"},
-		"not compressed":  {http.MethodPost, getUser, "application/json", "gzip", "{}", 400, "invalid_argument"},
-		"no compression":  {http.MethodPost, getUser, "application/json", "rot13", "{}", 501, "unimplemented"},
-		"a wrong GET":     {http.MethodGet, getUser + "?encoding=json&base64=1&message=%25", "", "", "", 400, "invalid_argument"},
-		"a GET of a POST": {http.MethodGet, apipbconnect.UserServiceEndSessionProcedure + "?encoding=json&message={}", "", "", "", 405, "unimplemented"},
+		"no procedure": {
+			http.MethodPost, "/ringfleet.api.v1.UserService/Nothing", "application/json", "", "{}", 404, "unimplemented",
+		},
+		"no path":        {http.MethodGet, "/", "", "", "", 404, "unimplemented"},
+		"another method": {http.MethodPut, getUser, "application/json", "", "{}", 405, "unimplemented"},
+		"another kind":   {http.MethodPost, getUser, "text/plain", "", "{}", 415, "invalid_argument"},
+		"a stream": {
+			http.MethodPost, apipbconnect.ClusterServiceWatchClusterProcedure, "application/json", "", "{}", 415,
+			"invalid_argument",
+		},
+		"too large": {
+			http.MethodPost, getUser, "application/json", "", `{"user":"` + strings.Repeat("a", apiserver.MaxRequest) + `"}`,
+			413, "resource_exhausted",
+		},
+		"not compressed": {http.MethodPost, getUser, "application/json", "gzip", "{}", 400, "invalid_argument"},
+		"no compression": {http.MethodPost, getUser, "application/json", "rot13", "{}", 501, "unimplemented"},
+		"a wrong GET": {
+			http.MethodGet, getUser + "?encoding=json&base64=1&message=%25", "", "", "", 400, "invalid_argument",
+		},
+		"a GET of a POST": {
+			http.MethodGet, apipbconnect.UserServiceEndSessionProcedure + "?encoding=json&message={}", "", "", "", 405,
+			"unimplemented",
+		},
 	} {
 		r, err := http.NewRequestWithContext(t.Context(), c.method, w.http.URL+c.path, strings.NewReader(c.body))
 		if err != nil {
@@ -256,8 +280,10 @@ func TestRefusals(t *testing.T) {
 		text, _ := io.ReadAll(answer.Body)
 		answer.Body.Close()
 		if answer.StatusCode != c.status || answer.Header.Get("Content-Type") != "application/json" ||
-			!strings.Contains(string(text), `{"code":"`+c.code+`","message":"`) || strings.Count(string(text), "ringfleet.api.v1.ErrorDetail") != 1 {
-			t.Errorf("%s: %d %s %s, want %d and %s", name, answer.StatusCode, answer.Header.Get("Content-Type"), text, c.status, c.code)
+			!strings.Contains(string(text), `{"code":"`+c.code+`","message":"`) ||
+			strings.Count(string(text), "ringfleet.api.v1.ErrorDetail") != 1 {
+			t.Errorf("%s: %d %s %s, want %d and %s", name, answer.StatusCode, answer.Header.Get("Content-Type"), text, c.status,
+				c.code)
 		}
 	}
 	if len(w.backend.to) != 0 {
@@ -273,7 +299,8 @@ func TestScopes(t *testing.T) {
 	w := newWorld(t, "reader read "+goodToken+"\ncaller call "+strings.ToUpper(goodToken)+"\n", nil)
 	bring := func(token string) http.Header { return http.Header{"Authorization": {"Bearer " + token}} }
 	for token, want := range map[string]connect.Code{
-		goodToken: 0, strings.ToUpper(goodToken): connect.CodePermissionDenied, goodToken + "x": connect.CodeUnauthenticated, "": connect.CodeUnauthenticated,
+		goodToken: 0, strings.ToUpper(goodToken): connect.CodePermissionDenied, goodToken + "x": connect.CodeUnauthenticated,
+		"": connect.CodeUnauthenticated,
 	} {
 		err := w.getUser("alice", bring(token))
 		if err == nil && want != 0 || err != nil && connect.CodeOf(err) != want {
@@ -326,7 +353,9 @@ func TestProceduresHaveScopes(t *testing.T) {
 }
 
 func TestRate(t *testing.T) {
-	w := newWorld(t, "one * "+goodToken+"\nother * "+strings.ToUpper(goodToken)+"\n", func(c *apiserver.Config) { c.Rate = 0.001 })
+	w := newWorld(t, "one * "+goodToken+"\nother * "+strings.ToUpper(goodToken)+"\n", func(c *apiserver.Config) {
+		c.Rate = 0.001
+	})
 	bring := func(token string) http.Header { return http.Header{"Authorization": {"Bearer " + token}} }
 	if err := w.getUser("alice", bring(goodToken)); err != nil {
 		t.Fatal(err)
@@ -416,7 +445,8 @@ func TestMetrics(t *testing.T) {
 
 func TestConfigIsChecked(t *testing.T) {
 	for name, c := range map[string]apiserver.Config{
-		"no backend": {}, "a rate": {Backend: &backend{}, Rate: -1}, "a time": {Backend: &backend{}, Timeout: 2 * apiserver.MaxTimeout},
+		"no backend": {}, "a rate": {Backend: &backend{}, Rate: -1},
+		"a time": {Backend: &backend{}, Timeout: 2 * apiserver.MaxTimeout},
 	} {
 		if _, err := apiserver.New(c); err == nil {
 			t.Errorf("%s: no error", name)

@@ -17,7 +17,9 @@ var _ apipbconnect.BusyServiceHandler = busy{}
 type busy struct{ *Server }
 
 // SetUserBusy implements apipbconnect.BusyServiceHandler.
-func (s busy) SetUserBusy(ctx context.Context, r *connect.Request[apipb.SetUserBusyRequest]) (*connect.Response[apipb.SetUserBusyResponse], error) {
+func (s busy) SetUserBusy(
+	ctx context.Context, r *connect.Request[apipb.SetUserBusyRequest],
+) (*connect.Response[apipb.SetUserBusyResponse], error) {
 	to, err := targetOfUser("user", r.Msg.GetUser())
 	if err != nil {
 		return nil, err

@@ -12,9 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// codec encodes and decodes messages. It turns a malformed body into a message with the field unread, so that the guard counts and logs the
-// request, and answers with an error of the API. It removes unknown fields (see markIgnored), and an empty JSON
-// body is an empty message.
+// codec encodes and decodes messages. It turns a malformed body into a message with the field unread, so that the guard
+// counts and logs the request, and answers with an error of the API. It removes unknown fields (see markIgnored), and
+// an empty JSON body is an empty message.
 type codec struct {
 	name string
 	json bool
@@ -48,7 +48,8 @@ func (c codec) Unmarshal(data []byte, message any) error {
 	markIgnored(m, ignored)
 	if err != nil {
 		proto.Reset(m)
-		m.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, unread, protowire.BytesType), placeOf(err)))
+		m.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, unread, protowire.BytesType),
+			placeOf(err)))
 	}
 	return nil
 }
@@ -69,7 +70,8 @@ func (c codec) decode(data []byte, m proto.Message) (ignored []string, err error
 	return unknownJSONFields(data, m.ProtoReflect().Descriptor(), ""), nil
 }
 
-// unread is a field number that no message uses. In a message for a malformed body the field has the place of the error.
+// unread is a field number that no message uses. In a message for a malformed body the field has the place of the
+// error.
 const unread protowire.Number = 536_870_911
 
 // The places in protobuf's errors about JSON. The rest of their text is not used, as it may quote the body.

@@ -21,7 +21,9 @@ type groups struct{ *Server }
 const maxCallees = 1_000
 
 // SendGroup implements apipbconnect.GroupServiceHandler.
-func (s groups) SendGroup(ctx context.Context, r *connect.Request[apipb.SendGroupRequest]) (*connect.Response[apipb.SendGroupResponse], error) {
+func (s groups) SendGroup(
+	ctx context.Context, r *connect.Request[apipb.SendGroupRequest],
+) (*connect.Response[apipb.SendGroupResponse], error) {
 	m := r.Msg
 	to, err := targetOfGroup(m.GetCaller(), m.GetKey(), m.GetCallees())
 	if err != nil {
@@ -32,7 +34,8 @@ func (s groups) SendGroup(ctx context.Context, r *connect.Request[apipb.SendGrou
 		return nil, invalid("callees: want 1 to %d other than the caller", maxCallees)
 	}
 	err = checkSend(&apipb.SendInvitationRequest{
-		Caller: m.GetCaller(), Key: m.GetKey(), Callee: m.GetCallees()[first], Content: m.GetContent(), ChannelId: m.GetChannelId(), Timers: m.GetTimers(),
+		Caller: m.GetCaller(), Key: m.GetKey(), Callee: m.GetCallees()[first], Content: m.GetContent(),
+		ChannelId: m.GetChannelId(), Timers: m.GetTimers(),
 	})
 	if err != nil {
 		return nil, err
@@ -41,7 +44,9 @@ func (s groups) SendGroup(ctx context.Context, r *connect.Request[apipb.SendGrou
 }
 
 // GetGroup implements apipbconnect.GroupServiceHandler.
-func (s groups) GetGroup(ctx context.Context, r *connect.Request[apipb.GetGroupRequest]) (*connect.Response[apipb.GetGroupResponse], error) {
+func (s groups) GetGroup(
+	ctx context.Context, r *connect.Request[apipb.GetGroupRequest],
+) (*connect.Response[apipb.GetGroupResponse], error) {
 	to, err := targetOfGroup(r.Msg.GetCaller(), r.Msg.GetKey(), nil)
 	if err != nil {
 		return nil, err
@@ -50,7 +55,9 @@ func (s groups) GetGroup(ctx context.Context, r *connect.Request[apipb.GetGroupR
 }
 
 // ChangeGroup implements apipbconnect.GroupServiceHandler.
-func (s groups) ChangeGroup(ctx context.Context, r *connect.Request[apipb.ChangeGroupRequest]) (*connect.Response[apipb.ChangeGroupResponse], error) {
+func (s groups) ChangeGroup(
+	ctx context.Context, r *connect.Request[apipb.ChangeGroupRequest],
+) (*connect.Response[apipb.ChangeGroupResponse], error) {
 	to, err := targetOfGroup(r.Msg.GetCaller(), r.Msg.GetKey(), r.Msg.GetAdd())
 	if err != nil {
 		return nil, err
@@ -59,7 +66,9 @@ func (s groups) ChangeGroup(ctx context.Context, r *connect.Request[apipb.Change
 }
 
 // CancelGroup implements apipbconnect.GroupServiceHandler.
-func (s groups) CancelGroup(ctx context.Context, r *connect.Request[apipb.CancelGroupRequest]) (*connect.Response[apipb.CancelGroupResponse], error) {
+func (s groups) CancelGroup(
+	ctx context.Context, r *connect.Request[apipb.CancelGroupRequest],
+) (*connect.Response[apipb.CancelGroupResponse], error) {
 	to, err := targetOfGroup(r.Msg.GetCaller(), r.Msg.GetKey(), nil)
 	if err != nil {
 		return nil, err
@@ -74,7 +83,8 @@ func targetOfGroup(caller, key string, callees []string) (Target, error) {
 	case err != nil:
 		return to, err
 	case !invitation.ValidKey(key):
-		return to, invalid("key: want 1 to %d letters, digits, spaces and most punctuation, others for each call", invitation.MaxKey)
+		return to, invalid("key: want 1 to %d letters, digits, spaces and most punctuation, others for each call",
+			invitation.MaxKey)
 	case len(callees) > maxCallees:
 		return to, invalid("%d callees: want at most %d", len(callees), maxCallees)
 	}

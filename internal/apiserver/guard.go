@@ -63,7 +63,9 @@ func callerOf(ctx context.Context) string {
 }
 
 // admit authenticates a request before it is read. It is a connect.RequestGateFunc.
-func (g guard) admit(ctx context.Context, spec connect.Spec, peer connect.Peer, header http.Header) (context.Context, error) {
+func (g guard) admit(
+	ctx context.Context, spec connect.Spec, peer connect.Peer, header http.Header,
+) (context.Context, error) {
 	name, err := g.authenticate(spec.Procedure, header)
 	if err != nil {
 		return nil, g.end(ctx, spec, peer, name, subject{}, time.Now(), err)
@@ -199,8 +201,10 @@ func (s *Server) log(ctx context.Context, l logRecord) {
 		level = slog.LevelError
 	}
 	attributes := []slog.Attr{
-		slog.String("token_name", l.tokenName), slog.String("procedure", strings.TrimPrefix(l.procedure, "/ringfleet.api.v1.")),
-		slog.String("target", l.target), slog.String("result", codeName(l.err)), slog.Duration("took", l.took), slog.String("from", l.from),
+		slog.String("token_name", l.tokenName),
+		slog.String("procedure", strings.TrimPrefix(l.procedure, "/ringfleet.api.v1.")),
+		slog.String("target", l.target), slog.String("result", codeName(l.err)), slog.Duration("took", l.took),
+		slog.String("from", l.from),
 	}
 	if id, err := methods.ParseID(l.target); err == nil {
 		attributes = append(attributes, slog.String("trace_id", id.TraceID())) // as in all lines about an invitation
@@ -225,7 +229,8 @@ func codeName(err error) string {
 // recovered returns the error for a request whose handler has panicked.
 func (s *Server) recovered(ctx context.Context, spec connect.Spec, _ http.Header, recovered any) error {
 	s.config.Logger.LogAttrs(ctx, slog.LevelError, "panic while handling an API request",
-		renamed.WithOldKeys(slog.String("procedure", spec.Procedure), slog.String("panic", fmt.Sprint(recovered)), slog.String("stack", string(debug.Stack())))...)
+		renamed.WithOldKeys(slog.String("procedure", spec.Procedure), slog.String("panic", fmt.Sprint(recovered)),
+			slog.String("stack", string(debug.Stack())))...)
 	return apierror.New(connect.CodeInternal, "a fault of the node")
 }
 

@@ -25,7 +25,9 @@ type obliging struct {
 	t *testing.T
 }
 
-func (b obliging) Do(ctx context.Context, to apiserver.Target, method string, request proto.Message) (proto.Message, error) {
+func (b obliging) Do(
+	ctx context.Context, to apiserver.Target, method string, request proto.Message,
+) (proto.Message, error) {
 	if len(request.ProtoReflect().GetUnknown()) > 0 {
 		b.t.Errorf("the backend got unknown fields: %v", request)
 	}
@@ -81,7 +83,8 @@ func TestIgnoredFieldsAreNamed(t *testing.T) {
 			t.Errorf("%.80s: got %d with the warning %q, want %s", c.body, status, warned, c.want)
 		}
 		log := w.logged()
-		if strings.Contains(log, fmt.Sprintf("ignored_fields=%q", c.want)) != (c.want != "") || strings.Contains(log, "sesame") {
+		if strings.Contains(log, fmt.Sprintf("ignored_fields=%q", c.want)) != (c.want != "") ||
+			strings.Contains(log, "sesame") {
 			t.Errorf("%.80s: the log is %s", c.body, log)
 		}
 	}
@@ -90,7 +93,8 @@ func TestIgnoredFieldsAreNamed(t *testing.T) {
 // TestErrorNamesIgnoredFields: the misspelled field is the likely cause.
 func TestErrorNamesIgnoredFields(t *testing.T) {
 	status, _, body := newObligingWorld(t).postJSON(apipbconnect.UserServiceGetUserProcedure, `{"user_id":"b"}`)
-	if status != http.StatusBadRequest || !strings.Contains(body, `ignored: \"user_id\"`) || !strings.Contains(body, "ErrorDetail") {
+	if status != http.StatusBadRequest || !strings.Contains(body, `ignored: \"user_id\"`) ||
+		!strings.Contains(body, "ErrorDetail") {
 		t.Errorf("got %d %s", status, body)
 	}
 }
@@ -106,7 +110,8 @@ func TestIgnoredFieldsOverGRPC(t *testing.T) {
 		get := &apipb.GetUserRequest{User: "b"}
 		get.ProtoReflect().SetUnknown(unknown)
 		users := apipbconnect.NewUserServiceClient(w.h2c(), w.http.URL, connect.WithGRPC())
-		if response, err := users.GetUser(t.Context(), connect.NewRequest(get)); err != nil || response.Header().Get(warning) != want {
+		if response, err := users.GetUser(t.Context(), connect.NewRequest(get)); err != nil ||
+			response.Header().Get(warning) != want {
 			t.Errorf("GetUser: %v, %v", response, err)
 		}
 
@@ -130,7 +135,8 @@ func TestIgnoredFieldsOverGRPC(t *testing.T) {
 func TestAuditLogHasWholeIDs(t *testing.T) {
 	w := newObligingWorld(t)
 	caller, callee := strings.Repeat("x", 254)+"a", strings.Repeat("x", 254)+"b"
-	w.postJSON(apipbconnect.InvitationServiceSendInvitationProcedure, `{"caller":"`+caller+`","callee":"`+callee+`","key":"k"}`)
+	w.postJSON(apipbconnect.InvitationServiceSendInvitationProcedure,
+		`{"caller":"`+caller+`","callee":"`+callee+`","key":"k"}`)
 	w.postJSON(apipbconnect.UserServiceGetUserProcedure, `{"user":"`+strings.Repeat("y", 9_000)+`"}`)
 	if log := w.logged(); !strings.Contains(log, `target="`+caller+" to "+callee+`"`) || len(log) > 2_000 {
 		t.Errorf("the log is %s", log)

@@ -26,8 +26,8 @@ const (
 	maxStatusRequests = 1_024 // at once
 )
 
-// ErrStatusUnknown is returned by [Links.InvitationStatus] if the node that has the invitation is unreachable, or has just taken over
-// from a lost node, and if 1,024 requests are pending. Retry.
+// ErrStatusUnknown is returned by [Links.InvitationStatus] if the node that has the invitation is unreachable, or has
+// just taken over from a lost node, and if 1,024 requests are pending. Retry.
 var ErrStatusUnknown = errors.New("ringfleet: the status of the invitation is temporarily unknown")
 
 // retryInterval is the time between two attempts of [Links.InvitationStatus].
@@ -54,8 +54,8 @@ func (l *Links) Register(mux *http.ServeMux) {
 	mux.HandleFunc(events.DeclinePath, l.withCORS(http.MethodPost, l.serveDecline))
 }
 
-// InvitationStatus returns the status of an invitation. It retries until ctx is done, which should have a deadline. The error is
-// [ErrStatusUnknown], joined with that of ctx.
+// InvitationStatus returns the status of an invitation. It retries until ctx is done, which should have a deadline. The
+// error is [ErrStatusUnknown], joined with that of ctx.
 func (l *Links) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
 	defer l.pending.Add(-1)
 	if l.pending.Add(1) > maxStatusRequests {
@@ -99,7 +99,8 @@ func (l *Links) serveLink(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// checkLink returns the invitation of a signed link. check is for its kind. If the link is invalid, checkLink answers the request.
+// checkLink returns the invitation of a signed link. check is for its kind. If the link is invalid, checkLink answers
+// the request.
 func (l *Links) checkLink(
 	w http.ResponseWriter, r *http.Request, check func(*http.Request, time.Time) (invitation.ID, error),
 ) (id invitation.ID, ok bool) {
@@ -113,8 +114,8 @@ func (l *Links) checkLink(
 	return id, err == nil
 }
 
-// serveDecline refuses the invitation of a signed link. The request's body is the response for the caller. The answer is the
-// status after that, as the invitation may have been answered before.
+// serveDecline refuses the invitation of a signed link. The request's body is the response for the caller. The answer
+// is the status after that, as the invitation may have been answered before.
 func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost { // link previews must not decline calls
 		w.Header().Set("Allow", http.MethodPost)
@@ -127,7 +128,8 @@ func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 	}
 	response, err := io.ReadAll(http.MaxBytesReader(w, r.Body, invitation.MaxResponse))
 	if err != nil || !invitation.ValidText(string(response), invitation.MaxResponse) {
-		http.Error(w, fmt.Sprintf("the body is the response for the caller: want nothing, or at most %d bytes of UTF-8", invitation.MaxResponse),
+		http.Error(w, fmt.Sprintf("the body is the response for the caller: want nothing, or at most %d bytes of UTF-8",
+			invitation.MaxResponse),
 			http.StatusBadRequest)
 		return
 	}

@@ -15,10 +15,12 @@ type metrics struct {
 func newMetrics() *metrics {
 	return &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "ringfleet_api_requests_total", Help: "Answered requests to the API, by procedure and code; \"ok\" is no error.",
+			Name: "ringfleet_api_requests_total",
+			Help: "Answered requests to the API, by procedure and code; \"ok\" is no error.",
 		}, []string{"procedure", "code"}),
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "ringfleet_api_request_seconds", Help: "Duration of requests to the API, by procedure; of streams until their end.",
+			Name:    "ringfleet_api_request_seconds",
+			Help:    "Duration of requests to the API, by procedure; of streams until their end.",
 			Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10},
 		}, []string{"procedure"}),
 	}

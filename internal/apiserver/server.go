@@ -37,9 +37,11 @@ type Target struct {
 
 // Backend handles the requests: a node, and through it the cluster.
 type Backend interface {
-	// Do calls a method on the target, and returns the response. An error should be one of package apierror; any other becomes INTERNAL.
+	// Do calls a method on the target, and returns the response. An error should be one of package apierror; any other
+	// becomes INTERNAL.
 	Do(ctx context.Context, to Target, method string, request proto.Message) (proto.Message, error)
-	// Cluster returns the cluster as this node sees it, and a channel that is closed with its next change, or when the node stops serving.
+	// Cluster returns the cluster as this node sees it, and a channel that is closed with its next change, or when the
+	// node stops serving.
 	Cluster() (*apipb.Cluster, <-chan struct{})
 	// Stopped is closed when streams have to end.
 	Stopped() <-chan struct{}
@@ -95,7 +97,9 @@ func New(config Config) (*Server, error) {
 	if config.Logger == nil {
 		config.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Server{config: config, requests: logsample.Unsampled(config.Logger), metrics: newMetrics(), limits: newLimits(config.Rate)}, nil
+	return &Server{
+		config: config, requests: logsample.Unsampled(config.Logger), metrics: newMetrics(), limits: newLimits(config.Rate),
+	}, nil
 }
 
 // Collector returns the metrics.
@@ -148,8 +152,8 @@ func withWriteDeadline(ctx context.Context, send func() error) error {
 	return send()
 }
 
-// NewHTTPServer returns a server for the handler, with timeouts against slow clients. It serves HTTP/1.1 and HTTP/2, the latter
-// also without TLS, for gRPC.
+// NewHTTPServer returns a server for the handler, with timeouts against slow clients. It serves HTTP/1.1 and HTTP/2,
+// the latter also without TLS, for gRPC.
 func NewHTTPServer(handler http.Handler) *http.Server {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)

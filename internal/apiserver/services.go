@@ -57,7 +57,8 @@ func parseID(text string) (invitation.ID, error) {
 	return id, nil
 }
 
-// targetOfInvitation returns the owner of an invitation. It replaces a UUID by the id, as older nodes do not accept UUIDs.
+// targetOfInvitation returns the owner of an invitation. It replaces a UUID by the id, as older nodes do not accept
+// UUIDs.
 func targetOfInvitation(id *string) (Target, error) {
 	parsed, err := parseID(*id)
 	if err != nil {
@@ -79,7 +80,9 @@ func targetOfPage(user string, size uint32) (Target, error) {
 type invitations struct{ *Server }
 
 // GetInvitation implements apipbconnect.InvitationServiceHandler.
-func (s invitations) GetInvitation(ctx context.Context, r *connect.Request[apipb.GetInvitationRequest]) (*connect.Response[apipb.GetInvitationResponse], error) {
+func (s invitations) GetInvitation(
+	ctx context.Context, r *connect.Request[apipb.GetInvitationRequest],
+) (*connect.Response[apipb.GetInvitationResponse], error) {
 	to, err := targetOfInvitation(&r.Msg.InvitationId)
 	if err != nil {
 		return nil, err
@@ -88,7 +91,9 @@ func (s invitations) GetInvitation(ctx context.Context, r *connect.Request[apipb
 }
 
 // SendInvitation implements apipbconnect.InvitationServiceHandler.
-func (s invitations) SendInvitation(ctx context.Context, r *connect.Request[apipb.SendInvitationRequest]) (*connect.Response[apipb.SendInvitationResponse], error) {
+func (s invitations) SendInvitation(
+	ctx context.Context, r *connect.Request[apipb.SendInvitationRequest],
+) (*connect.Response[apipb.SendInvitationResponse], error) {
 	to, err := targetOfUser("caller", r.Msg.GetCaller())
 	if err != nil {
 		return nil, err
@@ -109,19 +114,23 @@ func checkSend(r *apipb.SendInvitationRequest) error {
 	case r.GetCallee() == r.GetCaller():
 		return invalid("callee: is the caller")
 	case !invitation.ValidKey(r.GetKey()):
-		return invalid("key: want 1 to %d letters, digits, spaces and most punctuation, others for each call", invitation.MaxKey)
+		return invalid("key: want 1 to %d letters, digits, spaces and most punctuation, others for each call",
+			invitation.MaxKey)
 	case !invitation.ValidText(r.GetContent(), invitation.MaxContent):
 		return invalid("content: %s", invitation.TextRefusal(invitation.ContentText, r.GetContent()).Message)
 	case !invitation.ValidText(r.GetChannelId(), invitation.MaxChannel):
 		return invalid("channel_id: %s", invitation.TextRefusal(invitation.ChannelText, r.GetChannelId()).Message)
 	case err != invitation.OK:
-		return invalid("timers: want 0 or %d to %d ms each", invitation.MinTimer.Milliseconds(), invitation.MaxTimer.Milliseconds())
+		return invalid("timers: want 0 or %d to %d ms each", invitation.MinTimer.Milliseconds(),
+			invitation.MaxTimer.Milliseconds())
 	}
 	return nil
 }
 
 // CancelInvitation implements apipbconnect.InvitationServiceHandler.
-func (s invitations) CancelInvitation(ctx context.Context, r *connect.Request[apipb.CancelInvitationRequest]) (*connect.Response[apipb.CancelInvitationResponse], error) {
+func (s invitations) CancelInvitation(
+	ctx context.Context, r *connect.Request[apipb.CancelInvitationRequest],
+) (*connect.Response[apipb.CancelInvitationResponse], error) {
 	to, err := targetOfInvitation(&r.Msg.InvitationId)
 	if err != nil {
 		return nil, err
@@ -133,7 +142,9 @@ func (s invitations) CancelInvitation(ctx context.Context, r *connect.Request[ap
 type users struct{ *Server }
 
 // GetUser implements apipbconnect.UserServiceHandler.
-func (s users) GetUser(ctx context.Context, r *connect.Request[apipb.GetUserRequest]) (*connect.Response[apipb.GetUserResponse], error) {
+func (s users) GetUser(
+	ctx context.Context, r *connect.Request[apipb.GetUserRequest],
+) (*connect.Response[apipb.GetUserResponse], error) {
 	to, err := targetOfUser("user", r.Msg.GetUser())
 	if err != nil {
 		return nil, err
@@ -142,7 +153,9 @@ func (s users) GetUser(ctx context.Context, r *connect.Request[apipb.GetUserRequ
 }
 
 // ListUserInvitations implements apipbconnect.UserServiceHandler.
-func (s users) ListUserInvitations(ctx context.Context, r *connect.Request[apipb.ListUserInvitationsRequest]) (*connect.Response[apipb.ListUserInvitationsResponse], error) {
+func (s users) ListUserInvitations(
+	ctx context.Context, r *connect.Request[apipb.ListUserInvitationsRequest],
+) (*connect.Response[apipb.ListUserInvitationsResponse], error) {
 	to, err := targetOfPage(r.Msg.GetUser(), r.Msg.GetPageSize())
 	if err != nil {
 		return nil, err
@@ -151,19 +164,24 @@ func (s users) ListUserInvitations(ctx context.Context, r *connect.Request[apipb
 }
 
 // ListUserOutcomes implements apipbconnect.UserServiceHandler.
-func (s users) ListUserOutcomes(ctx context.Context, r *connect.Request[apipb.ListUserOutcomesRequest]) (*connect.Response[apipb.ListUserOutcomesResponse], error) {
+func (s users) ListUserOutcomes(
+	ctx context.Context, r *connect.Request[apipb.ListUserOutcomesRequest],
+) (*connect.Response[apipb.ListUserOutcomesResponse], error) {
 	to, err := targetOfPage(r.Msg.GetUser(), r.Msg.GetPageSize())
 	if err != nil {
 		return nil, err
 	}
 	if device := r.Msg.GetMissedBy(); device != "" && !invitation.Device(device).Valid() {
-		return nil, invalid("missed_by: want a device id, 1 to %d letters, digits, spaces and most punctuation", invitation.MaxDevice)
+		return nil, invalid("missed_by: want a device id, 1 to %d letters, digits, spaces and most punctuation",
+			invitation.MaxDevice)
 	}
 	return do[apipb.ListUserOutcomesResponse](ctx, s.Server, to, methods.ListUserOutcomes, r)
 }
 
 // EndSession implements apipbconnect.UserServiceHandler.
-func (s users) EndSession(ctx context.Context, r *connect.Request[apipb.EndSessionRequest]) (*connect.Response[apipb.EndSessionResponse], error) {
+func (s users) EndSession(
+	ctx context.Context, r *connect.Request[apipb.EndSessionRequest],
+) (*connect.Response[apipb.EndSessionResponse], error) {
 	to, err := targetOfUser("user", r.Msg.GetUser())
 	if err != nil {
 		return nil, err
@@ -172,13 +190,16 @@ func (s users) EndSession(ctx context.Context, r *connect.Request[apipb.EndSessi
 }
 
 // EndDevice implements apipbconnect.UserServiceHandler.
-func (s users) EndDevice(ctx context.Context, r *connect.Request[apipb.EndDeviceRequest]) (*connect.Response[apipb.EndDeviceResponse], error) {
+func (s users) EndDevice(
+	ctx context.Context, r *connect.Request[apipb.EndDeviceRequest],
+) (*connect.Response[apipb.EndDeviceResponse], error) {
 	to, err := targetOfUser("user", r.Msg.GetUser())
 	if err != nil {
 		return nil, err
 	}
 	if !invitation.Device(r.Msg.GetDevice()).Valid() {
-		return nil, invalid("device: want a device id, 1 to %d letters, digits, spaces and most punctuation", invitation.MaxDevice)
+		return nil, invalid("device: want a device id, 1 to %d letters, digits, spaces and most punctuation",
+			invitation.MaxDevice)
 	}
 	return do[apipb.EndDeviceResponse](ctx, s.Server, to, methods.EndDevice, r)
 }
@@ -187,13 +208,18 @@ func (s users) EndDevice(ctx context.Context, r *connect.Request[apipb.EndDevice
 type nodes struct{ *Server }
 
 // GetCluster implements apipbconnect.ClusterServiceHandler.
-func (s nodes) GetCluster(context.Context, *connect.Request[apipb.GetClusterRequest]) (*connect.Response[apipb.GetClusterResponse], error) {
+func (s nodes) GetCluster(
+	context.Context, *connect.Request[apipb.GetClusterRequest],
+) (*connect.Response[apipb.GetClusterResponse], error) {
 	cluster, _ := s.config.Backend.Cluster()
 	return connect.NewResponse(&apipb.GetClusterResponse{Cluster: cluster}), nil
 }
 
 // WatchCluster implements apipbconnect.ClusterServiceHandler.
-func (s nodes) WatchCluster(ctx context.Context, r *connect.Request[apipb.WatchClusterRequest], stream *connect.ServerStream[apipb.WatchClusterResponse]) error {
+func (s nodes) WatchCluster(
+	ctx context.Context, r *connect.Request[apipb.WatchClusterRequest],
+	stream *connect.ServerStream[apipb.WatchClusterResponse],
+) error {
 	if err := readable(r.Msg); err != nil {
 		return err
 	}
@@ -214,7 +240,9 @@ func (s nodes) WatchCluster(ctx context.Context, r *connect.Request[apipb.WatchC
 }
 
 // GetNode implements apipbconnect.ClusterServiceHandler.
-func (s nodes) GetNode(ctx context.Context, r *connect.Request[apipb.GetNodeRequest]) (*connect.Response[apipb.GetNodeResponse], error) {
+func (s nodes) GetNode(
+	ctx context.Context, r *connect.Request[apipb.GetNodeRequest],
+) (*connect.Response[apipb.GetNodeResponse], error) {
 	to, err := targetOfNode(r.Msg.GetNode())
 	if err != nil {
 		return nil, err
@@ -223,7 +251,9 @@ func (s nodes) GetNode(ctx context.Context, r *connect.Request[apipb.GetNodeRequ
 }
 
 // DrainNode implements apipbconnect.ClusterServiceHandler.
-func (s nodes) DrainNode(ctx context.Context, r *connect.Request[apipb.DrainNodeRequest]) (*connect.Response[apipb.DrainNodeResponse], error) {
+func (s nodes) DrainNode(
+	ctx context.Context, r *connect.Request[apipb.DrainNodeRequest],
+) (*connect.Response[apipb.DrainNodeResponse], error) {
 	to, err := targetOfNode(r.Msg.GetNode())
 	if err != nil {
 		return nil, err

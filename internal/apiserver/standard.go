@@ -28,7 +28,8 @@ const (
 
 // services are the names of the API's services.
 var services = []string{
-	apipbconnect.InvitationServiceName, apipbconnect.AnswerServiceName, apipbconnect.GroupServiceName, apipbconnect.BusyServiceName, apipbconnect.UserServiceName,
+	apipbconnect.InvitationServiceName, apipbconnect.AnswerServiceName, apipbconnect.GroupServiceName,
+	apipbconnect.BusyServiceName, apipbconnect.UserServiceName,
 	apipbconnect.ClusterServiceName,
 }
 
@@ -85,7 +86,8 @@ func (h health) Watch(ctx context.Context, r *grpchealth.CheckRequest, changed f
 	return cancel, nil
 }
 
-// untilStopped returns a context that is canceled soon after the backend has stopped, for streams that do not check Backend.Stopped.
+// untilStopped returns a context that is canceled soon after the backend has stopped, for streams that do not check
+// Backend.Stopped.
 func (s *Server) untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {

@@ -23,7 +23,8 @@ const (
 	notServing = 2
 )
 
-// TestHealth checks the health over gRPC, without a token: for all services, once and as a stream, which ends with the node.
+// TestHealth checks the health over gRPC, without a token: for all services, once and as a stream, which ends with the
+// node.
 func TestHealth(t *testing.T) {
 	var away atomic.Bool
 	w := newWorld(t, "ops read "+goodToken+"\n", func(c *apiserver.Config) {
@@ -36,7 +37,8 @@ func TestHealth(t *testing.T) {
 	})
 	// The wrappers have the same fields on the wire as the messages of the health service.
 	client := func(method string) *connect.Client[wrapperspb.StringValue, wrapperspb.Int32Value] {
-		return connect.NewClient[wrapperspb.StringValue, wrapperspb.Int32Value](w.h2c(), w.http.URL+"/grpc.health.v1.Health/"+method, connect.WithGRPC())
+		return connect.NewClient[wrapperspb.StringValue, wrapperspb.Int32Value](w.h2c(),
+			w.http.URL+"/grpc.health.v1.Health/"+method, connect.WithGRPC())
 	}
 	check := func(service string) (int32, error) {
 		answer, err := client("Check").CallUnary(t.Context(), connect.NewRequest(wrapperspb.String(service)))
@@ -108,7 +110,8 @@ func TestReflection(t *testing.T) {
 		return names, err
 	}
 	names, err := list(http.Header{"Authorization": {"Bearer " + goodToken}})
-	if err != nil || !slices.Contains(names, "ringfleet.api.v1.InvitationService") || !slices.Contains(names, "grpc.health.v1.Health") {
+	if err != nil || !slices.Contains(names, "ringfleet.api.v1.InvitationService") ||
+		!slices.Contains(names, "grpc.health.v1.Health") {
 		t.Errorf("the services are %v, %v", names, err)
 	}
 	if _, err := list(nil); connect.CodeOf(err) != connect.CodeUnauthenticated {

@@ -14,9 +14,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// typeErrors gives every error response over HTTP with JSON the form of the API's errors. The library and the mux refuse some
-// requests before the guard sees them, such as those with a wrong method or that are too large. typeGRPCErrors does the same
-// for gRPC and gRPC-Web. Streams over HTTP need no change.
+// typeErrors gives every error response over HTTP with JSON the form of the API's errors. The library and the mux
+// refuse some requests before the guard sees them, such as those with a wrong method or that are too large.
+// typeGRPCErrors does the same for gRPC and gRPC-Web. Streams over HTTP need no change.
 func (s *Server) typeErrors(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		kind := r.Header.Get("Content-Type")
@@ -77,7 +77,8 @@ func (h *refusal) Write(p []byte) (int, error) {
 	return h.body.Write(p)
 }
 
-// write writes the error response. If that did not have the form of the API's errors, write returns the error that has replaced it, else nil.
+// write writes the error response. If that did not have the form of the API's errors, write returns the error that has
+// replaced it, else nil.
 func (h *refusal) write(r *http.Request) *connect.Error {
 	var answer struct {
 		Code    connect.Code      `json:"code"`
@@ -95,7 +96,8 @@ func (h *refusal) write(r *http.Request) *connect.Error {
 	h.Header().Del("Content-Length")
 	plain := r.Clone(r.Context())
 	plain.Method, plain.Header = http.MethodPost, http.Header{"Content-Type": {"application/json"}}
-	_ = connect.NewErrorWriter().Write(withStatus{h.ResponseWriter, status}, plain, made) // a client that has gone needs no answer
+	// a client that has gone needs no answer
+	_ = connect.NewErrorWriter().Write(withStatus{h.ResponseWriter, status}, plain, made)
 	return made
 }
 
@@ -108,7 +110,8 @@ type withStatus struct {
 // WriteHeader implements http.ResponseWriter.
 func (w withStatus) WriteHeader(int) { w.ResponseWriter.WriteHeader(w.status) }
 
-// errorFor returns the HTTP status and the API's error for a refusal with this status and, if code is not 0, this code and message.
+// errorFor returns the HTTP status and the API's error for a refusal with this status and, if code is not 0, this code
+// and message.
 func errorFor(status int, code connect.Code, message string) (int, *connect.Error) {
 	switch {
 	case status == http.StatusNotFound && code == 0:

@@ -17,7 +17,8 @@ const (
 	grpcDetails = "Grpc-Status-Details-Bin"
 )
 
-// typeGRPCErrors gives gRPC and gRPC-Web errors of the library, which the guard does not see, the same code, text and details as typeErrors.
+// typeGRPCErrors gives gRPC and gRPC-Web errors of the library, which the guard does not see, the same code, text and
+// details as typeErrors.
 func (s *Server) typeGRPCErrors(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
 	held := &grpcRefusal{ResponseWriter: w}

@@ -1,5 +1,5 @@
-// Package judge checks the events of devices against the contract's promises P1 to P6 (docs/spec.md §7). It sees what an
-// application sees, and nothing of the implementation. The explorer, the simulator and the load generator share it.
+// Package judge checks the events of devices against the contract's promises P1 to P6 (docs/spec.md §7). It sees what
+// an application sees, and nothing of the implementation. The explorer, the simulator and the load generator share it.
 //
 // A [Record] has what one device saw of one invitation: pass every event to [Record.Observe], and compare the two sides
 // with [CheckAgreement]. Not safe for concurrent use.
@@ -55,7 +55,8 @@ func CheckAgreement(caller *Record, callees []*Record, excuse Excuse) *Violation
 	case caller.End == device.Accepted && accepted == 0:
 		return &Violation{P1, "accepted on the caller's side, on no device of the callee"}
 	case accepted == 1 && caller.Ended() && caller.End != device.Accepted &&
-		!(excuse.VerdictLate && (excuse.Partitioned || caller.Reason == invitation.CalleeLost)) && caller.Reason != invitation.OutcomeForgotten:
+		!(excuse.VerdictLate && (excuse.Partitioned || caller.Reason == invitation.CalleeLost)) &&
+		caller.Reason != invitation.OutcomeForgotten:
 		return &Violation{P1, fmt.Sprintf("accepted on the callee's side, %v %v on the caller's", caller.End, caller.Reason)}
 	}
 	if !caller.Ended() || caller.Reason == invitation.OutcomeForgotten {

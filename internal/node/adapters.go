@@ -16,7 +16,8 @@ import (
 func (n *Node) newHomes() *homes.Host {
 	options := homes.Options{
 		Self: n.self(), Network: network{n}, Session: n.config.Session, System: n.system, WallClock: n.config.WallClock,
-		Observer: observer{n.metrics.invitations, n}, Expired: n.expired, MoveDone: func(returned bool) { n.balancer.onMoved(returned) },
+		Observer: observer{n.metrics.invitations, n}, Expired: n.expired,
+		MoveDone: func(returned bool) { n.balancer.onMoved(returned) },
 		Query: func(d facts.Device, conn uint64, a *invitation.Answer) {
 			n.gateway.LookUp(conn, d.User, a, func() *invitation.Answer {
 				answer := n.users.Answer(d, a)
@@ -39,7 +40,8 @@ func (n *Node) newHomes() *homes.Host {
 	return host
 }
 
-// self returns this node as a member. A restarted node is another member, except in a cluster whose members never change.
+// self returns this node as a member. A restarted node is another member, except in a cluster whose members never
+// change.
 func (n *Node) self() facts.Member {
 	if n.config.Cluster != nil && n.config.Cluster.Fixed() {
 		return facts.NewMember(n.config.Name, 0)

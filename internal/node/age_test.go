@@ -13,8 +13,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestDeadlinesHoldOnTheWay: messages between two nodes are delayed by 3 s. Each message to a caller still has the right remaining time,
-// whichever nodes the two devices are on.
+// TestDeadlinesHoldOnTheWay: messages between two nodes are delayed by 3 s. Each message to a caller still has the
+// right remaining time, whichever nodes the two devices are on.
 func TestDeadlinesHoldOnTheWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const held = 3 * time.Second
@@ -32,7 +32,9 @@ func TestDeadlinesHoldOnTheWay(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			nodes[name] = start(t, ringfleet.Config{Name: name, Cluster: &ringfleet.ClusterConfig{Link: memory, Members: members}})
+			nodes[name] = start(t, ringfleet.Config{
+				Name: name, Cluster: &ringfleet.ClusterConfig{Link: memory, Members: members},
+			})
 		}
 		time.Sleep(time.Minute) // what the shards had before they were taken is over
 		callers := make([]*client.Client, 8)
@@ -50,7 +52,8 @@ func TestDeadlinesHoldOnTheWay(t *testing.T) {
 		time.Sleep(2 * held)
 		synctest.Wait()
 		for i, call := range calls {
-			if left, want := call.Remaining(), invitation.DefaultTimers.NoResponse-time.Since(began); left.Round(100*time.Millisecond) != want {
+			if left, want := call.Remaining(),
+				invitation.DefaultTimers.NoResponse-time.Since(began); left.Round(100*time.Millisecond) != want {
 				t.Errorf("caller %d takes it that %v are left, want %v", i, left, want)
 			}
 		}

@@ -33,7 +33,9 @@ func (c agentCluster) holders(e *replica.Entry[*methods.Record]) []string {
 		return nil
 	}
 	ranked := c.node.replicas.Ranked(invitation.ShardOf(e.Value.Caller()))
-	return slices.DeleteFunc(slices.Clone(ranked[:min(len(ranked), 2)]), func(node string) bool { return !c.Resumes(node) })
+	return slices.DeleteFunc(slices.Clone(ranked[:min(len(ranked), 2)]), func(node string) bool {
+		return !c.Resumes(node)
+	})
 }
 
 // Owner implements methods.Cluster.

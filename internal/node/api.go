@@ -34,7 +34,9 @@ func (n *Node) openAPI() error {
 			return fmt.Errorf("ringfleet: API.TokensFile: %w", err)
 		}
 	}
-	n.api, err = apiserver.New(apiserver.Config{Backend: apiBackend{n}, Ready: n.Ready, Tokens: tokens, Rate: c.Rate, Logger: n.config.Logger})
+	n.api, err = apiserver.New(apiserver.Config{
+		Backend: apiBackend{n}, Ready: n.Ready, Tokens: tokens, Rate: c.Rate, Logger: n.config.Logger,
+	})
 	if err != nil {
 		return err
 	}
@@ -75,8 +77,8 @@ func (n *Node) apiTLS() (*tls.Config, error) {
 	return cert.ServerConfig(), nil
 }
 
-// requireLocalHost refuses requests for other hosts. An API without tokens needs this against DNS rebinding: otherwise a web page could
-// use it.
+// requireLocalHost refuses requests for other hosts. An API without tokens needs this against DNS rebinding: otherwise
+// a web page could use it.
 func requireLocalHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.Host)
@@ -104,7 +106,9 @@ func (n *Node) APIHandler() http.Handler {
 type apiBackend struct{ node *Node }
 
 // Do implements apiserver.Backend.
-func (b apiBackend) Do(ctx context.Context, to apiserver.Target, method string, request proto.Message) (proto.Message, error) {
+func (b apiBackend) Do(
+	ctx context.Context, to apiserver.Target, method string, request proto.Message,
+) (proto.Message, error) {
 	if to.Node == "" {
 		return b.node.remote.Follow(ctx, to.Shard, method, request)
 	}
@@ -130,8 +134,8 @@ func (b apiBackend) Cluster() (*apipb.Cluster, <-chan struct{}) {
 	out.Name, out.Epoch = state.Cluster, state.View.Epoch
 	for _, m := range state.View.Members {
 		out.Members = append(out.Members, &apipb.Member{
-			Name: m.Name, Boot: m.Boot, Lifecycle: apipb.Lifecycle(m.Lifecycle) + 1, PeerAddress: m.Peer, ClientAddress: m.Gateway,
-			GossipAddress: m.Gossip, Build: m.Build, Shards: uint32(state.Owned[m.Name]),
+			Name: m.Name, Boot: m.Boot, Lifecycle: apipb.Lifecycle(m.Lifecycle) + 1, PeerAddress: m.Peer,
+			ClientAddress: m.Gateway, GossipAddress: m.Gossip, Build: m.Build, Shards: uint32(state.Owned[m.Name]),
 		})
 	}
 	return out, changed

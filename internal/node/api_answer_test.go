@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// TestAPIAnswers: a back end can accept and refuse a call for its callee at any node, whether or not a phone of the callee is connected.
-// A repeated request gets the same answer.
+// TestAPIAnswers: a back end can accept and refuse a call for its callee at any node, whether or not a phone of the
+// callee is connected. A repeated request gets the same answer.
 func TestAPIAnswers(t *testing.T) {
 	for _, c := range []struct {
 		what           string
@@ -84,20 +84,26 @@ func answer(t *testing.T, node *ringfleet.Node, id invitation.ID, accept bool) *
 	t.Helper()
 	if accept {
 		out := new(apipb.AcceptInvitationResponse)
-		must(t, node, "AnswerService/AcceptInvitation", &apipb.AcceptInvitationRequest{InvitationId: id.String(), Response: "by the back end"}, out)
+		must(t, node, "AnswerService/AcceptInvitation", &apipb.AcceptInvitationRequest{
+			InvitationId: id.String(), Response: "by the back end",
+		}, out)
 		return out.GetInvitation()
 	}
 	out := new(apipb.RefuseInvitationResponse)
-	must(t, node, "AnswerService/RefuseInvitation", &apipb.RefuseInvitationRequest{InvitationId: id.UUID(), Response: "by the back end"}, out)
+	must(t, node, "AnswerService/RefuseInvitation", &apipb.RefuseInvitationRequest{
+		InvitationId: id.UUID(), Response: "by the back end",
+	}, out)
 	return out.GetInvitation()
 }
 
 func post(t *testing.T, node *ringfleet.Node, path string, id invitation.ID) failure {
 	t.Helper()
-	return call(t, node, path, &apipb.AcceptInvitationRequest{InvitationId: id.String()}, proto.Message(new(apipb.AcceptInvitationResponse)))
+	return call(t, node, path, &apipb.AcceptInvitationRequest{InvitationId: id.String()},
+		proto.Message(new(apipb.AcceptInvitationResponse)))
 }
 
-// TestAPICancelsForAPhone: a back end cancels a call that a phone has made, and the phone stays logged in. After the accept it is too late.
+// TestAPICancelsForAPhone: a back end cancels a call that a phone has made, and the phone stays logged in. After the
+// accept it is too late.
 func TestAPICancelsForAPhone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})
@@ -127,7 +133,8 @@ func TestAPICancelsForAPhone(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if l.State() != invitation.LocalCanceled || ringing.Reason() != invitation.CallerCanceled || !phone.Connected() {
-			t.Errorf("the caller's is %v, the callee's %v, %v; the phone is connected: %v", l.State(), ringing.State(), ringing.Reason(), phone.Connected())
+			t.Errorf("the caller's is %v, the callee's %v, %v; the phone is connected: %v", l.State(), ringing.State(),
+				ringing.Reason(), phone.Connected())
 		}
 		l = ring()
 		if err := ringing.Accept(t.Context(), ""); err != nil {

@@ -40,7 +40,9 @@ func (m inMemory) RoundTrip(r *http.Request) (*http.Response, error) {
 	}()
 	context.AfterFunc(r.Context(), func() { _ = read.Close() }) // what is written then is lost
 	<-w.began
-	return &http.Response{StatusCode: w.status, Header: w.header, Body: read, Request: r, Proto: "HTTP/2.0", ProtoMajor: 2}, nil
+	return &http.Response{
+		StatusCode: w.status, Header: w.header, Body: read, Request: r, Proto: "HTTP/2.0", ProtoMajor: 2,
+	}, nil
 }
 
 type pipeWriter struct {
@@ -71,14 +73,16 @@ func clusterClient(node *ringfleet.Node) apipbconnect.ClusterServiceClient {
 	return apipbconnect.NewClusterServiceClient(&http.Client{Transport: inMemory{node.APIHandler()}}, "http://node")
 }
 
-// TestAPIWhileANodeDies queries users and invitations of a node that is killed. Until the others have taken over, the answer may be a
-// retryable UNAVAILABLE. It is never wrong.
+// TestAPIWhileANodeDies queries users and invitations of a node that is killed. Until the others have taken over, the
+// answer may be a retryable UNAVAILABLE. It is never wrong.
 func TestAPIWhileANodeDies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		ringing := make(chan *client.RemoteInvitation, 1)
-		callee := dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing <- r }})
+		callee := dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			ringing <- r
+		}})
 		caller := dial(t, a, client.Options{User: alice, Device: "cell"})
 		local := caller.NewLocalInvitation(bob)
 		if err := local.Send(t.Context()); err != nil {
@@ -89,7 +93,9 @@ func TestAPIWhileANodeDies(t *testing.T) {
 		unavailable := 0
 		for range 60 {
 			out, user := new(apipb.GetInvitationResponse), new(apipb.GetUserResponse)
-			fail := call(t, a, "InvitationService/GetInvitation", &apipb.GetInvitationRequest{InvitationId: local.ID().String()}, out)
+			fail := call(t, a, "InvitationService/GetInvitation", &apipb.GetInvitationRequest{
+				InvitationId: local.ID().String(),
+			}, out)
 			switch {
 			case fail.Code == "unavailable" && fail.Details[0].Debug.Retryable:
 				unavailable++
@@ -114,8 +120,8 @@ func TestAPIWhileANodeDies(t *testing.T) {
 	})
 }
 
-// TestAPIWhileAnInvitationIsRecovered kills the caller's node together with the caller's device. While that device may have confirmed the
-// accept, neither the API nor the link of a woken phone returns a status for the invitation.
+// TestAPIWhileAnInvitationIsRecovered kills the caller's node together with the caller's device. While that device may
+// have confirmed the accept, neither the API nor the link of a woken phone returns a status for the invitation.
 func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
@@ -124,7 +130,9 @@ func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		ringing := make(chan *client.RemoteInvitation, 1)
-		callee := dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing <- r }})
+		callee := dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			ringing <- r
+		}})
 		local := dial(t, b, client.Options{User: alice, Device: "cell"}).NewLocalInvitation(bob)
 		if err := local.Send(t.Context()); err != nil {
 			t.Fatal(err)
@@ -133,12 +141,14 @@ func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 		f.kill("b")
 		time.Sleep(10 * time.Second) // all have taken over what was b's, and the API says so
 		ask := &apipb.GetInvitationRequest{InvitationId: local.ID().String()}
-		if fail := call(t, a, "InvitationService/GetInvitation", ask, new(apipb.GetInvitationResponse)); fail.Code != "unavailable" {
+		if fail := call(t, a, "InvitationService/GetInvitation", ask,
+			new(apipb.GetInvitationResponse)); fail.Code != "unavailable" {
 			t.Errorf("an invitation that is being recovered is told: %+v", fail)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
-		if v, err := a.InvitationStatus(ctx, local.ID()); !errors.Is(err, ringfleet.ErrStatusUnknown) || !errors.Is(err, context.DeadlineExceeded) {
+		if v, err := a.InvitationStatus(ctx, local.ID()); !errors.Is(err, ringfleet.ErrStatusUnknown) ||
+			!errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("it stands as %+v, %v", v, err)
 		}
 		refused := 0 // a flood of questions has a bound, and leaves room for others
@@ -197,9 +207,11 @@ func TestHistoryMoves(t *testing.T) {
 		users := []invitation.User{"u1", "u2", "u3", "u4", "u5", "u6", "u7", "u8"}
 		clients := map[invitation.User]*client.Client{}
 		for _, user := range users {
-			clients[user] = dial(t, f, client.Options{User: user, Device: "d", OnRemoteInvitation: func(r *client.RemoteInvitation) {
-				go func() { _ = r.Refuse(context.Background(), "") }()
-			}})
+			clients[user] = dial(t, f, client.Options{
+				User: user, Device: "d", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+					go func() { _ = r.Refuse(context.Background(), "") }()
+				},
+			})
 		}
 		for _, caller := range users {
 			for _, callee := range users {
@@ -227,7 +239,8 @@ func TestHistoryMoves(t *testing.T) {
 				if got := outcomesOf(t, f.nodes[0], user); !slices.Equal(got, want[user]) {
 					t.Errorf("%s: %s has %d outcomes, or another order", when, user, len(got))
 				}
-				if got := lookUp(t, f.nodes[0], want[user][0]); got.GetOutcome() != apipb.Outcome_OUTCOME_REFUSED || got.GetEndedTimeMs() == 0 {
+				if got := lookUp(t, f.nodes[0], want[user][0]); got.GetOutcome() != apipb.Outcome_OUTCOME_REFUSED ||
+					got.GetEndedTimeMs() == 0 {
 					t.Errorf("%s: the last of %s is %v", when, user, got)
 				}
 			}
@@ -262,14 +275,16 @@ func TestHistoryMoves(t *testing.T) {
 	})
 }
 
-// TestAPIDrains drains a node by the API of another one, while it makes a call on behalf of a user: WatchCluster shows the drain, the call is
-// accepted, and devices connect to other nodes.
+// TestAPIDrains drains a node by the API of another one, while it makes a call on behalf of a user: WatchCluster shows
+// the drain, the call is accepted, and devices connect to other nodes.
 func TestAPIDrains(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		ringing := make(chan *client.RemoteInvitation, 1)
-		callee := dial(t, f, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing <- r }})
+		callee := dial(t, f, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			ringing <- r
+		}})
 		sent, fail := send(t, a, &apipb.SendInvitationRequest{Caller: string(alice), Key: "k", Callee: string(bob)})
 		if fail.Code != "" {
 			t.Fatal(fail)
@@ -303,7 +318,9 @@ func TestAPIDrains(t *testing.T) {
 		if got := lookUp(t, a, sent.GetId()); got.GetStage() != apipb.Stage_STAGE_RINGING {
 			t.Errorf("the call goes on as %v", got)
 		}
-		if second, fail := send(t, a, &apipb.SendInvitationRequest{Caller: string(alice), Key: "k2", Callee: "carol"}); fail.Code != "" {
+		if second, fail := send(t, a, &apipb.SendInvitationRequest{
+			Caller: string(alice), Key: "k2", Callee: "carol",
+		}); fail.Code != "" {
 			t.Errorf("a second call: %v, %+v", second, fail)
 		}
 		if err := remote.Accept(t.Context(), "yes"); err != nil {
@@ -311,15 +328,18 @@ func TestAPIDrains(t *testing.T) {
 		}
 		<-remote.Done()
 		time.Sleep(time.Second)
-		if got := lookUp(t, a, sent.GetId()); remote.State() != invitation.RemoteAccepted || got.GetOutcome() != apipb.Outcome_OUTCOME_ACCEPTED {
+		if got := lookUp(t, a, sent.GetId()); remote.State() != invitation.RemoteAccepted ||
+			got.GetOutcome() != apipb.Outcome_OUTCOME_ACCEPTED {
 			t.Errorf("it ended as %v for the callee, and is told as %v", remote.State(), got)
 		}
-		if fail := call(t, a, "ClusterService/DrainNode", &apipb.DrainNodeRequest{Node: "nobody"}, new(apipb.DrainNodeResponse)); fail.Code != "not_found" {
+		if fail := call(t, a, "ClusterService/DrainNode", &apipb.DrainNodeRequest{Node: "nobody"},
+			new(apipb.DrainNodeResponse)); fail.Code != "not_found" {
 			t.Errorf("drained a node that is not there: %+v", fail)
 		}
 		must(t, a, "ClusterService/DrainNode", &apipb.DrainNodeRequest{Node: "a"}, new(apipb.DrainNodeResponse))
 		time.Sleep(5 * time.Second)
-		if fail := call(t, a, "ClusterService/DrainNode", &apipb.DrainNodeRequest{Node: "c"}, new(apipb.DrainNodeResponse)); fail.Code != "failed_precondition" {
+		if fail := call(t, a, "ClusterService/DrainNode", &apipb.DrainNodeRequest{Node: "c"},
+			new(apipb.DrainNodeResponse)); fail.Code != "failed_precondition" {
 			t.Errorf("drained the last node: %+v", fail)
 		}
 		_ = callee.Close()
@@ -327,15 +347,17 @@ func TestAPIDrains(t *testing.T) {
 	})
 }
 
-// TestAPISendsFromANodeThatDies kills the node that makes a call on behalf of a user. A repeated send with the same key, to
-// another node, returns the same invitation and does not ring again. The invitation expires in time, for the callee and
-// in the API. After that the API can make further calls for the user.
+// TestAPISendsFromANodeThatDies kills the node that makes a call on behalf of a user. A repeated send with the same
+// key, to another node, returns the same invitation and does not ring again. The invitation expires in time, for the
+// callee and in the API. After that the API can make further calls for the user.
 func TestAPISendsFromANodeThatDies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		ringing := make(chan *client.RemoteInvitation, 10)
-		callee := dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing <- r }})
+		callee := dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			ringing <- r
+		}})
 		request := &apipb.SendInvitationRequest{Caller: string(alice), Key: "k", Callee: string(bob)}
 		sent, fail := send(t, a, request)
 		if fail.Code != "" {
@@ -362,7 +384,8 @@ func TestAPISendsFromANodeThatDies(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		got := lookUp(t, a, sent.GetId())
-		if got.GetStage() != apipb.Stage_STAGE_ENDED || got.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED || remote.State() == invitation.RemoteAccepted {
+		if got.GetStage() != apipb.Stage_STAGE_ENDED || got.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED ||
+			remote.State() == invitation.RemoteAccepted {
 			t.Errorf("it ended as %v, for the callee as %v", got, remote.State())
 		}
 		if len(ringing) != 0 {
@@ -437,7 +460,8 @@ func TestOutcomesOfManyCallsGoTogether(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 		asked := time.Now()
-		if got := lookUp(t, c, local.ID().String()); got.GetOutcome() != apipb.Outcome_OUTCOME_REFUSED || time.Since(asked) > time.Second/2 {
+		if got := lookUp(t, c, local.ID().String()); got.GetOutcome() != apipb.Outcome_OUTCOME_REFUSED ||
+			time.Since(asked) > time.Second/2 {
 			t.Errorf("how the last one ended is found after %v: %v", time.Since(asked), got)
 		}
 		time.Sleep(time.Second)
@@ -450,8 +474,8 @@ func TestOutcomesOfManyCallsGoTogether(t *testing.T) {
 	})
 }
 
-// TestAPIFindsACallToASleepingPhone: the back end that has to wake a phone, and then the phone, get the status of the call. That takes no
-// messages to nodes without a part in the call.
+// TestAPIFindsACallToASleepingPhone: the back end that has to wake a phone, and then the phone, get the status of the
+// call. That takes no messages to nodes without a part in the call.
 func TestAPIFindsACallToASleepingPhone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
@@ -479,15 +503,17 @@ func TestAPIFindsACallToASleepingPhone(t *testing.T) {
 	})
 }
 
-// TestAPISendsBeforeANodeJoins makes calls on behalf of many users, and then a node joins and takes over some of them. Each call can still be
-// repeated, looked up and canceled.
+// TestAPISendsBeforeANodeJoins makes calls on behalf of many users, and then a node joins and takes over some of them.
+// Each call can still be repeated, looked up and canceled.
 func TestAPISendsBeforeANodeJoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
 		a := f.start("a")
 		f.start("b")
 		ringing := make(chan *client.RemoteInvitation, 100)
-		callee := dial(t, f, client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing <- r }})
+		callee := dial(t, f, client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			ringing <- r
+		}})
 		time.Sleep(10 * time.Second)
 		const users = 12
 		request := func(i int) *apipb.SendInvitationRequest {
@@ -514,7 +540,8 @@ func TestAPISendsBeforeANodeJoins(t *testing.T) {
 			if user.GetAgentNode() == "" || user.GetOutgoing() != 1 {
 				t.Errorf("the API returns the caller %v", user)
 			}
-			if again, fail := send(t, a, r); again.GetId() != ids[r.GetCaller()] || again.GetStage() != apipb.Stage_STAGE_RINGING {
+			if again, fail := send(t, a, r); again.GetId() != ids[r.GetCaller()] ||
+				again.GetStage() != apipb.Stage_STAGE_RINGING {
 				t.Errorf("sent again it is %v, %+v", again, fail)
 			}
 			r.Content = "another"
@@ -536,8 +563,9 @@ func TestAPISendsBeforeANodeJoins(t *testing.T) {
 	})
 }
 
-// TestAPIOfAClusterThatStarts: a node answers queries about users as soon as it is ready, also about those that a second node
-// takes over. Only queries for an invitation, which must be older than the cluster, are UNAVAILABLE at first.
+// TestAPIOfAClusterThatStarts: a node answers queries about users as soon as it is ready, also about those that a
+// second node takes over. Only queries for an invitation, which must be older than the cluster, are UNAVAILABLE at
+// first.
 func TestAPIOfAClusterThatStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})

@@ -59,7 +59,8 @@ func apiNode(t *testing.T, log io.Writer) *ringfleet.Node {
 	t.Helper()
 	hash := sha256.Sum256([]byte(adminToken))
 	file := filepath.Join(t.TempDir(), "tokens")
-	text := "dashboard read " + readToken + "\nbackend read,call " + callToken + "\noncall * sha256:" + hex.EncodeToString(hash[:]) + "\n"
+	text := "dashboard read " + readToken + "\nbackend read,call " + callToken + "\noncall * sha256:" +
+		hex.EncodeToString(hash[:]) + "\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +99,9 @@ type said struct {
 // ask calls a procedure over a protocol.
 func ask[In, Out any](t *testing.T, base, procedure, token string, options []connect.ClientOption, request *In) said {
 	t.Helper()
-	c := connect.NewClient[In, Out](httpClient(t), base+procedure, append([]connect.ClientOption{connect.WithIdempotency(connect.IdempotencyNoSideEffects)}, options...)...)
+	c := connect.NewClient[In, Out](httpClient(t), base+procedure, append([]connect.ClientOption{
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+	}, options...)...)
 	r := connect.NewRequest(request)
 	if token != "" {
 		r.Header().Set("Authorization", "Bearer "+token)
@@ -131,13 +134,15 @@ func asConnect(err error, e **connect.Error) bool {
 	return ok
 }
 
-// TestAPIConformance calls the procedures over gRPC, gRPC-Web, HTTP with JSON, and by hand like curl: the responses are the
-// same, and every error has details.
+// TestAPIConformance calls the procedures over gRPC, gRPC-Web, HTTP with JSON, and by hand like curl: the responses are
+// the same, and every error has details.
 func TestAPIConformance(t *testing.T) {
 	log := new(lines)
 	node := apiNode(t, log)
 	base := "http://" + node.APIAddress().String()
-	bob := dial(t, node, client.Options{User: "bob", Device: "desk", OnRemoteInvitation: func(*client.RemoteInvitation) {}})
+	bob := dial(t, node, client.Options{
+		User: "bob", Device: "desk", OnRemoteInvitation: func(*client.RemoteInvitation) {},
+	})
 	alice := dial(t, node, client.Options{User: "alice", Device: "cell"})
 	ended := alice.NewLocalInvitation(bob.User())
 	_ = ended.SetContent("secret words")
@@ -148,7 +153,9 @@ func TestAPIConformance(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = ended.Wait(t.Context())
-	until(t, "an invitation that is remembered without its content", func() bool { return node.Status().Invitations["ENDED"] == 0 })
+	until(t, "an invitation that is remembered without its content", func() bool {
+		return node.Status().Invitations["ENDED"] == 0
+	})
 	id := ended.ID().String()
 	none := invitation.NewID("nobody", "d", "k").String()
 	for name, c := range map[string]struct {
@@ -169,7 +176,8 @@ func TestAPIConformance(t *testing.T) {
 		"an invitation that is none": {
 			ask: func(o []connect.ClientOption) said {
 				return ask[apipb.GetInvitationRequest, apipb.GetInvitationResponse](t, base,
-					apipbconnect.InvitationServiceGetInvitationProcedure, readToken, o, &apipb.GetInvitationRequest{InvitationId: none})
+					apipbconnect.InvitationServiceGetInvitationProcedure, readToken, o,
+					&apipb.GetInvitationRequest{InvitationId: none})
 			},
 			hand: apipbconnect.InvitationServiceGetInvitationProcedure, body: `{"invitation_id":"` + none + `"}`, tok: readToken,
 			code: connect.CodeNotFound, call: invitation.NotFound,
@@ -184,7 +192,8 @@ func TestAPIConformance(t *testing.T) {
 		},
 		"a user": {
 			ask: func(o []connect.ClientOption) said {
-				return ask[apipb.GetUserRequest, apipb.GetUserResponse](t, base, apipbconnect.UserServiceGetUserProcedure, readToken, o,
+				return ask[apipb.GetUserRequest, apipb.GetUserResponse](t, base, apipbconnect.UserServiceGetUserProcedure,
+					readToken, o,
 					&apipb.GetUserRequest{User: "bob"})
 			},
 			hand: apipbconnect.UserServiceGetUserProcedure, body: `{"user":"bob"}`, tok: readToken,
@@ -192,28 +201,32 @@ func TestAPIConformance(t *testing.T) {
 		"a page of outcomes": {
 			ask: func(o []connect.ClientOption) said {
 				return ask[apipb.ListUserOutcomesRequest, apipb.ListUserOutcomesResponse](t, base,
-					apipbconnect.UserServiceListUserOutcomesProcedure, readToken, o, &apipb.ListUserOutcomesRequest{User: "alice", PageSize: 3})
+					apipbconnect.UserServiceListUserOutcomesProcedure, readToken, o,
+					&apipb.ListUserOutcomesRequest{User: "alice", PageSize: 3})
 			},
 			hand: apipbconnect.UserServiceListUserOutcomesProcedure, body: `{"user":"alice","pageSize":3}`, tok: readToken,
 		},
 		"a page that is too large": {
 			ask: func(o []connect.ClientOption) said {
 				return ask[apipb.ListUserOutcomesRequest, apipb.ListUserOutcomesResponse](t, base,
-					apipbconnect.UserServiceListUserOutcomesProcedure, readToken, o, &apipb.ListUserOutcomesRequest{User: "alice", PageSize: 101})
+					apipbconnect.UserServiceListUserOutcomesProcedure, readToken, o,
+					&apipb.ListUserOutcomesRequest{User: "alice", PageSize: 101})
 			},
 			hand: apipbconnect.UserServiceListUserOutcomesProcedure, body: `{"user":"alice","pageSize":101}`, tok: readToken,
 			code: connect.CodeInvalidArgument, call: invitation.InvalidArgument,
 		},
 		"the cluster": {
 			ask: func(o []connect.ClientOption) said {
-				return ask[apipb.GetClusterRequest, apipb.GetClusterResponse](t, base, apipbconnect.ClusterServiceGetClusterProcedure, readToken, o,
+				return ask[apipb.GetClusterRequest, apipb.GetClusterResponse](t, base,
+					apipbconnect.ClusterServiceGetClusterProcedure, readToken, o,
 					&apipb.GetClusterRequest{})
 			},
 			hand: apipbconnect.ClusterServiceGetClusterProcedure, body: ``, tok: readToken,
 		},
 		"a node that is not there": {
 			ask: func(o []connect.ClientOption) said {
-				return ask[apipb.GetNodeRequest, apipb.GetNodeResponse](t, base, apipbconnect.ClusterServiceGetNodeProcedure, readToken, o,
+				return ask[apipb.GetNodeRequest, apipb.GetNodeResponse](t, base, apipbconnect.ClusterServiceGetNodeProcedure,
+					readToken, o,
 					&apipb.GetNodeRequest{Node: "other"})
 			},
 			hand: apipbconnect.ClusterServiceGetNodeProcedure, body: `{"node":"other"}`, tok: readToken,
@@ -221,20 +234,24 @@ func TestAPIConformance(t *testing.T) {
 		},
 		"without a token": {
 			ask: func(o []connect.ClientOption) said {
-				return ask[apipb.GetUserRequest, apipb.GetUserResponse](t, base, apipbconnect.UserServiceGetUserProcedure, "", o, &apipb.GetUserRequest{User: "bob"})
+				return ask[apipb.GetUserRequest, apipb.GetUserResponse](t, base, apipbconnect.UserServiceGetUserProcedure, "", o,
+					&apipb.GetUserRequest{User: "bob"})
 			},
 			hand: apipbconnect.UserServiceGetUserProcedure, body: `{"user":"bob"}`, code: connect.CodeUnauthenticated,
 		},
 		"without the scope": {
 			ask: func(o []connect.ClientOption) said {
-				return ask[apipb.EndSessionRequest, apipb.EndSessionResponse](t, base, apipbconnect.UserServiceEndSessionProcedure, callToken, withoutGet(o), &apipb.EndSessionRequest{User: "bob"})
+				return ask[apipb.EndSessionRequest, apipb.EndSessionResponse](t, base, apipbconnect.UserServiceEndSessionProcedure,
+					callToken, withoutGet(o), &apipb.EndSessionRequest{User: "bob"})
 			},
-			hand: apipbconnect.UserServiceEndSessionProcedure, body: `{"user":"bob"}`, tok: callToken, code: connect.CodePermissionDenied,
+			hand: apipbconnect.UserServiceEndSessionProcedure, body: `{"user":"bob"}`, tok: callToken,
+			code: connect.CodePermissionDenied,
 		},
 		"a cancel of what a phone sent": {
 			ask: func(o []connect.ClientOption) said {
 				return ask[apipb.CancelInvitationRequest, apipb.CancelInvitationResponse](t, base,
-					apipbconnect.InvitationServiceCancelInvitationProcedure, callToken, withoutGet(o), &apipb.CancelInvitationRequest{InvitationId: id})
+					apipbconnect.InvitationServiceCancelInvitationProcedure, callToken, withoutGet(o),
+					&apipb.CancelInvitationRequest{InvitationId: id})
 			},
 			hand: apipbconnect.InvitationServiceCancelInvitationProcedure, body: `{"invitationId":"` + id + `"}`, tok: callToken,
 			code: connect.CodePermissionDenied, call: invitation.Forbidden,
@@ -242,10 +259,12 @@ func TestAPIConformance(t *testing.T) {
 		"a send to oneself": {
 			ask: func(o []connect.ClientOption) said {
 				return ask[apipb.SendInvitationRequest, apipb.SendInvitationResponse](t, base,
-					apipbconnect.InvitationServiceSendInvitationProcedure, adminToken, withoutGet(o), &apipb.SendInvitationRequest{Caller: "eve", Callee: "eve", Key: "k"})
+					apipbconnect.InvitationServiceSendInvitationProcedure, adminToken, withoutGet(o), &apipb.SendInvitationRequest{
+						Caller: "eve", Callee: "eve", Key: "k",
+					})
 			},
-			hand: apipbconnect.InvitationServiceSendInvitationProcedure, body: `{"caller":"eve","callee":"eve","key":"k"}`, tok: adminToken,
-			code: connect.CodeInvalidArgument, call: invitation.InvalidArgument,
+			hand: apipbconnect.InvitationServiceSendInvitationProcedure, body: `{"caller":"eve","callee":"eve","key":"k"}`,
+			tok: adminToken, code: connect.CodeInvalidArgument, call: invitation.InvalidArgument,
 		},
 		"a body that is too large": {
 			ask: func(o []connect.ClientOption) said {
@@ -254,13 +273,16 @@ func TestAPIConformance(t *testing.T) {
 						Caller: "eve", Callee: "bob", Key: "k", Content: strings.Repeat("x", apiserver.MaxRequest),
 					})
 			},
-			hand: apipbconnect.InvitationServiceSendInvitationProcedure, body: `{"caller":"` + strings.Repeat("x", apiserver.MaxRequest) + `"}`, tok: callToken,
+			hand: apipbconnect.InvitationServiceSendInvitationProcedure,
+			body: `{"caller":"` + strings.Repeat("x", apiserver.MaxRequest) + `"}`, tok: callToken,
 			code: connect.CodeResourceExhausted,
 		},
 		"a send that was sent before": {
 			ask: func(o []connect.ClientOption) said {
 				s := ask[apipb.SendInvitationRequest, apipb.SendInvitationResponse](t, base,
-					apipbconnect.InvitationServiceSendInvitationProcedure, callToken, withoutGet(o), &apipb.SendInvitationRequest{Caller: "carol", Callee: "bob", Key: "k"})
+					apipbconnect.InvitationServiceSendInvitationProcedure, callToken, withoutGet(o), &apipb.SendInvitationRequest{
+						Caller: "carol", Callee: "bob", Key: "k",
+					})
 				if out, ok := s.response.(*apipb.SendInvitationResponse); ok {
 					out.Invitation = &apipb.Invitation{Id: out.GetInvitation().GetId()} // the rest is a matter of time
 				}
@@ -278,7 +300,8 @@ func TestAPIConformance(t *testing.T) {
 				if first == nil {
 					first = &got
 				}
-				if !proto.Equal(got.response, first.response) || got.message != first.message || !proto.Equal(got.detail, first.detail) {
+				if !proto.Equal(got.response, first.response) || got.message != first.message ||
+					!proto.Equal(got.detail, first.detail) {
 					t.Errorf("%s: %+v; another protocol: %+v", protocol, got, *first)
 				}
 			}
@@ -328,7 +351,8 @@ func byHand(t *testing.T, url, body, token string, want *said) {
 	}
 	got := proto.Clone(want.response)
 	proto.Reset(got)
-	if err := protojson.Unmarshal(text, got); err != nil || answer.StatusCode != http.StatusOK || !proto.Equal(got, want.response) {
+	if err := protojson.Unmarshal(text, got); err != nil || answer.StatusCode != http.StatusOK ||
+		!proto.Equal(got, want.response) {
 		t.Errorf("by hand: %d %s, want %v", answer.StatusCode, text, want.response)
 	}
 }

@@ -34,7 +34,8 @@ func stands(g *apipb.Group) (states []string) {
 	return states
 }
 
-// TestAPISendsToGroup calls three users on behalf of a fourth, by any of three nodes. It adds a callee and removes one, and one accepts.
+// TestAPISendsToGroup calls three users on behalf of a fourth, by any of three nodes. It adds a callee and removes one,
+// and one accepts.
 func TestAPISendsToGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})
@@ -55,7 +56,8 @@ func TestAPISendsToGroup(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		const received = clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_RECEIVED_BY_REMOTE
-		if g := getGroup(t, nodes[1], alice, "order-17"); g.GetLocalState() != received || team.call(team.users[0]).Content() != "who drives?" {
+		if g := getGroup(t, nodes[1], alice, "order-17"); g.GetLocalState() != received ||
+			team.call(team.users[0]).Content() != "who drives?" {
 			t.Errorf("while it rings: %v", g)
 		}
 		must(t, nodes[2], "GroupService/ChangeGroup", &apipb.ChangeGroupRequest{
@@ -66,14 +68,19 @@ func TestAPISendsToGroup(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		want := []string{"CANCELED CALLER_CANCELED", "CANCELED ANSWERED_ELSEWHERE", "CANCELED ANSWERED_ELSEWHERE", "ACCEPTED_BY_REMOTE"}
+		want := []string{
+			"CANCELED CALLER_CANCELED", "CANCELED ANSWERED_ELSEWHERE", "CANCELED ANSWERED_ELSEWHERE", "ACCEPTED_BY_REMOTE",
+		}
 		for _, node := range nodes {
 			g := getGroup(t, node, alice, "order-17")
-			if got := stands(g); !slices.Equal(got, want) || g.GetLocalState() != clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_ACCEPTED_BY_REMOTE {
+			if got := stands(g); !slices.Equal(got, want) ||
+				g.GetLocalState() != clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_ACCEPTED_BY_REMOTE {
 				t.Errorf("%s says %v, %v, want %v", node.Name(), g.GetLocalState(), got, want)
 			}
 		}
-		f := call(t, nodes[0], "GroupService/CancelGroup", &apipb.CancelGroupRequest{Caller: string(alice), Key: "order-17"}, new(apipb.CancelGroupResponse))
+		f := call(t, nodes[0], "GroupService/CancelGroup", &apipb.CancelGroupRequest{
+			Caller: string(alice), Key: "order-17",
+		}, new(apipb.CancelGroupResponse))
 		if f.Code != "failed_precondition" {
 			t.Errorf("canceled after the accept: %+v", f)
 		}
@@ -83,18 +90,22 @@ func TestAPISendsToGroup(t *testing.T) {
 	})
 }
 
-// TestAPICancelsGroup: the call is canceled for all callees, and a repeated request gets the same response. A group call of a
-// phone can be looked up as well.
+// TestAPICancelsGroup: the call is canceled for all callees, and a repeated request gets the same response. A group
+// call of a phone can be looked up as well.
 func TestAPICancelsGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := start(t, ringfleet.Config{API: &ringfleet.APIConfig{}})
 		team := newTeam(t, node, 2)
-		must(t, node, "GroupService/SendGroup", &apipb.SendGroupRequest{Caller: "dispatcher", Key: "k", Callees: []string{"member 0", "member 1"}}, new(apipb.SendGroupResponse))
+		must(t, node, "GroupService/SendGroup", &apipb.SendGroupRequest{
+			Caller: "dispatcher", Key: "k", Callees: []string{"member 0", "member 1"},
+		}, new(apipb.SendGroupResponse))
 		time.Sleep(time.Second)
 		for range 2 {
 			out := new(apipb.CancelGroupResponse)
 			must(t, node, "GroupService/CancelGroup", &apipb.CancelGroupRequest{Caller: "dispatcher", Key: "k"}, out)
-			if got := stands(out.GetGroup()); !slices.Equal(got, []string{"CANCELED CALLER_CANCELED", "CANCELED CALLER_CANCELED"}) {
+			if got := stands(out.GetGroup()); !slices.Equal(got, []string{
+				"CANCELED CALLER_CANCELED", "CANCELED CALLER_CANCELED",
+			}) {
 				t.Errorf("canceled: %v", got)
 			}
 			time.Sleep(time.Second)
@@ -120,7 +131,9 @@ func TestAPIGroupRefused(t *testing.T) {
 		node := start(t, config)
 		dial(t, node, client.Options{User: "bob", OnRemoteInvitation: func(*client.RemoteInvitation) {}})
 		out := new(apipb.SendGroupResponse)
-		must(t, node, "GroupService/SendGroup", &apipb.SendGroupRequest{Caller: "alice", Key: "k", Callees: []string{"bob", "carol"}}, out)
+		must(t, node, "GroupService/SendGroup", &apipb.SendGroupRequest{
+			Caller: "alice", Key: "k", Callees: []string{"bob", "carol"},
+		}, out)
 		if n := out.GetNotCalled(); len(n) != 1 || n[0].GetCallee() != "carol" || n[0].GetCause() != "OUTGOING_LIMIT" {
 			t.Errorf("not called: %v", n)
 		}
@@ -130,15 +143,16 @@ func TestAPIGroupRefused(t *testing.T) {
 			"himself":        {Caller: "alice", Key: "k3", Callees: []string{"bob", "alice"}},
 			"no key":         {Caller: "alice", Callees: []string{"bob"}},
 		} {
-			if f := call(t, node, "GroupService/SendGroup", r, new(apipb.SendGroupResponse)); f.Code != "invalid_argument" && f.Code != "resource_exhausted" {
+			if f := call(t, node, "GroupService/SendGroup", r, new(apipb.SendGroupResponse)); f.Code != "invalid_argument" &&
+				f.Code != "resource_exhausted" {
 				t.Errorf("%s: %+v", what, f)
 			}
 		}
 	})
 }
 
-// TestAPIGroupFromANodeThatDies: the node that makes a group call is killed while the call rings, or just after a callee has
-// accepted. The request is repeated to another node: no phone rings again, and one callee gets the call.
+// TestAPIGroupFromANodeThatDies: the node that makes a group call is killed while the call rings, or just after a
+// callee has accepted. The request is repeated to another node: no phone rings again, and one callee gets the call.
 func TestAPIGroupFromANodeThatDies(t *testing.T) {
 	for what, answered := range map[string]bool{"while it rings": false, "after an accept": true} {
 		t.Run(what, func(t *testing.T) {
@@ -150,7 +164,9 @@ func TestAPIGroupFromANodeThatDies(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				alice := userOn(t, a, "b")
 				team := newTeam(t, a, 3)
-				request := &apipb.SendGroupRequest{Caller: string(alice), Key: "k", Callees: []string{"member 0", "member 1", "member 2"}}
+				request := &apipb.SendGroupRequest{
+					Caller: string(alice), Key: "k", Callees: []string{"member 0", "member 1", "member 2"},
+				}
 				must(t, a, "GroupService/SendGroup", request, new(apipb.SendGroupResponse))
 				time.Sleep(time.Second)
 				first, want := team.call("member 0"), clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_RECEIVED_BY_REMOTE
@@ -201,7 +217,8 @@ func TestAPIGroupFromANodeThatDies(t *testing.T) {
 func TestAPILeavesTheCallerOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := threeNodes(t, session.Config{})[0]
-		request, out := &apipb.SendGroupRequest{Caller: "alice", Key: "k", Callees: []string{"alice"}}, new(apipb.SendGroupResponse)
+		request, out := &apipb.SendGroupRequest{Caller: "alice", Key: "k", Callees: []string{"alice"}},
+			new(apipb.SendGroupResponse)
 		if fail := call(t, node, "GroupService/SendGroup", request, out); fail.Code != "invalid_argument" {
 			t.Errorf("with nobody else: %+v", fail)
 		}

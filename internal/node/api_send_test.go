@@ -37,15 +37,17 @@ func userNow(t *testing.T, node *ringfleet.Node, user invitation.User) *apipb.Us
 	return out.GetUser()
 }
 
-// TestAPISends sends on behalf of a user by a node that has neither of the two users: the callee accepts, and the API's device
-// confirms and logs out.
+// TestAPISends sends on behalf of a user by a node that has neither of the two users: the callee accepts, and the API's
+// device confirms and logs out.
 func TestAPISends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})
 		a := nodes[0]
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		ringing := make(chan *client.RemoteInvitation, 10)
-		dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing <- r }})
+		dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			ringing <- r
+		}})
 		request := &apipb.SendInvitationRequest{
 			Caller: string(alice), Key: "order-17", Callee: string(bob), Content: "your taxi", ChannelId: "room",
 			Timers: &clientpb.Timers{ExpireMs: 20_000},
@@ -64,7 +66,8 @@ func TestAPISends(t *testing.T) {
 		}
 		synctest.Wait()
 		for _, node := range nodes { // again, elsewhere too: the same
-			if again, f := send(t, node, request); f.Code != "" || again.GetId() != id || again.GetStage() != apipb.Stage_STAGE_RINGING {
+			if again, f := send(t, node, request); f.Code != "" || again.GetId() != id ||
+				again.GetStage() != apipb.Stage_STAGE_RINGING {
 				t.Errorf("sent again at %s: %v, %+v", node.Name(), again, f)
 			}
 		}
@@ -76,7 +79,8 @@ func TestAPISends(t *testing.T) {
 		} {
 			other := proto.CloneOf(request)
 			change(other)
-			if _, f := send(t, a, other); f.Code != "failed_precondition" || f.Details[0].Debug.Code != "INVITATION_API_CALL_ERROR_ALREADY_SENT" {
+			if _, f := send(t, a, other); f.Code != "failed_precondition" ||
+				f.Details[0].Debug.Code != "INVITATION_API_CALL_ERROR_ALREADY_SENT" {
 				t.Errorf("the key again with another %s: %+v", what, f)
 			}
 		}
@@ -121,7 +125,8 @@ func TestAPICancels(t *testing.T) {
 			t.Fatal(f)
 		}
 		cancel := func(node *ringfleet.Node, id string) failure {
-			return call(t, node, "InvitationService/CancelInvitation", &apipb.CancelInvitationRequest{InvitationId: id}, new(apipb.CancelInvitationResponse))
+			return call(t, node, "InvitationService/CancelInvitation", &apipb.CancelInvitationRequest{InvitationId: id},
+				new(apipb.CancelInvitationResponse))
 		}
 		for range 2 { // the second time it is no error
 			if f := cancel(nodes[2], sent.GetId()); f.Code != "" {
@@ -137,15 +142,18 @@ func TestAPICancels(t *testing.T) {
 		if err := local.Send(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if f := cancel(a, local.ID().String()); f.Code != "permission_denied" || f.Details[0].Debug.Code != "INVITATION_API_CALL_ERROR_FORBIDDEN" {
+		if f := cancel(a, local.ID().String()); f.Code != "permission_denied" ||
+			f.Details[0].Debug.Code != "INVITATION_API_CALL_ERROR_FORBIDDEN" {
 			t.Errorf("canceled what a phone sent: %+v", f)
 		}
-		must(t, a, "UserService/EndDevice", &apipb.EndDeviceRequest{User: string(alice), Device: "cell"}, new(apipb.EndDeviceResponse))
+		must(t, a, "UserService/EndDevice", &apipb.EndDeviceRequest{User: string(alice), Device: "cell"},
+			new(apipb.EndDeviceResponse))
 		_ = local.Wait(t.Context())
 		if local.State() != invitation.LocalCanceled || local.Reason() != invitation.CallerLoggedOut {
 			t.Errorf("with its device it ended as %v, %v", local.State(), local.Reason())
 		}
-		if f := call(t, a, "UserService/EndDevice", &apipb.EndDeviceRequest{User: string(alice), Device: "cell"}, new(apipb.EndDeviceResponse)); f.Code != "not_found" {
+		if f := call(t, a, "UserService/EndDevice", &apipb.EndDeviceRequest{User: string(alice), Device: "cell"},
+			new(apipb.EndDeviceResponse)); f.Code != "not_found" {
 			t.Errorf("ended a device that is not logged in: %+v", f)
 		}
 		if f := cancel(a, local.ID().String()); f.Code == "" {
@@ -160,8 +168,8 @@ func TestAPICancels(t *testing.T) {
 	})
 }
 
-// TestAPISendsBesideThePhone: the API's device does not count as a device of the user. It ends no other login, no other login
-// ends it, and it is in no list.
+// TestAPISendsBesideThePhone: the API's device does not count as a device of the user. It ends no other login, no other
+// login ends it, and it is in no list.
 func TestAPISendsBesideThePhone(t *testing.T) {
 	for name, config := range map[string]session.Config{"single": {}, "multi": {Policy: session.Multi, MaxDevices: 1}} {
 		t.Run(name, func(t *testing.T) {
@@ -170,14 +178,17 @@ func TestAPISendsBesideThePhone(t *testing.T) {
 				a := nodes[0]
 				alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 				ringing := make(chan *client.RemoteInvitation, 10)
-				dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing <- r }})
+				dial(t, a, client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+					ringing <- r
+				}})
 				phone := dial(t, nodes[1], client.Options{User: alice, Device: "cell"})
 				sent, f := send(t, a, &apipb.SendInvitationRequest{Caller: string(alice), Key: "k", Callee: string(bob)})
 				if f.Code != "" {
 					t.Fatal(f)
 				}
 				<-ringing
-				if user := userNow(t, a, alice); !phone.Connected() || len(user.GetDevices()) != 1 || user.GetDevices()[0].GetDevice() != "cell" || user.GetAgentNode() != "b" {
+				if user := userNow(t, a, alice); !phone.Connected() || len(user.GetDevices()) != 1 ||
+					user.GetDevices()[0].GetDevice() != "cell" || user.GetAgentNode() != "b" {
 					t.Errorf("beside the call the phone is connected: %v; the user is told as %v", phone.Connected(), user)
 				}
 				_ = phone.Close()
@@ -190,7 +201,8 @@ func TestAPISendsBesideThePhone(t *testing.T) {
 				ended := new(apipb.EndSessionResponse)
 				must(t, a, "UserService/EndSession", &apipb.EndSessionRequest{User: string(alice)}, ended)
 				synctest.Wait()
-				if got := lookUp(t, a, sent.GetId()); got.GetReason() != clientpb.Reason_REASON_CALLER_LOGGED_OUT || len(ended.GetDevices()) != 2 {
+				if got := lookUp(t, a, sent.GetId()); got.GetReason() != clientpb.Reason_REASON_CALLER_LOGGED_OUT ||
+					len(ended.GetDevices()) != 2 {
 					t.Errorf("after the session was ended, with %v, it stands as %v", ended.GetDevices(), got)
 				}
 				if user := userNow(t, a, alice); len(user.GetDevices()) != 0 || user.GetAgentNode() != "" {
@@ -201,8 +213,8 @@ func TestAPISendsBesideThePhone(t *testing.T) {
 	}
 }
 
-// TestNobodyIsOnlineByTheAPI calls a user whose only device is that of the API: the back end receives callee_offline at once,
-// and the caller the failure at the end. A device that connects meanwhile rings.
+// TestNobodyIsOnlineByTheAPI calls a user whose only device is that of the API: the back end receives callee_offline at
+// once, and the caller the failure at the end. A device that connects meanwhile rings.
 func TestNobodyIsOnlineByTheAPI(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &backEnd{}
@@ -233,7 +245,8 @@ func TestNobodyIsOnlineByTheAPI(t *testing.T) {
 				}
 			}
 			_ = local.Wait(t.Context())
-			if !woken && (local.State() != invitation.LocalFailure || local.Code() != invitation.LocalRemoteOffline) || woken && local.State() != invitation.LocalAcceptedByRemote {
+			if !woken && (local.State() != invitation.LocalFailure || local.Code() != invitation.LocalRemoteOffline) ||
+				woken && local.State() != invitation.LocalAcceptedByRemote {
 				t.Errorf("it ended as %v, %v", local.State(), local.Code())
 			}
 		}
@@ -253,7 +266,9 @@ func TestAPIOutcomesOfSends(t *testing.T) {
 			got.GetLocalError() != clientpb.LocalInvitationError_LOCAL_INVITATION_ERROR_REMOTE_OFFLINE {
 			t.Errorf("to an offline callee it ended as %v", got)
 		}
-		dial(t, nodes[1], client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) { _ = r.Refuse(t.Context(), "no") }})
+		dial(t, nodes[1], client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			_ = r.Refuse(t.Context(), "no")
+		}})
 		sent, _ = send(t, a, &apipb.SendInvitationRequest{Caller: string(alice), Key: "refused", Callee: string(bob)})
 		time.Sleep(time.Second)
 		if got := lookUp(t, a, sent.GetId()); got.GetOutcome() != apipb.Outcome_OUTCOME_REFUSED {
@@ -276,12 +291,14 @@ func TestAPITakesUUIDs(t *testing.T) {
 			t.Errorf("%s has the UUID %s: %v, %v", sent.GetId(), sent.GetUuid(), id, err)
 		}
 		for _, node := range nodes {
-			if found := lookUp(t, node, strings.ToUpper(sent.GetUuid())); found.GetId() != sent.GetId() || found.GetUuid() != sent.GetUuid() {
+			if found := lookUp(t, node, strings.ToUpper(sent.GetUuid())); found.GetId() != sent.GetId() ||
+				found.GetUuid() != sent.GetUuid() {
 				t.Errorf("by the UUID %s there is %v", sent.GetUuid(), found)
 			}
 		}
 		out := new(apipb.CancelInvitationResponse)
-		must(t, nodes[2], "InvitationService/CancelInvitation", &apipb.CancelInvitationRequest{InvitationId: sent.GetUuid()}, out)
+		must(t, nodes[2], "InvitationService/CancelInvitation", &apipb.CancelInvitationRequest{InvitationId: sent.GetUuid()},
+			out)
 		if out.GetInvitation().GetOutcome() != apipb.Outcome_OUTCOME_CANCELED {
 			t.Errorf("it is %v", out.GetInvitation())
 		}

@@ -36,7 +36,9 @@ type dispatch struct {
 func withDispatch(t *testing.T, test func(*testing.T, *dispatch)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet(t, peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate { return peers.Fate{Delay: 5 * time.Millisecond} }})
+		f := newFleet(t, peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate {
+			return peers.Fate{Delay: 5 * time.Millisecond}
+		}})
 		d := &dispatch{t: t, f: f, events: new(backEnd), rings: map[invitation.User][]*client.RemoteInvitation{}}
 		f.events = d.events.config()
 		for _, name := range []string{"a", "b", "c"} {
@@ -65,11 +67,13 @@ func (d *dispatch) node() *ringfleet.Node {
 func (d *dispatch) connect(carrier client.Carrier, users ...invitation.User) {
 	d.t.Helper()
 	for _, user := range users {
-		d.phones = append(d.phones, dial(d.t, carrier, client.Options{User: user, Device: "phone", OnRemoteInvitation: func(r *client.RemoteInvitation) {
-			d.mu.Lock()
-			defer d.mu.Unlock()
-			d.rings[user] = append(d.rings[user], r)
-		}}))
+		d.phones = append(d.phones, dial(d.t, carrier, client.Options{
+			User: user, Device: "phone", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+				d.mu.Lock()
+				defer d.mu.Unlock()
+				d.rings[user] = append(d.rings[user], r)
+			},
+		}))
 	}
 }
 
@@ -90,7 +94,9 @@ var longCalls = &clientpb.Timers{NoResponseMs: 120_000, ExpireMs: 120_000}
 // call calls a user, with the user's name as the key.
 func (d *dispatch) call(callee string) *apipb.Invitation {
 	d.t.Helper()
-	sent, fail := send(d.t, d.node(), &apipb.SendInvitationRequest{Caller: d.caller, Key: callee, Callee: callee, Content: "taxi", Timers: longCalls})
+	sent, fail := send(d.t, d.node(), &apipb.SendInvitationRequest{
+		Caller: d.caller, Key: callee, Callee: callee, Content: "taxi", Timers: longCalls,
+	})
 	if fail.Code != "" {
 		d.t.Fatalf("the call to %s: %+v", callee, fail)
 	}
@@ -189,12 +195,14 @@ func TestAPICallsSurviveTheirNode(t *testing.T) {
 				}
 				change := &apipb.ChangeGroupRequest{Caller: d.caller, Key: "second", Add: []string{"added"}}
 				must(t, d.node(), "GroupService/ChangeGroup", change, new(apipb.ChangeGroupResponse))
-				must(t, d.node(), "GroupService/CancelGroup", &apipb.CancelGroupRequest{Caller: d.caller, Key: "second"}, new(apipb.CancelGroupResponse))
+				must(t, d.node(), "GroupService/CancelGroup", &apipb.CancelGroupRequest{Caller: d.caller, Key: "second"},
+					new(apipb.CancelGroupResponse))
 				time.Sleep(time.Until(began.Add(122 * time.Second)))
 
 				d.wantEnds(map[string]string{
-					"accepts": "accepted", "wakes": "accepted", "rings": "canceled", "sleeps": "canceled", "ignores": "expired", "away": "undelivered",
-					"fast": "accepted", "slow": "canceled", "asleep": "canceled", "team": "canceled", "absent": "canceled", "added": "canceled",
+					"accepts": "accepted", "wakes": "accepted", "rings": "canceled", "sleeps": "canceled", "ignores": "expired",
+					"away": "undelivered", "fast": "accepted", "slow": "canceled", "asleep": "canceled", "team": "canceled",
+					"absent": "canceled", "added": "canceled",
 				})
 				for user, want := range map[invitation.User]invitation.RemoteState{
 					"accepts": invitation.RemoteAccepted, "wakes": invitation.RemoteAccepted, "fast": invitation.RemoteAccepted,
@@ -222,7 +230,9 @@ func TestAPISendsDuringARollingRestart(t *testing.T) {
 		request := func(i int, callee string) {
 			procedure, cancel := "InvitationService/SendInvitation", "InvitationService/CancelInvitation"
 			var sent, canceled proto.Message = &apipb.SendInvitationRequest{Caller: d.caller, Key: callee, Callee: callee},
-				&apipb.CancelInvitationRequest{InvitationId: invitation.NewID(invitation.User(d.caller), invitation.Agent, callee).String()}
+				&apipb.CancelInvitationRequest{
+					InvitationId: invitation.NewID(invitation.User(d.caller), invitation.Agent, callee).String(),
+				}
 			var sendResponse, cancelResponse proto.Message = new(apipb.SendInvitationResponse), new(apipb.CancelInvitationResponse)
 			if i%3 == 0 {
 				procedure, cancel = "GroupService/SendGroup", "GroupService/CancelGroup"
@@ -336,7 +346,9 @@ func TestAPIResumedCallIsNotCheckedAgain(t *testing.T) {
 
 // TestAPICallsEndWhenAllNodesStop: no node is left to resume the calls, so they are canceled and have their event.
 func TestAPICallsEndWhenAllNodesStop(t *testing.T) {
-	for _, apart := range []time.Duration{0, 7 * time.Millisecond, 20 * time.Millisecond, 50 * time.Millisecond, time.Second} {
+	for _, apart := range []time.Duration{
+		0, 7 * time.Millisecond, 20 * time.Millisecond, 50 * time.Millisecond, time.Second,
+	} {
 		t.Run(apart.String(), func(t *testing.T) {
 			withDispatch(t, func(_ *testing.T, d *dispatch) {
 				d.call("waits")
@@ -377,7 +389,8 @@ func TestAPICallsInAClusterOfTwo(t *testing.T) {
 				time.Sleep(5 * time.Second)
 				d.f.mend("b")
 				time.Sleep(2 * time.Minute)
-				if first, second := d.rang("first").State(), d.rang("second").State(); first == second && first == invitation.RemoteAccepted {
+				if first, second := d.rang("first").State(), d.rang("second").State(); first == second &&
+					first == invitation.RemoteAccepted {
 					t.Error("both callees have the call")
 				}
 				if ends := d.ends(); len(ends) != 3 || ends["waits"] != "undelivered" {
@@ -429,7 +442,8 @@ func TestAPICancelsOneCalleeOfAGroup(t *testing.T) {
 		d.call("other")
 		d.callGroup("k", "first", "second")
 		id := getGroup(t, d.node(), invitation.User(d.caller), "k").GetInvitations()[0].GetId()
-		must(t, d.node(), "InvitationService/CancelInvitation", &apipb.CancelInvitationRequest{InvitationId: id}, new(apipb.CancelInvitationResponse))
+		must(t, d.node(), "InvitationService/CancelInvitation", &apipb.CancelInvitationRequest{InvitationId: id},
+			new(apipb.CancelInvitationResponse))
 		time.Sleep(time.Second)
 		d.wantEnds(map[string]string{"first": "canceled"})
 	})
@@ -464,7 +478,8 @@ func TestAPISendWhileNodesDisagree(t *testing.T) {
 		time.AfterFunc(200*time.Millisecond, func() { d.f.mend("b") })
 		time.Sleep(20 * time.Millisecond)
 		request := &apipb.SendInvitationRequest{Caller: d.caller, Key: "k", Callee: "bob"}
-		if fail := call(t, b, "InvitationService/SendInvitation", request, new(apipb.SendInvitationResponse)); fail.Code != "" {
+		if fail := call(t, b, "InvitationService/SendInvitation", request,
+			new(apipb.SendInvitationResponse)); fail.Code != "" {
 			t.Error(fail.Message)
 		}
 	})

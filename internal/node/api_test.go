@@ -35,14 +35,16 @@ type failure struct {
 	} `json:"details"`
 }
 
-// call asks a node's API, as curl does: "InvitationService/GetInvitation". The failure's code is "" where there is none.
+// call asks a node's API, as curl does: "InvitationService/GetInvitation". The failure's code is "" where there is
+// none.
 func call(t *testing.T, node *ringfleet.Node, procedure string, request, response proto.Message) failure {
 	t.Helper()
 	body, err := protojson.Marshal(request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/ringfleet.api.v1."+procedure, bytes.NewReader(body))
+	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/ringfleet.api.v1."+procedure,
+		bytes.NewReader(body))
 	r.Header.Set("Content-Type", "application/json")
 	w := httptest.NewRecorder()
 	node.APIHandler().ServeHTTP(w, r)
@@ -113,7 +115,9 @@ func TestAPIAnswersForTheCluster(t *testing.T) {
 		a := nodes[0]
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
 		ringing := make(chan *client.RemoteInvitation, 1)
-		dial(t, nodes[1], client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing <- r }})
+		dial(t, nodes[1], client.Options{User: bob, Device: "desk", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			ringing <- r
+		}})
 		caller := dial(t, nodes[2], client.Options{User: alice, Device: "cell"})
 		local := caller.NewLocalInvitation(bob)
 		_ = local.SetContent("dinner?")
@@ -127,20 +131,26 @@ func TestAPIAnswersForTheCluster(t *testing.T) {
 		ask := &apipb.GetInvitationRequest{InvitationId: local.ID().String()}
 		must(t, a, "InvitationService/GetInvitation", ask, one)
 		got := one.GetInvitation()
-		if got.GetStage() != apipb.Stage_STAGE_RINGING || got.GetCaller() != string(alice) || got.GetCallee() != string(bob) ||
+		if got.GetStage() != apipb.Stage_STAGE_RINGING || got.GetCaller() != string(alice) ||
+			got.GetCallee() != string(bob) ||
 			got.GetContent() != "dinner?" || got.GetSentTimeMs() == 0 || got.GetRemainingMs() == 0 {
 			t.Errorf("the ringing invitation is told as %v", got)
 		}
 		user := new(apipb.GetUserResponse)
 		must(t, a, "UserService/GetUser", &apipb.GetUserRequest{User: string(bob)}, user)
-		want := &apipb.User{User: string(bob), Node: "c", Incoming: 1, Devices: []*apipb.Device{{Device: "desk", Connected: true, Node: "b"}}}
+		want := &apipb.User{
+			User: string(bob), Node: "c", Incoming: 1, Devices: []*apipb.Device{{Device: "desk", Connected: true, Node: "b"}},
+		}
 		if !proto.Equal(user.GetUser(), want) {
 			t.Errorf("the callee is told as %v, want %v", user.GetUser(), want)
 		}
-		for who, side := range map[invitation.User]clientpb.Side{alice: clientpb.Side_SIDE_CALLER, bob: clientpb.Side_SIDE_CALLEE} {
+		for who, side := range map[invitation.User]clientpb.Side{
+			alice: clientpb.Side_SIDE_CALLER, bob: clientpb.Side_SIDE_CALLEE,
+		} {
 			list := new(apipb.ListUserInvitationsResponse)
 			must(t, a, "UserService/ListUserInvitations", &apipb.ListUserInvitationsRequest{User: string(who)}, list)
-			if len(list.GetInvitations()) != 1 || list.GetInvitations()[0].GetSide() != side || list.GetInvitations()[0].GetInvitation().GetId() != local.ID().String() {
+			if len(list.GetInvitations()) != 1 || list.GetInvitations()[0].GetSide() != side ||
+				list.GetInvitations()[0].GetInvitation().GetId() != local.ID().String() {
 				t.Errorf("the invitations of %s are %v", who, list)
 			}
 		}
@@ -151,18 +161,21 @@ func TestAPIAnswersForTheCluster(t *testing.T) {
 		_ = local.Wait(t.Context())
 		synctest.Wait()
 		must(t, a, "InvitationService/GetInvitation", ask, one)
-		if got := one.GetInvitation(); got.GetOutcome() != apipb.Outcome_OUTCOME_ACCEPTED || got.GetCalleeDevice() != "desk" || got.GetEndedTimeMs() == 0 {
+		if got := one.GetInvitation(); got.GetOutcome() != apipb.Outcome_OUTCOME_ACCEPTED ||
+			got.GetCalleeDevice() != "desk" || got.GetEndedTimeMs() == 0 {
 			t.Errorf("the accepted invitation is told as %v", got)
 		}
 		for _, who := range []invitation.User{alice, bob} {
 			list := new(apipb.ListUserOutcomesResponse)
 			must(t, a, "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{User: string(who)}, list)
-			if len(list.GetOutcomes()) != 1 || list.GetOutcomes()[0].GetInvitation().GetOutcome() != apipb.Outcome_OUTCOME_ACCEPTED {
+			if len(list.GetOutcomes()) != 1 ||
+				list.GetOutcomes()[0].GetInvitation().GetOutcome() != apipb.Outcome_OUTCOME_ACCEPTED {
 				t.Errorf("the outcomes of %s are %v", who, list)
 			}
 		}
 		time.Sleep(invitation.DefaultTimers.Linger + time.Second)
-		if f := call(t, a, "InvitationService/GetInvitation", ask, one); f.Code != "not_found" || f.Details[0].Debug.Code != "INVITATION_API_CALL_ERROR_NOT_FOUND" {
+		if f := call(t, a, "InvitationService/GetInvitation", ask, one); f.Code != "not_found" ||
+			f.Details[0].Debug.Code != "INVITATION_API_CALL_ERROR_NOT_FOUND" {
 			t.Errorf("after the linger: %+v, want not_found", f)
 		}
 	})
@@ -188,7 +201,9 @@ func TestAPIPages(t *testing.T) {
 		seen := map[string]int{}
 		for token, pages := "", 0; pages == 0 || token != ""; pages++ {
 			out := new(apipb.ListUserInvitationsResponse)
-			must(t, nodes[0], "UserService/ListUserInvitations", &apipb.ListUserInvitationsRequest{User: string(alice), PageSize: 5, PageToken: token}, out)
+			must(t, nodes[0], "UserService/ListUserInvitations", &apipb.ListUserInvitationsRequest{
+				User: string(alice), PageSize: 5, PageToken: token,
+			}, out)
 			for _, i := range out.GetInvitations() {
 				seen[i.GetInvitation().GetId()]++
 			}
@@ -208,7 +223,9 @@ func TestAPIPages(t *testing.T) {
 		var order []string
 		for token, pages := "", 0; pages == 0 || token != ""; pages++ {
 			out := new(apipb.ListUserOutcomesResponse)
-			must(t, nodes[0], "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{User: string(bob), PageSize: 5, PageToken: token}, out)
+			must(t, nodes[0], "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{
+				User: string(bob), PageSize: 5, PageToken: token,
+			}, out)
 			for _, i := range out.GetOutcomes() {
 				order = append(order, i.GetInvitation().GetId())
 			}
@@ -222,7 +239,9 @@ func TestAPIPages(t *testing.T) {
 				t.Errorf("outcome %d from the oldest is not the one that ended then", i)
 			}
 		}
-		f := call(t, nodes[0], "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{User: string(bob), PageToken: "AAAA"}, new(apipb.ListUserOutcomesResponse))
+		f := call(t, nodes[0], "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{
+			User: string(bob), PageToken: "AAAA",
+		}, new(apipb.ListUserOutcomesResponse))
 		if f.Code != "invalid_argument" {
 			t.Errorf("a token of nobody's: %+v", f)
 		}

@@ -105,12 +105,14 @@ func (b *balancer) device() (d facts.Device, ok bool) {
 	return d, ok
 }
 
-// onMoved is called when a moved device has connected to another node, or has returned. It implements homes.Options.Moved.
+// onMoved is called when a moved device has connected to another node, or has returned. It implements
+// homes.Options.Moved.
 func (b *balancer) onMoved(returned bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.decide.Moved(time.Now(), returned) {
-		b.logger.Warn("moved devices reconnect to this node: the load balancer pins clients to nodes, so the connections stay "+
+		b.logger.Warn("moved devices reconnect to this node: the load balancer pins clients to nodes, so the "+
+			"connections stay "+
 			"unevenly distributed", "hint", "let it choose a node for each connection", "next_try", b.decide.Pause().String())
 	}
 }

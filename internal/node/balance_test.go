@@ -92,18 +92,21 @@ func (b *loadBalancer) cut() {
 }
 
 // phones connects devices of so many users through the load balancer.
-func (b *loadBalancer) phones(t *testing.T, users int, rings func()) (names []invitation.User, devices []*client.Client) {
+func (b *loadBalancer) phones(
+	t *testing.T, users int, rings func(),
+) (names []invitation.User, devices []*client.Client) {
 	for i := range users {
 		names = append(names, invitation.User("user"+strconv.Itoa(i)))
-		devices = append(devices, dial(t, &client.WebSocket{URLs: []string{"ws://ring.example"}, NetDial: b.dial}, client.Options{
-			User: names[i], OnRemoteInvitation: func(*client.RemoteInvitation) { rings() },
-		}))
+		devices = append(devices, dial(t, &client.WebSocket{URLs: []string{"ws://ring.example"}, NetDial: b.dial},
+			client.Options{
+				User: names[i], OnRemoteInvitation: func(*client.RemoteInvitation) { rings() },
+			}))
 	}
 	return names, devices
 }
 
-// TestBalance: one of three nodes has all devices. It moves devices to the others until each node has its share. Meanwhile they
-// stay online, and all of them ring.
+// TestBalance: one of three nodes has all devices. It moves devices to the others until each node has its share.
+// Meanwhile they stay online, and all of them ring.
 func TestBalance(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -187,7 +190,8 @@ func TestBalanceAtAPeak(t *testing.T) {
 				for time.Sleep((rings + rests) * time.Duration(i) / users); time.Now().Before(end); time.Sleep(rests) {
 					made.Add(1)
 					call := devices[i].NewLocalInvitation(names[i+1])
-					if call.Send(t.Context()) == nil && call.Wait(t.Context()) == nil && call.State() == invitation.LocalAcceptedByRemote {
+					if call.Send(t.Context()) == nil && call.Wait(t.Context()) == nil &&
+						call.State() == invitation.LocalAcceptedByRemote {
 						callerAccepted.Add(1)
 					}
 				}
@@ -201,7 +205,8 @@ func TestBalanceAtAPeak(t *testing.T) {
 		}
 		calls.Wait()
 		if callerAccepted.Load() != made.Load() || calleeAccepted.Load() != made.Load() {
-			t.Errorf("of %d calls, callers saw %d accepted, and callees %d", made.Load(), callerAccepted.Load(), calleeAccepted.Load())
+			t.Errorf("of %d calls, callers saw %d accepted, and callees %d", made.Load(), callerAccepted.Load(),
+				calleeAccepted.Load())
 		}
 		for _, c := range devices {
 			_ = c.Close()

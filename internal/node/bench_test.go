@@ -60,7 +60,9 @@ func BenchmarkInProcessCall(b *testing.B) {
 			c    **client.Client
 			name string
 		}{{&all[i].caller, "caller"}, {&all[i].callee, "callee"}} {
-			c, err := client.Dial(b.Context(), node, client.Options{User: invitation.User(side.name + strconv.Itoa(i)), Device: "d"})
+			c, err := client.Dial(b.Context(), node, client.Options{
+				User: invitation.User(side.name + strconv.Itoa(i)), Device: "d",
+			})
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -256,8 +258,8 @@ func BenchmarkIdleWebSocket(b *testing.B) {
 	}
 }
 
-// BenchmarkLogin measures the CPU time that a node in a process of its own needs for a connection, its upgrade and its login, while 50
-// clients log in at a time. Run it with -benchtime 1x, on Linux.
+// BenchmarkLogin measures the CPU time that a node in a process of its own needs for a connection, its upgrade and its
+// login, while 50 clients log in at a time. Run it with -benchtime 1x, on Linux.
 func BenchmarkLogin(b *testing.B) {
 	const atOnce, each = 50, 180
 	for range b.N {
@@ -307,10 +309,12 @@ func dialMany(b *testing.B, carrier client.Carrier, prefix string, count int) []
 func nodeProcess(b *testing.B) (pid int, url string) {
 	b.Helper()
 	binary := b.TempDir() + "/node"
-	if out, err := exec.Command("go", "build", "-o", binary, "github.com/ringfleet/ringfleet/cmd/node").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-o", binary,
+		"github.com/ringfleet/ringfleet/cmd/node").CombinedOutput(); err != nil {
 		b.Fatalf("%v\n%s", err, out)
 	}
-	cmd := exec.Command(binary, "--client-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0", "--gossip-address", "off",
+	cmd := exec.Command(binary, "--client-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0", "--gossip-address",
+		"off",
 		"--api-address", "127.0.0.1:0")
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {

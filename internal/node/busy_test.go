@@ -34,14 +34,18 @@ func (b *breakable) Dial(ctx context.Context, login invitation.Login, receiver c
 
 func (b *breakable) lose() { b.receiver.Load().(client.Receiver).Lost(nil) }
 
-// TestBusy: bob is busy, over WebSockets in both encodings and in process. Alice is refused at once, none of his devices rings,
-// and his client reports the call. He stays busy after a reconnect, until he takes calls again or logs out.
+// TestBusy: bob is busy, over WebSockets in both encodings and in process. Alice is refused at once, none of his
+// devices rings, and his client reports the call. He stays busy after a reconnect, until he takes calls again or logs
+// out.
 func TestBusy(t *testing.T) {
-	node := start(t, ringfleet.Config{ClientAddress: "127.0.0.1:0", Gateway: gateway.Config{Authenticator: auth.Development{}}})
+	node := start(t, ringfleet.Config{
+		ClientAddress: "127.0.0.1:0", Gateway: gateway.Config{Authenticator: auth.Development{}},
+	})
 	address := "ws://" + node.ClientAddress().String()
 	alice := dial(t, node, client.Options{User: "alice"})
 	for name, carrier := range map[string]client.Carrier{
-		"in process": node, "binary": &client.WebSocket{URLs: []string{address}}, "JSON": &client.WebSocket{URLs: []string{address}, JSON: true},
+		"in process": node, "binary": &client.WebSocket{URLs: []string{address}},
+		"JSON": &client.WebSocket{URLs: []string{address}, JSON: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			events := make(chan client.Event, 16)
@@ -76,10 +80,12 @@ func TestBusy(t *testing.T) {
 			refused := func(what string) {
 				t.Helper()
 				l := call()
-				if err := l.Wait(t.Context()); l.State() != invitation.LocalRefusedByRemote || l.Reason() != invitation.CalleeBusy || l.Response() != "later" {
+				if err := l.Wait(t.Context()); l.State() != invitation.LocalRefusedByRemote ||
+					l.Reason() != invitation.CalleeBusy || l.Response() != "later" {
 					t.Fatalf("%s: alice was told %v %v %q, %v", what, l.State(), l.Reason(), l.Response(), err)
 				}
-				if r := next(client.RemoteInvitationTurnedAway).Remote; r.Caller() != "alice" || r.Content() != "dinner?" || r.State() != invitation.RemoteRefused || r.ID() != l.ID() {
+				if r := next(client.RemoteInvitationTurnedAway).Remote; r.Caller() != "alice" || r.Content() != "dinner?" ||
+					r.State() != invitation.RemoteRefused || r.ID() != l.ID() {
 					t.Errorf("%s: bob's client reports %+v", what, r)
 				}
 			}
@@ -132,13 +138,16 @@ func settle(t *testing.T, c *client.Client) {
 	}
 }
 
-// TestImportantCall: the back end can reach a user who wants no calls, and any other call is refused, which it can look up.
+// TestImportantCall: the back end can reach a user who wants no calls, and any other call is refused, which it can look
+// up.
 func TestImportantCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})
 		alice, bob := userOn(t, nodes[0], "b"), userOn(t, nodes[0], "c")
 		ringing := make(chan *client.RemoteInvitation, 10)
-		phone := dial(t, nodes[1], client.Options{User: bob, OnRemoteInvitation: func(r *client.RemoteInvitation) { ringing <- r }})
+		phone := dial(t, nodes[1], client.Options{User: bob, OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			ringing <- r
+		}})
 		if err := phone.SetBusy(time.Hour, "later"); err != nil {
 			t.Fatal(err)
 		}
@@ -152,7 +161,8 @@ func TestImportantCall(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 			found := lookUp(t, nodes[2], sent.GetId())
-			refused := found.GetOutcome() == apipb.Outcome_OUTCOME_REFUSED && found.GetReason() == clientpb.Reason_REASON_CALLEE_BUSY
+			refused := found.GetOutcome() == apipb.Outcome_OUTCOME_REFUSED &&
+				found.GetReason() == clientpb.Reason_REASON_CALLEE_BUSY
 			if refused == important || len(ringing) > 0 != important {
 				t.Errorf("important %v: %v, and %d ring", important, found, len(ringing))
 			}
@@ -164,8 +174,8 @@ func TestImportantCall(t *testing.T) {
 	})
 }
 
-// TestBackEndSetsBusy: a back end sets users busy, by any node, and free again. It also works for a user without a device, and
-// survives the loss of nodes.
+// TestBackEndSetsBusy: a back end sets users busy, by any node, and free again. It also works for a user without a
+// device, and survives the loss of nodes.
 func TestBackEndSetsBusy(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		a, _, c := f.start("a"), f.start("b"), f.start("c")
@@ -252,11 +262,13 @@ func TestBusyAfterCrash(t *testing.T) {
 				return next.Login(t.Context())
 			},
 			"SetUserBusy": func(c *client.Client) error {
-				must(t, first, "BusyService/SetUserBusy", &apipb.SetUserBusyRequest{User: string(c.User())}, new(apipb.SetUserBusyResponse))
+				must(t, first, "BusyService/SetUserBusy", &apipb.SetUserBusyRequest{User: string(c.User())},
+					new(apipb.SetUserBusyResponse))
 				return nil
 			},
 			"EndSession": func(c *client.Client) error {
-				must(t, first, "UserService/EndSession", &apipb.EndSessionRequest{User: string(c.User())}, new(apipb.EndSessionResponse))
+				must(t, first, "UserService/EndSession", &apipb.EndSessionRequest{User: string(c.User())},
+					new(apipb.EndSessionResponse))
 				return nil
 			},
 			"EndDevice": func(c *client.Client) error {
@@ -278,7 +290,8 @@ func TestBusyAfterCrash(t *testing.T) {
 				t.Errorf("%s: after a login the caller is told %q", name, got)
 			}
 			shown := userOf(t, last, bob).GetBusyDevices()
-			if len(shown) != 1 || shown[0].GetDevice() != "crashed" || shown[0].GetResponse() != "later" || shown[0].GetRemainingMs() < 3e6 {
+			if len(shown) != 1 || shown[0].GetDevice() != "crashed" || shown[0].GetResponse() != "later" ||
+				shown[0].GetRemainingMs() < 3e6 {
 				t.Errorf("%s: GetUser shows %v", name, shown)
 			}
 			if err := free(restarted); err != nil {

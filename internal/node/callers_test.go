@@ -13,14 +13,15 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// TestManyCallers: a user logs in while 10,000 others are calling. The node offers the calls over some seconds, the oldest
-// first, as all at once would fill the queue of the connection.
+// TestManyCallers: a user logs in while 10,000 others are calling. The node offers the calls over some seconds, the
+// oldest first, as all at once would fill the queue of the connection.
 func TestManyCallers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const callers, perSecond = 10_000, 1_000
 		node := start(t, ringfleet.Config{
-			Session: session.Config{MaxIncoming: callers}, Gateway: gateway.Config{FrameRate: 3 * perSecond, FrameBurst: perSecond},
+			Session: session.Config{MaxIncoming: callers},
+			Gateway: gateway.Config{FrameRate: 3 * perSecond, FrameBurst: perSecond},
 		})
 		for i := range callers {
 			c := dial(t, node, client.Options{User: invitation.User(strconv.Itoa(i))})
@@ -39,7 +40,8 @@ func TestManyCallers(t *testing.T) {
 				after := time.Since(loggedIn)
 				rang++
 				during[after/time.Second]++
-				if i, err := strconv.Atoi(string(r.Caller())); err != nil || after > time.Duration(i)*time.Second/perSecond+time.Second {
+				if i, err := strconv.Atoi(string(r.Caller())); err != nil ||
+					after > time.Duration(i)*time.Second/perSecond+time.Second {
 					late++
 				}
 			},
@@ -62,8 +64,9 @@ func TestManyCallers(t *testing.T) {
 	})
 }
 
-// TestManyCallsRing: a user with 2,000 calls logs in with the default settings of a connection, and comes back to another connection while
-// all of them ring: each rings once, those who called first are first, and no connection is lost.
+// TestManyCallsRing: a user with 2,000 calls logs in with the default settings of a connection, and comes back to
+// another connection while all of them ring: each rings once, those who called first are first, and no connection is
+// lost.
 func TestManyCallsRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const callers = 2_000
@@ -109,7 +112,8 @@ func TestManyCallsRing(t *testing.T) {
 		}
 		synctest.Wait()
 		if len(rang) != callers || ended > 0 || lost != 2 {
-			t.Errorf("after two more connections %d have rung, and %d have ended; %d connections were lost", len(rang), ended, lost)
+			t.Errorf("after two more connections %d have rung, and %d have ended; %d connections were lost", len(rang), ended,
+				lost)
 		}
 	})
 }

@@ -64,12 +64,14 @@ func requestCosts(t *testing.T, size int) (costs []cost) {
 	})
 	count("CancelInvitation of a phone's call", func() {
 		must(t, asked, "InvitationService/CancelInvitation",
-			&apipb.CancelInvitationRequest{InvitationId: local.ID().String(), AnyDevice: true}, new(apipb.CancelInvitationResponse))
+			&apipb.CancelInvitationRequest{InvitationId: local.ID().String(), AnyDevice: true},
+			new(apipb.CancelInvitationResponse))
 	})
 	unknown := invitation.NewID(alice, "d", "unknown")
 	count("GetInvitation of an unknown id", func() {
 		r := &apipb.GetInvitationRequest{InvitationId: unknown.String()}
-		if fail := call(t, asked, "InvitationService/GetInvitation", r, new(apipb.GetInvitationResponse)); fail.Code != "not_found" {
+		if fail := call(t, asked, "InvitationService/GetInvitation", r,
+			new(apipb.GetInvitationResponse)); fail.Code != "not_found" {
 			t.Errorf("an unknown invitation: %+v", fail)
 		}
 	})

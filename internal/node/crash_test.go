@@ -63,7 +63,8 @@ func TestShortCutsUnderLoad(t *testing.T) {
 	})
 }
 
-// TestPartitionUnderLoad cuts a node off, and reconnects it: its clients go on at other nodes, and its return does not disturb calls.
+// TestPartitionUnderLoad cuts a node off, and reconnects it: its clients go on at other nodes, and its return does not
+// disturb calls.
 func TestPartitionUnderLoad(t *testing.T) {
 	t.Parallel()
 	for _, way := range []struct {

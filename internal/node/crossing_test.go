@@ -57,8 +57,8 @@ func (r *distantReceiver) Receive(down invitation.Down) {
 	})
 }
 
-// TestCrossingCalls: alice and bob call each other. If both clients use JoinCrossing, one call is accepted and the other canceled,
-// whoever calls first. If only alice's client uses it, both phones ring.
+// TestCrossingCalls: alice and bob call each other. If both clients use JoinCrossing, one call is accepted and the
+// other canceled, whoever calls first. If only alice's client uses it, both phones ring.
 func TestCrossingCalls(t *testing.T) {
 	const joined = "bob joined alice's call"
 	for _, c := range []struct {
@@ -154,8 +154,12 @@ func TestCrossingATeam(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var told told
 				node := start(t, ringfleet.Config{})
-				alice := dial(t, distant{node}, client.Options{User: "alice", OnRemoteInvitation: func(*client.RemoteInvitation) {}})
-				bob := dial(t, distant{node}, client.Options{User: "bob", OnRemoteInvitation: func(*client.RemoteInvitation) { told.add("rings") }})
+				alice := dial(t, distant{node}, client.Options{
+					User: "alice", OnRemoteInvitation: func(*client.RemoteInvitation) {},
+				})
+				bob := dial(t, distant{node}, client.Options{User: "bob", OnRemoteInvitation: func(*client.RemoteInvitation) {
+					told.add("rings")
+				}})
 				dial(t, node, client.Options{User: "carol", OnRemoteInvitation: func(r *client.RemoteInvitation) {
 					time.AfterFunc(time.Second, func() { _ = r.Accept(t.Context(), "") }) // it may have ended
 				}})
@@ -195,7 +199,9 @@ func TestCallBackAfterRefusing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node, rings := start(t, ringfleet.Config{}), make(chan *client.RemoteInvitation, 1)
 		alice := dial(t, node, client.Options{User: "alice", OnRemoteInvitation: func(*client.RemoteInvitation) {}})
-		bob := dial(t, distant{node}, client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) { rings <- r }})
+		bob := dial(t, distant{node}, client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			rings <- r
+		}})
 		bob.JoinCrossing(func(*client.RemoteInvitation, *client.LocalInvitation) {})
 		succeed(t, alice.NewLocalInvitation("bob").Send(t.Context()))
 		go (<-rings).Refuse(t.Context(), "") //nolint:errcheck // not what is tested

@@ -56,7 +56,8 @@ func userOf(t *testing.T, node *ringfleet.Node, user invitation.User) *apipb.Use
 func wantDoNotDisturb(t *testing.T, c *client.Client, response string) {
 	t.Helper()
 	got, err := c.DoNotDisturb(t.Context())
-	if on := got.For > 50*time.Minute && got.For <= time.Hour; err != nil || got.Response != response || on != (response != "") {
+	if on := got.For > 50*time.Minute && got.For <= time.Hour; err != nil || got.Response != response ||
+		on != (response != "") {
 		t.Fatalf("do-not-disturb is %+v, %v, want the response %q", got, err, response)
 	}
 }
@@ -85,7 +86,8 @@ func TestDoNotDisturb(t *testing.T) {
 			if got := userOf(t, node, bob).GetDoNotDisturb(); got.GetResponse() != "later" || got.GetRemainingMs() == 0 {
 				t.Errorf("GetUser shows %v", got)
 			}
-			must(t, node, "BusyService/SetUserBusy", &apipb.SetUserBusyRequest{User: string(bob)}, new(apipb.SetUserBusyResponse))
+			must(t, node, "BusyService/SetUserBusy", &apipb.SetUserBusyRequest{User: string(bob)},
+				new(apipb.SetUserBusyResponse))
 			wantDoNotDisturb(t, reloaded, "")
 			must(t, node, "BusyService/SetUserBusy", &apipb.SetUserBusyRequest{
 				User: string(bob), RemainingMs: 3_600_000, Response: "off duty",
@@ -136,7 +138,8 @@ func TestTurnedAwayOnEveryDevice(t *testing.T) {
 		var told atomic.Int32
 		for device, node := range map[invitation.Device]*ringfleet.Node{"phone": first, "tablet": last} {
 			c := dial(t, node, client.Options{User: "bob", Device: device, OnEvent: func(ev client.Event) {
-				if r := ev.Remote; ev.Kind == client.RemoteInvitationTurnedAway && r.State() == invitation.RemoteRefused && r.Caller() == "alice" {
+				if r := ev.Remote; ev.Kind == client.RemoteInvitationTurnedAway && r.State() == invitation.RemoteRefused &&
+					r.Caller() == "alice" {
 					told.Add(1)
 				}
 			}})
@@ -179,9 +182,12 @@ func TestNoPushForBusyCallee(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			b.mu.Lock()
 			kinds := strings.Join(b.lives[l.ID().String()], " ")
-			linked := slices.ContainsFunc(b.taken, func(m events.Message) bool { return m.Subject == l.ID().String() && m.Data.ValidURL != "" })
+			linked := slices.ContainsFunc(b.taken, func(m events.Message) bool {
+				return m.Subject == l.ID().String() && m.Data.ValidURL != ""
+			})
 			b.mu.Unlock()
-			if want := map[bool]string{true: "sent ended", false: "sent ringing close ended"}[busy]; kinds != want || linked == busy {
+			if want := map[bool]string{true: "sent ended", false: "sent ringing close ended"}[busy]; kinds != want ||
+				linked == busy {
 				t.Errorf("%s, busy %v: the events are %q, want %q; link: %v", bob.User(), busy, kinds, want, linked)
 			}
 		}

@@ -14,8 +14,8 @@ var ErrLastNode = errors.New("ringfleet: no other node serves, so this one canno
 // drainTimeout bounds how long a drain that the API has started may take.
 const drainTimeout = 5 * time.Minute
 
-// Drain moves the node's shards and devices to other nodes. After that the node is not ready, and idle until Shutdown. The error is
-// [peers.ErrNotClustered], [ErrLastNode], or that of ctx.
+// Drain moves the node's shards and devices to other nodes. After that the node is not ready, and idle until Shutdown.
+// The error is [peers.ErrNotClustered], [ErrLastNode], or that of ctx.
 func (n *Node) Drain(ctx context.Context) error {
 	if err := n.checkDrain(); err != nil {
 		return err
@@ -64,7 +64,8 @@ const (
 	reconnectPoll    = 20 * time.Millisecond // how often it checks
 )
 
-// awaitReconnects waits until devices have connected to other nodes and have received the outcomes that only this node has.
+// awaitReconnects waits until devices have connected to other nodes and have received the outcomes that only this node
+// has.
 func (n *Node) awaitReconnects(ctx context.Context) {
 	if !n.peers.AnotherServes() {
 		return

@@ -24,8 +24,8 @@ func (s slowly) Dial(ctx context.Context, login invitation.Login, receiver clien
 	return s.Carrier.Dial(ctx, login, receiver)
 }
 
-// TestDrainWhileCallsEnd: calls expire while their node is drained and the phones of both sides connect to another one. Each phone shows in
-// time that its call has expired.
+// TestDrainWhileCallsEnd: calls expire while their node is drained and the phones of both sides connect to another one.
+// Each phone shows in time that its call has expired.
 func TestDrainWhileCallsEnd(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		const pairs, expire = 60, 30 * time.Second
@@ -34,7 +34,9 @@ func TestDrainWhileCallsEnd(t *testing.T) {
 		var ends sync.WaitGroup
 		var all []*client.Client
 		dial := func(user string, called func(*client.RemoteInvitation)) *client.Client {
-			cl, err := client.Dial(t.Context(), slowly{f}, client.Options{User: invitation.User(user), Device: "d", OnRemoteInvitation: called})
+			cl, err := client.Dial(t.Context(), slowly{f}, client.Options{
+				User: invitation.User(user), Device: "d", OnRemoteInvitation: called,
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -78,8 +80,8 @@ func TestDrainWhileCallsEnd(t *testing.T) {
 	})
 }
 
-// TestNobodyIsOfflineInADrain: a node is drained, and another one learns of it late, so that users are looked up where their homes have not
-// registered yet. No user who is connected is reported as offline, to a client or to the back end.
+// TestNobodyIsOfflineInADrain: a node is drained, and another one learns of it late, so that users are looked up where
+// their homes have not registered yet. No user who is connected is reported as offline, to a client or to the back end.
 func TestNobodyIsOfflineInADrain(t *testing.T) {
 	for _, late := range []string{"a", "b"} { // the users are connected to a, the one who asks and calls to b
 		t.Run(late+" learns late", func(t *testing.T) {
@@ -128,7 +130,8 @@ func TestNobodyIsOfflineInADrain(t *testing.T) {
 				// A callee who does not ring within a second is reported with another reason, NO_RESPONSE.
 				offline, rung := back.withReason(invitation.CalleeOffline), strings.Count(back.kinds(), "ringing")
 				if offline > 0 || rung != len(users) {
-					t.Errorf("the back end got %d events about offline callees and %d ringing events, want 0 and %d", offline, rung, len(users))
+					t.Errorf("the back end got %d events about offline callees and %d ringing events, want 0 and %d", offline, rung,
+						len(users))
 				}
 				for _, cl := range clients {
 					_ = cl.Close()

@@ -40,7 +40,9 @@ func (m members) start(name string, join ...string) *ringfleet.Node {
 	}
 	return start(m.t, ringfleet.Config{
 		Name: name, Authenticator: auth.Development{},
-		Cluster: &ringfleet.ClusterConfig{Join: join, JoinTimeout: time.Hour, Link: memory, Gossip: ringfleet.GossipConfig{Network: m.gossip}},
+		Cluster: &ringfleet.ClusterConfig{
+			Join: join, JoinTimeout: time.Hour, Link: memory, Gossip: ringfleet.GossipConfig{Network: m.gossip},
+		},
 	})
 }
 
@@ -52,7 +54,8 @@ func TestWaitReady(t *testing.T) {
 		short, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		err := first.WaitReady(short)
-		if !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, ringfleet.ErrJoining) || !strings.Contains(err.Error(), "has answered") {
+		if !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, ringfleet.ErrJoining) ||
+			!strings.Contains(err.Error(), "has answered") {
 			t.Errorf("alone: %v", err)
 		}
 		second := cluster.start("second", "127.0.0.1:7946")
@@ -65,7 +68,8 @@ func TestWaitReady(t *testing.T) {
 			t.Error(err)
 		}
 		<-first.Done()
-		if err := first.WaitReady(t.Context()); !errors.Is(err, ringfleet.ErrStopping) || !errors.Is(first.Err(), ringfleet.ErrStopping) || first.Failure() != nil {
+		if err := first.WaitReady(t.Context()); !errors.Is(err, ringfleet.ErrStopping) ||
+			!errors.Is(first.Err(), ringfleet.ErrStopping) || first.Failure() != nil {
 			t.Errorf("after the end: %v, %v, %v", err, first.Err(), first.Failure())
 		}
 	})
@@ -92,7 +96,8 @@ func TestMetricsOfTheProgram(t *testing.T) {
 	}
 	config := func(name string) ringfleet.Config {
 		return ringfleet.Config{
-			Name: name, Authenticator: auth.Development{}, Metrics: prometheus.WrapRegistererWith(prometheus.Labels{"node": name}, registry),
+			Name: name, Authenticator: auth.Development{},
+			Metrics: prometheus.WrapRegistererWith(prometheus.Labels{"node": name}, registry),
 		}
 	}
 	a, b := start(t, config("a")), start(t, config("b"))
@@ -126,31 +131,40 @@ func TestSettingsInTwoPlaces(t *testing.T) {
 	}
 	for name, s := range map[string]setting{
 		"Authenticator": {
-			func(c *ringfleet.Config) { c.Authenticator = auth.Development{} }, func(c *ringfleet.Config) { c.Gateway.Authenticator = auth.Development{} },
+			func(c *ringfleet.Config) { c.Authenticator = auth.Development{} },
+			func(c *ringfleet.Config) { c.Gateway.Authenticator = auth.Development{} },
 			func(c *ringfleet.Config) { c.Gateway.Authenticator = anybody{auth.Development{}} },
 		},
-		"MayInvite": {func(c *ringfleet.Config) { c.MayInvite = yes }, func(*ringfleet.Config) {}, func(c *ringfleet.Config) { c.Gateway.MayInvite = yes }},
+		"MayInvite": {func(c *ringfleet.Config) {
+			c.MayInvite = yes
+		}, func(*ringfleet.Config) {}, func(c *ringfleet.Config) { c.Gateway.MayInvite = yes }},
 		"Timers": {
 			func(c *ringfleet.Config) { c.Timers = timers }, func(c *ringfleet.Config) { c.Session.Timers = timers },
 			func(c *ringfleet.Config) { c.Session.Timers.Expire = time.Minute },
 		},
 		"Origins": {
-			func(c *ringfleet.Config) { c.Origins = []string{"https://a.example"} }, func(c *ringfleet.Config) { c.Gateway.Origins = []string{"https://a.example"} },
+			func(c *ringfleet.Config) { c.Origins = []string{"https://a.example"} },
+			func(c *ringfleet.Config) { c.Gateway.Origins = []string{"https://a.example"} },
 			func(c *ringfleet.Config) { c.Gateway.Origins = []string{"https://b.example"} },
 		},
 		"TrustedProxies": {
-			func(c *ringfleet.Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")} }, func(*ringfleet.Config) {},
+			func(c *ringfleet.Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")} },
+			func(*ringfleet.Config) {},
 			func(c *ringfleet.Config) {
 				c.Gateway.ClientAddress = func(*http.Request) netip.Addr { return netip.Addr{} }
 			},
 		},
-		"MultiDevice": {func(c *ringfleet.Config) { c.MultiDevice = true }, func(c *ringfleet.Config) { c.Session.Policy = session.Multi }, nil},
+		"MultiDevice": {func(c *ringfleet.Config) {
+			c.MultiDevice = true
+		}, func(c *ringfleet.Config) { c.Session.Policy = session.Multi }, nil},
 		"Join": {
-			func(c *ringfleet.Config) { c.Cluster.Join = []string{"a:1"} }, func(c *ringfleet.Config) { c.Cluster.Gossip.Join = []string{"a:1"} },
+			func(c *ringfleet.Config) { c.Cluster.Join = []string{"a:1"} },
+			func(c *ringfleet.Config) { c.Cluster.Gossip.Join = []string{"a:1"} },
 			func(c *ringfleet.Config) { c.Cluster.Gossip.Join = []string{"b:1"} },
 		},
 		"GossipAddress": {
-			func(c *ringfleet.Config) { c.Cluster.GossipAddress = "127.0.0.1:1" }, func(c *ringfleet.Config) { c.Cluster.Gossip.Address = "127.0.0.1:1" },
+			func(c *ringfleet.Config) { c.Cluster.GossipAddress = "127.0.0.1:1" },
+			func(c *ringfleet.Config) { c.Cluster.Gossip.Address = "127.0.0.1:1" },
 			func(c *ringfleet.Config) { c.Cluster.Gossip.Address = "127.0.0.1:2" },
 		},
 		"Cluster.TLS": {
@@ -183,7 +197,8 @@ func TestSettingsInTwoPlaces(t *testing.T) {
 		if s.other == nil {
 			continue
 		}
-		if err := check(s.now, s.other); err == nil || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "set only") {
+		if err := check(s.now, s.other); err == nil || !strings.Contains(err.Error(), name) ||
+			!strings.Contains(err.Error(), "set only") {
 			t.Errorf("%s, set differently: %v", name, err)
 		}
 	}

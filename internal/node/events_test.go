@@ -133,8 +133,10 @@ func TestEventsOfCalls(t *testing.T) {
 			}
 			m := b.last(t, invitation.EventEnded)
 			d := m.Data
-			got := fmt.Sprintln(d.Outcome, d.State, d.Code, d.Reason, d.CalleeDevice, ms(d.SetUpMs), ms(d.RingMs), ms(d.DurationMs))
-			if wanted := fmt.Sprintln(outcome, state, code, reason, device, setUp, ring, total); got != wanted || m.ID != m.Subject+".ended" {
+			got := fmt.Sprintln(d.Outcome, d.State, d.Code, d.Reason, d.CalleeDevice, ms(d.SetUpMs), ms(d.RingMs),
+				ms(d.DurationMs))
+			if wanted := fmt.Sprintln(outcome, state, code, reason, device, setUp, ring, total); got != wanted ||
+				m.ID != m.Subject+".ended" {
 				t.Errorf("%s ended as %s, want %s", m.ID, got, wanted)
 			}
 		}
@@ -144,7 +146,8 @@ func TestEventsOfCalls(t *testing.T) {
 		})
 		_ = accepted.Wait(t.Context())
 		want("sent ringing ended", "accepted", "ACCEPTED_BY_REMOTE", "OK", "", "desk", 0, 2_000, 2_000)
-		if m := b.last(t, invitation.EventEnded); m.Data.Content != "lunch?" || m.Data.Response != "yes" || m.Source != "/ringfleet" {
+		if m := b.last(t, invitation.EventEnded); m.Data.Content != "lunch?" || m.Data.Response != "yes" ||
+			m.Source != "/ringfleet" {
 			t.Errorf("the event is %+v", m)
 		}
 		if m := b.last(t, invitation.EventRinging); m.Data.RemainingMs != 60_000 || m.Data.CalleeDevice != "" {
@@ -167,12 +170,14 @@ func TestEventsOfCalls(t *testing.T) {
 		<-answers
 		time.Sleep(200 * time.Millisecond)
 		m := b.last(t, invitation.EventCalleeOffline)
-		if d := m.Data; b.kinds() != "sent callee_offline" || d.RemainingMs != 30_000 || d.Callee != "carol" || d.Content != "lunch?" ||
+		if d := m.Data; b.kinds() != "sent callee_offline" || d.RemainingMs != 30_000 || d.Callee != "carol" ||
+			d.Content != "lunch?" ||
 			!d.ExpiresAt.Equal(m.Time.Add(30*time.Second)) {
 			t.Errorf("told %q, of it %+v", b.kinds(), d)
 		}
 		_ = offline.Wait(t.Context())
-		want("sent callee_offline close ended", "undelivered", "FAILURE", "REMOTE_OFFLINE", "CALLEE_OFFLINE", "", -1, -1, 30_000)
+		want("sent callee_offline close ended", "undelivered", "FAILURE", "REMOTE_OFFLINE", "CALLEE_OFFLINE", "", -1, -1,
+			30_000)
 		if d := b.last(t, invitation.EventClose).Data; d.State != "FAILURE" || d.Reason != "CALLEE_OFFLINE" {
 			t.Errorf("to be closed is %+v", d)
 		}
@@ -245,8 +250,8 @@ func (b *backEnd) judge(t *testing.T, c *calls) {
 	t.Logf("%d calls, %d outcomes, told again: %d, events: %d", c.done.Load(), len(ended), repeats, len(b.taken))
 }
 
-// TestEventsOutliveTheirNode: while the back end is down, nodes die one after the other with their queues. When the back end is
-// up again, it receives every outcome.
+// TestEventsOutliveTheirNode: while the back end is down, nodes die one after the other with their queues. When the
+// back end is up again, it receives every outcome.
 func TestEventsOutliveTheirNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -291,7 +296,8 @@ func (c *changing) Dial(ctx context.Context, login invitation.Login, receiver cl
 	return c.to.Load().Dial(ctx, login, receiver)
 }
 
-// TestTimesOfACallerWhoMoves: the node of the caller's phone is drained while the call rings. The durations in the event are still right.
+// TestTimesOfACallerWhoMoves: the node of the caller's phone is drained while the call rings. The durations in the
+// event are still right.
 func TestTimesOfACallerWhoMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
@@ -319,7 +325,8 @@ func TestTimesOfACallerWhoMoves(t *testing.T) {
 		_ = call.Wait(t.Context())
 		time.Sleep(time.Second)
 		d := b.last(t, invitation.EventEnded).Data
-		if d.Outcome != "accepted" || ms(d.SetUpMs) != 0 || (ms(d.RingMs)+500)/1_000 != 20 || (ms(d.DurationMs)+500)/1_000 != 20 {
+		if d.Outcome != "accepted" || ms(d.SetUpMs) != 0 || (ms(d.RingMs)+500)/1_000 != 20 ||
+			(ms(d.DurationMs)+500)/1_000 != 20 {
 			t.Errorf("it took %d, %d and %d ms, and ended as %+v", ms(d.SetUpMs), ms(d.RingMs), ms(d.DurationMs), d)
 		}
 		if sent := lookUp(t, a, call.ID().String()).GetSentTimeMs(); (int64(sent)-began.UnixMilli())/100 != 0 {
@@ -329,8 +336,8 @@ func TestTimesOfACallerWhoMoves(t *testing.T) {
 	})
 }
 
-// TestEventsOfANodeThatIsCutOff: the callers' phones connect to other nodes while the calls ring, and the node that is cut off
-// sends no other outcome.
+// TestEventsOfANodeThatIsCutOff: the callers' phones connect to other nodes while the calls ring, and the node that is
+// cut off sends no other outcome.
 func TestEventsOfANodeThatIsCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
@@ -378,7 +385,8 @@ func TestEventsOfANodeThatIsCutOff(t *testing.T) {
 	})
 }
 
-// TestEndsOfLostCallers: a node dies together with the phones of callers, and the back end still receives the outcomes of their calls.
+// TestEndsOfLostCallers: a node dies together with the phones of callers, and the back end still receives the outcomes
+// of their calls.
 func TestEndsOfLostCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
@@ -390,7 +398,9 @@ func TestEndsOfLostCallers(t *testing.T) {
 		ringing := make(chan struct{}, calls)
 		for i := range calls {
 			callee := invitation.User(fmt.Sprint("callee", i))
-			dial(t, nodes[0], client.Options{User: callee, OnRemoteInvitation: func(*client.RemoteInvitation) { ringing <- struct{}{} }})
+			dial(t, nodes[0], client.Options{User: callee, OnRemoteInvitation: func(*client.RemoteInvitation) {
+				ringing <- struct{}{}
+			}})
 			call := dial(t, nodes[1], client.Options{User: invitation.User(fmt.Sprint("caller", i))}).NewLocalInvitation(callee)
 			if err := call.Send(t.Context()); err != nil {
 				t.Fatal(err)
@@ -415,7 +425,8 @@ func TestEndsOfLostCallers(t *testing.T) {
 	})
 }
 
-// TestEventsOfNodesThatDrain: queued events move to other nodes, in order, and the remaining nodes deliver the outcomes.
+// TestEventsOfNodesThatDrain: queued events move to other nodes, in order, and the remaining nodes deliver the
+// outcomes.
 func TestEventsOfNodesThatDrain(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -465,7 +476,8 @@ func callOffline(t *testing.T) (*fleet, *backEnd, *client.Client, *client.LocalI
 	for _, name := range []string{"a", "b", "c"} {
 		f.start(name)
 	}
-	time.Sleep(time.Minute) // until then a node may be one that was lost, and keeps what has ended for devices that come back
+	// until then a node may be one that was lost, and keeps what has ended for devices that come back
+	time.Sleep(time.Minute)
 	alice := dial(t, f, client.Options{User: "alice"})
 	call := alice.NewLocalInvitation("bob")
 	if err := call.Send(t.Context()); err != nil {
@@ -484,7 +496,10 @@ func TestValid(t *testing.T) {
 		ask := func(want string) {
 			t.Helper()
 			for _, n := range f.nodes {
-				for at, h := range map[string]http.Handler{link: n.Handler(), "/events/valid/" + call.ID().String(): n.AdminHandler(), "/events/valid/" + call.ID().UUID(): n.AdminHandler()} {
+				for at, h := range map[string]http.Handler{
+					link: n.Handler(), "/events/valid/" + call.ID().String(): n.AdminHandler(),
+					"/events/valid/" + call.ID().UUID(): n.AdminHandler(),
+				} {
 					w := httptest.NewRecorder()
 					h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, at, nil).WithContext(t.Context()))
 					if got := strings.TrimSpace(w.Body.String()); got != want || w.Code != http.StatusOK {
@@ -495,7 +510,8 @@ func TestValid(t *testing.T) {
 		}
 		ask(`{"valid":true,"state":"SENT","remaining_ms":25000}`)
 		byCallUUID := httptest.NewRecorder()
-		f.nodes[0].AdminHandler().ServeHTTP(byCallUUID, httptest.NewRequest(http.MethodGet, "/events/valid/"+call.ID().CallUUID(), nil))
+		f.nodes[0].AdminHandler().ServeHTTP(byCallUUID,
+			httptest.NewRequest(http.MethodGet, "/events/valid/"+call.ID().CallUUID(), nil))
 		if !strings.Contains(byCallUUID.Header().Get("Ringfleet-Warning"), "looks like a call_uuid") {
 			t.Errorf("by the call_uuid: %v %s", byCallUUID.Header(), byCallUUID.Body)
 		}
@@ -552,7 +568,8 @@ func TestLinksFromPages(t *testing.T) {
 			if w.Code != c.code || h.Get("Access-Control-Allow-Origin") != wantOrigin || h.Get("Vary") != "Origin" {
 				t.Errorf("%+v: got %d %v", c, w.Code, h)
 			}
-			if c.methods != "" && h.Get("Access-Control-Allow-Methods")+" "+h.Get("Access-Control-Allow-Headers") != c.methods+" content-type" {
+			if c.methods != "" &&
+				h.Get("Access-Control-Allow-Methods")+" "+h.Get("Access-Control-Allow-Headers") != c.methods+" content-type" {
 				t.Errorf("%+v: the preflight got %v", c, h)
 			}
 			time.Sleep(time.Second)
@@ -576,14 +593,27 @@ func TestDecline(t *testing.T) {
 			want                     string
 		}{
 			{"a browser that looks at the link", http.MethodGet, told.DeclineURL, "", http.StatusMethodNotAllowed, ""},
-			{"a link to ask", http.MethodPost, strings.Replace(told.ValidURL, events.ValidPath, events.DeclinePath, 1), "", http.StatusForbidden, ""},
-			{"a response that is too long", http.MethodPost, told.DeclineURL, strings.Repeat("x", invitation.MaxResponse+1), http.StatusBadRequest, ""},
+			{
+				"a link to ask", http.MethodPost, strings.Replace(told.ValidURL, events.ValidPath, events.DeclinePath, 1), "",
+				http.StatusForbidden, "",
+			},
+			{
+				"a response that is too long", http.MethodPost, told.DeclineURL, strings.Repeat("x", invitation.MaxResponse+1),
+				http.StatusBadRequest, "",
+			},
 			{"a response that is no text", http.MethodPost, told.DeclineURL, "\xff", http.StatusBadRequest, ""},
-			{"decline", http.MethodPost, told.DeclineURL, "in a meeting", http.StatusOK, `{"valid":false,"state":"ENDED","remaining_ms":0}`},
-			{"decline again", http.MethodPost, told.DeclineURL, "", http.StatusOK, `{"valid":false,"state":"ENDED","remaining_ms":0}`},
+			{
+				"decline", http.MethodPost, told.DeclineURL, "in a meeting", http.StatusOK,
+				`{"valid":false,"state":"ENDED","remaining_ms":0}`,
+			},
+			{
+				"decline again", http.MethodPost, told.DeclineURL, "", http.StatusOK,
+				`{"valid":false,"state":"ENDED","remaining_ms":0}`,
+			},
 		} {
 			w := httptest.NewRecorder()
-			f.nodes[2].Handler().ServeHTTP(w, httptest.NewRequest(c.method, c.link, strings.NewReader(c.body)).WithContext(t.Context()))
+			f.nodes[2].Handler().ServeHTTP(w,
+				httptest.NewRequest(c.method, c.link, strings.NewReader(c.body)).WithContext(t.Context()))
 			if got := strings.TrimSpace(w.Body.String()); w.Code != c.code || c.want != "" && got != c.want {
 				t.Errorf("%s: %d %s, want %d %s", c.what, w.Code, got, c.code, c.want)
 			}

@@ -35,7 +35,9 @@ func (c *answerCounter) count(code invitation.CallError) int {
 }
 
 // flood logs a user in, calls before, and sends the same request n times without waiting for answers.
-func flood(t *testing.T, node *ringfleet.Node, user invitation.User, n int, call invitation.Call, before func()) *answerCounter {
+func flood(
+	t *testing.T, node *ringfleet.Node, user invitation.User, n int, call invitation.Call, before func(),
+) *answerCounter {
 	t.Helper()
 	answers := &answerCounter{codes: map[invitation.CallError]int{}}
 	link, err := node.Dial(t.Context(), invitation.Login{User: user, Device: "d"}, answers)
@@ -78,10 +80,12 @@ func TestLookupsOfUnknownIDsAreBounded(t *testing.T) {
 // TestSendsThatWaitForMayInviteAreBoundedInProcess: each of them has a goroutine.
 func TestSendsThatWaitForMayInviteAreBoundedInProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		node := start(t, ringfleet.Config{Gateway: gateway.Config{MayInvite: func(ctx context.Context, _, _ invitation.User) (bool, error) {
-			<-ctx.Done()
-			return false, nil
-		}}})
+		node := start(t, ringfleet.Config{
+			Gateway: gateway.Config{MayInvite: func(ctx context.Context, _, _ invitation.User) (bool, error) {
+				<-ctx.Done()
+				return false, nil
+			}},
+		})
 		answers := flood(t, node, "eve", 1_500, invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"}, func() {})
 		if got := answers.count(invitation.Unavailable); got != 1_500-1_024 {
 			t.Errorf("%d of 1,500 sends were rejected at once, want all above 1,024", got)

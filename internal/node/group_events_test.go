@@ -77,7 +77,8 @@ func TestGroupEnded(t *testing.T) {
 	})
 }
 
-// TestGroupEndedWithoutCaller: the caller's device and its node are lost while the call rings. The other nodes send the outcome.
+// TestGroupEndedWithoutCaller: the caller's device and its node are lost while the call rings. The other nodes send the
+// outcome.
 func TestGroupEndedWithoutCaller(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		b := &backEnd{}
@@ -96,8 +97,9 @@ func TestGroupEndedWithoutCaller(t *testing.T) {
 		f.kill("b")
 		time.Sleep(2 * time.Minute)
 		got := b.groupEnds()
-		if len(got) == 0 || got[len(got)-1] != "lost: member 0 canceled, member 0 canceled CALLER_GONE, member 1 canceled CALLER_GONE" &&
-			got[len(got)-1] != "lost: member 1 canceled, member 0 canceled CALLER_GONE, member 1 canceled CALLER_GONE" {
+		if len(got) == 0 ||
+			got[len(got)-1] != "lost: member 0 canceled, member 0 canceled CALLER_GONE, member 1 canceled CALLER_GONE" &&
+				got[len(got)-1] != "lost: member 1 canceled, member 0 canceled CALLER_GONE, member 1 canceled CALLER_GONE" {
 			t.Errorf("got %q", got)
 		}
 		_ = team.alice.Close()

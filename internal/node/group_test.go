@@ -27,7 +27,9 @@ type team struct {
 
 func newTeam(t *testing.T, node client.Carrier, size int) *team {
 	t.Helper()
-	team := &team{alice: dial(t, node, client.Options{User: "alice"}), calls: map[invitation.User]*client.RemoteInvitation{}}
+	team := &team{
+		alice: dial(t, node, client.Options{User: "alice"}), calls: map[invitation.User]*client.RemoteInvitation{},
+	}
 	for i := range size {
 		user := invitation.User(fmt.Sprint("member ", i))
 		team.users = append(team.users, user)
@@ -47,8 +49,8 @@ func (m *team) call(user invitation.User) *client.RemoteInvitation {
 	return m.calls[user]
 }
 
-// TestGroup: alice calls a team of 100. All phones ring at once, two callees accept at the same moment, and one of them has the
-// call. All others stop ringing, with the reason.
+// TestGroup: alice calls a team of 100. All phones ring at once, two callees accept at the same moment, and one of them
+// has the call. All others stop ringing, with the reason.
 func TestGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := ringfleet.Config{}
@@ -95,8 +97,8 @@ func TestGroup(t *testing.T) {
 	})
 }
 
-// TestGroupOverWebSockets: a team is called, and two answer at the same moment, again and again. Each time one has the call,
-// and the others stop ringing at once. For a team of 1,000 it is enough to raise the limit that is named for it.
+// TestGroupOverWebSockets: a team is called, and two answer at the same moment, again and again. Each time one has the
+// call, and the others stop ringing at once. For a team of 1,000 it is enough to raise the limit that is named for it.
 func TestGroupOverWebSockets(t *testing.T) {
 	often, large := ringfleet.Config{}, ringfleet.Config{}
 	often.Gateway.FrameBurst, often.Session.SendBurst = 1e6, 1e6 // enough for all calls, however fast the machine is
@@ -145,7 +147,8 @@ func callTeam(t *testing.T, size, times int, config ringfleet.Config) {
 			t.Errorf("%d have accepted; %v", accepted, err)
 		}
 	}
-	t.Logf("%d times one has accepted. All rang after %v at most, and the others were quiet %v after the first answer", times, ringing, quiet)
+	t.Logf("%d times one has accepted. All rang after %v at most, and the others were quiet %v after the first answer",
+		times, ringing, quiet)
 }
 
 // TestGroupChanges: callees are added and removed while the call rings, and called again after a refusal.
@@ -212,7 +215,9 @@ func TestOpenGroup(t *testing.T) {
 		if err := group.Wait(ctx); err != nil || group.State() != invitation.LocalAcceptedByRemote {
 			t.Errorf("the group is %v, %v", group.State(), err)
 		}
-		want := []invitation.LocalState{invitation.LocalAcceptedByRemote, invitation.LocalRefusedByRemote, invitation.LocalAcceptedByRemote}
+		want := []invitation.LocalState{
+			invitation.LocalAcceptedByRemote, invitation.LocalRefusedByRemote, invitation.LocalAcceptedByRemote,
+		}
 		for i, l := range group.Invitations() {
 			if l.State() != want[i] {
 				t.Errorf("%s: %v, want %v", l.Callee(), l.State(), want[i])
@@ -221,8 +226,8 @@ func TestOpenGroup(t *testing.T) {
 	})
 }
 
-// TestGroupOverBound: a user may have two calls at once. The error of a larger group names the callees that are not called, and
-// the others ring.
+// TestGroupOverBound: a user may have two calls at once. The error of a larger group names the callees that are not
+// called, and the others ring.
 func TestGroupOverBound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := ringfleet.Config{}
@@ -230,11 +235,13 @@ func TestGroupOverBound(t *testing.T) {
 		team := newTeam(t, start(t, config), 3)
 		group := team.alice.NewGroupInvitation(team.users...)
 		err := group.Send(t.Context())
-		if e, _ := errors.AsType[*client.CalleeError](err); e == nil || e.Callee != team.users[2] || !errors.Is(err, invitation.LimitExceeded) {
+		if e, _ := errors.AsType[*client.CalleeError](err); e == nil || e.Callee != team.users[2] ||
+			!errors.Is(err, invitation.LimitExceeded) {
 			t.Errorf("got %v", err)
 		}
 		time.Sleep(2 * time.Minute) // nobody answers
-		if err := group.Wait(t.Context()); err != nil || group.State() != invitation.LocalFailure || len(group.Invitations()) != 2 {
+		if err := group.Wait(t.Context()); err != nil || group.State() != invitation.LocalFailure ||
+			len(group.Invitations()) != 2 {
 			t.Errorf("the group is %v with %d callees, %v", group.State(), len(group.Invitations()), err)
 		}
 	})

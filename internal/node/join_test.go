@@ -27,7 +27,9 @@ func onSockets(t *testing.T, name string, change func(*ringfleet.ClusterConfig))
 	if change != nil {
 		change(c)
 	}
-	node, err := ringfleet.Start(ringfleet.Config{Name: name, Cluster: c, Gateway: gateway.Config{Authenticator: auth.Development{}}})
+	node, err := ringfleet.Start(ringfleet.Config{
+		Name: name, Cluster: c, Gateway: gateway.Config{Authenticator: auth.Development{}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,9 +64,9 @@ func serving(n *ringfleet.Node) string {
 	return strings.Join(names, " ")
 }
 
-// TestNodeThatDoesNotBelong: a node with settings that do not fit the cluster does not become ready, has the reason in its
-// status, and takes no shards. It becomes ready when the settings are corrected, or when an operator accepts that it serves
-// alone.
+// TestNodeThatDoesNotBelong: a node with settings that do not fit the cluster does not become ready, has the reason in
+// its status, and takes no shards. It becomes ready when the settings are corrected, or when an operator accepts that
+// it serves alone.
 func TestNodeThatDoesNotBelong(t *testing.T) {
 	t.Parallel()
 	files, strange := newCertFiles(t), newCertFiles(t)
@@ -95,8 +97,12 @@ func TestNodeThatDoesNotBelong(t *testing.T) {
 		"the new key alone": { // the members understand it, and answer with the old one
 			func(c *ringfleet.ClusterConfig) { c.GossipKeys = keys(3) }, "gossip keys", (*ringfleet.Node).AcceptMembers, "b",
 		},
-		"no keys":         {func(c *ringfleet.ClusterConfig) { c.GossipKeys = nil }, "gossip keys", (*ringfleet.Node).AcceptMembers, "b"},
-		"another cluster": {func(c *ringfleet.ClusterConfig) { c.Name = "another" }, "cluster name", (*ringfleet.Node).AcceptMembers, "b"},
+		"no keys": {func(c *ringfleet.ClusterConfig) {
+			c.GossipKeys = nil
+		}, "gossip keys", (*ringfleet.Node).AcceptMembers, "b"},
+		"another cluster": {func(c *ringfleet.ClusterConfig) {
+			c.Name = "another"
+		}, "cluster name", (*ringfleet.Node).AcceptMembers, "b"},
 		"another certificate": {trust(strange), "peer certificates", func(*ringfleet.Node) error {
 			for _, f := range []struct{ from, to string }{{files.cert, strange.cert}, {files.key, strange.key}} {
 				if err := copyFile(f.from, f.to); err != nil {
@@ -116,7 +122,8 @@ func TestNodeThatDoesNotBelong(t *testing.T) {
 				tt.change(c)
 			})
 			until(t, "the reason", func() bool { return strings.Contains(b.Ready().Error(), tt.reason) })
-			if err := b.Ready(); !errors.Is(err, ringfleet.ErrJoining) || serving(a) != "a" || a.Status().Cluster.Shards.Held != 4096 {
+			if err := b.Ready(); !errors.Is(err, ringfleet.ErrJoining) || serving(a) != "a" ||
+				a.Status().Cluster.Shards.Held != 4096 {
 				t.Errorf("%v; %q serve as a sees it, which holds %d shards", err, serving(a), a.Status().Cluster.Shards.Held)
 			}
 			login, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)

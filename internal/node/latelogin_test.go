@@ -14,7 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// lateLoginDelay is how long the login on a [laggingConn] takes: longer than the client waits, shorter than the node does.
+// lateLoginDelay is how long the login on a [laggingConn] takes: longer than the client waits, shorter than the node
+// does.
 const lateLoginDelay = 6 * time.Second
 
 // laggingConn is a client's connection whose WebSocket upgrade is quick and whose login is slow.
@@ -41,8 +42,8 @@ func (c *laggingConn) Close() error {
 	return c.Conn.Close()
 }
 
-// TestLateLogin: a client gives up a login, and logs in on a new connection. Then the first login arrives. It ends neither the new
-// connection nor the call that was made on it.
+// TestLateLogin: a client gives up a login, and logs in on a new connection. Then the first login arrives. It ends
+// neither the new connection nor the call that was made on it.
 func TestLateLogin(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
@@ -56,7 +57,8 @@ func TestLateLogin(t *testing.T) {
 	}
 }
 
-// laggingCarrier starts nodes behind a load balancer, and returns a carrier to them. After lag is set, its next connection lags.
+// laggingCarrier starts nodes behind a load balancer, and returns a carrier to them. After lag is set, its next
+// connection lags.
 func laggingCarrier(t *testing.T, nodes int, halfOpen bool) (f *fleet, carrier client.Carrier, lag *atomic.Bool) {
 	f, b, lag := newFleet(t, peers.NetworkOptions{}), &loadBalancer{}, new(atomic.Bool)
 	t.Cleanup(f.end)
@@ -64,24 +66,28 @@ func laggingCarrier(t *testing.T, nodes int, halfOpen bool) (f *fleet, carrier c
 		b.serve(t, f.start(fmt.Sprint("n", i)))
 	}
 	time.Sleep(time.Minute)
-	return f, &client.WebSocket{URLs: []string{"ws://ring.example"}, NetDial: func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := b.dial(ctx, network, address)
-		if lag.Swap(false) {
-			t.Cleanup(func() { _ = conn.Close() })
-			return &laggingConn{Conn: conn, halfOpen: halfOpen}, err
-		}
-		return conn, err
-	}}, lag
+	return f, &client.WebSocket{
+		URLs: []string{"ws://ring.example"}, NetDial: func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := b.dial(ctx, network, address)
+			if lag.Swap(false) {
+				t.Cleanup(func() { _ = conn.Close() })
+				return &laggingConn{Conn: conn, halfOpen: halfOpen}, err
+			}
+			return conn, err
+		},
+	}, lag
 }
 
 func lateLogin(t *testing.T, nodes int, resume, halfOpen bool) {
 	f, carrier, lag := laggingCarrier(t, nodes, halfOpen)
 	var losses atomic.Int32
-	alice := client.New(carrier, client.Options{User: "alice", Device: "phone", DialTimeout: time.Second, OnEvent: func(e client.Event) {
-		if e.Kind == client.SessionReconnecting || e.Kind == client.SessionEnded {
-			losses.Add(1)
-		}
-	}})
+	alice := client.New(carrier, client.Options{
+		User: "alice", Device: "phone", DialTimeout: time.Second, OnEvent: func(e client.Event) {
+			if e.Kind == client.SessionReconnecting || e.Kind == client.SessionEnded {
+				losses.Add(1)
+			}
+		},
+	})
 	defer alice.Close()
 	if !resume {
 		lag.Store(true)
@@ -118,7 +124,8 @@ func lateLogin(t *testing.T, nodes int, resume, halfOpen bool) {
 	}
 }
 
-// TestSlowLoginOfAnotherDevice: between two devices with policy single the later login wins, even if its connection is the older one.
+// TestSlowLoginOfAnotherDevice: between two devices with policy single the later login wins, even if its connection is
+// the older one.
 func TestSlowLoginOfAnotherDevice(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

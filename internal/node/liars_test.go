@@ -35,7 +35,9 @@ func newLiar(t *testing.T, node *ringfleet.Node) *liar {
 
 // connect logs in, or resumes without any report.
 func (l *liar) connect(node *ringfleet.Node) {
-	link, err := node.Dial(l.t.Context(), invitation.Login{User: "eve", Device: "d", Resume: l.stamp != 0, Stamp: l.stamp}, l)
+	link, err := node.Dial(l.t.Context(), invitation.Login{
+		User: "eve", Device: "d", Resume: l.stamp != 0, Stamp: l.stamp,
+	}, l)
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -70,7 +72,9 @@ func liarsID(key string) invitation.ID { return invitation.NewID("eve", "d", key
 
 func (l *liar) send(key string, to invitation.User, resumed *invitation.Resumed) {
 	l.requests++
-	l.say(invitation.Up{Call: &invitation.Call{Request: invitation.Send, RequestID: l.requests, Key: key, Callee: to, Resumed: resumed}})
+	l.say(invitation.Up{
+		Call: &invitation.Call{Request: invitation.Send, RequestID: l.requests, Key: key, Callee: to, Resumed: resumed},
+	})
 }
 
 // report reports on the call with a key, as its caller.
@@ -87,7 +91,9 @@ type ringer struct {
 
 func newRinger(t *testing.T, carrier client.Carrier, user invitation.User) *ringer {
 	r := &ringer{calls: make(chan *client.RemoteInvitation, 100)}
-	r.Client = dial(t, carrier, client.Options{User: user, OnRemoteInvitation: func(i *client.RemoteInvitation) { r.calls <- i }})
+	r.Client = dial(t, carrier, client.Options{User: user, OnRemoteInvitation: func(i *client.RemoteInvitation) {
+		r.calls <- i
+	}})
 	return r
 }
 
@@ -114,7 +120,9 @@ func TestCallerAloneCannotAccept(t *testing.T) {
 			eve.report("k", confirmed("invented"))
 		},
 		"a resumed send": func(eve *liar, phone invitation.Device) {
-			eve.send("k", "bob", &invitation.Resumed{Local: invitation.LocalReceivedByRemote, Remaining: time.Minute, Confirmed: phone})
+			eve.send("k", "bob", &invitation.Resumed{
+				Local: invitation.LocalReceivedByRemote, Remaining: time.Minute, Confirmed: phone,
+			})
 			eve.report("k", accepted)
 		},
 		"reports before the send": func(eve *liar, phone invitation.Device) {
@@ -130,7 +138,9 @@ func TestCallerAloneCannotAccept(t *testing.T) {
 					node := start(t, ringfleet.Config{Events: b.config(), OnOutcome: func(o ringfleet.Outcome) { outcomes <- o }})
 					rang := make(chan *client.RemoteInvitation, 1)
 					if online {
-						dial(t, node, client.Options{User: "bob", Device: "phone", OnRemoteInvitation: func(r *client.RemoteInvitation) { rang <- r }})
+						dial(t, node, client.Options{User: "bob", Device: "phone", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+							rang <- r
+						}})
 					}
 					lie(newLiar(t, node), "phone")
 					time.Sleep(2 * time.Minute)
@@ -199,7 +209,8 @@ func TestCalleeCannotCancel(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b := &backEnd{}
 				node := start(t, ringfleet.Config{Events: b.config()})
-				eve, call, began := newLiar(t, node), dial(t, node, client.Options{User: "alice"}).NewLocalInvitation("eve"), time.Now()
+				eve, call, began := newLiar(t, node), dial(t, node, client.Options{User: "alice"}).NewLocalInvitation("eve"),
+					time.Now()
 				if err := call.Send(t.Context()); err != nil {
 					t.Fatal(err)
 				}
@@ -208,7 +219,8 @@ func TestCalleeCannotCancel(t *testing.T) {
 				_ = call.Wait(t.Context()) // the state is checked
 				took := time.Since(began).Truncate(time.Second)
 				time.Sleep(time.Second)
-				if d := b.last(t, invitation.EventEnded).Data; call.Reason() != invitation.Expired || d.Outcome != "expired" || took != time.Minute {
+				if d := b.last(t, invitation.EventEnded).Data; call.Reason() != invitation.Expired || d.Outcome != "expired" ||
+					took != time.Minute {
 					t.Errorf("after %v alice is told %v %v, and the back end %s", took, call.State(), call.Reason(), d.Outcome)
 				}
 			})
@@ -315,7 +327,8 @@ func TestEscapedTexts(t *testing.T) {
 		}
 		time.Sleep(20 * time.Second)
 		if rang.Load() != callers || canceled.Load() != callers || lost.Load() > 0 {
-			t.Errorf("of %d calls %d rang and %d were canceled; %d connections were lost", callers, rang.Load(), canceled.Load(), lost.Load())
+			t.Errorf("of %d calls %d rang and %d were canceled; %d connections were lost", callers, rang.Load(), canceled.Load(),
+				lost.Load())
 		}
 	})
 }

@@ -93,7 +93,8 @@ func (n *Node) listen() error {
 		var config *tls.Config
 		if cert := n.listeners.clientCert; cert != nil {
 			config = cert.ServerConfig()
-			srv.TLSNextProto = map[string]func(*http.Server, *tls.Conn, http.Handler){} // no HTTP/2: it cannot be upgraded to a WebSocket
+			// no HTTP/2: it cannot be upgraded to a WebSocket
+			srv.TLSNextProto = map[string]func(*http.Server, *tls.Conn, http.Handler){}
 		}
 		n.listeners.serve("client", listener, srv, config)
 	}
@@ -136,9 +137,9 @@ func (n *Node) Handler() http.Handler {
 // AdminHandler returns the handler for operators.
 func (n *Node) AdminHandler() http.Handler {
 	return observe.Admin{
-		Gatherer: n.metrics.all(), Ready: n.Ready, Status: func() any { return n.config.Status(n.State()) }, StatusOfAll: n.statusOfAll,
-		AcceptMembers: n.peers.AcceptMembers, Events: n.eventsHandler(), Tokens: n.tokens, OpenMetrics: n.config.Admin.OpenMetrics,
-		NoPage: n.config.Admin.NoPage,
+		Gatherer: n.metrics.all(), Ready: n.Ready, Status: func() any { return n.config.Status(n.State()) },
+		StatusOfAll: n.statusOfAll, AcceptMembers: n.peers.AcceptMembers, Events: n.eventsHandler(), Tokens: n.tokens,
+		OpenMetrics: n.config.Admin.OpenMetrics, NoPage: n.config.Admin.NoPage,
 	}.Handler()
 }
 

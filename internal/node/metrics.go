@@ -34,7 +34,8 @@ func (n *Node) Metrics() prometheus.Gatherer { return n.metrics.all() }
 
 func (m *metrics) all() prometheus.Gatherer { return prometheus.Gatherers{m.registry, m.process} }
 
-// registerWith registers the node's metrics, without those of the process, in a registry of the embedding program, if there is one.
+// registerWith registers the node's metrics, without those of the process, in a registry of the embedding program, if
+// there is one.
 func (m *metrics) registerWith(registerer prometheus.Registerer) error {
 	if registerer == nil {
 		return nil
@@ -75,16 +76,19 @@ func (m *metrics) register(n *Node) {
 		observe.NewCluster(n.peers.State),
 		n.gateway.Collector(),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "ringfleet_messages_dropped_total", Help: "Messages to other nodes that were not sent, for example because the queue was full. They are retried.",
+			Name: "ringfleet_messages_dropped_total",
+			Help: "Messages to other nodes that were not sent, for example because the queue was full. They are retried.",
 		}, func() float64 { return float64(n.peers.Dropped()) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "ringfleet_devices_moved_total", Help: "Devices that were moved to other nodes because this one had more than its share of connections.",
+			Name: "ringfleet_devices_moved_total",
+			Help: "Devices that were moved to other nodes because this one had more than its share of connections.",
 		}, func() float64 { return float64(n.balancer.moved.Load()) }),
 	)
 }
 
 func certExpiry(cert *certs.Cert) prometheus.Collector {
-	expiry := renamed.NewMetric("ringfleet_client_certificate_expiry_timestamp_seconds", "Expiry of the certificate for clients, in seconds since 1970.")
+	expiry := renamed.NewMetric("ringfleet_client_certificate_expiry_timestamp_seconds",
+		"Expiry of the certificate for clients, in seconds since 1970.")
 	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
 		expiry.Collect(ch, prometheus.GaugeValue, float64(cert.NotAfter().Unix()))
 	})

@@ -30,16 +30,17 @@ import (
 //
 //	GOGC=200 MILLION=1000000 go test -run TestMillion -timeout 30m -v ./internal/node
 //
-// HOLD is how long they are held once all ring (2m), EXPIRE after what time each expires (180s; it has to be longer than
-// it takes to make them, and HOLD), RATE how many calls are made a second (1000), MAKE what time making them takes at least (as
-// little as it can): they expire in the same time, each expiry being told to two clients.
+// HOLD is how long they are held once all ring (2m), EXPIRE after what time each expires (180s; it has to be longer
+// than it takes to make them, and HOLD), RATE how many calls are made a second (1000), MAKE what time making them takes
+// at least (as little as it can): they expire in the same time, each expiry being told to two clients.
 func TestMillion(t *testing.T) {
 	count, err := strconv.Atoi(os.Getenv("MILLION"))
 	if err != nil {
 		t.Skip("set MILLION to the number of invitations")
 	}
 	m := &million{
-		t: t, count: count, expire: setting(t, "EXPIRE", 180*time.Second), rang: make([]atomic.Int64, count), late: make([]atomic.Int64, count),
+		t: t, count: count, expire: setting(t, "EXPIRE", 180*time.Second), rang: make([]atomic.Int64, count),
+		late: make([]atomic.Int64, count),
 	}
 	m.node, err = ringfleet.Start(ringfleet.Config{
 		Gateway: gateway.Config{Authenticator: auth.Development{}, LoginRate: 1e6, MaxLocal: 2*count + 10_000},
@@ -48,7 +49,8 @@ func TestMillion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%s, %d processors, GOGC %d, GOMEMLIMIT %s", runtime.Version(), runtime.GOMAXPROCS(0), gogc(), cmp.Or(os.Getenv("GOMEMLIMIT"), "off"))
+	t.Logf("%s, %d processors, GOGC %d, GOMEMLIMIT %s", runtime.Version(), runtime.GOMAXPROCS(0), gogc(),
+		cmp.Or(os.Getenv("GOMEMLIMIT"), "off"))
 	began := time.Now()
 	m.fill()
 	t.Logf("%d ring after %s: %s", count, time.Since(began).Round(time.Second), m.memory())
@@ -122,7 +124,9 @@ func (m *million) heard(ev client.Event) {
 }
 
 func (m *million) dial(user string, on func(client.Event)) *client.Client {
-	c, err := client.Dial(context.Background(), m.node, client.Options{User: invitation.User(user), Device: "d", OnEvent: on})
+	c, err := client.Dial(context.Background(), m.node, client.Options{
+		User: invitation.User(user), Device: "d", OnEvent: on,
+	})
 	if err != nil {
 		m.t.Error(err)
 		runtime.Goexit()
@@ -183,7 +187,9 @@ func (m *million) call(ctx context.Context, rate int) {
 	const pairs = 256
 	callers := make([]*client.Client, pairs)
 	for i := range callers {
-		m.dial("answers"+strconv.Itoa(i), nil).OnRemoteInvitation(func(r *client.RemoteInvitation) { _ = r.Accept(context.Background(), "ok") })
+		m.dial("answers"+strconv.Itoa(i), nil).OnRemoteInvitation(func(r *client.RemoteInvitation) {
+			_ = r.Accept(context.Background(), "ok")
+		})
 		callers[i] = m.dial("calls"+strconv.Itoa(i), nil)
 	}
 	var took durations
@@ -195,14 +201,16 @@ func (m *million) call(ctx context.Context, rate int) {
 		calls.Go(func() {
 			call := callers[i].NewLocalInvitation(invitation.User("answers" + strconv.Itoa(i)))
 			_ = call.SetContent(strings.Repeat("c", 64))
-			if call.Send(context.Background()) == nil && call.Wait(context.Background()) == nil && call.State() == invitation.LocalAcceptedByRemote {
+			if call.Send(context.Background()) == nil && call.Wait(context.Background()) == nil &&
+				call.State() == invitation.LocalAcceptedByRemote {
 				accepted.Add(1)
 				took.add(time.Since(due))
 			}
 		})
 	})
 	calls.Wait()
-	m.t.Logf("%d calls, %.0f a second, with %.0f %% of a processor: %s", made.Load(), float64(made.Load())/time.Since(start).Seconds(),
+	m.t.Logf("%d calls, %.0f a second, with %.0f %% of a processor: %s", made.Load(),
+		float64(made.Load())/time.Since(start).Seconds(),
 		100*(osproc.CPUTime()-before).Seconds()/time.Since(start).Seconds(), &took)
 	if accepted.Load() != made.Load() {
 		m.t.Errorf("%d of %d calls were accepted", accepted.Load(), made.Load())
@@ -233,7 +241,8 @@ func (m *million) memory() string {
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
 	return fmt.Sprintf("%.2f GiB resident, heap in use %.2f GiB, %d collections, %.1f s of CPU for them",
-		float64(resident)/(1<<30), float64(stats.HeapInuse)/(1<<30), stats.NumGC, stats.GCCPUFraction*osproc.CPUTime().Seconds())
+		float64(resident)/(1<<30), float64(stats.HeapInuse)/(1<<30), stats.NumGC,
+		stats.GCCPUFraction*osproc.CPUTime().Seconds())
 }
 
 // durations are measured by several at once.

@@ -16,7 +16,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// missedCalls returns the reasons of the calls that a device has missed, with their callers, sorted: some end within a millisecond.
+// missedCalls returns the reasons of the calls that a device has missed, with their callers, sorted: some end within a
+// millisecond.
 func missedCalls(t *testing.T, device *client.Client) (list []string) {
 	t.Helper()
 	calls, err := device.MissedCalls(t.Context())
@@ -36,28 +37,32 @@ func missedCalls(t *testing.T, device *client.Client) (list []string) {
 	return list
 }
 
-// TestMissedCalls: bob's phone logs in after some calls to him, over WebSockets in both encodings and in process, and asks what it has
-// missed. What it answers itself is not among that, nor are bob's own calls.
+// TestMissedCalls: bob's phone logs in after some calls to him, over WebSockets in both encodings and in process, and
+// asks what it has missed. What it answers itself is not among that, nor are bob's own calls.
 func TestMissedCalls(t *testing.T) {
 	config := ringfleet.Config{ClientAddress: "127.0.0.1:0", API: &ringfleet.APIConfig{}}
 	config.Session.Policy = session.Multi
 	node := start(t, config)
 	address := "ws://" + node.ClientAddress().String()
 	for name, carrier := range map[string]client.Carrier{
-		"in process": node, "binary": &client.WebSocket{URLs: []string{address}}, "JSON": &client.WebSocket{URLs: []string{address}, JSON: true},
+		"in process": node, "binary": &client.WebSocket{URLs: []string{address}},
+		"JSON": &client.WebSocket{URLs: []string{address}, JSON: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			bob := invitation.User("bob " + name)
-			tablet := dial(t, node, client.Options{User: bob, Device: "tablet", OnRemoteInvitation: func(r *client.RemoteInvitation) {
-				if r.Caller() == "accepted" {
-					go func() { _ = r.Accept(t.Context(), "") }() // how it ends is checked below
-				}
-			}})
+			tablet := dial(t, node, client.Options{
+				User: bob, Device: "tablet", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+					if r.Caller() == "accepted" {
+						go func() { _ = r.Accept(t.Context(), "") }() // how it ends is checked below
+					}
+				},
+			})
 			call := func(caller invitation.User, to invitation.User, then func(*client.LocalInvitation)) {
 				t.Helper()
 				l := dial(t, node, client.Options{User: caller}).NewLocalInvitation(to)
-				if err := errors.Join(l.SetChannelID("room"), l.SetTimers(invitation.Timers{Expire: time.Second}), l.Send(t.Context())); err != nil {
+				if err := errors.Join(l.SetChannelID("room"), l.SetTimers(invitation.Timers{Expire: time.Second}),
+					l.Send(t.Context())); err != nil {
 					t.Fatal(err)
 				}
 				if then != nil {
@@ -77,9 +82,11 @@ func TestMissedCalls(t *testing.T) {
 			_ = tablet.SetBusy(0, "")
 			settle(t, tablet)
 
-			phone := dial(t, carrier, client.Options{User: bob, Device: "phone", OnRemoteInvitation: func(r *client.RemoteInvitation) {
-				go func() { _ = r.Refuse(t.Context(), "") }()
-			}})
+			phone := dial(t, carrier, client.Options{
+				User: bob, Device: "phone", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+					go func() { _ = r.Refuse(t.Context(), "") }()
+				},
+			})
 			want := []string{"accepted ANSWERED_ELSEWHERE", "busy CALLEE_BUSY", "canceled CALLER_CANCELED", "unanswered EXPIRED"}
 			if got := missedCalls(t, phone); !slices.Equal(got, want) {
 				t.Errorf("the phone has missed %q, want %q", got, want)
@@ -93,7 +100,9 @@ func TestMissedCalls(t *testing.T) {
 				t.Errorf("the tablet has missed %q, want %q", got, want)
 			}
 			out := new(apipb.ListUserOutcomesResponse)
-			must(t, node, "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{User: string(bob), MissedBy: "phone"}, out)
+			must(t, node, "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{
+				User: string(bob), MissedBy: "phone",
+			}, out)
 			if n := len(out.GetOutcomes()); n != 4 {
 				t.Errorf("the API lists %d calls that the phone has missed, want 4", n)
 			}
@@ -147,7 +156,9 @@ func TestMissedCallsWithoutAPI(t *testing.T) {
 }
 
 // fixedNodes starts a cluster with fixed members, or one node that is alone.
-func fixedNodes(t *testing.T, options peers.NetworkOptions, config ringfleet.Config, members ...string) (nodes []*ringfleet.Node) {
+func fixedNodes(
+	t *testing.T, options peers.NetworkOptions, config ringfleet.Config, members ...string,
+) (nodes []*ringfleet.Node) {
 	t.Helper()
 	if len(members) == 1 {
 		return []*ringfleet.Node{start(t, config)}
@@ -201,7 +212,9 @@ func TestUnansweredCalls(t *testing.T) {
 			rings := func(n *invitation.Notice) bool { return n.Local == invitation.LocalReceivedByRemote }
 			call("accepted", nil, nil)
 			call("declined", nil, nil)
-			call("accepted too late", &invitation.Call{Request: invitation.Cancel}, func(n *invitation.Notice) bool { return n.Confirm != "" })
+			call("accepted too late", &invitation.Call{Request: invitation.Cancel}, func(n *invitation.Notice) bool {
+				return n.Confirm != ""
+			})
 			call("team", &invitation.Call{Request: invitation.Cancel, Elsewhere: true}, rings)
 			call("canceled", &invitation.Call{Request: invitation.Cancel}, rings)
 			if err := tab.SetDoNotDisturb(t.Context(), time.Hour, "later"); err != nil {
@@ -223,7 +236,9 @@ func TestUnansweredCalls(t *testing.T) {
 				t.Errorf("the device has missed %+v, %v, want 6 calls", all, err)
 			}
 			out := new(apipb.ListUserOutcomesResponse)
-			must(t, node, "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{User: string(bob), Unanswered: true}, out)
+			must(t, node, "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{
+				User: string(bob), Unanswered: true,
+			}, out)
 			if n := len(out.GetOutcomes()); n != 2 {
 				t.Errorf("the API lists %d unanswered calls, want 2", n)
 			}
@@ -231,7 +246,8 @@ func TestUnansweredCalls(t *testing.T) {
 	}
 }
 
-// TestMissedCallsAfterLoss: of three nodes any one is lost. Bob's phone, connected to another one, asks at once, and is told of all calls.
+// TestMissedCallsAfterLoss: of three nodes any one is lost. Bob's phone, connected to another one, asks at once, and is
+// told of all calls.
 func TestMissedCallsAfterLoss(t *testing.T) {
 	for _, lost := range []string{"b", "c"} {
 		inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
@@ -241,7 +257,8 @@ func TestMissedCallsAfterLoss(t *testing.T) {
 			alice, bob := userOn(t, a, "b"), userOn(t, a, "c") // in the directory
 			caller := dial(t, nodes["b"], client.Options{User: alice})
 			l := caller.NewLocalInvitation(bob)
-			if err := errors.Join(l.SetChannelID("room"), l.Send(t.Context()), l.Cancel(t.Context()), l.Wait(t.Context())); err != nil {
+			if err := errors.Join(l.SetChannelID("room"), l.Send(t.Context()), l.Cancel(t.Context()),
+				l.Wait(t.Context())); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)

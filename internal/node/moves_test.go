@@ -22,7 +22,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// fleet has nodes of one process that find each other by gossip in memory. As a client.Carrier it is a load balancer in front of them.
+// fleet has nodes of one process that find each other by gossip in memory. As a client.Carrier it is a load balancer in
+// front of them.
 type fleet struct {
 	t      testing.TB
 	links  *peers.Network
@@ -126,10 +127,13 @@ func (f *fleet) start(name string) *ringfleet.Node {
 	n, err := ringfleet.Start(ringfleet.Config{
 		Name: name, API: &ringfleet.APIConfig{},
 		Cluster: &ringfleet.ClusterConfig{
-			Link: memory, Gossip: ringfleet.GossipConfig{Network: f.gossip}, GossipAddress: fmt.Sprintf("10.0.0.%d:7946", f.starts), Join: f.seeds(),
+			Link: memory, Gossip: ringfleet.GossipConfig{Network: f.gossip},
+			GossipAddress: fmt.Sprintf("10.0.0.%d:7946", f.starts), Join: f.seeds(),
 		},
-		Gateway: gateway.Config{Authenticator: auth.Development{}, DrainTime: f.drain, LoginRate: f.logins, MayInvite: f.mayInvite},
-		Events:  f.events,
+		Gateway: gateway.Config{
+			Authenticator: auth.Development{}, DrainTime: f.drain, LoginRate: f.logins, MayInvite: f.mayInvite,
+		},
+		Events: f.events,
 	})
 	if err != nil {
 		f.t.Fatal(err)
@@ -256,7 +260,9 @@ func (f *fleet) calls(users int) *calls {
 	for i := range users {
 		options := client.Options{
 			User: invitation.User(fmt.Sprint("user", i)), Device: "d",
-			OnRemoteInvitation: func(r *client.RemoteInvitation) { go func() { _ = r.Accept(context.Background(), r.Content()) }() },
+			OnRemoteInvitation: func(r *client.RemoteInvitation) {
+				go func() { _ = r.Accept(context.Background(), r.Content()) }()
+			},
 		}
 		cl, err := client.Dial(f.t.Context(), f, options)
 		for err != nil {
@@ -289,7 +295,8 @@ func (c *calls) call(i int, random *rand.Rand) {
 			err = call.Wait(ctx)
 		}
 		cancel()
-		if unconfirmed := call.Reason() == invitation.AcceptNotConfirmed || call.Reason() == invitation.CallerOffline; c.cuts && err == nil && unconfirmed {
+		if unconfirmed := call.Reason() == invitation.AcceptNotConfirmed ||
+			call.Reason() == invitation.CallerOffline; c.cuts && err == nil && unconfirmed {
 			c.late.Add(1)
 			continue
 		}
@@ -310,7 +317,8 @@ func (c *calls) end() {
 	}
 }
 
-// TestMovesUnderLoad has a node join, drains one, and restarts all of them in turn, while users call each other. Every call is accepted.
+// TestMovesUnderLoad has a node join, drains one, and restarts all of them in turn, while users call each other. Every
+// call is accepted.
 func TestMovesUnderLoad(t *testing.T) {
 	t.Parallel()
 	for name, options := range map[string]func() peers.NetworkOptions{
@@ -319,7 +327,9 @@ func TestMovesUnderLoad(t *testing.T) {
 			random := rand.New(rand.NewPCG(7, 7))
 			return peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate {
 				x := random.Float64()
-				return peers.Fate{Lost: x < 0.02, Twice: x > 0.98, Delay: time.Duration(random.Int64N(int64(20 * time.Millisecond)))}
+				return peers.Fate{
+					Lost: x < 0.02, Twice: x > 0.98, Delay: time.Duration(random.Int64N(int64(20 * time.Millisecond))),
+				}
 			}}
 		},
 	} {

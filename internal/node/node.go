@@ -104,7 +104,8 @@ func Start(config Config) (*Node, error) {
 	n.metrics.register(n)
 	for _, begin := range []func() error{
 		n.openLink, n.openAPI, n.listen,
-		func() error { return n.metrics.registerWith(n.config.Metrics) }, func() error { return n.peers.Announce(n.ClientAddress()) },
+		func() error { return n.metrics.registerWith(n.config.Metrics) },
+		func() error { return n.peers.Announce(n.ClientAddress()) },
 	} {
 		if err := begin(); err != nil {
 			return nil, errors.Join(err, n.Shutdown(context.Background()))
@@ -145,7 +146,9 @@ func (n *Node) open() (err error) {
 		return err
 	}
 	if c.Admin.TokensFile != "" {
-		if n.tokens, err = tokenfile.Open(tokenfile.Config{File: c.Admin.TokensFile, Scopes: observe.Scopes, Logger: c.Logger}); err != nil {
+		if n.tokens, err = tokenfile.Open(tokenfile.Config{
+			File: c.Admin.TokensFile, Scopes: observe.Scopes, Logger: c.Logger,
+		}); err != nil {
 			return fmt.Errorf("ringfleet: admin tokens: %w", err)
 		}
 	}
@@ -156,8 +159,8 @@ func (n *Node) open() (err error) {
 		return err
 	}
 	n.events, err = eventsource.New(eventsource.Config{
-		Self: c.Name, Events: c.Events, WakeOthers: c.Session.Policy == session.Multi, Copies: c.Cluster != nil, WallClock: c.WallClock,
-		Outcomes: c.API != nil, Logger: c.Logger,
+		Self: c.Name, Events: c.Events, WakeOthers: c.Session.Policy == session.Multi, Copies: c.Cluster != nil,
+		WallClock: c.WallClock, Outcomes: c.API != nil, Logger: c.Logger,
 	})
 	return err
 }
@@ -171,7 +174,9 @@ func (n *Node) connect() {
 		Changed: n.membersChanged, Lost: n.events.Lost, Conflict: n.fail,
 		Scheduler: scheduler{n}, Unused: n.unusedFeatures(),
 	})
-	n.remote = remote.New(remote.Config{Self: c.Name, Boot: c.Boot, Peers: n.peers, Grace: c.Session.Timers.Grace, Logger: c.Logger})
+	n.remote = remote.New(remote.Config{
+		Self: c.Name, Boot: c.Boot, Peers: n.peers, Grace: c.Session.Timers.Grace, Logger: c.Logger,
+	})
 	n.replicas = replication.New(c.Name, n.peers, c.Logger)
 	n.busy = busy.New(n.replicas, n.remote, n.homes)
 	store := outcomes.New(outcomes.Config{Max: 1}) // stays empty if the node stores none
@@ -199,7 +204,9 @@ func (n *Node) connect() {
 	n.links = &apiserver.Links{
 		Do: n.remote.DoAtOwner, Signed: c.Events.Links, WallClock: c.WallClock, AllowsOrigin: n.gateway.AllowsOrigin,
 	}
-	n.balancer = balancer{gateway: n.gateway, homes: n.homes, peers: n.peers, ready: n.Ready, logger: c.Logger, enabled: c.Balance}
+	n.balancer = balancer{
+		gateway: n.gateway, homes: n.homes, peers: n.peers, ready: n.Ready, logger: c.Logger, enabled: c.Balance,
+	}
 }
 
 // Dial connects an in-process device. It implements [client.Carrier].
@@ -214,8 +221,8 @@ func (n *Node) Dial(ctx context.Context, login invitation.Login, receiver client
 	return link, nil
 }
 
-// Ready returns nil while the node serves, else the reason why it does not. If the authenticator has a method Ready() error, that must
-// return nil as well.
+// Ready returns nil while the node serves, else the reason why it does not. If the authenticator has a method Ready()
+// error, that must return nil as well.
 func (n *Node) Ready() error {
 	switch {
 	case n.stopping.get() != nil:
@@ -255,8 +262,8 @@ func (n *Node) fail(err error) {
 	n.done.set(err)
 }
 
-// Reload reads the files of tokens and certificates at once, instead of soon after a change. If it fails to read one, the previous
-// content stays in use.
+// Reload reads the files of tokens and certificates at once, instead of soon after a change. If it fails to read one,
+// the previous content stays in use.
 func (n *Node) Reload() error {
 	var errs []error
 	if n.tokens != nil {
@@ -267,8 +274,8 @@ func (n *Node) Reload() error {
 	return errors.Join(append(errs, n.listeners.reload())...)
 }
 
-// Shutdown stops the node in order. When ctx is done it skips the remaining waits and returns an error. Further calls return the same
-// error.
+// Shutdown stops the node in order. When ctx is done it skips the remaining waits and returns an error. Further calls
+// return the same error.
 func (n *Node) Shutdown(ctx context.Context) error {
 	n.stop.Do(func() {
 		n.stopping.set(ErrStopping)
@@ -293,8 +300,8 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	return n.stopped
 }
 
-// leaveShards moves this node's shards to other nodes. It takes at most half of the time until the deadline of ctx, as the devices need
-// the rest.
+// leaveShards moves this node's shards to other nodes. It takes at most half of the time until the deadline of ctx, as
+// the devices need the rest.
 func (n *Node) leaveShards(ctx context.Context) error {
 	ctx, cancel := half(ctx)
 	defer cancel()
@@ -308,8 +315,8 @@ func (n *Node) handOver(ctx context.Context) {
 	n.replicas.Leave(ctx)
 }
 
-// closeMethods waits for the calls that this node makes on behalf of users, likewise for half of the time. A node that is alone cancels them
-// at once.
+// closeMethods waits for the calls that this node makes on behalf of users, likewise for half of the time. A node that
+// is alone cancels them at once.
 func (n *Node) closeMethods(ctx context.Context) {
 	patience, cancel := half(ctx)
 	defer cancel()

@@ -92,7 +92,8 @@ func TestWebSocketCall(t *testing.T) {
 	}
 }
 
-// TestEndedInvitationsDoNotCount: invitations that have ended do not count for the limit of an offline user's incoming calls.
+// TestEndedInvitationsDoNotCount: invitations that have ended do not count for the limit of an offline user's incoming
+// calls.
 func TestEndedInvitationsDoNotCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := ringfleet.Config{}

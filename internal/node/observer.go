@@ -75,8 +75,10 @@ func (o observer) StageReached(s homes.Stage) {
 		n.setLocation(&s, true)
 	}
 	if v := &s.View; n.config.Logger.Enabled(context.Background(), slog.LevelDebug) {
-		n.config.Logger.LogAttrs(context.Background(), slog.LevelDebug, "invitation", slog.String("trace_id", v.Terms.ID.TraceID()),
-			slog.String("stage", v.Stage.String()), slog.String("outcome", v.Outcome.String()), slog.String("reason", v.Reason.String()),
+		n.config.Logger.LogAttrs(context.Background(), slog.LevelDebug, "invitation",
+			slog.String("trace_id", v.Terms.ID.TraceID()),
+			slog.String("stage", v.Stage.String()), slog.String("outcome", v.Outcome.String()),
+			slog.String("reason", v.Reason.String()),
 			slog.Duration("since_sent", s.Now.Sub(s.Sent)), slog.Bool("recovered", s.Recovered))
 	}
 	if s.View.Stage != invitation.Ended {

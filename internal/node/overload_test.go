@@ -15,8 +15,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// TestBusyElsewhere: an overloaded node rejects the sends of its devices, and another node does not. A MaxDelay of a nanosecond
-// makes a node overloaded.
+// TestBusyElsewhere: an overloaded node rejects the sends of its devices, and another node does not. A MaxDelay of a
+// nanosecond makes a node overloaded.
 func TestBusyElsewhere(t *testing.T) {
 	t.Parallel()
 	network, members := peers.NewNetwork(peers.NetworkOptions{}), []string{"calm", "busy"}
@@ -28,7 +28,9 @@ func TestBusyElsewhere(t *testing.T) {
 		}
 		nodes[name] = start(t, ringfleet.Config{
 			Name: name, Gateway: gateway.Config{MaxDelay: bound},
-			Session: session.Config{MaxOutgoing: 1_000, MaxIncoming: 100_000, MaxPerCaller: 1_000, SendRate: 1_000, SendBurst: 1_000},
+			Session: session.Config{
+				MaxOutgoing: 1_000, MaxIncoming: 100_000, MaxPerCaller: 1_000, SendRate: 1_000, SendBurst: 1_000,
+			},
 			Cluster: &ringfleet.ClusterConfig{Link: memory, Members: members},
 		})
 	}

@@ -48,12 +48,14 @@ func TestPanicInASink(t *testing.T) {
 func TestPanicInMayInviteInProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var panicked atomic.Bool
-		node := start(t, ringfleet.Config{Gateway: gateway.Config{MayInvite: func(context.Context, invitation.User, invitation.User) (bool, error) {
-			if !panicked.Swap(true) {
-				panic("a fault of the test")
-			}
-			return true, nil
-		}}})
+		node := start(t, ringfleet.Config{
+			Gateway: gateway.Config{MayInvite: func(context.Context, invitation.User, invitation.User) (bool, error) {
+				if !panicked.Swap(true) {
+					panic("a fault of the test")
+				}
+				return true, nil
+			}},
+		})
 		if err := dial(t, node, client.Options{User: "alice"}).NewLocalInvitation("bob").Send(t.Context()); err != nil {
 			t.Error(err)
 		}

@@ -33,10 +33,13 @@ func TestPresence(t *testing.T) {
 	bob := dial(t, node, client.Options{User: "bob", Device: "phone"})
 	dial(t, node, client.Options{User: "secret"})
 	for name, carrier := range map[string]client.Carrier{
-		"in process": node, "binary": &client.WebSocket{URLs: []string{address}}, "JSON": &client.WebSocket{URLs: []string{address}, JSON: true},
+		"in process": node, "binary": &client.WebSocket{URLs: []string{address}},
+		"JSON": &client.WebSocket{URLs: []string{address}, JSON: true},
 	} {
 		alice := dial(t, carrier, client.Options{User: "alice"})
-		want := presences{"alice": invitation.PresenceOnline, "bob": invitation.PresenceOnline, "carol": invitation.PresenceOffline}
+		want := presences{
+			"alice": invitation.PresenceOnline, "bob": invitation.PresenceOnline, "carol": invitation.PresenceOffline,
+		}
 		if got, err := alice.Presence(t.Context(), "alice", "bob", "carol", "secret"); err != nil || !maps.Equal(got, want) {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
@@ -60,8 +63,8 @@ func TestPresence(t *testing.T) {
 	}
 }
 
-// TestPresenceInACluster queries users of three nodes by one of them. While one node does not answer, the result comes within a
-// second, with its users as unknown. When the others have taken over, all users are known again.
+// TestPresenceInACluster queries users of three nodes by one of them. While one node does not answer, the result comes
+// within a second, with its users as unknown. When the others have taken over, all users are known again.
 func TestPresenceInACluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)
@@ -115,8 +118,8 @@ func TestPresenceInACluster(t *testing.T) {
 	})
 }
 
-// TestPresenceAfterLossAndJoin: a node is lost, and another one joins and takes over its part of the directory before devices
-// have registered there. No user who is online is reported as offline.
+// TestPresenceAfterLossAndJoin: a node is lost, and another one joins and takes over its part of the directory before
+// devices have registered there. No user who is online is reported as offline.
 func TestPresenceAfterLossAndJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})

@@ -108,7 +108,9 @@ func TestUnknownIDBehindLogin(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		for user, limit := range map[invitation.User]time.Duration{"idle": 400 * time.Millisecond, "called": 2400 * time.Millisecond} {
+		for user, limit := range map[invitation.User]time.Duration{
+			"idle": 400 * time.Millisecond, "called": 2400 * time.Millisecond,
+		} {
 			begin, phone := time.Now(), openRaw(t, last, user, "phone")
 			phone.request(unknown(0))
 			if a := phone.answer(); a.Error != invitation.NotFound || time.Since(begin) > limit {

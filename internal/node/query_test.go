@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestNotFoundWhereItWasLost: for the grace after the loss of a node a query is not answered NOT_FOUND, as the caller's phone may
-// bring the call back.
+// TestNotFoundWhereItWasLost: for the grace after the loss of a node a query is not answered NOT_FOUND, as the caller's
+// phone may bring the call back.
 func TestNotFoundWhereItWasLost(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		a, b, _ := f.start("a"), f.start("b"), f.start("c")
@@ -26,7 +26,8 @@ func TestNotFoundWhereItWasLost(t *testing.T) {
 		f.kill("b")
 		time.Sleep(5 * time.Second)
 		bob := dial(t, a, client.Options{User: callee})
-		if _, err := bob.Query(t.Context(), l.ID()); errors.Is(err, invitation.NotFound) && time.Since(lost) < invitation.DefaultTimers.Grace {
+		if _, err := bob.Query(t.Context(), l.ID()); errors.Is(err, invitation.NotFound) &&
+			time.Since(lost) < invitation.DefaultTimers.Grace {
 			t.Errorf("NOT_FOUND %v after the loss", time.Since(lost))
 		}
 		_, _ = alice.Close(), bob.Close()

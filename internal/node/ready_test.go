@@ -23,7 +23,9 @@ func TestReadyWithKeys(t *testing.T) {
 		if text != "" {
 			status = http.StatusOK
 		}
-		return &http.Response{StatusCode: status, Status: http.StatusText(status), Body: io.NopCloser(strings.NewReader(text)), Request: r}, nil
+		return &http.Response{
+			StatusCode: status, Status: http.StatusText(status), Body: io.NopCloser(strings.NewReader(text)), Request: r,
+		}, nil
 	})
 	begin := func() *ringfleet.Node {
 		set, err := auth.NewJWKS(auth.JWKSConfig{URL: "http://127.0.0.1:1/keys", Transport: fetch})

@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// TestVoicemail follows docs/recipes.md: 20 s after the event "sent" the back end accepts for the callee, whose phone rings, is
-// not connected, or has answered before.
+// TestVoicemail follows docs/recipes.md: 20 s after the event "sent" the back end accepts for the callee, whose phone
+// rings, is not connected, or has answered before.
 func TestVoicemail(t *testing.T) {
 	for name, c := range map[string]struct {
 		online bool
@@ -45,7 +45,8 @@ func TestVoicemail(t *testing.T) {
 				f := call(t, node, "AnswerService/AcceptInvitation", &apipb.AcceptInvitationRequest{
 					InvitationId: b.last(t, invitation.EventSent).Data.Invitation, Response: "record a message",
 				}, new(apipb.AcceptInvitationResponse))
-				if late := f.Code == "failed_precondition" && f.Details[0].Debug.Code == "INVITATION_API_CALL_ERROR_ALREADY_END"; late != (c.answer > 0) {
+				if late := f.Code == "failed_precondition" &&
+					f.Details[0].Debug.Code == "INVITATION_API_CALL_ERROR_ALREADY_END"; late != (c.answer > 0) {
 					t.Errorf("the back end's accept: %+v", f)
 				}
 				time.Sleep(time.Second)

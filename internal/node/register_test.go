@@ -112,7 +112,8 @@ func (f *fleet) areForgotten(t *testing.T, gone presences) {
 		t.Errorf("%d sessions are left", n)
 	}
 	watcher := dial(t, f.nodes[0], client.Options{User: "watcher"})
-	if got, err := watcher.Presence(t.Context(), slices.Collect(maps.Keys(gone))...); err != nil || !maps.Equal(got, gone) {
+	if got, err := watcher.Presence(t.Context(), slices.Collect(maps.Keys(gone))...); err != nil ||
+		!maps.Equal(got, gone) {
 		t.Errorf("users who have gone are %v, %v", got, err)
 	}
 	_ = watcher.Close()
@@ -142,8 +143,8 @@ func TestDisconnectsAreLost(t *testing.T) {
 	})
 }
 
-// TestLoginsAreLate: the directory learns that devices are offline although the message about their login arrives long after
-// that, and the answer to it is lost.
+// TestLoginsAreLate: the directory learns that devices are offline although the message about their login arrives long
+// after that, and the answer to it is lost.
 func TestLoginsAreLate(t *testing.T) {
 	const late = 4 * time.Minute
 	var fates fates
@@ -177,7 +178,8 @@ func TestLoginsAreLate(t *testing.T) {
 	})
 }
 
-// TestEndingsAreLost: the login of a device ends when the user logs in on another one, although the first message about it is lost.
+// TestEndingsAreLost: the login of a device ends when the user logs in on another one, although the first message about
+// it is lost.
 func TestEndingsAreLost(t *testing.T) {
 	var fates fates
 	inBubble(t, func() peers.NetworkOptions {
@@ -195,7 +197,8 @@ func TestEndingsAreLost(t *testing.T) {
 		time.Sleep(40 * time.Second)
 		for i := range older {
 			if older[i].Connected() || !newer[i].Connected() {
-				t.Errorf("%s: the older device is connected: %v, the newer: %v", older[i].User(), older[i].Connected(), newer[i].Connected())
+				t.Errorf("%s: the older device is connected: %v, the newer: %v", older[i].User(), older[i].Connected(),
+					newer[i].Connected())
 			}
 		}
 		if fates.hurt == 0 {

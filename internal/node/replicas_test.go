@@ -99,7 +99,9 @@ func (f *fleet) restartAll(names ...string) (longest time.Duration) {
 func TestBusyUsersSurviveARollingRestart(t *testing.T) {
 	t.Parallel()
 	distant := func() peers.NetworkOptions {
-		return peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate { return peers.Fate{Delay: 40 * time.Millisecond} }}
+		return peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate {
+			return peers.Fate{Delay: 40 * time.Millisecond}
+		}}
 	}
 	inBubble(t, distant, func(t *testing.T, f *fleet) {
 		const users = 3_000
@@ -139,7 +141,8 @@ func TestFreedUsersStayFree(t *testing.T) {
 			back := countBusy(t, f.nodes[0], users)
 			f.restartAll(names...)
 			if restarted := countBusy(t, f.nodes[0], users); back+restarted > 0 {
-				t.Errorf("%d nodes: %d users are busy when the node is back, and %d after a rolling restart", len(names), back, restarted)
+				t.Errorf("%d nodes: %d users are busy when the node is back, and %d after a rolling restart", len(names), back,
+					restarted)
 			}
 			f.end()
 		})
@@ -208,7 +211,9 @@ func TestEventsSurviveARollingRestartOfTwo(t *testing.T) {
 func TestQueuedEventsMoveInTime(t *testing.T) {
 	t.Parallel()
 	distant := func() peers.NetworkOptions {
-		return peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate { return peers.Fate{Delay: 200 * time.Millisecond} }}
+		return peers.NetworkOptions{Fault: func(string, string, []byte) peers.Fate {
+			return peers.Fate{Delay: 200 * time.Millisecond}
+		}}
 	}
 	for _, c := range []struct{ calls, content int }{{1_000, 0}, {100, invitation.MaxContent}} {
 		inBubble(t, distant, func(t *testing.T, f *fleet) {
@@ -277,7 +282,8 @@ func TestOlderMembersGetTheirMessages(t *testing.T) {
 				callUntilDone(t, func() failure {
 					return call(t, nodes[0], "UserService/ListUserOutcomes", &apipb.ListUserOutcomesRequest{User: side}, out)
 				})
-				if len(out.GetOutcomes()) != 1 || out.GetOutcomes()[0].GetInvitation().GetReason() == clientpb.Reason_REASON_UNSPECIFIED {
+				if len(out.GetOutcomes()) != 1 ||
+					out.GetOutcomes()[0].GetInvitation().GetReason() == clientpb.Reason_REASON_UNSPECIFIED {
 					t.Errorf("%s has the outcomes %v", side, out)
 				}
 			}

@@ -32,8 +32,9 @@ type State struct {
 func (n *Node) State() State {
 	live, _ := n.homes.Live()
 	s := State{
-		Ready: n.Ready(), Homes: live, Devices: n.gateway.Devices(), Invitations: map[string]int64{}, Periods: n.metrics.recent.Periods(),
-		Failures: n.metrics.recent.Failures(), QueuedActors: n.system.Stats().Queued, ClientBytes: n.gateway.Buffered(),
+		Ready: n.Ready(), Homes: live, Devices: n.gateway.Devices(), Invitations: map[string]int64{},
+		Periods: n.metrics.recent.Periods(), Failures: n.metrics.recent.Failures(), QueuedActors: n.system.Stats().Queued,
+		ClientBytes: n.gateway.Buffered(),
 	}
 	for stage := range invitation.Stage(invitation.Stages) {
 		s.Invitations[stage.String()] = n.metrics.invitations.Live(stage)
@@ -51,7 +52,8 @@ func (n *Node) State() State {
 func (n *Node) apiState() *apipb.Node {
 	s := n.State()
 	out := &apipb.Node{
-		Name: n.config.Name, Ready: s.Ready == nil, Sessions: uint32(s.Homes), Invitations: map[string]uint32{}, ShardsHeld: invitation.Shards,
+		Name: n.config.Name, Ready: s.Ready == nil, Sessions: uint32(s.Homes), Invitations: map[string]uint32{},
+		ShardsHeld: invitation.Shards,
 	}
 	if s.Ready != nil {
 		out.Reason = s.Ready.Error()

@@ -14,7 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestStatusOfAllNodes: the admin address of any node returns the status of all nodes, within a second even if one is dead.
+// TestStatusOfAllNodes: the admin address of any node returns the status of all nodes, within a second even if one is
+// dead.
 func TestStatusOfAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)
@@ -40,7 +41,9 @@ func TestStatusOfAllNodes(t *testing.T) {
 			return got
 		}
 		alice, bob := userOn(t, a, "b"), userOn(t, a, "c")
-		callee := dial(t, a, client.Options{User: bob, OnRemoteInvitation: func(r *client.RemoteInvitation) { _ = r.Accept(t.Context(), "") }})
+		callee := dial(t, a, client.Options{User: bob, OnRemoteInvitation: func(r *client.RemoteInvitation) {
+			_ = r.Accept(t.Context(), "")
+		}})
 		caller := dial(t, a, client.Options{User: alice})
 		for _, to := range []invitation.User{bob, "nobody"} {
 			call := caller.NewLocalInvitation(to)

@@ -19,8 +19,8 @@ import (
 
 // BenchmarkRecoveryStorm kills one of three nodes that have STORM users, by default 9,000, spread at random,
 // all in this process over links and gossip in memory, with one SDK client each. A third of the users registers
-// with another node's directory, and a third connects to another node. Meanwhile others call each other. LOGIN_RATE sets the
-// nodes' limit of logins. Run it with -benchtime 1x. It reports
+// with another node's directory, and a third connects to another node. Meanwhile others call each other. LOGIN_RATE
+// sets the nodes' limit of logins. Run it with -benchtime 1x. It reports
 //
 //   - s/notice: from the kill until a living node counts the dead one out,
 //   - s/sessions: from the kill until each user has a session,
@@ -30,8 +30,8 @@ import (
 //   - B/user: the memory of the process before the kill, per user, clients included,
 //   - MB/peak: the most memory that the process was seen to have, before and after the kill,
 //   - ms/set-up: how long the slowest of the calls made meanwhile took to be accepted, whomever the loss hit,
-//   - calls-late: of these calls, those that were not accepted, as a side was away for longer than their timers allow, or
-//     the machine too busy; how they ended is printed.
+//   - calls-late: of these calls, those that were not accepted, as a side was away for longer than their timers allow,
+//     or the machine too busy; how they ended is printed.
 func BenchmarkRecoveryStorm(b *testing.B) {
 	users := 9_000
 	if n, err := strconv.Atoi(os.Getenv("STORM")); err == nil {

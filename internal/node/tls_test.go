@@ -51,8 +51,8 @@ func (f *certFiles) write(ends time.Duration) *x509.CertPool {
 	}
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(f.serial), Subject: pkix.Name{CommonName: "test"}, DNSNames: []string{"localhost"},
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotBefore: time.Now().Add(-48 * time.Hour), NotAfter: time.Now().Add(ends),
-		IsCA: true, BasicConstraintsValid: true,
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotBefore: time.Now().Add(-48 * time.Hour),
+		NotAfter: time.Now().Add(ends), IsCA: true, BasicConstraintsValid: true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
@@ -92,10 +92,13 @@ func startTLS(t *testing.T, c ringfleet.TLS) *ringfleet.Node {
 	return node
 }
 
-func phone(ctx context.Context, t *testing.T, node *ringfleet.Node, user invitation.User, roots *x509.CertPool) (*client.Client, error) {
+func phone(
+	ctx context.Context, t *testing.T, node *ringfleet.Node, user invitation.User, roots *x509.CertPool,
+) (*client.Client, error) {
 	t.Helper()
 	carrier := &client.WebSocket{
-		URLs: []string{"wss://" + node.ClientAddress().String()}, TLS: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+		URLs: []string{"wss://" + node.ClientAddress().String()},
+		TLS:  &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 	}
 	c, err := client.Dial(ctx, carrier, client.Options{User: user})
 	if err == nil {
@@ -104,8 +107,8 @@ func phone(ctx context.Context, t *testing.T, node *ringfleet.Node, user invitat
 	return c, err
 }
 
-// TestClientTLS makes a call over TLS, and changes the certificate meanwhile: existing connections stay, and new ones get the
-// new certificate. A malformed file, or an expired certificate, is ignored.
+// TestClientTLS makes a call over TLS, and changes the certificate meanwhile: existing connections stay, and new ones
+// get the new certificate. A malformed file, or an expired certificate, is ignored.
 func TestClientTLS(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -154,7 +157,8 @@ func TestClientTLS(t *testing.T) {
 		t.Error(err)
 	} else {
 		for _, m := range metrics {
-			if m.GetName() == "ringfleet_client_certificate_expiry_timestamp_seconds" && m.GetMetric()[0].GetGauge().GetValue() < float64(time.Now().Add(time.Hour).Unix()) {
+			if m.GetName() == "ringfleet_client_certificate_expiry_timestamp_seconds" &&
+				m.GetMetric()[0].GetGauge().GetValue() < float64(time.Now().Add(time.Hour).Unix()) {
 				t.Errorf("the metric says %v", m)
 			}
 		}
@@ -178,7 +182,9 @@ func TestAPICertificate(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = node.Shutdown(context.Background()) })
 	for want := int64(1); want <= 2; want++ {
-		d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}}} //nolint:gosec // looks at the certificate only
+		d := tls.Dialer{
+			Config: &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}},
+		} //nolint:gosec // looks at the certificate only
 		c, err := d.DialContext(t.Context(), "tcp", node.APIAddress().String())
 		if err != nil {
 			t.Fatal(err)
@@ -232,7 +238,10 @@ func TestClientTLSVersions(t *testing.T) {
 		}
 	}
 	for _, wrong := range []ringfleet.TLS{
-		{}, {Cert: files.cert}, {Cert: files.cert, Key: "no-such-file"}, {Cert: files.cert, Key: files.key, MinVersion: tls.VersionTLS11},
+		{},
+		{Cert: files.cert},
+		{Cert: files.cert, Key: "no-such-file"},
+		{Cert: files.cert, Key: files.key, MinVersion: tls.VersionTLS11},
 	} {
 		if err := wrong.Check(); err == nil {
 			t.Errorf("%+v is taken", wrong)

@@ -16,8 +16,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// pocket is the carrier of a phone's app. While the system suspends the app, the connection stays open and the system buffers
-// the node's messages. The app reads them when it resumes.
+// pocket is the carrier of a phone's app. While the system suspends the app, the connection stays open and the system
+// buffers the node's messages. The app reads them when it resumes.
 type pocket struct {
 	client.Carrier
 
@@ -82,8 +82,8 @@ func within(t *testing.T, later, earlier events.Message, limit time.Duration) {
 	}
 }
 
-// TestSuspendedCalleeIsWoken: the callee's connection is open, but the phone reads nothing. Within 2 s of the send the back end
-// receives callee_offline with a link. After a push the phone rings, and answers.
+// TestSuspendedCalleeIsWoken: the callee's connection is open, but the phone reads nothing. Within 2 s of the send the
+// back end receives callee_offline with a link. After a push the phone rings, and answers.
 func TestSuspendedCalleeIsWoken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &backEnd{}
@@ -110,7 +110,8 @@ func TestSuspendedCalleeIsWoken(t *testing.T) {
 		}
 		asked := b.last(t, invitation.EventCalleeOffline)
 		within(t, asked, b.last(t, invitation.EventSent), 2*time.Second)
-		if d := asked.Data; asked.ID != call.ID().String()+".callee_offline" || d.Reason != "NO_RESPONSE" || d.UUID != call.ID().UUID() ||
+		if d := asked.Data; asked.ID != call.ID().String()+".callee_offline" || d.Reason != "NO_RESPONSE" ||
+			d.UUID != call.ID().UUID() ||
 			!strings.HasPrefix(d.ValidURL, "https://ring.example/v1/valid/") || d.RemainingMs < 28_000 {
 			t.Errorf("%s is %+v", asked.ID, d)
 		}
@@ -125,8 +126,8 @@ func TestSuspendedCalleeIsWoken(t *testing.T) {
 	})
 }
 
-// TestOtherDevicesCanBeWoken: the callee's web page is open, and the app on the phone is closed. The sent event has the link,
-// and a close event follows whichever device answers. A sink without sent events receives no close.
+// TestOtherDevicesCanBeWoken: the callee's web page is open, and the app on the phone is closed. The sent event has the
+// link, and a close event follows whichever device answers. A sink without sent events receives no close.
 func TestOtherDevicesCanBeWoken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, push := &backEnd{}, &backEnd{}
@@ -178,8 +179,8 @@ func TestOtherDevicesCanBeWoken(t *testing.T) {
 	})
 }
 
-// TestSuspendedCallerIsWoken: the callee accepts, and the caller's phone does not confirm, as it is suspended. Within 2 s the
-// back end receives caller_offline. After a push the phone confirms.
+// TestSuspendedCallerIsWoken: the callee accepts, and the caller's phone does not confirm, as it is suspended. Within 2
+// s the back end receives caller_offline. After a push the phone confirms.
 func TestSuspendedCallerIsWoken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, c := range []struct {
@@ -194,7 +195,9 @@ func TestSuspendedCallerIsWoken(t *testing.T) {
 			phone := &pocket{Carrier: node}
 			alice := dial(t, phone, client.Options{User: "alice", Device: "phone"})
 			rings := make(chan *client.RemoteInvitation, 1)
-			dial(t, node, client.Options{User: "bob", Device: "tablet", OnRemoteInvitation: func(r *client.RemoteInvitation) { rings <- r }})
+			dial(t, node, client.Options{User: "bob", Device: "tablet", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+				rings <- r
+			}})
 			call := alice.NewLocalInvitation("bob")
 			if err := call.Send(t.Context()); err != nil {
 				t.Fatal(err)
@@ -211,7 +214,8 @@ func TestSuspendedCallerIsWoken(t *testing.T) {
 				t.Errorf("2 s after the accept told is %q", got)
 			}
 			asked := b.last(t, invitation.EventCallerOffline)
-			if d := asked.Data; d.Reason != c.why || d.Caller != "alice" || d.CallerDevice != "phone" || d.CalleeDevice != "tablet" ||
+			if d := asked.Data; d.Reason != c.why || d.Caller != "alice" || d.CallerDevice != "phone" ||
+				d.CalleeDevice != "tablet" ||
 				d.RemainingMs < 13_000 || d.RemainingMs > 15_000 || asked.Time.Sub(accepted) > 2*time.Second {
 				t.Errorf("%s at %v is %+v", asked.ID, asked.Time, d)
 			}
@@ -225,8 +229,8 @@ func TestSuspendedCallerIsWoken(t *testing.T) {
 	})
 }
 
-// TestCallerKnowsThatNobodyIsThere: the caller learns at once that the callee has no connected device, and when that changes,
-// on whichever nodes they are. The API returns the same.
+// TestCallerKnowsThatNobodyIsThere: the caller learns at once that the callee has no connected device, and when that
+// changes, on whichever nodes they are. The API returns the same.
 func TestCallerKnowsThatNobodyIsThere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})
@@ -270,7 +274,8 @@ func TestCallerKnowsThatNobodyIsThere(t *testing.T) {
 	})
 }
 
-// TestEndIsToldAtOnce: the back end receives the outcome of a call as soon as it is final, although a suspended phone has not received it.
+// TestEndIsToldAtOnce: the back end receives the outcome of a call as soon as it is final, although a suspended phone
+// has not received it.
 func TestEndIsToldAtOnce(t *testing.T) {
 	for what, c := range map[string]struct {
 		suspended invitation.User
@@ -284,16 +289,20 @@ func TestEndIsToldAtOnce(t *testing.T) {
 			time.Sleep(time.Minute)
 			return nil
 		}, "expired"},
-		"the callee refuses": {"alice", func(ctx context.Context, _ *client.LocalInvitation, r *client.RemoteInvitation) error {
-			return r.Refuse(ctx, "busy")
-		}, "refused"},
+		"the callee refuses": {
+			"alice", func(ctx context.Context, _ *client.LocalInvitation, r *client.RemoteInvitation) error {
+				return r.Refuse(ctx, "busy")
+			}, "refused",
+		},
 	} {
 		t.Run(what, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b, rings := &backEnd{}, make(chan *client.RemoteInvitation, 1)
 				node := start(t, ringfleet.Config{Events: b.config()})
 				phones := map[invitation.User]*pocket{"alice": {Carrier: node}, "bob": {Carrier: node}}
-				dial(t, phones["bob"], client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) { rings <- r }})
+				dial(t, phones["bob"], client.Options{User: "bob", OnRemoteInvitation: func(r *client.RemoteInvitation) {
+					rings <- r
+				}})
 				call := dial(t, phones["alice"], client.Options{User: "alice"}).NewLocalInvitation("bob")
 				if err := call.Send(t.Context()); err != nil {
 					t.Fatal(err)
@@ -305,7 +314,8 @@ func TestEndIsToldAtOnce(t *testing.T) {
 					t.Error(err)
 				}
 				time.Sleep(time.Second)
-				if got := b.kinds(); !strings.HasSuffix(got, "ended") || b.last(t, invitation.EventEnded).Data.Outcome != c.outcome {
+				if got := b.kinds(); !strings.HasSuffix(got, "ended") ||
+					b.last(t, invitation.EventEnded).Data.Outcome != c.outcome {
 					t.Errorf("a second after the end told is %q", got)
 				}
 				phones[c.suspended].wake()

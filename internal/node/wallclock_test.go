@@ -42,12 +42,14 @@ func TestLoginsCountByTheNodesWallClock(t *testing.T) {
 	})
 }
 
-// TestLoginWhereTheClockIsBehind: the later of two logins has the higher stamp although the clock of its node is behind. The
-// device sends its stamp to the next node.
+// TestLoginWhereTheClockIsBehind: the later of two logins has the higher stamp although the clock of its node is
+// behind. The device sends its stamp to the next node.
 func TestLoginWhereTheClockIsBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var behind atomic.Int64
-		node := start(t, ringfleet.Config{WallClock: func() time.Time { return time.Now().Add(-time.Duration(behind.Load())) }})
+		node := start(t, ringfleet.Config{WallClock: func() time.Time {
+			return time.Now().Add(-time.Duration(behind.Load()))
+		}})
 		var devices [2]welcomed
 		for i := range devices {
 			login := invitation.Login{User: "alice", Device: invitation.Device(strconv.Itoa(i))}

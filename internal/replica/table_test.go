@@ -220,7 +220,8 @@ func TestShortLivedValuesAreNotSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan entry, 10)
 		table := replica.New(replica.Config[int]{
-			Self: "a", Max: 10, Interval: time.Second / 4, ShortMemory: true, Holders: func(*entry) []string { return []string{"a", "b"} },
+			Self: "a", Max: 10, Interval: time.Second / 4, ShortMemory: true,
+			Holders: func(*entry) []string { return []string{"a", "b"} },
 			Send: func(_ string, entries []entry) {
 				for _, e := range entries {
 					sent <- e

@@ -15,7 +15,8 @@ var (
 	benchContent = strings.Repeat("x", 200)
 	benchUps     = map[string]wire.ClientFrame{
 		"send": {Up: invitation.Up{Call: &invitation.Call{
-			Request: invitation.Send, RequestID: 1 << 40, Key: "0123456789abcdef0123456789abcdef", Callee: "bob", Content: benchContent,
+			Request: invitation.Send, RequestID: 1 << 40, Key: "0123456789abcdef0123456789abcdef", Callee: "bob",
+			Content: benchContent,
 		}}},
 		"accept": {Up: invitation.Up{Call: &invitation.Call{Request: invitation.Accept, RequestID: 1 << 40, ID: benchID}}},
 		"seen": {Up: invitation.Up{Word: &invitation.Word{

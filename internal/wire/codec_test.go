@@ -142,7 +142,8 @@ func TestEndingText(t *testing.T) {
 		if err = errors.Join(err, proto.Unmarshal(data, &sent)); err != nil {
 			t.Fatal(err)
 		}
-		if text := sent.GetEnding().GetMessage(); !strings.HasPrefix(text, row.Name+": ") || !strings.HasSuffix(text, row.Do) {
+		if text := sent.GetEnding().GetMessage(); !strings.HasPrefix(text, row.Name+": ") ||
+			!strings.HasSuffix(text, row.Do) {
 			t.Errorf("the text of end %d is %q", row.End, text)
 		}
 		if got := throughDown(t, wire.Binary, frame).Down.Ending; got.End != row.End || got.Refusal != nil {

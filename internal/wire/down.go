@@ -42,8 +42,8 @@ func encodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 		s.frame.Frame = &clientpb.ServerFrame_Pong{Pong: &clientpb.Pong{Number: *f.Pong}}
 	case f.Token != nil:
 		s.frame.Frame = &clientpb.ServerFrame_Token{Token: &clientpb.TokenState{
-			RemainingMs: milliseconds(f.Token.Remaining), Refused: f.Token.Refused, RetryAfterMs: milliseconds(f.Token.RetryAfter),
-			Cause: string(f.Token.Cause),
+			RemainingMs: milliseconds(f.Token.Remaining), Refused: f.Token.Refused,
+			RetryAfterMs: milliseconds(f.Token.RetryAfter), Cause: string(f.Token.Cause),
 		}}
 	case f.Presence != nil:
 		s.frame.Frame = &clientpb.ServerFrame_Presence{Presence: presenceMessage(f.Presence)}
@@ -153,8 +153,8 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 		return ServerFrame{Pong: &number}, nil
 	case *clientpb.ServerFrame_Token:
 		return ServerFrame{Token: &TokenState{
-			Remaining: duration(m.Token.GetRemainingMs()), Refused: m.Token.GetRefused(), RetryAfter: duration(m.Token.GetRetryAfterMs()),
-			Cause: invitation.Cause(m.Token.GetCause()),
+			Remaining: duration(m.Token.GetRemainingMs()), Refused: m.Token.GetRefused(),
+			RetryAfter: duration(m.Token.GetRetryAfterMs()), Cause: invitation.Cause(m.Token.GetCause()),
 		}}, nil
 	case *clientpb.ServerFrame_Presence:
 		return presenceFrame(m.Presence)

@@ -158,7 +158,8 @@ func unseen(t *testing.T, m protoreflect.MessageDescriptor, seen map[protoreflec
 	for i := range m.Fields().Len() {
 		field := m.Fields().Get(i)
 		if !seen[field.FullName()] {
-			t.Errorf("no golden file sets %s: add a sample that does, then go test ./internal/wire -run Golden -write-golden", field.FullName())
+			t.Errorf("no golden file sets %s: add a sample that does, then go test ./internal/wire -run Golden -write-golden",
+				field.FullName())
 		}
 		if field.Message() != nil {
 			unseen(t, field.Message(), seen)

@@ -40,15 +40,17 @@ func missedFrame(m *clientpb.Missed) (ServerFrame, error) {
 	if code := m.GetError(); code < 0 || code > math.MaxUint8 {
 		return ServerFrame{}, badFrame("missed calls with error %d", code)
 	}
-	a := &Missed{RequestID: m.GetRequestId(), Error: invitation.CallError(m.GetError()), RetryAfter: duration(m.GetRetryAfterMs())}
+	a := &Missed{
+		RequestID: m.GetRequestId(), Error: invitation.CallError(m.GetError()), RetryAfter: duration(m.GetRetryAfterMs()),
+	}
 	for _, c := range m.GetCalls() {
 		id, err := invitation.ParseID(c.GetInvitationId())
 		if err != nil || c.GetReason() < 0 || c.GetReason() > math.MaxUint8 {
 			return ServerFrame{}, badFrame("a missed call with a malformed id or reason")
 		}
 		a.Calls = append(a.Calls, invitation.MissedCall{
-			ID: id, Caller: invitation.User(c.GetCaller()), ChannelID: c.GetChannelId(), Reason: invitation.Reason(c.GetReason()),
-			Ended: wallClock(c.GetEndedTimeMs()),
+			ID: id, Caller: invitation.User(c.GetCaller()), ChannelID: c.GetChannelId(),
+			Reason: invitation.Reason(c.GetReason()), Ended: wallClock(c.GetEndedTimeMs()),
 		})
 	}
 	return ServerFrame{Missed: a}, nil

@@ -9,8 +9,8 @@ const (
 	maxOutlineHead = 32 // of a binary frame: the tag and length of its request, and the request id
 )
 
-// An Outline finds the request id in a frame that is too large to be kept, so that the request can be answered. The zero
-// value is for an empty binary frame.
+// An Outline finds the request id in a frame that is too large to be kept, so that the request can be answered. The
+// zero value is for an empty binary frame.
 type Outline struct {
 	codec Codec
 	kept  []byte

@@ -92,10 +92,12 @@ func (r *reader) word() *invitation.Word {
 			}
 			r.Fallback = r.Fallback || !w.Named.Valid()
 		case 4:
-			w.Side, w.Kind, w.Local = invitation.Caller, invitation.WordDone, invitation.LocalState(r.state(invitation.LocalStates))
+			w.Side, w.Kind, w.Local = invitation.Caller, invitation.WordDone,
+				invitation.LocalState(r.state(invitation.LocalStates))
 			r.Fallback = r.Fallback || !w.Local.Terminal()
 		case 5:
-			w.Side, w.Kind, w.Remote = invitation.Callee, invitation.WordDone, invitation.RemoteState(r.state(invitation.RemoteStates))
+			w.Side, w.Kind, w.Remote = invitation.Callee, invitation.WordDone,
+				invitation.RemoteState(r.state(invitation.RemoteStates))
 			r.Fallback = r.Fallback || !w.Remote.Terminal()
 		default:
 			r.Fallback = true

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestDecodeQuickly: what is read without the generated code, that reads alike. Beside the golden files it gets each of them cut short, with
-// each byte changed, and twice.
+// TestDecodeQuickly: what is read without the generated code, that reads alike. Beside the golden files it gets each of
+// them cut short, with each byte changed, and twice.
 func TestDecodeQuickly(t *testing.T) {
 	files, err := filepath.Glob("../../messages/testdata/golden/client_*.binpb")
 	if err != nil || len(files) == 0 {
@@ -48,12 +48,24 @@ func TestDecodeQuickly(t *testing.T) {
 func TestCallsAreDecodedQuickly(t *testing.T) {
 	id := invitation.NewID("alice", "phone", "k1")
 	for _, up := range []invitation.Up{
-		{Call: &invitation.Call{Request: invitation.Send, RequestID: 1, Key: "k1", Callee: "bob", Content: "lunch?", ChannelID: "room"}},
+		{
+			Call: &invitation.Call{
+				Request: invitation.Send, RequestID: 1, Key: "k1", Callee: "bob", Content: "lunch?", ChannelID: "room",
+			},
+		},
 		{Word: &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordSeen}},
 		{Call: &invitation.Call{Request: invitation.Accept, RequestID: 1, ID: id, Response: "yes"}},
 		{Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "phone"}},
-		{Word: &invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted}},
-		{Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalAcceptedByRemote}},
+		{
+			Word: &invitation.Word{
+				ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted,
+			},
+		},
+		{
+			Word: &invitation.Word{
+				ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalAcceptedByRemote,
+			},
+		},
 	} {
 		data, err := EncodeUp(nil, Binary, ClientFrame{Up: up})
 		if err != nil {

@@ -128,7 +128,9 @@ func TestResumedInNoState(t *testing.T) {
 	for _, state := range []string{"7", "257", "-255"} {
 		data := `{"send":{"requestId":9,"callee":"bob","key":"k","resumed":{"state":` + state + `,"remainingMs":5}}}`
 		frame, err := wire.DecodeUp(wire.JSON, []byte(data))
-		if err != nil || *frame.Up.Call.Resumed != (invitation.Resumed{Local: invitation.LocalFailure, Remaining: 5 * time.Millisecond}) {
+		if err != nil || *frame.Up.Call.Resumed != (invitation.Resumed{
+			Local: invitation.LocalFailure, Remaining: 5 * time.Millisecond,
+		}) {
 			t.Errorf("%s: got %+v, %v", state, frame.Up.Call, err)
 		}
 	}
@@ -159,8 +161,8 @@ func TestMalformedIDInACall(t *testing.T) {
 	}
 }
 
-// TestTextsThatAreNone gives protobuf frames that it refuses for what a user typed. The rest of each arrives, so that the
-// request can be answered; the text is one that every rule refuses.
+// TestTextsThatAreNone gives protobuf frames that it refuses for what a user typed. The rest of each arrives, so that
+// the request can be answered; the text is one that every rule refuses.
 func TestTextsThatAreNone(t *testing.T) {
 	const broken, none = "ab\xffcd", "\x00\x00\x00\x00\x00"
 	field := func(b []byte, number protowire.Number, text string) []byte {
@@ -183,19 +185,34 @@ func TestTextsThatAreNone(t *testing.T) {
 	const start77 = `{"send":{"requestId":"77","key":"k","callee":"bob",`
 	word := `{"word":{"invitationId":"` + id + `","seen":{"remainingMs":5,"accepting":{"response":`
 	seen := wordSample(invitation.Word{ID: sampleID, Side: invitation.Callee, Kind: invitation.WordSeen})
-	login := wire.ClientFrame{Login: &wire.Login{Login: invitation.Login{User: "\x00", Device: "phone", Words: []invitation.Word{*seen.Up.Word}}}}
+	login := wire.ClientFrame{
+		Login: &wire.Login{Login: invitation.Login{User: "\x00", Device: "phone", Words: []invitation.Word{*seen.Up.Word}}},
+	}
 	for name, tt := range map[string]struct {
 		codec wire.Codec
 		data  string
 		want  wire.ClientFrame
 	}{
-		"content":   {wire.Binary, frame(2, field(field(field(start(), 2, "k"), 3, "bob"), 4, broken)), content(none)},
-		"channel":   {wire.Binary, frame(2, field(field(field(start(), 2, "k"), 3, "bob"), 5, broken)), send(func(c *invitation.Call) { c.ChannelID = none })},
-		"key":       {wire.Binary, frame(2, field(field(start(), 2, broken), 3, "bob")), send(func(c *invitation.Call) { c.Key = none })},
-		"callee":    {wire.Binary, frame(2, field(field(start(), 2, "k"), 3, broken)), send(func(c *invitation.Call) { c.Callee = none })},
-		"late id":   {wire.Binary, frame(2, append(field(field(field(nil, 2, "k"), 3, "bob"), 4, broken), start()...)), content(none)},
-		"accept":    {wire.Binary, frame(4, field(field(start(), 2, id), 3, broken)), about(invitation.Accept, sampleID, none)},
-		"refuse":    {wire.Binary, frame(5, field(field(start(), 2, id), 3, broken)), about(invitation.Refuse, sampleID, none)},
+		"content": {wire.Binary, frame(2, field(field(field(start(), 2, "k"), 3, "bob"), 4, broken)), content(none)},
+		"channel": {
+			wire.Binary, frame(2, field(field(field(start(), 2, "k"), 3, "bob"), 5, broken)),
+			send(func(c *invitation.Call) { c.ChannelID = none }),
+		},
+		"key": {
+			wire.Binary, frame(2, field(field(start(), 2, broken), 3, "bob")), send(func(c *invitation.Call) { c.Key = none }),
+		},
+		"callee": {
+			wire.Binary, frame(2, field(field(start(), 2, "k"), 3, broken)), send(func(c *invitation.Call) { c.Callee = none }),
+		},
+		"late id": {
+			wire.Binary, frame(2, append(field(field(field(nil, 2, "k"), 3, "bob"), 4, broken), start()...)), content(none),
+		},
+		"accept": {
+			wire.Binary, frame(4, field(field(start(), 2, id), 3, broken)), about(invitation.Accept, sampleID, none),
+		},
+		"refuse": {
+			wire.Binary, frame(5, field(field(start(), 2, id), 3, broken)), about(invitation.Refuse, sampleID, none),
+		},
 		"cancel id": {wire.Binary, frame(3, field(start(), 2, broken)), about(invitation.Cancel, invitation.ID{}, "")},
 		"query id":  {wire.Binary, frame(6, field(start(), 2, broken)), about(invitation.Query, invitation.ID{}, "")},
 
@@ -206,21 +223,45 @@ func TestTextsThatAreNone(t *testing.T) {
 		"a boolean":             {wire.JSON, start77 + `"content":true}}`, content("\x00")},
 		"an object":             {wire.JSON, start77 + `"content":{"text":[1,{"a":"b"}]}}}`, content("\x00")},
 		"a list":                {wire.JSON, start77 + `"content":["hello"]}}`, content("\x00")},
-		"nothing":               {wire.JSON, start77 + `"content":null,"channelId":5}}`, send(func(c *invitation.Call) { c.ChannelID = "\x00" })},
-		"callee as a number":    {wire.JSON, `{"send":{"request_id":77,"key":"k","callee":12345}}`, send(func(c *invitation.Call) { c.Callee = "\x00" })},
-		"channel_id":            {wire.JSON, start77 + `"channel_id":7}}`, send(func(c *invitation.Call) { c.ChannelID = "\x00" })},
-		"an unknown field":      {wire.JSON, start77 + `"avatar":"\ud83d","content":"hi"}}`, content("hi")},
-		"a fraction of a timer": {wire.JSON, start77 + `"timers":{"expireMs":1500.5}}}`, send(func(c *invitation.Call) { c.Timers.Expire = time.Millisecond })},
-		"a timer as a number":   {wire.JSON, start77 + `"timers":30}}`, send(func(c *invitation.Call) { c.Timers.Expire = time.Millisecond })},
-		"a negative timer":      {wire.JSON, start77 + `"timers":{"graceMs":-1}}}`, send(func(c *invitation.Call) { c.Timers.Expire = time.Millisecond })},
-		"response as a number":  {wire.JSON, `{"refuse":{"requestId":77,"invitationId":"` + id + `","response":486}}`, about(invitation.Refuse, sampleID, "\x00")},
-		"id as a number":        {wire.JSON, `{"cancel":{"requestId":77,"invitationId":5}}`, about(invitation.Cancel, invitation.ID{}, "")},
+		"nothing": {
+			wire.JSON, start77 + `"content":null,"channelId":5}}`, send(func(c *invitation.Call) { c.ChannelID = "\x00" }),
+		},
+		"callee as a number": {
+			wire.JSON, `{"send":{"request_id":77,"key":"k","callee":12345}}`,
+			send(func(c *invitation.Call) { c.Callee = "\x00" }),
+		},
+		"channel_id": {
+			wire.JSON, start77 + `"channel_id":7}}`, send(func(c *invitation.Call) { c.ChannelID = "\x00" }),
+		},
+		"an unknown field": {wire.JSON, start77 + `"avatar":"\ud83d","content":"hi"}}`, content("hi")},
+		"a fraction of a timer": {
+			wire.JSON, start77 + `"timers":{"expireMs":1500.5}}}`,
+			send(func(c *invitation.Call) { c.Timers.Expire = time.Millisecond }),
+		},
+		"a timer as a number": {
+			wire.JSON, start77 + `"timers":30}}`, send(func(c *invitation.Call) { c.Timers.Expire = time.Millisecond }),
+		},
+		"a negative timer": {
+			wire.JSON, start77 + `"timers":{"graceMs":-1}}}`,
+			send(func(c *invitation.Call) { c.Timers.Expire = time.Millisecond }),
+		},
+		"response as a number": {
+			wire.JSON, `{"refuse":{"requestId":77,"invitationId":"` + id + `","response":486}}`,
+			about(invitation.Refuse, sampleID, "\x00"),
+		},
+		"id as a number": {
+			wire.JSON, `{"cancel":{"requestId":77,"invitationId":5}}`, about(invitation.Cancel, invitation.ID{}, ""),
+		},
 
 		// What a device repeats of a request that was, or will be, refused.
-		"word of an accept":     {wire.JSON, word + `"\ud83d"}}}}`, seen},
-		"word, a number":        {wire.JSON, word + `1}}}}`, seen},
-		"word, too long":        {wire.JSON, word + `"` + strings.Repeat("r", invitation.MaxResponse+1) + `"}}}}`, seen},
-		"login with such words": {wire.JSON, `{"login":{"user":1,"device":"phone","words":[{"invitationId":"` + id + `","seen":{"accepting":{"response":"\ud83d"}}}]}}`, login},
+		"word of an accept": {wire.JSON, word + `"\ud83d"}}}}`, seen},
+		"word, a number":    {wire.JSON, word + `1}}}}`, seen},
+		"word, too long":    {wire.JSON, word + `"` + strings.Repeat("r", invitation.MaxResponse+1) + `"}}}}`, seen},
+		"login with such words": {
+			wire.JSON,
+			`{"login":{"user":1,"device":"phone","words":[{"invitationId":"` + id +
+				`","seen":{"accepting":{"response":"\ud83d"}}}]}}`, login,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			data := []byte(tt.data)
@@ -246,7 +287,9 @@ func TestOutline(t *testing.T) {
 		return string(data)
 	}
 	call := invitation.Call{Request: invitation.Send, RequestID: 1<<64 - 1, Key: "k", Callee: "bob", Content: large}
-	word := wordSample(invitation.Word{ID: sampleID, Side: invitation.Callee, Kind: invitation.WordAccepting, Response: large})
+	word := wordSample(invitation.Word{
+		ID: sampleID, Side: invitation.Callee, Kind: invitation.WordAccepting, Response: large,
+	})
 	const id = 1<<64 - 1
 	for name, tt := range map[string]struct {
 		codec wire.Codec
@@ -254,22 +297,46 @@ func TestOutline(t *testing.T) {
 		found string // what is found of a request
 		lost  bool   // that there is none shows before the end
 	}{
-		"send":                 {wire.Binary, binary(callSample(call)), "send", false},
-		"refuse":               {wire.Binary, binary(callSample(invitation.Call{Request: invitation.Refuse, RequestID: id, Response: large})), "refuse", false},
-		"presence":             {wire.Binary, binary(wire.ClientFrame{Presence: &wire.PresenceQuery{RequestID: id, Users: make([]invitation.User, 1_000)}}), "presence", false},
+		"send": {wire.Binary, binary(callSample(call)), "send", false},
+		"refuse": {
+			wire.Binary, binary(callSample(invitation.Call{Request: invitation.Refuse, RequestID: id, Response: large})),
+			"refuse", false,
+		},
+		"presence": {
+			wire.Binary,
+			binary(wire.ClientFrame{Presence: &wire.PresenceQuery{RequestID: id, Users: make([]invitation.User, 1_000)}}),
+			"presence", false,
+		},
 		"word":                 {wire.Binary, binary(word), "", true},
 		"noise":                {wire.Binary, large, "", true},
 		"text for binary":      {wire.Binary, `{"send":{"requestId":"18446744073709551615"}}`, "", true},
 		"binary, id elsewhere": {wire.Binary, "\x12\xff\xff\x03\x12\x20" + large, "", true},
-		"id first":             {wire.JSON, `{"send":{"requestId":"18446744073709551615","key":"k","content":"` + large + `"}}`, "send", false},
-		"id last":              {wire.JSON, `{"accept":{"response":"` + large + `", "invitationId":"x", "request_id" : 18446744073709551615}}`, "accept", false},
-		"id in the content":    {wire.JSON, `{"send":{"content":"\"requestId\":\"5\"` + large + `"}}`, "", false},
-		"two large texts":      {wire.JSON, `{"send":{"` + large + `":"` + large + `","requestId":"18446744073709551615"}}`, "send", false},
-		"large lists":          {wire.JSON, `{"queryPresence":{"users":["` + strings.Repeat(`bob\"]","[{`, 9_999) + `"],"requestId":"18446744073709551615"}}`, "presence", false},
-		"lists of lists":       {wire.JSON, `{"send":{"content":` + strings.Repeat("[", 99) + strings.Repeat("]", 99) + `,"requestId":"18446744073709551615"}}`, "send", false},
-		"ping":                 {wire.JSON, `{"ping":{"number":"18446744073709551615","` + large + `":0}}`, "", false},
-		"not JSON":             {wire.JSON, `{"send":{"requestId":"18446744073709551615","content":"` + large, "", false},
-		"many fields":          {wire.JSON, `{"send":{"requestId":"18446744073709551615"` + strings.Repeat(`,"a":1`, 1_000) + `}}`, "", true},
+		"id first": {
+			wire.JSON, `{"send":{"requestId":"18446744073709551615","key":"k","content":"` + large + `"}}`, "send", false,
+		},
+		"id last": {
+			wire.JSON, `{"accept":{"response":"` + large + `", "invitationId":"x", "request_id" : 18446744073709551615}}`,
+			"accept", false,
+		},
+		"id in the content": {wire.JSON, `{"send":{"content":"\"requestId\":\"5\"` + large + `"}}`, "", false},
+		"two large texts": {
+			wire.JSON, `{"send":{"` + large + `":"` + large + `","requestId":"18446744073709551615"}}`, "send", false,
+		},
+		"large lists": {
+			wire.JSON,
+			`{"queryPresence":{"users":["` + strings.Repeat(`bob\"]","[{`, 9_999) + `"],"requestId":"18446744073709551615"}}`,
+			"presence", false,
+		},
+		"lists of lists": {
+			wire.JSON,
+			`{"send":{"content":` + strings.Repeat("[", 99) + strings.Repeat("]", 99) + `,"requestId":"18446744073709551615"}}`,
+			"send", false,
+		},
+		"ping":     {wire.JSON, `{"ping":{"number":"18446744073709551615","` + large + `":0}}`, "", false},
+		"not JSON": {wire.JSON, `{"send":{"requestId":"18446744073709551615","content":"` + large, "", false},
+		"many fields": {
+			wire.JSON, `{"send":{"requestId":"18446744073709551615"` + strings.Repeat(`,"a":1`, 1_000) + `}}`, "", true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, cut := range []int{1, 7, 4_096, len(tt.data)} {
@@ -344,7 +411,8 @@ func TestUnknownServerFrame(t *testing.T) {
 			t.Errorf("%s: got %v", codec, err)
 		}
 	}
-	frame, err := wire.DecodeDown(wire.JSON, []byte(`{"local":{"invitationId":"`+sampleID.String()+`","state":6,"code":99,"reason":98}}`))
+	frame, err := wire.DecodeDown(wire.JSON,
+		[]byte(`{"local":{"invitationId":"`+sampleID.String()+`","state":6,"code":99,"reason":98}}`))
 	if err != nil || frame.Down.Notice.Code != 99 || frame.Down.Notice.Reason != 98 {
 		t.Errorf("got %+v, %v", frame.Down.Notice, err)
 	}
@@ -359,7 +427,9 @@ func TestEncodeRefuses(t *testing.T) {
 		"no word":         word(invitation.Word{ID: sampleID}),
 		"done of no side": word(invitation.Word{ID: sampleID, Kind: invitation.WordDone}),
 		"login, no word":  {Login: &wire.Login{Login: invitation.Login{Words: make([]invitation.Word, 1)}}},
-		"many words":      {Login: &wire.Login{Login: invitation.Login{Words: make([]invitation.Word, invitation.MaxLoginWords+1)}}},
+		"many words": {
+			Login: &wire.Login{Login: invitation.Login{Words: make([]invitation.Word, invitation.MaxLoginWords+1)}},
+		},
 	} {
 		if out, err := wire.EncodeUp([]byte("kept"), wire.Binary, frame); err == nil || string(out) != "kept" {
 			t.Errorf("%s: got %q, %v", name, out, err)

@@ -18,14 +18,18 @@ var (
 	texts    = rapid.StringN(0, 40, -1)
 	codecGen = rapid.SampledFrom(codecs)
 	idGen    = rapid.Custom(func(t *rapid.T) invitation.ID {
-		return invitation.NewID(invitation.User(idTexts.Draw(t, "caller")), invitation.Device(idTexts.Draw(t, "device")), idTexts.Draw(t, "key"))
+		return invitation.NewID(invitation.User(idTexts.Draw(t, "caller")), invitation.Device(idTexts.Draw(t, "device")),
+			idTexts.Draw(t, "key"))
 	})
 	durations  = rapid.Map(rapid.Uint32(), func(ms uint32) time.Duration { return time.Duration(ms) * time.Millisecond })
-	timersLeft = rapid.Map(rapid.Uint32Range(0, 600_000), func(ms uint32) time.Duration { return time.Duration(ms) * time.Millisecond })
-	timersGen  = rapid.Custom(func(t *rapid.T) invitation.Timers {
+	timersLeft = rapid.Map(rapid.Uint32Range(0, 600_000), func(ms uint32) time.Duration {
+		return time.Duration(ms) * time.Millisecond
+	})
+	timersGen = rapid.Custom(func(t *rapid.T) invitation.Timers {
 		return invitation.Timers{
 			NoResponse: durations.Draw(t, "no response"), Expire: durations.Draw(t, "expire"),
-			AcceptWindow: durations.Draw(t, "accept window"), Grace: durations.Draw(t, "grace"), Linger: durations.Draw(t, "linger"),
+			AcceptWindow: durations.Draw(t, "accept window"), Grace: durations.Draw(t, "grace"),
+			Linger: durations.Draw(t, "linger"),
 		}
 	})
 	instants = rapid.Custom(func(t *rapid.T) time.Time {

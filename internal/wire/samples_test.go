@@ -49,7 +49,9 @@ var (
 	callerOK = invitation.Word{
 		ID: otherID, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalAcceptedByRemote,
 	}
-	sentWord      = invitation.Word{ID: sampleID, Side: invitation.Caller, Kind: invitation.WordSent, Remaining: 12_345 * time.Millisecond}
+	sentWord = invitation.Word{
+		ID: sampleID, Side: invitation.Caller, Kind: invitation.WordSent, Remaining: 12_345 * time.Millisecond,
+	}
 	acceptingWord = invitation.Word{
 		ID: otherID, Side: invitation.Callee, Kind: invitation.WordAccepting, Response: "好", Remaining: invitation.MaxTimer,
 	}
@@ -95,7 +97,9 @@ var clientSamples = map[string]wire.ClientFrame{
 		ID: sampleID, Side: invitation.Callee, Kind: invitation.WordSeen, Remaining: time.Second,
 	}),
 	"client_send_plain": callSample(invitation.Call{Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob"}),
-	"client_send_group": callSample(invitation.Call{Request: invitation.Send, RequestID: 1, Key: "k", Group: "team", Callee: "bob"}),
+	"client_send_group": callSample(invitation.Call{
+		Request: invitation.Send, RequestID: 1, Key: "k", Group: "team", Callee: "bob",
+	}),
 	"client_cancel_elsewhere": callSample(invitation.Call{
 		Request: invitation.Cancel, RequestID: 2, ID: sampleID, Elsewhere: true,
 	}),
@@ -125,14 +129,18 @@ var clientSamples = map[string]wire.ClientFrame{
 		Login: invitation.Login{User: "alice", Device: "tab"}, MinVersion: 1, MaxVersion: 1, Heartbeat: true,
 	}},
 	"client_login_incomplete": {Login: &wire.Login{
-		Login:      invitation.Login{User: "alice", Device: "tab", Resume: true, Stamp: 7, MoreWords: true, MissedWelcomes: 2},
+		Login: invitation.Login{
+			User: "alice", Device: "tab", Resume: true, Stamp: 7, MoreWords: true, MissedWelcomes: 2,
+		},
 		MinVersion: 1, MaxVersion: 1,
 	}},
 	"client_login_busy": {Login: &wire.Login{
 		Login:      invitation.Login{User: "alice", Device: "tab", Busy: invitation.Busy{For: time.Hour, Response: "会议"}},
 		MinVersion: 1, MaxVersion: 1,
 	}},
-	"client_busy":           {Up: invitation.Up{Busy: &invitation.Busy{For: 59_999 * time.Millisecond, Response: "later"}}},
+	"client_busy": {
+		Up: invitation.Up{Busy: &invitation.Busy{For: 59_999 * time.Millisecond, Response: "later"}},
+	},
 	"client_busy_no_more":   {Up: invitation.Up{Busy: &invitation.Busy{}}},
 	"client_query_presence": {Presence: &wire.PresenceQuery{RequestID: number, Users: []invitation.User{"bob", "carol"}}},
 	"client_query_missed":   {Missed: number},
@@ -195,7 +203,8 @@ var serverSamples = map[string]wire.ServerFrame{
 	},
 	"server_missed_refused": {Missed: &wire.Missed{RequestID: 7, Error: invitation.Unavailable, RetryAfter: time.Second}},
 	"server_remote_busy": noticeSample(invitation.Notice{
-		ID: sampleID, Side: invitation.Callee, Peer: "alice", Remote: invitation.RemoteRefused, Reason: invitation.CalleeBusy, Settled: true,
+		ID: sampleID, Side: invitation.Callee, Peer: "alice", Remote: invitation.RemoteRefused, Reason: invitation.CalleeBusy,
+		Settled: true,
 	}),
 	"server_heartbeat": {Heartbeat: true},
 	"server_presence": {Presence: &wire.Presence{RequestID: number, Users: map[invitation.User]invitation.Presence{
@@ -206,8 +215,10 @@ var serverSamples = map[string]wire.ServerFrame{
 		RequestID: 7, Error: invitation.LimitExceeded, RetryAfter: 400 * time.Millisecond,
 		Users: map[invitation.User]invitation.Presence{},
 	}},
-	"server_token":         {Token: &wire.TokenState{Remaining: time.Minute}},
-	"server_token_refused": {Token: &wire.TokenState{Remaining: time.Second, Refused: "it is for another user", RetryAfter: 2 * time.Second}},
+	"server_token": {Token: &wire.TokenState{Remaining: time.Minute}},
+	"server_token_refused": {
+		Token: &wire.TokenState{Remaining: time.Second, Refused: "it is for another user", RetryAfter: 2 * time.Second},
+	},
 	"server_token_cause": {Token: &wire.TokenState{
 		Remaining: time.Second, Refused: "the token has expired", Cause: "TOKEN_EXPIRED",
 	}},
@@ -236,7 +247,8 @@ var serverSamples = map[string]wire.ServerFrame{
 		Confirm: "tablet", Remaining: 14_999 * time.Millisecond,
 	}),
 	"server_local_offline": noticeSample(invitation.Notice{
-		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote, Remaining: 30 * time.Second, CalleeOffline: true,
+		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote, Remaining: 30 * time.Second,
+		CalleeOffline: true,
 	}),
 	"server_local_accepted": noticeSample(invitation.Notice{
 		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalAcceptedByRemote, Response: "好",
@@ -261,7 +273,8 @@ var serverSamples = map[string]wire.ServerFrame{
 	},
 	"server_ending_cause": {
 		Down: invitation.Down{Ending: &invitation.Ending{
-			End: invitation.EndUnauthorized, Refusal: &invitation.Refusal{Cause: "TOKEN_AUDIENCE", Message: "the token is for another audience"},
+			End:     invitation.EndUnauthorized,
+			Refusal: &invitation.Refusal{Cause: "TOKEN_AUDIENCE", Message: "the token is for another audience"},
 		}},
 	},
 	"server_pong": {Pong: &number},

@@ -69,9 +69,9 @@ var (
 	noTimers = json.RawMessage(`{"expireMs":1}`)
 )
 
-// sanitizeJSON returns the message with its invalid texts replaced, and whether there were any. Fields that this version
-// does not know are dropped, as they may have such a text, too. Timers that are not numbers of milliseconds are replaced
-// by ones out of bounds.
+// sanitizeJSON returns the message with its invalid texts replaced, and whether there were any. Fields that this
+// version does not know are dropped, as they may have such a text, too. Timers that are not numbers of milliseconds are
+// replaced by ones out of bounds.
 func sanitizeJSON(message protoreflect.MessageDescriptor, data json.RawMessage) (clean json.RawMessage, found bool) {
 	var values map[string]json.RawMessage
 	if json.Unmarshal(data, &values) != nil || len(values) > maxSanitized {
@@ -107,8 +107,8 @@ func sanitizeJSON(message protoreflect.MessageDescriptor, data json.RawMessage) 
 	return clean, found
 }
 
-// mayHaveNoText reports whether value may have an invalid text: bytes that are not UTF-8, or an escaped surrogate. Valid
-// pairs count, too: the frame was rejected, so dropping one more field does no harm.
+// mayHaveNoText reports whether value may have an invalid text: bytes that are not UTF-8, or an escaped surrogate.
+// Valid pairs count, too: the frame was rejected, so dropping one more field does no harm.
 func mayHaveNoText(value json.RawMessage) bool {
 	return !utf8.Valid(value) || bytes.Contains(value, []byte(`\ud`)) || bytes.Contains(value, []byte(`\uD`))
 }

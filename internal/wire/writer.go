@@ -12,7 +12,8 @@ import (
 // writer encodes the frames that calls consist of without the generated code.
 type writer struct{ protowrite.Writer }
 
-// encodeQuickly appends a notice, or an answer without a refusal. For other frames ok is false, and the caller uses [encodeDown].
+// encodeQuickly appends a notice, or an answer without a refusal. For other frames ok is false, and the caller uses
+// [encodeDown].
 func encodeQuickly(buf []byte, f *ServerFrame) (out []byte, ok bool) {
 	w := writer{protowrite.Writer{Bytes: buf}}
 	switch a := f.Down.Answer; {

@@ -10,7 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestEncodeQuickly: the writer gives the same bytes as the generated code. All fields are drawn by reflection, new ones too.
+// TestEncodeQuickly: the writer gives the same bytes as the generated code. All fields are drawn by reflection, new
+// ones too.
 func TestEncodeQuickly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n, a := rapid.Make[invitation.Notice]().Draw(t, "notice"), rapid.Make[invitation.Answer]().Draw(t, "answer")

@@ -1,5 +1,5 @@
-// Package device has the state machines of a client: [Local] is an invitation on the device that sent it, [Remote] the same
-// invitation on one device of the callee. The Go SDK runs them, and so do the explorer and the simulator.
+// Package device has the state machines of a client: [Local] is an invitation on the device that sent it, [Remote] the
+// same invitation on one device of the callee. The Go SDK runs them, and so do the explorer and the simulator.
 //
 // The host's duties, for either machine:
 //
@@ -13,8 +13,8 @@
 //     every machine in the login of a reconnect.
 //  6. Pass Output.Event to the application, once.
 //
-// Both machines are total: the tables of the package have a cell for every state and input. They are not safe for concurrent use.
-// A call that breaks a rule returns a [invitation.CallError] and changes nothing.
+// Both machines are total: the tables of the package have a cell for every state and input. They are not safe for
+// concurrent use. A call that breaks a rule returns a [invitation.CallError] and changes nothing.
 package device
 
 import "github.com/ringfleet/ringfleet/invitation"

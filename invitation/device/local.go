@@ -11,13 +11,14 @@ type LocalInput uint8
 
 // The inputs of a Local: the columns of its table.
 const (
-	LocalSend             LocalInput = iota // the application sends
-	LocalCancel                             // the application cancels
-	LocalProgress                           // a notice, or the answer to the send, reports progress: sent, or received by the peer
-	LocalConfirmRequested                   // a notice requests to confirm an accept
-	LocalEnded                              // a notice reports the end
-	LocalRejected                           // the send or the cancel was answered with an error
-	LocalForget                             // the linger is over, or the server does not know the invitation
+	LocalSend   LocalInput = iota // the application sends
+	LocalCancel                   // the application cancels
+	// a notice, or the answer to the send, reports progress: sent, or received by the peer
+	LocalProgress
+	LocalConfirmRequested // a notice requests to confirm an accept
+	LocalEnded            // a notice reports the end
+	LocalRejected         // the send or the cancel was answered with an error
+	LocalForget           // the linger is over, or the server does not know the invitation
 )
 
 // LocalInputs is the number of inputs of a Local.
@@ -28,8 +29,8 @@ func (i LocalInput) String() string {
 	return [...]string{"send", "cancel", "progress", "confirm requested", "ended", "rejected", "forget"}[i]
 }
 
-// Local is an invitation on the caller's sending device, and keeps that device's word: it confirms one accept or asks to cancel,
-// never both. The zero value is an invitation in IDLE.
+// Local is an invitation on the caller's sending device, and keeps that device's word: it confirms one accept or asks
+// to cancel, never both. The zero value is an invitation in IDLE.
 type Local struct {
 	id             invitation.ID
 	state          invitation.LocalState
@@ -76,8 +77,8 @@ func (l *Local) Word() invitation.Word {
 	return w
 }
 
-// Report returns the device's report on a resume, and on a [invitation.Retell]: its word, or that the invitation was sent and has
-// not ended. remaining is the last known time until its state expires.
+// Report returns the device's report on a resume, and on a [invitation.Retell]: its word, or that the invitation was
+// sent and has not ended. remaining is the last known time until its state expires.
 func (l *Local) Report(remaining time.Duration) invitation.Word {
 	w := l.Word()
 	if w.Kind == invitation.NoWord && l.state != invitation.LocalIdle {
@@ -86,8 +87,8 @@ func (l *Local) Report(remaining time.Duration) invitation.Word {
 	return w
 }
 
-// Resumed returns the state for a repeated send, for a server that has lost the invitation; nil if it has ended. For remaining
-// see [Local.Report].
+// Resumed returns the state for a repeated send, for a server that has lost the invitation; nil if it has ended. For
+// remaining see [Local.Report].
 func (l *Local) Resumed(remaining time.Duration) *invitation.Resumed {
 	switch {
 	case l.state.Terminal():
@@ -119,8 +120,8 @@ func (l *Local) Notice(n *invitation.Notice) Output {
 	return out
 }
 
-// Current reports whether a handled notice has the current state of the invitation. Otherwise it is outdated, and so is its
-// remaining time.
+// Current reports whether a handled notice has the current state of the invitation. Otherwise it is outdated, and so is
+// its remaining time.
 func (l *Local) Current(n *invitation.Notice) bool { return n.Local == l.state }
 
 // Rejected handles an error in the answer to the send or the cancel.
@@ -217,7 +218,8 @@ func localSend(l *Local, _ *invitation.Notice, _ invitation.CallError) (Output, 
 	return Output{Request: invitation.Send}, invitation.OK
 }
 
-// localCancelIdle rejects a cancel before the send. A cancel before the answer to the send waits for the id in that answer.
+// localCancelIdle rejects a cancel before the send. A cancel before the answer to the send waits for the id in that
+// answer.
 func localCancelIdle(l *Local, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	if !l.sending {
 		return Output{}, invitation.NotStarted
@@ -269,7 +271,8 @@ func localEnd(l *Local, n *invitation.Notice, _ invitation.CallError) (Output, i
 	l.state, l.code, l.reason = n.Local, invitation.LocalError(n.Code), n.Reason
 	l.response, l.settled = n.Response, n.Settled
 	if l.state == invitation.LocalAcceptedByRemote && l.response == "" {
-		l.response = l.acceptResponse // the node that reported the response was lost, and the next one may only know that the invitation was accepted
+		// the node that reported the response was lost, and the next one may only know that the invitation was accepted
+		l.response = l.acceptResponse
 	}
 	return Output{Event: localEvents[l.state], Word: l.Word()}, invitation.OK
 }
@@ -281,8 +284,8 @@ var localEvents = [invitation.LocalStates]Event{
 	invitation.LocalFailure:          Failed,
 }
 
-// localSendRejected handles an error of the send: the invitation was not sent, so it can be sent again. ALREADY_END means that it
-// was sent before, and that its outcome is lost.
+// localSendRejected handles an error of the send: the invitation was not sent, so it can be sent again. ALREADY_END
+// means that it was sent before, and that its outcome is lost.
 func localSendRejected(l *Local, _ *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	if err == invitation.AlreadyEnd {
 		return l.fail(invitation.LocalExpire, invitation.OutcomeForgotten), invitation.OK
@@ -291,7 +294,8 @@ func localSendRejected(l *Local, _ *invitation.Notice, err invitation.CallError)
 	return Output{}, invitation.OK
 }
 
-// localCancelRejected handles an error of the cancel. After ALREADY_END a notice with the end follows; after NOT_FOUND none does.
+// localCancelRejected handles an error of the cancel. After ALREADY_END a notice with the end follows; after NOT_FOUND
+// none does.
 func localCancelRejected(l *Local, _ *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	if err == invitation.NotFound {
 		return l.fail(invitation.LocalExpire, invitation.OutcomeForgotten), invitation.OK

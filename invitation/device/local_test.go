@@ -20,7 +20,8 @@ type localStep struct {
 }
 
 func (s localStep) String() string {
-	return fmt.Sprintf("%s %s confirm=%q verdict=%v settled=%v %s", s.in, s.notice.Local, s.notice.Confirm, s.notice.Verdict, s.notice.Settled, s.err)
+	return fmt.Sprintf("%s %s confirm=%q verdict=%v settled=%v %s", s.in, s.notice.Local, s.notice.Confirm,
+		s.notice.Verdict, s.notice.Settled, s.err)
 }
 
 func (s localStep) do(l *Local) (Output, invitation.CallError) {
@@ -41,7 +42,9 @@ func (s localStep) do(l *Local) (Output, invitation.CallError) {
 // localSteps has all inputs that differ in effect.
 var localSteps = func() (steps []localStep) {
 	notice := func(in LocalInput, state invitation.LocalState, confirm invitation.Device, verdict, settled bool) {
-		n := invitation.Notice{ID: id, Side: invitation.Caller, Local: state, Confirm: confirm, Verdict: verdict, Settled: settled}
+		n := invitation.Notice{
+			ID: id, Side: invitation.Caller, Local: state, Confirm: confirm, Verdict: verdict, Settled: settled,
+		}
 		if state == invitation.LocalFailure {
 			n.Code = uint8(invitation.LocalExpire)
 		}
@@ -109,8 +112,8 @@ func checkLocal(before Local, s localStep) (Local, error) {
 	return after, nil
 }
 
-// TestLocalExhaustively applies every input to every reachable state of the machine. As each step keeps the promises, each
-// sequence does: at most one terminal event, none after it, confirmed or canceled.
+// TestLocalExhaustively applies every input to every reachable state of the machine. As each step keeps the promises,
+// each sequence does: at most one terminal event, none after it, confirmed or canceled.
 func TestLocalExhaustively(t *testing.T) {
 	seen := map[Local]bool{{}: true}
 	cells := map[[2]uint8]bool{}
@@ -161,7 +164,8 @@ func TestLocalSequences(t *testing.T) {
 
 func TestLocalNotLoggedIn(t *testing.T) {
 	var l Local
-	if out := l.NotLoggedIn(); out.Event != Failed || l.State() != invitation.LocalFailure || l.Code() != invitation.LocalNotLoggedIn {
+	if out := l.NotLoggedIn(); out.Event != Failed || l.State() != invitation.LocalFailure ||
+		l.Code() != invitation.LocalNotLoggedIn {
 		t.Errorf("%+v in %s with %s", out, l.State(), l.Code())
 	}
 	if out := l.NotLoggedIn(); out != (Output{}) {
@@ -205,8 +209,11 @@ func TestLocalCancelOvertakesTheAnswer(t *testing.T) {
 	if out, err := l.Cancel(); err != invitation.OK || out != (Output{}) {
 		t.Fatalf("cancel: %+v, %s", out, err)
 	}
-	out := l.Notice(&invitation.Notice{ID: id, Side: invitation.Caller, Local: invitation.LocalReceivedByRemote, Confirm: "phone"})
-	if out.Request != invitation.Cancel || out.Event != ReceivedByPeer || out.Word.Kind != invitation.NoWord || l.ID() != id {
+	out := l.Notice(&invitation.Notice{
+		ID: id, Side: invitation.Caller, Local: invitation.LocalReceivedByRemote, Confirm: "phone",
+	})
+	if out.Request != invitation.Cancel || out.Event != ReceivedByPeer || out.Word.Kind != invitation.NoWord ||
+		l.ID() != id {
 		t.Errorf("the answer: %+v", out)
 	}
 }
@@ -215,9 +222,11 @@ func TestLocalCancelOvertakesTheAnswer(t *testing.T) {
 func TestLocalTakesOver(t *testing.T) {
 	l := Local{state: invitation.LocalReceivedByRemote}
 	l.Notice(&invitation.Notice{
-		ID: id, Local: invitation.LocalFailure, Code: uint8(invitation.LocalRemoteNoResponse), Reason: invitation.NoResponse, Response: "x",
+		ID: id, Local: invitation.LocalFailure, Code: uint8(invitation.LocalRemoteNoResponse), Reason: invitation.NoResponse,
+		Response: "x",
 	})
-	if l.Code() != invitation.LocalRemoteNoResponse || l.Reason() != invitation.NoResponse || l.Response() != "x" || l.Settled() {
+	if l.Code() != invitation.LocalRemoteNoResponse || l.Reason() != invitation.NoResponse || l.Response() != "x" ||
+		l.Settled() {
 		t.Errorf("%+v", l)
 	}
 	want := invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalFailure}

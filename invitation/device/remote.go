@@ -31,8 +31,8 @@ func (i RemoteInput) String() string {
 	}[i]
 }
 
-// Remote is an invitation on one device of the callee, and keeps that device's word: "accepted" (after a commit, if it has asked
-// to accept) or "failed", never both. The zero value is an unknown invitation, in IDLE.
+// Remote is an invitation on one device of the callee, and keeps that device's word: "accepted" (after a commit, if it
+// has asked to accept) or "failed", never both. The zero value is an unknown invitation, in IDLE.
 type Remote struct {
 	id       invitation.ID
 	state    invitation.RemoteState
@@ -72,8 +72,8 @@ func (r *Remote) Word() invitation.Word {
 	return w
 }
 
-// Report returns the device's report on a resume, on a [invitation.Retell], and on a Welcome that requests it: its word, or that
-// it has accepted, with the response. remaining is the last known time until its state expires.
+// Report returns the device's report on a resume, on a [invitation.Retell], and on a Welcome that requests it: its
+// word, or that it has accepted, with the response. remaining is the last known time until its state expires.
 func (r *Remote) Report(remaining time.Duration, response string) invitation.Word {
 	w := r.Word()
 	switch {
@@ -112,8 +112,8 @@ func (r *Remote) Notice(n *invitation.Notice) Output {
 	return out
 }
 
-// Current reports whether a handled notice has the current state of the invitation. Otherwise it is outdated, and so is its
-// remaining time.
+// Current reports whether a handled notice has the current state of the invitation. Otherwise it is outdated, and so is
+// its remaining time.
 func (r *Remote) Current(n *invitation.Notice) bool { return n.Remote == r.state }
 
 // Rejected handles an error in the answer to the accept or the refuse.
@@ -214,8 +214,8 @@ func remoteOffered(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Out
 	return Output{Event: Received, Word: r.Word()}, invitation.OK
 }
 
-// remoteNeverShown answers for an invitation that this process has never shown: it has ended before, or an earlier process with
-// the same device id has accepted it. The word of that process is lost, so this one reports a failure.
+// remoteNeverShown answers for an invitation that this process has never shown: it has ended before, or an earlier
+// process with the same device id has accepted it. The word of that process is lost, so this one reports a failure.
 func remoteNeverShown(r *Remote, n *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	r.settled = n.Settled
 	if r.settled {
@@ -260,8 +260,8 @@ var remoteEvents = [invitation.RemoteStates]Event{
 	invitation.RemoteFailure:  Failed,
 }
 
-// remoteRejected handles an error of the accept or the refuse. After ALREADY_END a notice with the end follows; after NOT_FOUND
-// none does.
+// remoteRejected handles an error of the accept or the refuse. After ALREADY_END a notice with the end follows; after
+// NOT_FOUND none does.
 func remoteRejected(r *Remote, _ *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	if err == invitation.NotFound {
 		return r.fail(), invitation.OK

@@ -41,8 +41,8 @@ var remoteSteps = func() (steps []remoteStep) {
 	steps = append(steps, remoteStep{in: RemoteAccept}, remoteStep{in: RemoteRefuse}, remoteStep{in: RemoteForget})
 	inputs := map[invitation.RemoteState]RemoteInput{
 		invitation.RemoteInvitationReceived: RemoteOffered, invitation.RemoteAcceptSentToLocal: RemoteAcceptRecorded,
-		invitation.RemoteAccepted: RemoteCommitted, invitation.RemoteRefused: RemoteEnded, invitation.RemoteCanceled: RemoteEnded,
-		invitation.RemoteFailure: RemoteEnded,
+		invitation.RemoteAccepted: RemoteCommitted, invitation.RemoteRefused: RemoteEnded,
+		invitation.RemoteCanceled: RemoteEnded, invitation.RemoteFailure: RemoteEnded,
 	}
 	for s := invitation.RemoteInvitationReceived; s <= invitation.RemoteFailure; s++ {
 		for _, settled := range []bool{false, true} {
@@ -83,7 +83,8 @@ func checkRemote(before Remote, s remoteStep) (Remote, error) {
 		return after, fmt.Errorf("rejected, but %s, %+v, changed %v", err.String(), out, after != before)
 	case rule.verdict == ignore && (err != invitation.OK || after != before || out != Output{}):
 		return after, fmt.Errorf("ignored, but %s, %+v, changed %v", err.String(), out, after != before)
-	case rule.verdict == repeat && (err != invitation.OK || unsettled != before || out.Event != NoEvent || out.Request != invitation.NoRequest):
+	case rule.verdict == repeat &&
+		(err != invitation.OK || unsettled != before || out.Event != NoEvent || out.Request != invitation.NoRequest):
 		return after, fmt.Errorf("repeated, but %s, %+v, changed %v", err.String(), out, unsettled != before)
 	case moved && !slices.Contains(rule.to, after.state):
 		return after, fmt.Errorf("moved to %s, which the table does not have", after.state)
@@ -177,7 +178,10 @@ func TestRemoteNeverShown(t *testing.T) {
 		if out.Word != word || out.Event != NoEvent || r.Shown() {
 			t.Errorf("%s: %+v, shown %v", state, out, r.Shown())
 		}
-		if out := r.Notice(&invitation.Notice{ID: id, Side: invitation.Callee, Remote: state, Settled: true}); out != (Output{}) || !r.Settled() {
+		if out := r.Notice(
+			&invitation.Notice{ID: id, Side: invitation.Callee, Remote: state, Settled: true},
+		); out != (Output{}) ||
+			!r.Settled() {
 			t.Errorf("%s, settled: %+v", state, out)
 		}
 	}
@@ -191,9 +195,11 @@ func TestRemoteTakesOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	out := r.Notice(&invitation.Notice{
-		ID: id, Remote: invitation.RemoteFailure, Code: uint8(invitation.RemoteLocalOffline), Reason: invitation.CallerOffline,
+		ID: id, Remote: invitation.RemoteFailure, Code: uint8(invitation.RemoteLocalOffline),
+		Reason: invitation.CallerOffline,
 	})
-	if out.Event != Failed || r.Code() != invitation.RemoteLocalOffline || r.Reason() != invitation.CallerOffline || r.ID() != id {
+	if out.Event != Failed || r.Code() != invitation.RemoteLocalOffline || r.Reason() != invitation.CallerOffline ||
+		r.ID() != id {
 		t.Errorf("%+v: %+v", out, r)
 	}
 }

@@ -11,8 +11,9 @@ import (
 type Facts struct {
 	Invite *invitation.Terms // nil: unknown. Immutable
 
-	Caller    Place                 // where the caller's device is connected
-	Confirmed invitation.Device     // the recipient whose accept the caller's device has confirmed; it never confirms another one
+	Caller Place // where the caller's device is connected
+	// the recipient whose accept the caller's device has confirmed; it never confirms another one
+	Confirmed invitation.Device
 	Cancel    invitation.Reason     // why the caller's device, or its home after a logout, canceled
 	CallerEnd invitation.LocalState // the terminal state that the caller's device has reported
 
@@ -35,14 +36,14 @@ type Recipient struct {
 
 	Skipped bool // the home of the device did not show it the invitation, and will not
 	Full    bool // with Skipped: the user's limit of incoming invitations was reached
-	// HomeReason is why the device's home has ended the invitation by itself, because the caller's node was silent; with Skipped,
-	// why the invitation had already ended. CalleeBusy: the user wants no calls. The device is told the end at once, before the
-	// invitation has decided, so nothing that the device itself says belongs here.
+	// HomeReason is why the device's home has ended the invitation by itself, because the caller's node was silent; with
+	// Skipped, why the invitation had already ended. CalleeBusy: the user wants no calls. The device is told the end at
+	// once, before the invitation has decided, so nothing that the device itself says belongs here.
 	HomeReason invitation.Reason
 }
 
-// Decision is the part of the outcome that no device reports. Only the invitation writes it. While nodes cannot reach each other
-// the invitation can exist twice; then the decision for the caller's later connection counts.
+// Decision is the part of the outcome that no device reports. Only the invitation writes it. While nodes cannot reach
+// each other the invitation can exist twice; then the decision for the caller's later connection counts.
 type Decision struct {
 	Number   uint64            // the number of the caller's connection
 	Answerer invitation.Device // the recipient whose accept or refuse has won
@@ -85,11 +86,13 @@ func (f *Facts) Set(r Recipient) {
 	}
 }
 
-// Trim removes the recipients over a limit of at least 3, and returns their names: disconnected ones first, and the earliest logins
-// first. It keeps own, the answerer and the confirmed one.
+// Trim removes the recipients over a limit of at least 3, and returns their names: disconnected ones first, and the
+// earliest logins first. It keeps own, the answerer and the confirmed one.
 func (f *Facts) Trim(limit int, own invitation.Device) (removed []invitation.Device) {
 	for len(f.Recipients) > limit {
-		others := f.with(func(r Recipient) bool { return r.Name != own && r.Name != f.Confirmed && r.Name != f.Decision.Answerer })
+		others := f.with(func(r Recipient) bool {
+			return r.Name != own && r.Name != f.Confirmed && r.Name != f.Decision.Answerer
+		})
 		first := slices.MinFunc(others.Recipients, func(a, b Recipient) int {
 			return cmp.Or(compareBool(b.Place.Lost, a.Place.Lost), a.Place.Compare(b.Place))
 		})
@@ -98,8 +101,9 @@ func (f *Facts) Trim(limit int, own invitation.Device) (removed []invitation.Dev
 	return removed
 }
 
-// Reply returns the facts of a message to the invitation from a sender that keeps no copy. The message may reach the caller's next
-// home, which does not have the invitation: so it repeats which login has sent that, and whether it was canceled.
+// Reply returns the facts of a message to the invitation from a sender that keeps no copy. The message may reach the
+// caller's next home, which does not have the invitation: so it repeats which login has sent that, and whether it was
+// canceled.
 func (f *Facts) Reply(recipients []Recipient) Facts {
 	return Facts{Caller: f.Caller, Cancel: f.Cancel, Recipients: recipients}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Merge adds the facts of another copy, and reports whether any were new. The order of merging does not matter: of two values of
-// a field the higher one stays, by an order of that field.
+// Merge adds the facts of another copy, and reports whether any were new. The order of merging does not matter: of two
+// values of a field the higher one stays, by an order of that field.
 func (f *Facts) Merge(o *Facts) bool {
 	before := *f
 	if f.Invite == nil {
@@ -34,8 +34,8 @@ func (f *Facts) Merge(o *Facts) bool {
 	return !f.equal(&before)
 }
 
-// merge merges the facts about one device. A later login has reported nothing that an earlier one did, so it replaces all facts
-// but "accepted", which the caller may have been sent.
+// merge merges the facts about one device. A later login has reported nothing that an earlier one did, so it replaces
+// all facts but "accepted", which the caller may have been sent.
 func (r Recipient) merge(o Recipient) Recipient {
 	if c := cmp.Compare(r.Place.Login(), o.Place.Login()); c != 0 {
 		earlier, later := o, r
@@ -45,7 +45,8 @@ func (r Recipient) merge(o Recipient) Recipient {
 		later.End = acceptedOr(earlier.End, later.End)
 		return later
 	}
-	switch c := cmp.Compare(r.Place.Number, o.Place.Number); { // the home's facts hold for one connection: those of the latest count
+	// the home's facts hold for one connection: those of the latest count
+	switch c := cmp.Compare(r.Place.Number, o.Place.Number); {
 	case c < 0:
 		r.Skipped, r.Full, r.HomeReason = o.Skipped, o.Full, o.HomeReason
 	case c == 0:
@@ -67,8 +68,8 @@ func acceptedOr(first, other invitation.RemoteState) invitation.RemoteState {
 	return other
 }
 
-// compare orders decisions: those with a result first, then by the number of the caller's connection, then by rank. The other
-// fields make the order total.
+// compare orders decisions: those with a result first, then by the number of the caller's connection, then by rank. The
+// other fields make the order total.
 func (d Decision) compare(o Decision) int {
 	return cmp.Or(
 		compareBool(d.rank() > 0, o.rank() > 0), cmp.Compare(d.Number, o.Number), cmp.Compare(d.rank(), o.rank()),

@@ -82,9 +82,10 @@ func randomFacts(r *rand.Rand) Facts {
 	for _, d := range []invitation.Device{phone, pad, desk} {
 		if r.IntN(2) == 0 {
 			f.Set(Recipient{
-				Name: d, Place: randomPlace(r), Seen: pick(r, true, false), Skipped: pick(r, true, false), Full: pick(r, true, false),
-				Reply: pick(r, invitation.NoRequest, invitation.Accept, invitation.Refuse), Response: pick(r, "", "yes", "no"),
-				End: invitation.RemoteState(r.IntN(3) * 2), HomeReason: invitation.Reason(r.IntN(3)),
+				Name: d, Place: randomPlace(r), Seen: pick(r, true, false), Skipped: pick(r, true, false),
+				Full: pick(r, true, false), Reply: pick(r, invitation.NoRequest, invitation.Accept, invitation.Refuse),
+				Response: pick(r, "", "yes", "no"), End: invitation.RemoteState(r.IntN(3) * 2),
+				HomeReason: invitation.Reason(r.IntN(3)),
 			})
 		}
 	}
@@ -116,7 +117,8 @@ func TestRandomFactsSetAllFields(t *testing.T) {
 	}
 }
 
-// TestLaterLogin: a later login has reported nothing, but "accepted" stays true; and what a home did counts until the device has a later one.
+// TestLaterLogin: a later login has reported nothing, but "accepted" stays true; and what a home did counts until the
+// device has a later one.
 func TestLaterLogin(t *testing.T) {
 	place := func(login, connection uint64) Place { return Place{Number: LoginNumber(login) + connection} }
 	for _, c := range []struct {

@@ -7,14 +7,15 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Address is the address of a device's home on a node, or, without a device name, of the user's entry in the directory there.
+// Address is the address of a device's home on a node, or, without a device name, of the user's entry in the directory
+// there.
 type Address struct {
 	Node   Member
 	Device Device
 }
 
-// Message is a message between homes, invitations and the directory. It may be lost, duplicated, delayed and reordered. One of
-// Register, Registered and Sync is set.
+// Message is a message between homes, invitations and the directory. It may be lost, duplicated, delayed and reordered.
+// One of Register, Registered and Sync is set.
 type Message struct {
 	From, To Address
 	Route    Route
@@ -85,8 +86,8 @@ type Registered struct {
 	NoCallers bool
 }
 
-// Sync carries the sender's facts about an invitation: between it and the homes of its recipients, and between it and their
-// directory.
+// Sync carries the sender's facts about an invitation: between it and the homes of its recipients, and between it and
+// their directory.
 type Sync struct {
 	ID    invitation.ID
 	Side  invitation.Side // the receiver's. Caller: the invitation; Callee: a recipient's home, or the directory
@@ -99,8 +100,8 @@ type Sync struct {
 	CalleeFull    bool // from the directory, with CalleeOffline: the callee's limit of incoming invitations is reached
 }
 
-// Shift converts the message to a clock that is ahead of the sender's by d. The clocks of two nodes are unrelated: the encoded
-// message contains durations.
+// Shift converts the message to a clock that is ahead of the sender's by d. The clocks of two nodes are unrelated: the
+// encoded message contains durations.
 func (m *Message) Shift(d time.Duration) *Message {
 	shifted := *m
 	shift := func(t *Time) {

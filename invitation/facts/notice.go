@@ -6,7 +6,8 @@ import "github.com/ringfleet/ringfleet/invitation"
 func (f *Facts) CallerNotice(now Time) invitation.Notice {
 	s := f.State()
 	n := invitation.Notice{
-		ID: f.Invite.ID, Side: invitation.Caller, Peer: f.Invite.Callee, Response: f.Recipient(s.Answerer).Response, Verdict: s.Final,
+		ID: f.Invite.ID, Side: invitation.Caller, Peer: f.Invite.Callee, Response: f.Recipient(s.Answerer).Response,
+		Verdict: s.Final,
 	}
 	if s.Deadline > now {
 		n.Remaining = s.Deadline.Sub(now)
@@ -24,7 +25,8 @@ func (f *Facts) CallerNotice(now Time) invitation.Notice {
 func (f *Facts) RecipientNotice(d invitation.Device, now Time) invitation.Notice {
 	s := f.recipientState(d)
 	n := invitation.Notice{
-		ID: f.Invite.ID, Side: invitation.Callee, Peer: f.Invite.Caller, Content: f.Invite.Content, ChannelID: f.Invite.ChannelID,
+		ID: f.Invite.ID, Side: invitation.Callee, Peer: f.Invite.Caller, Content: f.Invite.Content,
+		ChannelID: f.Invite.ChannelID,
 	}
 	if s.Answerer == d {
 		n.Response = f.Recipient(d).Response
@@ -42,8 +44,8 @@ func (f *Facts) RecipientNotice(d invitation.Device, now Time) invitation.Notice
 	return n
 }
 
-// recipientState is State for one recipient. Its home may have ended the invitation for it, and the confirmed accept may be one
-// of an earlier login, which the device has forgotten.
+// recipientState is State for one recipient. Its home may have ended the invitation for it, and the confirmed accept
+// may be one of an earlier login, which the device has forgotten.
 func (f *Facts) recipientState(d invitation.Device) State {
 	s, r := f.State(), f.Recipient(d)
 	ended := func(why invitation.Reason) State {

@@ -26,8 +26,8 @@ func (d Device) Compare(o Device) int {
 	return strings.Compare(string(d.Name), string(o.Name))
 }
 
-// Member is one run of a node's process: a restarted node is another member. The zero value is none. The name is interned, as
-// every place contains a member and members are compared often.
+// Member is one run of a node's process: a restarted node is another member. The zero value is none. The name is
+// interned, as every place contains a member and members are compared often.
 type Member struct{ shared unique.Handle[member] }
 
 type member struct {
@@ -79,8 +79,8 @@ type Place struct {
 	Empty  bool // with Lost: the home on Node has no invitations
 }
 
-// LoginNumber returns the number of a login's first connection. Logins are numbered by the wall clocks of their nodes, in
-// milliseconds, unless the directory corrects that.
+// LoginNumber returns the number of a login's first connection. Logins are numbered by the wall clocks of their nodes,
+// in milliseconds, unless the directory corrects that.
 func LoginNumber(login uint64) uint64 { return login << connectionBits }
 
 // Login returns the login of a place; 0: none.

@@ -2,8 +2,8 @@ package facts
 
 // Pool makes messages, and reuses those that were released. A nil *Pool allocates each message.
 //
-// A message has one receiver, which releases it when it is handled. So a machine may keep the values in a message, but no pointer
-// to the message or to its Register, Registered or Sync.
+// A message has one receiver, which releases it when it is handled. So a machine may keep the values in a message, but
+// no pointer to the message or to its Register, Registered or Sync.
 type Pool struct{ registers, registereds, syncs Store }
 
 // Store keeps values for reuse, like sync.Pool. Get returns nil if it has none.
@@ -48,8 +48,8 @@ func (p *Pool) NewSync(s *Sync) *Message {
 	return &Message{Sync: new(*s)}
 }
 
-// Release clears a message and keeps it for reuse. The message need not come from the pool, but no other message may have the same
-// Register, Registered or Sync.
+// Release clears a message and keeps it for reuse. The message need not come from the pool, but no other message may
+// have the same Register, Registered or Sync.
 func (p *Pool) Release(m *Message) {
 	switch {
 	case p == nil:

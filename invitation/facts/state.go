@@ -12,8 +12,8 @@ type State struct {
 	Deadline Time               // when the stage expires; 0: it does not
 }
 
-// State returns the state of the invitation. The first case that applies counts. A confirm outranks every decision: after it the
-// caller's device accepts only the end that the confirmed recipient reports.
+// State returns the state of the invitation. The first case that applies counts. A confirm outranks every decision:
+// after it the caller's device accepts only the end that the confirmed recipient reports.
 func (f *Facts) State() State {
 	d := &f.Decision
 	if f.Confirmed != "" {
@@ -67,6 +67,6 @@ var outcomes = map[invitation.Reason]invitation.Outcome{
 	invitation.CalleeBusy:         invitation.Refused,
 }
 
-// OutcomeOf returns the outcome of a reason (docs/spec.md §5). Accepted invitations, and those that a user refuses, have no
-// reason.
+// OutcomeOf returns the outcome of a reason (docs/spec.md §5). Accepted invitations, and those that a user refuses,
+// have no reason.
 func OutcomeOf(r invitation.Reason) invitation.Outcome { return outcomes[r] }

@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestState is the table of docs/adr/0015-homes.md, line by line. In each line all that the later ones are about is known, too:
-// the first line that applies counts.
+// TestState is the table of docs/adr/0015-homes.md, line by line. In each line all that the later ones are about is
+// known, too: the first line that applies counts.
 func TestState(t *testing.T) {
 	accepts := Recipient{Name: phone, Seen: true, Reply: invitation.Accept}
 	ends := func(s invitation.RemoteState) Recipient {
@@ -36,36 +36,51 @@ func TestState(t *testing.T) {
 		want  State
 	}{
 		{
-			"confirmed, and the device has reported accepted", with(confirmed, func(f *Facts) { f.Set(ends(invitation.RemoteAccepted)) }),
+			"confirmed, and the device has reported accepted",
+			with(confirmed, func(f *Facts) { f.Set(ends(invitation.RemoteAccepted)) }),
 			State{Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Accepted, Final: true},
 		},
 		{
-			"confirmed, and the caller's device has reported accepted", with(confirmed, func(f *Facts) { f.CallerEnd = invitation.LocalAcceptedByRemote }),
+			"confirmed, and the caller's device has reported accepted",
+			with(confirmed, func(f *Facts) { f.CallerEnd = invitation.LocalAcceptedByRemote }),
 			State{Stage: invitation.Confirmed, Answerer: phone},
 		},
 		{
 			"confirmed, and only the caller's device has reported accepted within the grace", with(confirmed, func(f *Facts) {
 				f.CallerEnd, f.Decision.GaveUp = invitation.LocalAcceptedByRemote, true
 			}),
-			State{Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Forgotten, Reason: invitation.OutcomeForgotten, Final: true},
+			State{
+				Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Forgotten, Reason: invitation.OutcomeForgotten,
+				Final: true,
+			},
 		},
 		{
-			"confirmed, and the device has reported another end after it was silent for the grace", with(confirmed, func(f *Facts) {
+			"confirmed, and the device has reported another end after it was silent for the grace",
+			with(confirmed, func(f *Facts) {
 				f.Decision.GaveUp = true
 				f.Set(ends(invitation.RemoteFailure))
 			}),
-			State{Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Lost, Reason: invitation.CalleeLost, Final: true},
+			State{
+				Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Lost, Reason: invitation.CalleeLost, Final: true,
+			},
 		},
 		{
-			"confirmed, and the device has reported another end, as was decided", with(confirmed, func(f *Facts) { f.Set(ends(invitation.RemoteFailure)) }),
-			State{Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.CallerOffline, Final: true},
+			"confirmed, and the device has reported another end, as was decided",
+			with(confirmed, func(f *Facts) { f.Set(ends(invitation.RemoteFailure)) }),
+			State{
+				Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.CallerOffline,
+				Final: true,
+			},
 		},
 		{
 			"confirmed, and the device has reported another end, and nothing was decided", with(confirmed, func(f *Facts) {
 				f.Decision = Decision{Answerer: phone}
 				f.Set(ends(invitation.RemoteFailure))
 			}),
-			State{Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.AcceptNotConfirmed, Final: true},
+			State{
+				Stage: invitation.Ended, Answerer: phone, Outcome: invitation.Unconfirmed, Reason: invitation.AcceptNotConfirmed,
+				Final: true,
+			},
 		},
 		{
 			"confirmed", confirmed,
@@ -110,11 +125,15 @@ func TestRecipientNotice(t *testing.T) {
 		{"ringing", ringing, invitation.RemoteInvitationReceived, invitation.RemoteInvitationReceived, invitation.NoReason},
 		{"ended by its home", expired, invitation.RemoteInvitationReceived, invitation.RemoteCanceled, invitation.CallerGone},
 		{"confirmed", confirmed, invitation.RemoteCanceled, invitation.RemoteAccepted, invitation.NoReason},
-		{"confirmed after the app was restarted", restarted, invitation.RemoteCanceled, invitation.RemoteFailure, invitation.CalleeLost},
+		{
+			"confirmed after the app was restarted", restarted, invitation.RemoteCanceled, invitation.RemoteFailure,
+			invitation.CalleeLost,
+		},
 	} {
 		n := c.facts.RecipientNotice(desk, 1)
 		if got := c.facts.RecipientNotice(phone, 1).Remote; got != c.phone || n.Remote != c.desk || n.Reason != c.reason {
-			t.Errorf("%s: the phone is shown %v, the desk %v %v; want %v, %v %v", c.what, got, n.Remote, n.Reason, c.phone, c.desk, c.reason)
+			t.Errorf("%s: the phone is shown %v, the desk %v %v; want %v, %v %v", c.what, got, n.Remote, n.Reason, c.phone,
+				c.desk, c.reason)
 		}
 	}
 }

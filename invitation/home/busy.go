@@ -18,8 +18,8 @@ func busy(now Time, b *invitation.Busy) facts.Busy {
 	return facts.Busy{Until: now.Add(b.For), Response: b.Response}
 }
 
-// receiveBusy handles a Busy frame. Unlike the 0 in a Login, a 0 here is the user's own decision, so it also releases the
-// Busy that another device may have left behind when it crashed.
+// receiveBusy handles a Busy frame. Unlike the 0 in a Login, a 0 here is the user's own decision, so it also releases
+// the Busy that another device may have left behind when it crashed.
 func (h *Home) receiveBusy(now Time, b *invitation.Busy) {
 	h.setBusy(now, busy(now, b))
 	if b.For <= 0 {
@@ -28,8 +28,8 @@ func (h *Home) receiveBusy(now Time, b *invitation.Busy) {
 	}
 }
 
-// setBusy stores whether the user wants calls. The directory learns it with the next registration, and refuses calls for all
-// devices.
+// setBusy stores whether the user wants calls. The directory learns it with the next registration, and refuses calls
+// for all devices.
 func (h *Home) setBusy(now Time, b facts.Busy) {
 	if b != h.readLazy().busy {
 		h.writeLazy().busy = b
@@ -46,8 +46,8 @@ func (c *incoming) refuseIfBusy(now Time) {
 	}
 }
 
-// notifyRefused informs the device of a call that was refused while its user was busy. Clients of earlier versions ignore it, as
-// any settled invitation that they have not shown.
+// notifyRefused informs the device of a call that was refused while its user was busy. Clients of earlier versions
+// ignore it, as any settled invitation that they have not shown.
 func (c *incoming) notifyRefused(s *Step) {
 	name := c.home.device.Name
 	if state := c.facts.State(); state.Reason == invitation.CalleeBusy {

@@ -63,12 +63,13 @@ func (v *Invitation) request(s *Step, call *invitation.Call, senders *Senders) {
 	reject(s, v.caller.Conn, call, a)
 }
 
-// send initializes the invitation. If the device sent it to a lost node before, the recipients are asked for their state first.
+// send initializes the invitation. If the device sent it to a lost node before, the recipients are asked for their
+// state first.
 func (v *Invitation) send(now Time, call *invitation.Call) {
 	f, d, t := &v.facts, v.caller.Device, call.Timers.Or(v.config.Timers)
 	f.Invite = &invitation.Terms{
-		ID: v.id, Caller: d.User, Device: d.Name, Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID, Timers: t,
-		Group:     call.Group,
+		ID: v.id, Caller: d.User, Device: d.Name, Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID,
+		Timers: t, Group: call.Group,
 		Important: call.Important,
 	}
 	v.begun, v.retry = now, retry{}
@@ -149,8 +150,8 @@ func (v *Invitation) show(s *Step) {
 // maxAnswerDelay is how long the answer to a send waits for the directory and the recipients.
 const maxAnswerDelay = 300 * time.Millisecond
 
-// canAnswerSend reports whether the send can be answered: the callee's side has replied, or is slow. Until then the send can be
-// rejected because the callee has too many invitations.
+// canAnswerSend reports whether the send can be answered: the callee's side has replied, or is slow. Until then the
+// send can be rejected because the callee has too many invitations.
 func (v *Invitation) canAnswerSend(now Time) bool {
 	return now >= v.begun.Add(maxAnswerDelay) || !v.calleeSilent()
 }
@@ -160,7 +161,9 @@ func (v *Invitation) awaitInvite(s *Step) {
 	conn := v.connection()
 	ended, n := v.facts.CallerEnd != invitation.LocalIdle, invitation.ForgottenNotice(v.id, invitation.Caller)
 	v.closed = v.begun.Add(v.config.Timers.Grace) <= s.Now
-	v.display.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) { return invitation.AlreadyEnd, ended || v.closed })
+	v.display.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) {
+		return invitation.AlreadyEnd, ended || v.closed
+	})
 	if v.closed {
 		s.toDevice(conn, &invitation.Down{Notice: &n})
 		return

@@ -63,7 +63,8 @@ func (v *Invitation) confirm(name invitation.Device) {
 // hasAccepted reports whether the callee's side has said that this device accepts.
 func (v *Invitation) hasAccepted(name invitation.Device) bool {
 	r, d := v.facts.Recipient(name), &v.facts.Decision
-	return r.Reply == invitation.Accept || r.End == invitation.RemoteAccepted || d.Answerer == name && d.Outcome != invitation.Refused
+	return r.Reply == invitation.Accept || r.End == invitation.RemoteAccepted ||
+		d.Answerer == name && d.Outcome != invitation.Refused
 }
 
 // checkClaims turns the claims that the callee's side supports into facts, and does what is due for the others.

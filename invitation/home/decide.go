@@ -123,8 +123,8 @@ func (v *Invitation) refused(has func(facts.Recipient) bool) (facts.Decision, bo
 	return d, true
 }
 
-// reportedEnd returns the outcome that recipients have reported: from an earlier copy of this invitation, or because their homes
-// have ended it while the caller's side was silent.
+// reportedEnd returns the outcome that recipients have reported: from an earlier copy of this invitation, or because
+// their homes have ended it while the caller's side was silent.
 func (v *Invitation) reportedEnd() (facts.Decision, bool) {
 	if d, told := v.refused(func(r facts.Recipient) bool { return r.End == invitation.RemoteRefused }); told {
 		return d, true
@@ -179,8 +179,8 @@ func (v *Invitation) full() bool {
 	return full
 }
 
-// updateWait updates since when the report of the confirmed device is awaited. The time starts again when that device connects,
-// disconnects or logs out.
+// updateWait updates since when the report of the confirmed device is awaited. The time starts again when that device
+// connects, disconnects or logs out.
 func (v *Invitation) updateWait(s *Step, state facts.State) {
 	r := v.facts.Recipient(state.Answerer)
 	now, away := wait{r.Place.Number, v.wait.since}, r.Skipped || !s.View.Members.Reach(r.Place)

@@ -6,11 +6,12 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// display is what a device was sent about one invitation on its current connection, and the device's requests there. After a
-// reconnect the device repeats its unanswered requests.
+// display is what a device was sent about one invitation on its current connection, and the device's requests there.
+// After a reconnect the device repeats its unanswered requests.
 type display struct {
-	shown      shown                 // the zero value: nothing yet
-	requests   [3]invitation.Request // that are answered later; NoRequest: none. A device has three kinds of requests at most
+	shown shown // the zero value: nothing yet
+	// that are answered later; NoRequest: none. A device has three kinds of requests at most
+	requests   [3]invitation.Request
 	requestIDs [3]uint64
 
 	// The id of the request that took effect, to recognize its repetitions; 0: none, or another home received it.
@@ -31,8 +32,8 @@ type shown struct {
 
 func shownBy(n *invitation.Notice) shown {
 	return shown{
-		local: n.Local, remote: n.Remote, code: n.Code, reason: n.Reason, final: n.Verdict, settled: n.Settled, calleeOffline: n.CalleeOffline,
-		any: true, hasResponse: n.Response != "", confirm: n.Confirm,
+		local: n.Local, remote: n.Remote, code: n.Code, reason: n.Reason, final: n.Verdict, settled: n.Settled,
+		calleeOffline: n.CalleeOffline, any: true, hasResponse: n.Response != "", confirm: n.Confirm,
 	}
 }
 
@@ -51,7 +52,9 @@ func (d *display) isRepeat(c *invitation.Call) bool {
 }
 
 // answer answers the pending requests for which judge returns true, with the error that judge returns.
-func (d *display) answer(s *Step, conn uint64, n *invitation.Notice, judge func(invitation.Request) (invitation.CallError, bool)) {
+func (d *display) answer(
+	s *Step, conn uint64, n *invitation.Notice, judge func(invitation.Request) (invitation.CallError, bool),
+) {
 	for i, request := range d.requests {
 		if request == invitation.NoRequest {
 			continue

@@ -59,7 +59,8 @@ func (h *Home) mustHold(now Time, call *invitation.Call) bool {
 func (h *Home) hold(s *Step, call *invitation.Call) {
 	l := h.writeLazy()
 	switch {
-	case slices.ContainsFunc(l.held, func(r heldRequest) bool { return r.call.RequestID == call.RequestID }): // a repetition
+	case slices.ContainsFunc(l.held, func(r heldRequest) bool { return r.call.RequestID == call.RequestID }):
+		// a repetition
 	case len(l.held) >= maxHeld:
 		h.askToRepeat(s, call)
 	default:

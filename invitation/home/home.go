@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// Home is the state of a device on the node to which it is connected, and for a while after the connection has ended. Create it
-// with [New].
+// Home is the state of a device on the node to which it is connected, and for a while after the connection has ended.
+// Create it with [New].
 type Home struct {
 	config  *session.Config // shared and immutable, without zero fields
 	senders *Senders        // shared by the homes of the node
@@ -24,12 +24,13 @@ type Home struct {
 	loginAt     Time // 0: the device logged in at another home, and the directory has not returned the time yet
 	offersUntil Time // calls that waited for this connection may arrive until then; 0: the directory has not answered yet
 
-	logout        invitation.End // why the login has ended: the connection stays until the device has sent its last reports; 0: logged in
-	left          bool           // the device is connected to another node
-	closed        bool           // one of incoming is closed
-	queued        bool           // some of incoming are shown later: the device has too many to answer
-	awaitsInvites bool           // some of incoming were reported by the device only
-	newPlace      bool           // outgoing invitations are yet to be sent the place
+	// why the login has ended: the connection stays until the device has sent its last reports; 0: logged in
+	logout        invitation.End
+	left          bool // the device is connected to another node
+	closed        bool // one of incoming is closed
+	queued        bool // some of incoming are shown later: the device has too many to answer
+	awaitsInvites bool // some of incoming were reported by the device only
+	newPlace      bool // outgoing invitations are yet to be sent the place
 	registration  registration
 
 	incoming    []*incoming // copies of invitations to the user, by id
@@ -55,11 +56,11 @@ type outgoing struct {
 const (
 	// reportTime is how long a device may take after its login to report all its invitations.
 	reportTime = 5 * time.Second
-	// replacedWait is the reconnect delay of a program whose device name another program uses, too. Without it the two would
-	// replace each other many times a second.
+	// replacedWait is the reconnect delay of a program whose device name another program uses, too. Without it the two
+	// would replace each other many times a second.
 	replacedWait = 20 * time.Second
-	// maxStampAhead is how far ahead of this node's clock the login number of a device may be. A forged one would replace all
-	// later logins.
+	// maxStampAhead is how far ahead of this node's clock the login number of a device may be. A forged one would replace
+	// all later logins.
 	maxStampAhead = 24 * time.Hour
 	// maxMissedWelcomes bounds how many connection numbers a login may skip.
 	maxMissedWelcomes = 1000
@@ -70,9 +71,11 @@ func New(d facts.Device, config *session.Config, senders *Senders) *Home {
 	return &Home{config: config, senders: senders, device: d}
 }
 
-// Connect handles a new connection of the device. wallClock is in ms since 1970, age is how long ago the connection was opened.
+// Connect handles a new connection of the device. wallClock is in ms since 1970, age is how long ago the connection was
+// opened.
 //
-// A device's connections are ordered by when they were opened, because a login that the device has given up may arrive last.
+// A device's connections are ordered by when they were opened, because a login that the device has given up may arrive
+// last.
 func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login *invitation.Login) {
 	opened := max(s.Now.Add(-age), 1)
 	if opened < h.connectedAt { // the device has a newer connection; if it still needs this one, it reconnects
@@ -159,10 +162,11 @@ const (
 	moveTime = time.Second
 )
 
-// Move sends the device to another node if it has no invitations, and reports whether it did. Until it connects there, or
-// moveTime is over, the device counts as connected.
+// Move sends the device to another node if it has no invitations, and reports whether it did. Until it connects there,
+// or moveTime is over, the device counts as connected.
 func (h *Home) Move(s *Step) bool {
-	if h.place.Lost || h.Moving() || h.logout != 0 || h.agent() || h.Invitations() > 0 || s.Now < h.connectedAt.Add(moveAfter) {
+	if h.place.Lost || h.Moving() || h.logout != 0 || h.agent() || h.Invitations() > 0 ||
+		s.Now < h.connectedAt.Add(moveAfter) {
 		return false
 	}
 	s.toDevice(h.conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndShutdown, RetryAfter: moveWait}})
@@ -189,8 +193,8 @@ func (h *Home) placeChanged(s *Step) {
 	h.Update(s)
 }
 
-// cancelAll cancels the invitations that the device has sent, because its login has ended. end is recorded as the last report of
-// a device that cannot send one; LocalIdle: the device still reports.
+// cancelAll cancels the invitations that the device has sent, because its login has ended. end is recorded as the last
+// report of a device that cannot send one; LocalIdle: the device still reports.
 func (h *Home) cancelAll(s *Step, end invitation.LocalState) {
 	for _, o := range h.outgoing {
 		h.toInvitation(s, &ToInvitation{ID: o.id, Facts: &facts.Facts{Cancel: invitation.CallerLoggedOut, CallerEnd: end}})
@@ -225,8 +229,8 @@ func (h *Home) endConnection(s *Step) {
 	h.placeChanged(s)
 }
 
-// leave ends the home because the device is connected to another node. The device keeps the invitations of its login; those that
-// an earlier login has sent are canceled.
+// leave ends the home because the device is connected to another node. The device keeps the invitations of its login;
+// those that an earlier login has sent are canceled.
 func (h *Home) leave(s *Step, sameLogin bool) {
 	if !h.place.Lost {
 		endReplaced(s, h.conn, sameLogin)
@@ -251,8 +255,8 @@ func (h *Home) leaveOutgoing(s *Step) {
 	h.RemoveOutgoing()
 }
 
-// RemoveOutgoing forgets the invitations that the device has sent. The host calls it for a home that it drops before Done, because
-// they count for the user's limits.
+// RemoveOutgoing forgets the invitations that the device has sent. The host calls it for a home that it drops before
+// Done, because they count for the user's limits.
 func (h *Home) RemoveOutgoing() {
 	h.addLive(-h.live)
 	h.outgoing = nil

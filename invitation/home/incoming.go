@@ -17,15 +17,16 @@ type incoming struct {
 	retry   retry
 
 	begun        Time
-	callerGoneAt Time  // when the caller's node became unreachable; 0: reachable
-	endedAt      Time  // when it ended for this device
-	heldUntil    Time  // the process was suspended, and the home does not end the invitation before this time; see holdTime
-	due          Time  // when to call update; 0: never
-	unanswered   int32 // this copy's part of Home.unanswered
-	settled      bool
-	closed       bool
-	acceptKnown  bool // the invitation knows that this device has reported "accepted"
-	unreported   bool // the device may have the invitation, and was asked for its report; see checkReported
+	callerGoneAt Time // when the caller's node became unreachable; 0: reachable
+	endedAt      Time // when it ended for this device
+	// the process was suspended, and the home does not end the invitation before this time; see holdTime
+	heldUntil   Time
+	due         Time  // when to call update; 0: never
+	unanswered  int32 // this copy's part of Home.unanswered
+	settled     bool
+	closed      bool
+	acceptKnown bool // the invitation knows that this device has reported "accepted"
+	unreported  bool // the device may have the invitation, and was asked for its report; see checkReported
 
 	offeredAt  Time             // when the last offer was sent that allows to show it
 	reported   *facts.Recipient // what was sent to the invitation last; nil: nothing
@@ -38,8 +39,8 @@ const (
 	expiryMargin = 5 * time.Second
 	// maxOfferAge is the largest age of an offer that makes a phone ring. Older ones come from a suspended process.
 	maxOfferAge = 3 * time.Second
-	// maxFirstOfferAge is how long before the copy was created an offer may have been sent. The call of an older one may have
-	// ended meanwhile, so the home asks for another offer.
+	// maxFirstOfferAge is how long before the copy was created an offer may have been sent. The call of an older one may
+	// have ended meanwhile, so the home asks for another offer.
 	maxFirstOfferAge = 500 * time.Millisecond
 )
 
@@ -52,8 +53,8 @@ func newIncoming(h *Home, now Time, id invitation.ID) *incoming {
 // recipient returns the facts about the home's own device, which only this home writes.
 func (c *incoming) recipient() facts.Recipient { return c.facts.Recipient(c.home.device.Name) }
 
-// reconnect resets the copy for a new connection: the device reports its state, as the home may have missed the end while the
-// device was connected to another node.
+// reconnect resets the copy for a new connection: the device reports its state, as the home may have missed the end
+// while the device was connected to another node.
 func (c *incoming) reconnect() {
 	c.display, c.retry, c.unanswered, c.unreported = display{}, retry{}, 0, false
 	c.facts.Set(facts.Recipient{Name: c.home.device.Name, Place: c.home.place})
@@ -81,14 +82,16 @@ func failAccept(r *facts.Recipient) {
 // receive handles a message of the invitation, or of an earlier copy of it.
 func (c *incoming) receive(s *Step, m *facts.Message) {
 	f, own, sync := &c.facts, c.recipient(), m.Sync
-	c.acceptKnown = c.acceptKnown || sync.Facts.Confirmed == own.Name && sync.Facts.Recipient(own.Name).End == invitation.RemoteAccepted
+	c.acceptKnown = c.acceptKnown ||
+		sync.Facts.Confirmed == own.Name && sync.Facts.Recipient(own.Name).End == invitation.RemoteAccepted
 	switch {
 	case sync.Settled && f.Invite != nil && own.End != invitation.RemoteIdle:
 		c.settled = true
 	case sync.Settled:
 		c.endUnawaited(s, &sync.Facts)
 		return
-	case f.Caller.Node != sync.Facts.Caller.Node && f.Caller.Number > sync.Facts.Caller.Number: // the message comes from an earlier home of the caller
+	case f.Caller.Node != sync.Facts.Caller.Node && f.Caller.Number > sync.Facts.Caller.Number:
+		// the message comes from an earlier home of the caller
 		return
 	}
 	if sync.Ring && !s.View.Quiet && s.Now.Sub(m.SentAt) < maxOfferAge && c.begun.Sub(m.SentAt) < maxFirstOfferAge {
@@ -111,7 +114,8 @@ func (c *incoming) update(s *Step, in *facts.Message) {
 	c.advance(s, in)
 	h := c.home
 	c.due = c.deadline()
-	h.incomingDue, h.closed, h.awaitsInvites = invitation.Earliest(h.incomingDue, c.due), h.closed || c.closed, h.awaitsInvites || c.awaitsInvite()
+	h.incomingDue, h.closed, h.awaitsInvites =
+		invitation.Earliest(h.incomingDue, c.due), h.closed || c.closed, h.awaitsInvites || c.awaitsInvite()
 }
 
 // awaitsInvite reports whether only the device has reported the invitation, and the caller's side is still to send it.
@@ -169,7 +173,8 @@ func (c *incoming) lingerEnd() Time {
 // hasEnded reports whether the invitation is over for this device. That needs no report, because a device may never
 // send one.
 func (c *incoming) hasEnded() bool {
-	return c.facts.State().Stage == invitation.Ended || c.recipient().End != invitation.RemoteIdle || c.display.shown.remote.Terminal()
+	return c.facts.State().Stage == invitation.Ended || c.recipient().End != invitation.RemoteIdle ||
+		c.display.shown.remote.Terminal()
 }
 
 // reportAccepted reports the outcome if the invitation was accepted and the caller's side may not know that: its node
@@ -206,7 +211,8 @@ func (c *incoming) expire(s *Step) {
 // expiry returns when the home ends the invitation for its device, and the reason; 0: never.
 func (c *incoming) expiry() (Time, invitation.Reason) {
 	f, r := &c.facts, c.recipient()
-	if f.State().Stage >= invitation.Confirmed || r.End != invitation.RemoteIdle || r.HomeReason != invitation.NoReason || c.home.place.Lost {
+	if f.State().Stage >= invitation.Confirmed || r.End != invitation.RemoteIdle || r.HomeReason != invitation.NoReason ||
+		c.home.place.Lost {
 		return 0, invitation.NoReason // ended already, only the caller's side can end it, or no device is connected
 	}
 	at, why := f.Deadlines[invitation.Offering], invitation.NoResponse
@@ -255,12 +261,14 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 			r.HomeReason = state.Reason
 		}
 		c.notifyRefused(s)
-		if state.Stage < invitation.Ended && state.Answerer == h.device.Name && c.connectedAfterAccept() { // an earlier program of the device has accepted
+		// an earlier program of the device has accepted
+		if state.Stage < invitation.Ended && state.Answerer == h.device.Name && c.connectedAfterAccept() {
 			failAccept(&r)
 		}
 		f.Set(r)
 	}
-	offer := ringing && unseen && !h.place.Lost && !c.mustQueue() // the device needs an offer that is younger than its connection
+	// the device needs an offer that is younger than its connection
+	offer := ringing && unseen && !h.place.Lost && !c.mustQueue()
 	reply := ringing && r.Reply != invitation.NoRequest
 	first, due := offer && c.retry.at == 0, false
 	switch {
@@ -282,7 +290,8 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 	if c.reported == nil || r != *c.reported || !known || asked || first {
 		c.reported, c.reportedTo = f.Find(r.Name), f.Caller.Number
 		theirs := *f
-		if known && !asked && r.End == invitation.RemoteIdle { // the invitation knows the terms, unless it was recreated: then it needs them with the end
+		// the invitation knows the terms, unless it was recreated: then it needs them with the end
+		if known && !asked && r.End == invitation.RemoteIdle {
 			theirs.Invite = nil
 		}
 		to := facts.Address{Node: f.Caller.Node, Device: facts.Device{User: f.Invite.Caller, Name: f.Invite.Device}}
@@ -291,15 +300,15 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 	c.closed = c.closed || r.Skipped && !ringing
 }
 
-// connectedAfterAccept reports whether the device has connected here after the accept, so that it would have reported it. Otherwise
-// it may have accepted on a later connection, of which this home knows nothing.
+// connectedAfterAccept reports whether the device has connected here after the accept, so that it would have reported
+// it. Otherwise it may have accepted on a later connection, of which this home knows nothing.
 func (c *incoming) connectedAfterAccept() bool {
 	end := c.facts.Deadlines[invitation.Accepting]
 	return end != 0 && end.Add(-c.facts.Invite.Timers.AcceptWindow) < c.home.connectedAt
 }
 
-// pollDue reports whether to ask the invitation for its state while the device shows it: rarely, and often in the last seconds
-// before the home would end it. An invitation on this node is asked only then, as its messages are never lost.
+// pollDue reports whether to ask the invitation for its state while the device shows it: rarely, and often in the last
+// seconds before the home would end it. An invitation on this node is asked only then, as its messages are never lost.
 func (c *incoming) pollDue(s *Step) bool {
 	now := s.Now
 	end, _ := c.expiry()
@@ -318,8 +327,8 @@ func (c *incoming) pollDue(s *Step) bool {
 	return due
 }
 
-// awaitsEnd reports whether the device must stay connected after a logout: it was sent "accepted", and the caller's side has not
-// received its report yet.
+// awaitsEnd reports whether the device must stay connected after a logout: it was sent "accepted", and the caller's
+// side has not received its report yet.
 func (c *incoming) awaitsEnd() bool {
 	end := c.recipient().End
 	return end == invitation.RemoteIdle && c.display.shown.remote == invitation.RemoteAccepted ||

@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The messages of an invitation to the homes of its recipients. Each home is sent what is new to it, and again what it has not
-// answered. Repeated messages go to the directory, too, as a device may have connected to another node.
+// The messages of an invitation to the homes of its recipients. Each home is sent what is new to it, and again what it
+// has not answered. Repeated messages go to the directory, too, as a device may have connected to another node.
 
 // topic is the subject of a message to a recipient's home.
 type topic uint8
@@ -71,8 +71,8 @@ func (v *Invitation) silent(s *Step, r *facts.Recipient) bool {
 	return !r.Place.Empty && !v.informed.get(r.Name).answered && s.View.Members.Has(r.Place.Node)
 }
 
-// finishAsking ends the question for facts when the directory has returned the homes and each of them has answered, or at
-// askUntil.
+// finishAsking ends the question for facts when the directory has returned the homes and each of them has answered, or
+// at askUntil.
 func (v *Invitation) finishAsking(s *Step) {
 	if v.awaitsAccept() {
 		return
@@ -80,7 +80,8 @@ func (v *Invitation) finishAsking(s *Step) {
 	silent := slices.ContainsFunc(v.facts.Recipients, func(r facts.Recipient) bool { return v.silent(s, &r) })
 	// A back end waits for the answer to its cancel. If its call has never rung, the directory's answer cannot change
 	// that.
-	withdrawn := v.caller.Device.Name == invitation.Agent && v.facts.Cancel != invitation.NoReason && v.facts.Deadlines[invitation.Ringing] == 0
+	withdrawn := v.caller.Device.Name == invitation.Agent && v.facts.Cancel != invitation.NoReason &&
+		v.facts.Deadlines[invitation.Ringing] == 0
 	if !silent && (!v.callee.unconfirmed || withdrawn) || s.Now >= v.askUntil {
 		v.askUntil = 0
 	}
@@ -109,7 +110,9 @@ func (v *Invitation) allReported(s *Step) bool {
 		return false
 	}
 	seen := f.Deadlines[invitation.Ringing] != 0
-	if seen && !slices.ContainsFunc(f.Recipients, func(r facts.Recipient) bool { return r.Seen || r.Skipped || r.End != invitation.RemoteIdle }) {
+	if seen && !slices.ContainsFunc(f.Recipients, func(r facts.Recipient) bool {
+		return r.Seen || r.Skipped || r.End != invitation.RemoteIdle
+	}) {
 		return false // a device that shows the invitation is yet to connect
 	}
 	if !v.callee.offline && len(f.Recipients) == 0 {
@@ -144,7 +147,9 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 			if was.answered && now.number == was.number && !due && !wants { // the home knows the terms
 				theirs.Facts.Invite = nil
 			}
-			s.sendSync(v.address(s), facts.Address{Node: r.Place.Node, Device: facts.Device{User: f.Invite.Callee, Name: r.Name}}, &theirs)
+			s.sendSync(v.address(s), facts.Address{
+				Node: r.Place.Node, Device: facts.Device{User: f.Invite.Callee, Name: r.Name},
+			}, &theirs)
 		}
 	}
 	if ringing && !asking && !mayRing {
@@ -160,8 +165,8 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 	c.directory = directory.Node
 }
 
-// followDirectory starts again with the directory if another member owns the callee's part of it. It also does if an offline
-// callee is being called and the node is quiet: the node may have missed that the callee has connected.
+// followDirectory starts again with the directory if another member owns the callee's part of it. It also does if an
+// offline callee is being called and the node is quiet: the node may have missed that the callee has connected.
 func (v *Invitation) followDirectory(s *Step, offers bool) {
 	c := &v.callee
 	moved := c.directory != (facts.Member{}) && c.directory != s.View.Owner(v.facts.Invite.Callee)
@@ -186,7 +191,8 @@ func (v *Invitation) due(s *Step, state *facts.State, mayRing bool) bool {
 	switch {
 	case urgent && v.askUntil == 0 && !c.unconfirmed && (unanswered || v.reached(s)): // probably only phones are slow
 		return v.retry.due(s.Now, retryPhone)
-	case c.offline && !c.unconfirmed && state.Stage < invitation.Ended && v.askUntil == 0: // the directory reports when a device connects
+	case c.offline && !c.unconfirmed && state.Stage < invitation.Ended && v.askUntil == 0:
+		// the directory reports when a device connects
 		return v.retry.due(s.Now, retryRinging)
 	case urgent:
 		return v.retry.due(s.Now, 0)

@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// Invitation is an invitation on the node of the caller's home. It keeps the deadlines, makes the decisions that no device
-// reports, and informs all devices. Create it with [NewInvitation].
+// Invitation is an invitation on the node of the caller's home. It keeps the deadlines, makes the decisions that no
+// device reports, and informs all devices. Create it with [NewInvitation].
 type Invitation struct {
 	config *session.Config
 	id     invitation.ID
@@ -57,8 +57,9 @@ type wait struct {
 
 // callee is what the directory has reported about the callee.
 type callee struct {
-	directory   facts.Member // the member that owns the callee's part of the directory
-	unconfirmed bool         // the directory must answer: it may not know this call, or the invitation may not know all devices
+	directory facts.Member // the member that owns the callee's part of the directory
+	// the directory must answer: it may not know this call, or the invitation may not know all devices
+	unconfirmed bool
 	offline     bool
 	counted     bool // the callee was offline once: the directory counts the invitation for the user's limit
 	released    bool // the directory was informed of the end
@@ -122,7 +123,8 @@ func (v *Invitation) Receive(s *Step, m *facts.Message) {
 	if m.To.Device != v.caller.Device { // another device has named this id
 		return
 	}
-	if f.Invite != nil && m.From.Device.User != f.Invite.Callee { // an earlier program of the device used the same key for another callee
+	// an earlier program of the device used the same key for another callee
+	if f.Invite != nil && m.From.Device.User != f.Invite.Callee {
 		s.sendSync(v.address(s), m.From, &facts.Sync{ID: v.id, Side: invitation.Callee, Settled: true})
 		return
 	}
@@ -220,7 +222,9 @@ func (v *Invitation) updateHome(s *Step) {
 		return
 	}
 	v.sentStatus = n
-	m := &ToHome{ID: v.id, Device: v.caller.Device, Live: n.live, AwaitsEnd: n.awaitsEnd, Done: n.done, Rejected: n.rejected}
+	m := &ToHome{
+		ID: v.id, Device: v.caller.Device, Live: n.live, AwaitsEnd: n.awaitsEnd, Done: n.done, Rejected: n.rejected,
+	}
 	switch {
 	case v.settled:
 		m.Reason = endReason(&v.facts, "")

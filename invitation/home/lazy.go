@@ -7,11 +7,12 @@ import (
 
 // lazyState is the state that most homes do not have. A node has millions of homes, so it is allocated on demand.
 type lazyState struct {
-	raised       uint64          // the login number of the place before the directory raised it; 0: not raised
-	logoutAt     Time            // of the last logout
-	movesUntil   Time            // the device was sent to another node, and counts as connected until then; 0: not moving
-	busy         facts.Busy      // the zero value: the user takes calls
-	reportsUntil Time            // the Login was incomplete, and the other reports may follow until then; 0: it was complete
+	raised     uint64     // the login number of the place before the directory raised it; 0: not raised
+	logoutAt   Time       // of the last logout
+	movesUntil Time       // the device was sent to another node, and counts as connected until then; 0: not moving
+	busy       facts.Busy // the zero value: the user takes calls
+	// the Login was incomplete, and the other reports may follow until then; 0: it was complete
+	reportsUntil Time
 	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
 	held         []heldRequest   // the oldest first
 }

@@ -41,11 +41,14 @@ func TestLookupOutlivesItsMessage(t *testing.T) {
 	self, owner := facts.NewMember("self", 1), facts.NewMember("owner", 1)
 	s := &Step{Now: 9, View: &View{Self: self, Owner: func(invitation.User) facts.Member { return owner }}}
 	sync := facts.Sync{ID: invitation.ID{1}, Side: invitation.Callee, Ring: true}
-	from, bob := facts.Address{Node: owner, Device: facts.Device{User: "alice", Name: "d"}}, facts.Device{User: "bob", Name: "d"}
+	from, bob := facts.Address{Node: owner, Device: facts.Device{User: "alice", Name: "d"}},
+		facts.Device{User: "bob", Name: "d"}
 	m := &facts.Message{From: from, To: facts.Address{Node: self, Device: bob}, SentAt: 5, Sync: new(sync)}
 	ReceiveWithoutHome(s, m)
 	*m.Sync = facts.Sync{} // as Pool.Release does
-	want := &facts.Message{From: from, To: facts.Address{Node: owner, Device: bob}, Route: facts.Lookup, SentAt: 5, Sync: &sync}
+	want := &facts.Message{
+		From: from, To: facts.Address{Node: owner, Device: bob}, Route: facts.Lookup, SentAt: 5, Sync: &sync,
+	}
 	if !reflect.DeepEqual(s.Out, []Effect{{Message: want}}) {
 		t.Errorf("effects %+v, want one with %+v", s.Out, want)
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// These tests give the machines anything that can come, in any order: what a truthful device or node would never send, too. Whether calls come
-// out right is tested in internal/verify/homesim.
+// These tests give the machines anything that can come, in any order: what a truthful device or node would never send,
+// too. Whether calls come out right is tested in internal/verify/homesim.
 
 var (
 	here      = facts.NewMember("here", 1)
@@ -38,15 +38,19 @@ func drawView(t *rapid.T) *View {
 func drawPlace(t *rapid.T) facts.Place {
 	return facts.Place{
 		Number: facts.LoginNumber(rapid.Uint64Range(0, 3).Draw(t, "login")) + rapid.Uint64Range(0, 2).Draw(t, "connection"),
-		Node:   rapid.SampledFrom([]facts.Member{here, there}).Draw(t, "node"), Lost: oneIn(t, "lost", 3), Empty: oneIn(t, "empty", 4),
+		Node:   rapid.SampledFrom([]facts.Member{here, there}).Draw(t, "node"), Lost: oneIn(t, "lost", 3),
+		Empty: oneIn(t, "empty", 4),
 	}
 }
 
 func drawRecipient(t *rapid.T, d facts.Device) facts.Recipient {
 	return facts.Recipient{
 		Name: d.Name, Place: drawPlace(t), Seen: oneIn(t, "seen", 2),
-		Reply:   rapid.SampledFrom([]invitation.Request{invitation.NoRequest, invitation.Accept, invitation.Refuse}).Draw(t, "reply"),
-		End:     rapid.SampledFrom([]invitation.RemoteState{0, 0, 0, invitation.RemoteAccepted, invitation.RemoteRefused, invitation.RemoteFailure}).Draw(t, "end"),
+		Reply: rapid.SampledFrom([]invitation.Request{invitation.NoRequest, invitation.Accept, invitation.Refuse}).Draw(t,
+			"reply"),
+		End: rapid.SampledFrom([]invitation.RemoteState{
+			0, 0, 0, invitation.RemoteAccepted, invitation.RemoteRefused, invitation.RemoteFailure,
+		}).Draw(t, "end"),
 		Skipped: oneIn(t, "skipped", 6), Full: oneIn(t, "full", 12),
 	}
 }
@@ -54,8 +58,12 @@ func drawRecipient(t *rapid.T, d facts.Device) facts.Recipient {
 func drawWord(t *rapid.T, id invitation.ID, side invitation.Side) *invitation.Word {
 	return &invitation.Word{
 		ID: id, Side: side, Kind: invitation.WordKind(rapid.IntRange(0, 6).Draw(t, "word")), Named: "phone",
-		Local:     rapid.SampledFrom([]invitation.LocalState{invitation.LocalCanceled, invitation.LocalFailure, invitation.LocalAcceptedByRemote}).Draw(t, "local"),
-		Remote:    rapid.SampledFrom([]invitation.RemoteState{invitation.RemoteCanceled, invitation.RemoteFailure, invitation.RemoteAccepted}).Draw(t, "remote"),
+		Local: rapid.SampledFrom([]invitation.LocalState{
+			invitation.LocalCanceled, invitation.LocalFailure, invitation.LocalAcceptedByRemote,
+		}).Draw(t, "local"),
+		Remote: rapid.SampledFrom([]invitation.RemoteState{
+			invitation.RemoteCanceled, invitation.RemoteFailure, invitation.RemoteAccepted,
+		}).Draw(t, "remote"),
 		Remaining: rapid.SampledFrom([]time.Duration{0, time.Millisecond, time.Minute}).Draw(t, "remaining"),
 	}
 }
@@ -77,9 +85,11 @@ func drawCall(t *rapid.T, id invitation.ID, key string) *invitation.Call {
 	return c
 }
 
-// pass lets time pass to the deadline of a machine or thereabouts, and has it do what is due. It fails if there is no end of that.
+// pass lets time pass to the deadline of a machine or thereabouts, and has it do what is due. It fails if there is no
+// end of that.
 func pass(t *rapid.T, now *Time, deadline func() Time, update func()) {
-	late := rapid.SampledFrom([]time.Duration{0, 0, time.Millisecond, time.Second, time.Minute, -time.Millisecond}).Draw(t, "late")
+	late := rapid.SampledFrom([]time.Duration{0, 0, time.Millisecond, time.Second, time.Minute, -time.Millisecond}).Draw(t,
+		"late")
 	*now = max(*now, deadline().Add(late))
 	for n := 0; deadline() != 0 && deadline() <= *now; n++ {
 		if n > 10 {
@@ -89,10 +99,12 @@ func pass(t *rapid.T, now *Time, deadline func() Time, update func()) {
 	}
 }
 
-// TestHomeProperties: whatever comes, a home keeps no more than its bounds allow, shows its device no invitation that has ended or that was
-// offered before the device connected, and is over a while after the device has left.
+// TestHomeProperties: whatever comes, a home keeps no more than its bounds allow, shows its device no invitation that
+// has ended or that was offered before the device connected, and is over a while after the device has left.
 func TestHomeProperties(t *testing.T) {
-	config := session.Config{MaxOutgoing: 1, MaxIncoming: 1, MaxPerCaller: 1, Remember: 2, SendRate: 100, SendBurst: 100}.WithDefaults()
+	config := session.Config{
+		MaxOutgoing: 1, MaxIncoming: 1, MaxPerCaller: 1, Remember: 2, SendRate: 100, SendBurst: 100,
+	}.WithDefaults()
 	rapid.Check(t, func(t *rapid.T) {
 		senders := NewSenders(new(sync.Mutex))
 		h, now, conn, view := New(bob, &config, senders), Time(time.Hour), uint64(0), drawView(t)
@@ -101,7 +113,8 @@ func TestHomeProperties(t *testing.T) {
 			s := &Step{Now: now, View: view}
 			input(s)
 			for i := range s.Out {
-				if d := s.Out[i].ToDevice; d != nil && d.Notice != nil && d.Notice.Side == invitation.Callee && !d.Notice.Remote.Terminal() {
+				if d := s.Out[i].ToDevice; d != nil && d.Notice != nil && d.Notice.Side == invitation.Callee &&
+					!d.Notice.Remote.Terminal() {
 					reported[d.Notice.ID] = true
 				}
 			}
@@ -135,7 +148,9 @@ func TestHomeProperties(t *testing.T) {
 			switch input {
 			case 0:
 				conn++
-				login := &invitation.Login{User: bob.User, Device: bob.Name, Resume: oneIn(t, "resume", 2), Stamp: rapid.Uint64().Draw(t, "stamp")}
+				login := &invitation.Login{
+					User: bob.User, Device: bob.Name, Resume: oneIn(t, "resume", 2), Stamp: rapid.Uint64().Draw(t, "stamp"),
+				}
 				if login.Resume && oneIn(t, "reports", 2) {
 					login.Words = append(login.Words, *drawWord(t, to, invitation.Callee), *drawWord(t, from, invitation.Caller))
 					reported[to] = true
@@ -162,14 +177,18 @@ func TestHomeProperties(t *testing.T) {
 				shown := reported[to]
 				delete(reported, to)
 				step(func(s *Step) { h.Receive(s, m) })
-				if reported[to] && !shown && (late || !m.Sync.Ring || view.Quiet) && h.find(to) != nil && !h.find(to).recipient().Seen {
-					t.Fatalf("the device is shown an invitation by %+v, sent at %v; it has been connected since %v", m.Sync, m.SentAt, h.since)
+				if reported[to] && !shown && (late || !m.Sync.Ring || view.Quiet) && h.find(to) != nil &&
+					!h.find(to).recipient().Seen {
+					t.Fatalf("the device is shown an invitation by %+v, sent at %v; it has been connected since %v", m.Sync, m.SentAt,
+						h.since)
 				}
 				reported[to] = reported[to] || shown
 			case 8:
 				live := oneIn(t, "live", 2)
 				step(func(s *Step) {
-					h.FromInvitation(s, &ToHome{Device: bob, ID: from, Live: live, AwaitsEnd: oneIn(t, "awaits", 2), Done: !live && oneIn(t, "done", 2)})
+					h.FromInvitation(s, &ToHome{
+						Device: bob, ID: from, Live: live, AwaitsEnd: oneIn(t, "awaits", 2), Done: !live && oneIn(t, "done", 2),
+					})
 				})
 			case 9:
 				if oneIn(t, "view", 3) {
@@ -193,13 +212,17 @@ func TestHomeProperties(t *testing.T) {
 
 func drawSync(t *rapid.T, id invitation.ID, now Time) *facts.Message {
 	s := &facts.Sync{
-		ID: id, Side: invitation.Callee, WantReply: oneIn(t, "want", 2), Ring: oneIn(t, "ring", 2), Settled: oneIn(t, "settled", 8),
+		ID: id, Side: invitation.Callee, WantReply: oneIn(t, "want", 2), Ring: oneIn(t, "ring", 2),
+		Settled: oneIn(t, "settled", 8),
 		Facts: facts.Facts{
-			Caller: drawPlace(t), Confirmed: rapid.SampledFrom([]invitation.Device{"", "", bob.Name, "tablet"}).Draw(t, "confirmed"),
+			Caller:    drawPlace(t),
+			Confirmed: rapid.SampledFrom([]invitation.Device{"", "", bob.Name, "tablet"}).Draw(t, "confirmed"),
 		},
 	}
 	if !oneIn(t, "unknown", 6) {
-		s.Facts.Invite = &invitation.Terms{ID: id, Caller: alice.User, Device: alice.Name, Callee: bob.User, Timers: invitation.DefaultTimers}
+		s.Facts.Invite = &invitation.Terms{
+			ID: id, Caller: alice.User, Device: alice.Name, Callee: bob.User, Timers: invitation.DefaultTimers,
+		}
 	}
 	if oneIn(t, "ended", 3) {
 		s.Facts.Decision = facts.Decision{Outcome: invitation.Canceled, Reason: invitation.CallerCanceled}
@@ -213,8 +236,8 @@ func drawSync(t *rapid.T, id invitation.ID, now Time) *facts.Message {
 	}
 }
 
-// TestInvitationProperties: whatever comes, an invitation does not go back, is "accepted" only if the caller's device has confirmed, and ends by
-// itself.
+// TestInvitationProperties: whatever comes, an invitation does not go back, is "accepted" only if the caller's device
+// has confirmed, and ends by itself.
 func TestInvitationProperties(t *testing.T) {
 	config := session.Config{}.WithDefaults()
 	id := invitation.NewID(alice.User, alice.Name, "key")

@@ -67,7 +67,8 @@ func (h *Home) receiveSync(s *Step, m *facts.Message) {
 	switch p := sync.Facts.Recipient(h.device.Name).Place; {
 	case p.Login() == h.place.Login() && p.Number > h.place.Number:
 		return // only the home of the later connection speaks for the device
-	case p.Number == h.place.Number && !s.View.Members.Has(p.Node): // the device missed the Welcome of that lost node, so the number was given twice
+	case p.Number == h.place.Number && !s.View.Members.Has(p.Node):
+		// the device missed the Welcome of that lost node, so the number was given twice
 		h.raise(s, &facts.Registered{Place: p})
 	}
 	if l := h.lazy; l != nil {
@@ -131,7 +132,8 @@ func (h *Home) full(id invitation.ID, caller invitation.User) bool {
 func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	sync := m.Sync
 	end, over := h.tombstones.find(sync.ID)
-	over = over && end.end == invitation.RemoteIdle && !end.skipped // otherwise the device has reported its own call as its callee
+	// otherwise the device has reported its own call as its callee
+	over = over && end.end == invitation.RemoteIdle && !end.skipped
 	if !over {
 		end.reason = h.canceledElsewhere(&sync.Facts)
 	}
@@ -145,7 +147,9 @@ func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	case m.From.Device.Name == "": // a recipient has connected that may have missed the end
 		for _, r := range sync.Facts.Recipients {
 			if s.View.Members.Reach(r.Place) {
-				h.sendSettled(s, sync.ID, end.reason, facts.Address{Node: r.Place.Node, Device: facts.Device{User: m.From.Device.User, Name: r.Name}})
+				h.sendSettled(s, sync.ID, end.reason, facts.Address{
+					Node: r.Place.Node, Device: facts.Device{User: m.From.Device.User, Name: r.Name},
+				})
 			}
 		}
 	default:
@@ -153,7 +157,8 @@ func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	}
 }
 
-// canceledElsewhere returns why an invitation of the device that this home has never had was canceled; NoReason: unknown.
+// canceledElsewhere returns why an invitation of the device that this home has never had was canceled; NoReason:
+// unknown.
 func (h *Home) canceledElsewhere(f *facts.Facts) invitation.Reason {
 	if login := f.Caller.Login(); f.Cancel == invitation.NoReason && login != 0 && login < h.place.Login() {
 		return invitation.CallerGone // an earlier login has sent it
@@ -161,8 +166,8 @@ func (h *Home) canceledElsewhere(f *facts.Facts) invitation.Reason {
 	return f.Cancel
 }
 
-// sendSettled makes a recipient's home end an invitation that the caller's side has removed. why is NoReason if the outcome is
-// forgotten.
+// sendSettled makes a recipient's home end an invitation that the caller's side has removed. why is NoReason if the
+// outcome is forgotten.
 func (h *Home) sendSettled(s *Step, id invitation.ID, why invitation.Reason, to facts.Address) {
 	f := facts.Facts{Decision: facts.Decision{Outcome: facts.OutcomeOf(why), Reason: why}}
 	s.sendSync(h.address(s), to, &facts.Sync{ID: id, Side: invitation.Callee, Facts: f, Settled: true})
@@ -176,7 +181,8 @@ func ReceiveWithoutHome(s *Step, m *facts.Message) {
 	if m.Sync == nil {
 		return
 	}
-	if r := m.Sync.Facts.Recipient(m.To.Device.Name); m.Sync.Side == invitation.Callee && r.Place.Node == s.View.Self && !r.Place.Empty {
+	if r := m.Sync.Facts.Recipient(m.To.Device.Name); m.Sync.Side == invitation.Callee && r.Place.Node == s.View.Self &&
+		!r.Place.Empty {
 		r.Place.Lost, r.Place.Empty = true, true
 		f := m.Sync.Facts.Reply(m.Sync.Facts.Recipients) // the sender has to await the user's other devices
 		f.Set(facts.Recipient{Name: r.Name, Place: r.Place})

@@ -151,11 +151,13 @@ func endedNotice(id invitation.ID, why invitation.Reason) invitation.Notice {
 	if why == invitation.RejectedElsewhere { // the outcome is "refused", but not by this device
 		state = invitation.RemoteCanceled
 	}
-	return invitation.Notice{ID: id, Side: invitation.Callee, Remote: state, Code: uint8(code), Reason: reason, Settled: true}
+	return invitation.Notice{
+		ID: id, Side: invitation.Callee, Remote: state, Code: uint8(code), Reason: reason, Settled: true,
+	}
 }
 
-// endReason returns the reason with which an invitation has ended for a device of the callee. It is NoReason if the invitation
-// has not ended, or has ended by the answer of that device.
+// endReason returns the reason with which an invitation has ended for a device of the callee. It is NoReason if the
+// invitation has not ended, or has ended by the answer of that device.
 func endReason(f *facts.Facts, d invitation.Device) invitation.Reason {
 	state := f.State()
 	if state.Stage != invitation.Ended {
@@ -171,8 +173,8 @@ func (c *incoming) reportedDeadline() Time {
 	return cmp.Or(c.facts.Deadlines[invitation.Accepting], c.facts.Deadlines[invitation.Ringing])
 }
 
-// callerSearchEnd returns until when the caller is searched for: for the grace, and not long past the deadline that the device
-// has reported.
+// callerSearchEnd returns until when the caller is searched for: for the grace, and not long past the deadline that the
+// device has reported.
 func (c *incoming) callerSearchEnd() Time {
 	until := c.begun.Add(c.home.config.Timers.Grace)
 	if end := c.reportedDeadline(); end != 0 && c.recipient().End == invitation.RemoteIdle {
@@ -181,8 +183,8 @@ func (c *incoming) callerSearchEnd() Time {
 	return until
 }
 
-// endUnawaited ends an invitation that the caller's side has removed without waiting for this device. theirs is what that side
-// still knows.
+// endUnawaited ends an invitation that the caller's side has removed without waiting for this device. theirs is what
+// that side still knows.
 func (c *incoming) endUnawaited(s *Step, theirs *facts.Facts) {
 	r := c.recipient()
 	why := cmp.Or(endReason(theirs, r.Name), endReason(&c.facts, r.Name))
@@ -201,7 +203,9 @@ func (c *incoming) forget(s *Step) {
 // close ends the invitation for the device, and rejects its pending requests.
 func (c *incoming) close(s *Step, n invitation.Notice) {
 	conn := c.home.connection()
-	c.display.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) { return invitation.AlreadyEnd, true })
+	c.display.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) {
+		return invitation.AlreadyEnd, true
+	})
 	s.toDevice(conn, &invitation.Down{Notice: &n})
 	if r := c.recipient(); r.End == invitation.RemoteIdle {
 		r.End, r.HomeReason = n.Remote, n.Reason // in case the caller connects again

@@ -8,16 +8,17 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// registrationInterval is how often a home registers again. If a message is lost, a user can stay logged in on two devices for
-// that long.
+// registrationInterval is how often a home registers again. If a message is lost, a user can stay logged in on two
+// devices for that long.
 const registrationInterval = 10 * time.Minute
 
-// recheckAfter is when a home with outgoing invitations registers once more after a change of members or a suspension. The directory
-// cannot inform a home whose node it does not list yet, so the home may have missed that its device has connected elsewhere.
+// recheckAfter is when a home with outgoing invitations registers once more after a change of members or a suspension.
+// The directory cannot inform a home whose node it does not list yet, so the home may have missed that its device has
+// connected elsewhere.
 const recheckAfter = 3 * time.Second
 
-// registration keeps the directory informed of a home's place. Each event after which the directory may disagree starts a new
-// round. The directory's answer names the round, so that answers to earlier rounds are ignored.
+// registration keeps the directory informed of a home's place. Each event after which the directory may disagree starts
+// a new round. The directory's answer names the round, so that answers to earlier rounds are ignored.
 type registration struct {
 	round       uint32
 	confirmed   uint32 // the latest round that the directory has answered
@@ -132,8 +133,8 @@ func unregister(s *Step, d facts.Device, number uint64) {
 	}))
 }
 
-// raise raises the number of this place or login above that of an earlier one. It was too low because the wall clock of this node
-// is behind, or because the device has not received its last number.
+// raise raises the number of this place or login above that of an earlier one. It was too low because the wall clock of
+// this node is behind, or because the device has not received its last number.
 func (h *Home) raise(s *Step, m *facts.Registered) {
 	sameLogin := h.place.Login() == m.Place.Login()
 	switch {
@@ -159,7 +160,8 @@ func (h *Home) sameProgram(m *facts.Registered) bool {
 	return slices.Contains(own, m.Place.Login()) || m.RaisedFrom != 0 && slices.Contains(own, m.RaisedFrom)
 }
 
-// awaitsCallers reports whether the device or the directory has reported an invitation that the caller has not sent yet.
+// awaitsCallers reports whether the device or the directory has reported an invitation that the caller has not sent
+// yet.
 func (h *Home) awaitsCallers() bool {
 	h.awaitsInvites = h.awaitsInvites && slices.ContainsFunc(h.incoming, (*incoming).awaitsInvite)
 	return len(h.readLazy().awaitedCalls) > 0 || h.awaitsInvites

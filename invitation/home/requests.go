@@ -9,8 +9,8 @@ import (
 // lingerFactor is how many invitations a home keeps, ended ones included, as a multiple of the limit of live ones.
 const lingerFactor = 4
 
-// canAddIncoming reports whether the home can keep another incoming invitation. At the limit it first removes those whose end the
-// device has reported.
+// canAddIncoming reports whether the home can keep another incoming invitation. At the limit it first removes those
+// whose end the device has reported.
 func (h *Home) canAddIncoming() bool {
 	limit := lingerFactor * h.config.MaxIncoming
 	if len(h.incoming) >= limit {
@@ -56,8 +56,8 @@ func (h *Home) FromDevice(s *Step, conn uint64, up *invitation.Up) {
 	h.finish(s)
 }
 
-// report handles a report of the device about an invitation. An invitation that is unknown here was known to a lost home, or to
-// an earlier home of the device.
+// report handles a report of the device about an invitation. An invitation that is unknown here was known to a lost
+// home, or to an earlier home of the device.
 func (h *Home) report(s *Step, up *invitation.Up) {
 	w := up.Word
 	if h.hasEnded(w.ID) {
@@ -85,7 +85,8 @@ func (h *Home) report(s *Step, up *invitation.Up) {
 
 // mayBring reports whether the device may report an outgoing invitation that this home does not have.
 func (h *Home) mayBring(w *invitation.Word) bool {
-	return h.mayHaveSent(w.ID) && (w.Kind == invitation.WordDone || int(h.live) < h.config.MaxOutgoing) && h.canAddOutgoing()
+	return h.mayHaveSent(w.ID) && (w.Kind == invitation.WordDone || int(h.live) < h.config.MaxOutgoing) &&
+		h.canAddOutgoing()
 }
 
 // mayHaveSent reports whether an id can be one of the device's own invitations. Ids begin with the caller's shard.
@@ -140,19 +141,27 @@ func (h *Home) request(s *Step, up *invitation.Up) {
 // invitation has to count the send for the send rate: it may have been counted before, so it is not rejected for the
 // rate.
 func (h *Home) checkSend(now Time, call *invitation.Call) (counted bool, a invitation.Answer) {
-	terms := invitation.Terms{Caller: h.device.User, Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID, Timers: call.Timers}
-	if err := terms.Check(); err != invitation.OK || !invitation.ValidKey(call.Key) || call.Group != "" && !invitation.ValidKey(call.Group) {
+	terms := invitation.Terms{
+		Caller: h.device.User, Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID, Timers: call.Timers,
+	}
+	if err := terms.Check(); err != invitation.OK || !invitation.ValidKey(call.Key) ||
+		call.Group != "" && !invitation.ValidKey(call.Group) {
 		return false, invitation.Answer{Error: invitation.InvalidArgument}
 	}
 	resumes := call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle
-	if int(h.live) >= h.config.MaxOutgoing || !resumes && h.senders.live(h.device.User) >= h.config.MaxOutgoing || !h.canAddOutgoing() {
-		return false, invitation.Answer{Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.OutgoingLimit}}
+	if int(h.live) >= h.config.MaxOutgoing || !resumes && h.senders.live(h.device.User) >= h.config.MaxOutgoing ||
+		!h.canAddOutgoing() {
+		return false, invitation.Answer{
+			Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.OutgoingLimit},
+		}
 	}
 	if resumes || call.Resumed != nil && h.senders.overloaded() {
 		return false, invitation.Answer{}
 	}
 	if wait, ok := h.senders.allow(h.device.User, call.Group, now, h.config); !ok {
-		return false, invitation.Answer{Error: invitation.LimitExceeded, RetryAfter: wait, Refusal: &invitation.Refusal{Cause: invitation.SendRate}}
+		return false, invitation.Answer{
+			Error: invitation.LimitExceeded, RetryAfter: wait, Refusal: &invitation.Refusal{Cause: invitation.SendRate},
+		}
 	}
 	return true, invitation.Answer{}
 }

@@ -19,8 +19,8 @@ type retry struct {
 	intervalMs int32 // of the last call of due
 }
 
-// due reports whether to repeat a message, and sets the next time: after the interval, or with 0 after a backoff from retryFirst
-// to retryLast.
+// due reports whether to repeat a message, and sets the next time: after the interval, or with 0 after a backoff from
+// retryFirst to retryLast.
 func (r *retry) due(now Time, interval time.Duration) bool {
 	due, ms := r.at != 0 && r.at <= now, int32(interval.Milliseconds())
 	if due || r.at == 0 || r.intervalMs != ms {

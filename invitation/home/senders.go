@@ -8,7 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// Senders counts what each user sends from one node, on all devices together. All homes of a node share it; nil has no limits.
+// Senders counts what each user sends from one node, on all devices together. All homes of a node share it; nil has no
+// limits.
 type Senders struct {
 	// Overloaded reports whether the node rejects new sends because it has too much work. Then a repeated send makes no
 	// phone ring either. Set it before the first home is created; nil: never.
@@ -75,7 +76,9 @@ func (s *Senders) overloaded() bool { return s != nil && s.Overloaded != nil && 
 
 // allowResumed is allow for a send that the gateway could not reject during an overload, because the device has
 // repeated it.
-func (s *Senders) allowResumed(u invitation.User, groupName string, now Time, config *session.Config) (wait time.Duration, ok bool) {
+func (s *Senders) allowResumed(
+	u invitation.User, groupName string, now Time, config *session.Config,
+) (wait time.Duration, ok bool) {
 	if s.overloaded() {
 		return 0, false
 	}
@@ -83,7 +86,9 @@ func (s *Senders) allowResumed(u invitation.User, groupName string, now Time, co
 }
 
 // allow counts a send, as [rateLimit.allow] does. The sends of a group count as one.
-func (s *Senders) allow(u invitation.User, groupName string, now Time, config *session.Config) (wait time.Duration, ok bool) {
+func (s *Senders) allow(
+	u invitation.User, groupName string, now Time, config *session.Config,
+) (wait time.Duration, ok bool) {
 	if s == nil {
 		return 0, true
 	}

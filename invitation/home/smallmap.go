@@ -2,7 +2,8 @@ package home
 
 import "slices"
 
-// smallMap is a map for a few keys, searched linearly: an invitation usually has one or two recipients. The zero value is empty.
+// smallMap is a map for a few keys, searched linearly: an invitation usually has one or two recipients. The zero value
+// is empty.
 type smallMap[K comparable, V any] []pair[K, V]
 
 type pair[K comparable, V any] struct {

@@ -22,8 +22,8 @@ type View struct {
 	Members facts.Members
 	// Owner returns the member that owns a user's part of the directory. It is pure.
 	Owner func(invitation.User) facts.Member
-	// Quiet makes the node start no phone ringing: it sees less than half of the members, or its process was suspended for more
-	// than [MaxPause] and homes are verifying where their devices are.
+	// Quiet makes the node start no phone ringing: it sees less than half of the members, or its process was suspended for
+	// more than [MaxPause] and homes are verifying where their devices are.
 	Quiet bool
 	// CutOff is set while the node sees less than half of the members, and sends its devices to other nodes.
 	CutOff bool
@@ -31,8 +31,8 @@ type View struct {
 	ResumedAt Time
 }
 
-// Redirect sends a message for a home on an unreachable node to the directory instead. The host calls it for each message before
-// it sends it, including those of the directory.
+// Redirect sends a message for a home on an unreachable node to the directory instead. The host calls it for each
+// message before it sends it, including those of the directory.
 func (v *View) Redirect(m *facts.Message) {
 	if m.Sync != nil && m.Route == facts.Direct && m.To.Device.Name != "" && !v.Members.Has(m.To.Node) {
 		m.Route, m.To.Node = facts.Lookup, v.Owner(m.To.Device.User)
@@ -74,8 +74,8 @@ type Effect struct {
 
 	Conn     uint64 // the connection for ToDevice; a closed one drops it
 	ToDevice *invitation.Down
-	// Unknown is set if ToDevice is the answer to a query of this device about an invitation that its home does not know. Other
-	// devices of the user may know it.
+	// Unknown is set if ToDevice is the answer to a query of this device about an invitation that its home does not know.
+	// Other devices of the user may know it.
 	Unknown *facts.Device
 
 	ToInvitation *ToInvitation
@@ -101,7 +101,8 @@ type ToInvitation struct {
 	Caller     Caller
 	Facts      *facts.Facts   // what the home reports for the device; nil: nothing
 	FromDevice *invitation.Up // nil: nothing
-	Left       bool           // the device is connected to another node and takes the invitation along, unless it has ended
+	// the device is connected to another node and takes the invitation along, unless it has ended
+	Left bool
 
 	senders *Senders // set with a send that the home has not counted for the send rate
 }

@@ -38,12 +38,14 @@ func (s *Summary) setTimes(v *Invitation) {
 	if v.readClaims().rang {
 		s.Rang = 0
 	}
-	if s.Sent = began(invitation.Offering, t.NoResponse); !v.sentHere && s.Sent == v.begun { // the device sent it to an earlier home first, at an unknown time
+	// the device sent it to an earlier home first, at an unknown time
+	if s.Sent = began(invitation.Offering, t.NoResponse); !v.sentHere && s.Sent == v.begun {
 		s.Sent = 0
 	}
 }
 
-// calleeOffline reports whether the callee has no device connected, by the last reports of the directory and of the homes.
+// calleeOffline reports whether the callee has no device connected, by the last reports of the directory and of the
+// homes.
 func (v *Invitation) calleeOffline() bool {
 	away := !slices.ContainsFunc(v.facts.Recipients, func(r facts.Recipient) bool { return !r.Place.Lost })
 	return v.callee.offline || away && len(v.facts.Recipients) > 0
@@ -52,8 +54,8 @@ func (v *Invitation) calleeOffline() bool {
 // calleeSilent reports whether the callee's side has not answered yet.
 func (v *Invitation) calleeSilent() bool { return len(v.facts.Recipients) == 0 && !v.callee.offline }
 
-// final reports whether the invitation has ended and its outcome can no longer change. An accept that the caller's device may
-// have confirmed can still be reported, until that device or the one that accepted has reported its end.
+// final reports whether the invitation has ended and its outcome can no longer change. An accept that the caller's
+// device may have confirmed can still be reported, until that device or the one that accepted has reported its end.
 func (v *Invitation) final(s *facts.State) bool {
 	if s.Stage != invitation.Ended || v.askUntil != 0 {
 		return s.Outcome == invitation.Accepted
@@ -68,7 +70,9 @@ func (v *Invitation) final(s *facts.State) bool {
 func (v *Invitation) acceptedElsewhere() bool {
 	f := &v.facts
 	away := (f.Caller.Lost || v.left) && f.CallerEnd == invitation.LocalIdle
-	return slices.ContainsFunc(f.Recipients, func(r facts.Recipient) bool { return r.End == invitation.RemoteAccepted && (away || !r.Seen) })
+	return slices.ContainsFunc(f.Recipients, func(r facts.Recipient) bool {
+		return r.End == invitation.RemoteAccepted && (away || !r.Seen)
+	})
 }
 
 // Summary returns the current state.
@@ -79,7 +83,8 @@ func (v *Invitation) Summary() Summary {
 		View: s.View(), First: v.sentHere, Asking: v.askUntil != 0, Final: v.final(&s), CallerOffline: v.facts.Caller.Lost,
 	}
 	sum.View.Settled, sum.View.Response, sum.View.Version = v.settled, f.Recipient(s.Answerer).Response, 1
-	sum.Guessed = s.Stage == invitation.Ended && s.Outcome != invitation.Accepted && (v.endedFirst || v.acceptedElsewhere())
+	sum.Guessed = s.Stage == invitation.Ended && s.Outcome != invitation.Accepted &&
+		(v.endedFirst || v.acceptedElsewhere())
 	if v.admitted && !v.uncounted() {
 		sum.View.Terms = f.Invite
 		sum.setTimes(v)

@@ -2,7 +2,8 @@ package home
 
 import "github.com/ringfleet/ringfleet/invitation"
 
-// tombstones are the last invitations that have ended, so that late messages do not recreate them. The zero value is empty.
+// tombstones are the last invitations that have ended, so that late messages do not recreate them. The zero value is
+// empty.
 type tombstones struct {
 	list []tombstone
 	next int // the index of the oldest one, once the list is full
@@ -11,13 +12,15 @@ type tombstones struct {
 type tombstone struct {
 	id  invitation.ID
 	end invitation.RemoteState // the end that a callee's device has reported; RemoteIdle: none, or a caller's invitation
-	// reason is why the home has ended it or has not shown it; for a caller's invitation, see [ToHome.Reason]. NoReason: none.
+	// reason is why the home has ended it or has not shown it; for a caller's invitation, see [ToHome.Reason]. NoReason:
+	// none.
 	reason invitation.Reason
 
 	skipped bool // the home has not shown it; the device may have seen it at another home
 }
 
-// notice returns the end for a device that may have missed it: as the home has ended the invitation, or else "forgotten".
+// notice returns the end for a device that may have missed it: as the home has ended the invitation, or else
+// "forgotten".
 func (e tombstone) notice(side invitation.Side) invitation.Notice {
 	n := invitation.ForgottenNotice(e.id, side)
 	if side == invitation.Callee && e.reason != invitation.NoReason {

@@ -18,17 +18,19 @@ const (
 
 // Config has the limits and the policy. Zero fields stand for the defaults.
 //
-// Each node counts what a user's devices there send, all together. So a user with devices on several nodes can have as many on each.
+// Each node counts what a user's devices there send, all together. So a user with devices on several nodes can have as
+// many on each.
 type Config struct {
-	Policy       Policy
-	Timers       invitation.Timers // for invitations that set none
-	MaxDevices   int               // devices of a user (policy multi), default 8
-	MaxOutgoing  int               // live outgoing invitations of a user on one node, default 128
-	MaxIncoming  int               // live incoming invitations of a user, default 64
-	MaxPerCaller int               // live incoming invitations from one caller, so that no stranger uses up the limit; default 8
-	SendRate     float64           // sends per second of a user on one node, sustained; default 10
-	SendBurst    int               // sends of a user on one node at once, default 20
-	Remember     int               // ended invitations whose ids are remembered, default 64
+	Policy      Policy
+	Timers      invitation.Timers // for invitations that set none
+	MaxDevices  int               // devices of a user (policy multi), default 8
+	MaxOutgoing int               // live outgoing invitations of a user on one node, default 128
+	MaxIncoming int               // live incoming invitations of a user, default 64
+	// live incoming invitations from one caller, so that no stranger uses up the limit; default 8
+	MaxPerCaller int
+	SendRate     float64 // sends per second of a user on one node, sustained; default 10
+	SendBurst    int     // sends of a user on one node at once, default 20
+	Remember     int     // ended invitations whose ids are remembered, default 64
 }
 
 // DefaultConfig has the defaults of [Config].

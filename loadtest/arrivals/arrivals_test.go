@@ -134,7 +134,8 @@ func TestStages(t *testing.T) {
 	for _, s := range stages(t, "100/30s, 0..500/1m, 100..300+100/90s, 30..10+10/1h") {
 		all = append(all, s.String())
 	}
-	if got, want := strings.Join(all, ","), "100/30s,0..500/1m,100/1m30s,200/1m30s,300/1m30s,30/1h,20/1h,10/1h"; got != want {
+	if got, want := strings.Join(all, ","),
+		"100/30s,0..500/1m,100/1m30s,200/1m30s,300/1m30s,30/1h,20/1h,10/1h"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	p := Plan{Stages: stages(t, "1/1s,0/5s,1/1s")}

@@ -16,7 +16,8 @@ type StageError struct {
 
 // Error implements error.
 func (e *StageError) Error() string {
-	return fmt.Sprintf("stage %q: %s; stages are RATE/TIME, FROM..TO/TIME or FROM..TO+STEP/TIME, as 100/30s,100..500/1m", e.Stage, e.Want)
+	return fmt.Sprintf("stage %q: %s; stages are RATE/TIME, FROM..TO/TIME or FROM..TO+STEP/TIME, as 100/30s,100..500/1m",
+		e.Stage, e.Want)
 }
 
 // ParseStages parses stages, separated by commas: "100/30s" is a constant rate, "100..500/1m" a ramp, and

@@ -120,7 +120,9 @@ func At(rate float64, process Process, seed uint64) Plan {
 // Share returns the part of generator i, counted from 0, when several generators make the calls of a plan. With
 // Constant the parts add up to the plan's schedule; with Poisson they are different random arrivals with the same rate.
 func (p Plan) Share(i, of int) Plan {
-	part := Plan{Process: p.Process, Seed: p.Seed + uint64(i)*0x9E3779B97F4A7C15, first: (p.first + float64(i)) / float64(of)}
+	part := Plan{
+		Process: p.Process, Seed: p.Seed + uint64(i)*0x9E3779B97F4A7C15, first: (p.first + float64(i)) / float64(of),
+	}
 	for _, s := range p.Stages {
 		s.From /= float64(of)
 		s.To /= float64(of)

@@ -34,13 +34,14 @@ type kind struct {
 // shortNames maps the names of steps in figures to those in results.
 var shortNames = map[string]string{
 	"connect": Connect, "reconnect": Reconnect, "generator": Sent, "taken": Taken, "setup": Ringing, "setup-said": Service,
-	"accept-caller": CallerAccepted, "accept-callee": CalleeAccepted, "refuse-caller": CallerRefused, "refuse-callee": CalleeRefused,
-	"cancel-caller": CallerCanceled, "cancel-callee": CalleeCanceled, "expiry": Late,
+	"accept-caller": CallerAccepted, "accept-callee": CalleeAccepted, "refuse-caller": CallerRefused,
+	"refuse-callee": CalleeRefused, "cancel-caller": CallerCanceled, "cancel-callee": CalleeCanceled, "expiry": Late,
 }
 
 // both maps names to the two steps, one on each side, that they combine.
 var both = map[string][2]string{
-	"accept": {CallerAccepted, CalleeAccepted}, "refuse": {CallerRefused, CalleeRefused}, "cancel": {CallerCanceled, CalleeCanceled},
+	"accept": {CallerAccepted, CalleeAccepted}, "refuse": {CallerRefused, CalleeRefused},
+	"cancel": {CallerCanceled, CalleeCanceled},
 }
 
 // percentiles are the figures of each step.
@@ -126,7 +127,8 @@ type NameError struct{ Name string }
 
 // Error implements error.
 func (e *NameError) Error() string {
-	return fmt.Sprintf("there is no figure %q: want STEP.P of a step (%s) and P of p50, p90, p99, p99.9, max; or one of %s", e.Name,
+	return fmt.Sprintf("there is no figure %q: want STEP.P of a step (%s) and P of p50, p90, p99, p99.9, max; "+
+		"or one of %s", e.Name,
 		strings.Join(StepNames(), ", "), strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
 }
 
@@ -157,9 +159,13 @@ func Named(name string) (Figure, error) {
 	two, pair := both[step]
 	switch {
 	case known && single:
-		return Figure{Name: name, Unit: Millis, Better: -1, value: func(r *Run) *float64 { return r.percentile(at, one) }}, nil
+		return Figure{Name: name, Unit: Millis, Better: -1, value: func(r *Run) *float64 {
+			return r.percentile(at, one)
+		}}, nil
 	case known && pair:
-		return Figure{Name: name, Unit: Millis, Better: -1, value: func(r *Run) *float64 { return r.percentile(at, two[:]...) }}, nil
+		return Figure{Name: name, Unit: Millis, Better: -1, value: func(r *Run) *float64 {
+			return r.percentile(at, two[:]...)
+		}}, nil
 	default:
 		return Figure{}, &NameError{name}
 	}

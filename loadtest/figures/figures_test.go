@@ -27,9 +27,10 @@ func part(calls int64, took time.Duration, phase string) *Run {
 		return c
 	}
 	return &Run{
-		Seconds: 2, Calls: calls, Completed: calls, Violations: 1, Errors: 2, ErrorTexts: map[string]int64{"x": 2}, LagMs: float64(calls),
-		Outcomes: map[string]int64{"accepted": calls}, Scenarios: map[string]map[string]int64{"accept": {"accepted": calls}},
-		Users: 10, Histograms: map[string]*stats.Histogram{Ringing: h()}, Targets: []string{"a"},
+		Seconds: 2, Calls: calls, Completed: calls, Violations: 1, Errors: 2, ErrorTexts: map[string]int64{"x": 2},
+		LagMs: float64(calls), Outcomes: map[string]int64{"accepted": calls},
+		Scenarios: map[string]map[string]int64{"accept": {"accepted": calls}}, Users: 10,
+		Histograms: map[string]*stats.Histogram{Ringing: h()}, Targets: []string{"a"},
 		Nodes:   []Node{{Target: "a", Calls: calls, Counted: counted()}},
 		Windows: []Window{{T: 0, Seconds: 1, Completed: calls, InFlight: 1, Phase: phase, Counted: counted()}},
 		Phases:  []Window{{Phase: phase, Seconds: 1, Completed: calls, Counted: counted()}},
@@ -55,8 +56,10 @@ func TestMerge(t *testing.T) {
 		parts = append(parts, one)
 	}
 	sum := Merge(parts)
-	if sum.Calls != 1000 || sum.Violations != 2 || sum.Errors != 4 || sum.ErrorTexts["x"] != 4 || sum.LagMs != 900 || sum.Users != 20 ||
-		sum.Outcomes["accepted"] != 1000 || sum.Scenarios["accept"]["accepted"] != 1000 || sum.CallsPerS != 500 || sum.Workers != 2 {
+	if sum.Calls != 1000 || sum.Violations != 2 || sum.Errors != 4 || sum.ErrorTexts["x"] != 4 || sum.LagMs != 900 ||
+		sum.Users != 20 ||
+		sum.Outcomes["accepted"] != 1000 || sum.Scenarios["accept"]["accepted"] != 1000 || sum.CallsPerS != 500 ||
+		sum.Workers != 2 {
 		t.Errorf("%+v", sum)
 	}
 	// A tenth took a second: the mean of the parts' percentiles would say otherwise.
@@ -66,13 +69,15 @@ func TestMerge(t *testing.T) {
 	if n := sum.Nodes[0]; len(sum.Nodes) != 1 || n.Calls != 1000 || n.Setup.P99 < 990 || n.Counted != nil {
 		t.Errorf("%+v", sum.Nodes)
 	}
-	if w := sum.Windows; len(w) != 2 || w[0].Setup.Count != 1000 || w[0].CallsPerS != 1000 || w[0].InFlight != 2 || w[1].CallsPerS != 14 || w[0].Counted != nil {
+	if w := sum.Windows; len(w) != 2 || w[0].Setup.Count != 1000 || w[0].CallsPerS != 1000 || w[0].InFlight != 2 ||
+		w[1].CallsPerS != 14 || w[0].Counted != nil {
 		t.Errorf("%+v", w)
 	}
 	if p := sum.Phases; len(p) != 2 || p[0].Setup.Count != 1000 || p[1].Completed != 5 {
 		t.Errorf("%+v", p)
 	}
-	if len(sum.Slowest) != 2 || sum.Slowest[0].Ms != 1000 || sum.Storm.Rate != 10 || sum.Storm.Cuts[0].Back != 1000 || sum.Storm.Cuts[0].Seconds != 1 {
+	if len(sum.Slowest) != 2 || sum.Slowest[0].Ms != 1000 || sum.Storm.Rate != 10 || sum.Storm.Cuts[0].Back != 1000 ||
+		sum.Storm.Cuts[0].Seconds != 1 {
 		t.Errorf("%+v, %+v", sum.Slowest, sum.Storm)
 	}
 }
@@ -81,9 +86,13 @@ func TestMerge(t *testing.T) {
 func TestMergeOfPartsThatBeginLater(t *testing.T) {
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	windows := func() []Window {
-		return []Window{{T: 0, Seconds: 1, Completed: 1, Counted: NewCounted(0)}, {T: 1, Seconds: 1, Completed: 10, Counted: NewCounted(0)}}
+		return []Window{
+			{T: 0, Seconds: 1, Completed: 1, Counted: NewCounted(0)}, {T: 1, Seconds: 1, Completed: 10, Counted: NewCounted(0)},
+		}
 	}
-	later, first := &Run{Started: begin.Add(1900 * time.Millisecond), Seconds: 2, Windows: windows()}, &Run{Started: begin, Seconds: 2, Windows: windows()}
+	later, first := &Run{Started: begin.Add(1900 * time.Millisecond), Seconds: 2, Windows: windows()}, &Run{
+		Started: begin, Seconds: 2, Windows: windows(),
+	}
 	sum := Merge([]*Run{later, first})
 	if !sum.Started.Equal(begin) || sum.Seconds != 3.9 || len(sum.Windows) != 4 {
 		t.Fatalf("begun %v, %v s, %d windows", sum.Started, sum.Seconds, len(sum.Windows))
@@ -111,7 +120,8 @@ func TestFigures(t *testing.T) {
 	r.Failed = 5
 	r.Close()
 	for name, want := range map[string]string{
-		"setup.p99": "4.00 ms", "setup.max": "4.00 ms", "failed-rate": "5.000 %", "violations": "1", "throughput": "0.0/s", "back": "0.00 s",
+		"setup.p99": "4.00 ms", "setup.max": "4.00 ms", "failed-rate": "5.000 %", "violations": "1", "throughput": "0.0/s",
+		"back": "0.00 s",
 	} {
 		f, err := Named(name)
 		if err != nil {

@@ -21,11 +21,12 @@ const (
 func Merge(parts []*Run) *Run {
 	first := parts[0]
 	sum := &Run{
-		Version: Version, Build: first.Build, Command: first.Command, Mode: first.Mode, Loop: first.Loop, Arrivals: first.Arrivals,
-		Stages: first.Stages, About: first.About, Seed: first.Seed, Targets: first.Targets, Started: first.Started,
-		Histograms: map[string]*stats.Histogram{}, Outcomes: map[string]int64{}, Scenarios: map[string]map[string]int64{},
-		ErrorTexts: map[string]int64{}, Codes: map[string]int64{}, Losses: map[string]int64{}, FailedBy: map[string]int64{},
-		ExcusedBy: map[string]int64{}, AllowedBy: map[string]int64{}, KeptBy: map[string]int64{},
+		Version: Version, Build: first.Build, Command: first.Command, Mode: first.Mode, Loop: first.Loop,
+		Arrivals: first.Arrivals, Stages: first.Stages, About: first.About, Seed: first.Seed, Targets: first.Targets,
+		Started: first.Started, Histograms: map[string]*stats.Histogram{}, Outcomes: map[string]int64{},
+		Scenarios: map[string]map[string]int64{}, ErrorTexts: map[string]int64{}, Codes: map[string]int64{},
+		Losses: map[string]int64{}, FailedBy: map[string]int64{}, ExcusedBy: map[string]int64{},
+		AllowedBy: map[string]int64{}, KeptBy: map[string]int64{},
 	}
 	for _, p := range parts {
 		if p.Started.Before(sum.Started) {
@@ -135,8 +136,10 @@ func (r *Run) addNodes(more []Node) {
 		to.Errors += from.Errors
 		to.Counted.add(from.Counted)
 		if from.Metrics != "" { // only one part reads the metrics
-			to.Metrics, to.CPU, to.RSSBefore, to.RSSAfter, to.RSSMost = from.Metrics, from.CPU, from.RSSBefore, from.RSSAfter, from.RSSMost
-			to.Bytes, to.Messages, to.Restarts, to.Missed, to.Samples = from.Bytes, from.Messages, from.Restarts, from.Missed, from.Samples
+			to.Metrics, to.CPU, to.RSSBefore, to.RSSAfter, to.RSSMost =
+				from.Metrics, from.CPU, from.RSSBefore, from.RSSAfter, from.RSSMost
+			to.Bytes, to.Messages, to.Restarts, to.Missed, to.Samples =
+				from.Bytes, from.Messages, from.Restarts, from.Missed, from.Samples
 		}
 	}
 }
@@ -205,7 +208,9 @@ func (c *Counted) add(more *Counted) {
 
 // Packed returns a copy that takes little memory, see [stats.Histogram.Packed].
 func (c *Counted) Packed() *Counted {
-	return &Counted{Setup: c.Setup.Packed(), Connected: c.Connected.Packed(), Accept: c.Accept.Packed(), Connects: c.Connects.Packed()}
+	return &Counted{
+		Setup: c.Setup.Packed(), Connected: c.Connected.Packed(), Accept: c.Accept.Packed(), Connects: c.Connects.Packed(),
+	}
 }
 
 // All returns the histograms, always in the same order.
@@ -229,7 +234,8 @@ func (r *Run) Close() {
 			w := &list[i]
 			w.CallsPerS = float64(w.Completed) / max(w.Seconds, 1e-3)
 			if c := w.Counted; c != nil {
-				w.Setup, w.Connected, w.Accept, w.Connects = c.Setup.Quick(), c.Connected.Quick(), c.Accept.Quick(), c.Connects.Quick()
+				w.Setup, w.Connected, w.Accept, w.Connects =
+					c.Setup.Quick(), c.Connected.Quick(), c.Accept.Quick(), c.Connects.Quick()
 				w.Counted = nil
 			}
 		}

@@ -27,8 +27,10 @@ func Decode(text []byte) (*Run, error) {
 		return nil, fmt.Errorf("this is no result of loadtest, as --json writes it: %w", err)
 	}
 	if r.Version > Version {
-		return nil, fmt.Errorf("the result has version %d of its schema, and this program knows %d: use the loadtest that wrote it, or a newer one",
-			r.Version, Version)
+		return nil,
+			fmt.Errorf("the result has version %d of its schema, and this program knows %d: use the loadtest that wrote it, "+
+				"or a newer one",
+				r.Version, Version)
 	}
 	if r.Latency == nil {
 		return nil, fmt.Errorf("this is no result of loadtest, as --json writes it: it has no latencies")

@@ -29,49 +29,54 @@ const (
 
 // Steps are all steps, in the order in which they are shown.
 var Steps = []string{
-	Connect, Reconnect, Sent, Taken, Ringing, Service, CallerAccepted, CalleeAccepted, CallerRefused, CalleeRefused, CallerCanceled,
+	Connect, Reconnect, Sent, Taken, Ringing, Service, CallerAccepted, CalleeAccepted, CallerRefused, CalleeRefused,
+	CallerCanceled,
 	CalleeCanceled, Late,
 }
 
 // Run is the result of a run.
 type Run struct {
-	Version    int                          `json:"version"`
-	Build      string                       `json:"build,omitempty"`   // of the generator
-	Command    []string                     `json:"command,omitempty"` // its command line, without tokens
-	Mode       string                       `json:"mode"`              // calls, storm, hold or chaos
-	Loop       string                       `json:"loop"`              // open or closed
-	Arrivals   string                       `json:"arrivals,omitempty"`
-	Stages     []Stage                      `json:"stages,omitempty"`
-	About      string                       `json:"about,omitempty"` // description in the plan
-	Started    time.Time                    `json:"started"`
-	Seconds    float64                      `json:"seconds"`
-	Seed       uint64                       `json:"seed"`
-	Targets    []string                     `json:"targets"`
-	SelfHosted bool                         `json:"self_hosted"`       // node_… include the generator, which is the same process
-	Part       string                       `json:"part,omitempty"`    // as 2/4; "": the whole run
-	Workers    int                          `json:"workers,omitempty"` // processes that made the calls, if several
-	Users      int                          `json:"users"`
-	Calls      int64                        `json:"calls"`
-	Completed  int64                        `json:"completed"`
-	Abandoned  int64                        `json:"abandoned"` // not started before the run ended
-	CallsPerS  float64                      `json:"calls_per_s"`
-	Outcomes   map[string]int64             `json:"outcomes"`
-	Scenarios  map[string]map[string]int64  `json:"scenarios"`
-	Violations int64                        `json:"violations"`
-	Errors     int64                        `json:"errors"`
-	ErrorTexts map[string]int64             `json:"error_texts"`
-	Codes      map[string]int64             `json:"error_codes"` // errors by the code that the node sent
-	Limited    int64                        `json:"limited"`     // sends that were rejected with LIMIT_EXCEEDED, and retried
-	Repeats    int64                        `json:"repeats"`     // requests that were repeated as there was no answer
-	Reconnects int64                        `json:"reconnects"`  // connections lost
-	Losses     map[string]int64             `json:"reconnect_causes"`
-	Delayed    int64                        `json:"delayed"` // calls during which a side was disconnected
-	Failed     int64                        `json:"failed"`
-	FailedBy   map[string]int64             `json:"failed_causes"`
-	Excused    int64                        `json:"excused"`
-	ExcusedBy  map[string]int64             `json:"excused_causes"`
-	AllowedBy  map[string]int64             `json:"allowed_causes"` // calls with an outcome that only a fault of the nodes excuses
-	KeptBy     map[string]int64             `json:"kept_causes"`    // calls of which a client withheld an event from its application
+	Version  int       `json:"version"`
+	Build    string    `json:"build,omitempty"`   // of the generator
+	Command  []string  `json:"command,omitempty"` // its command line, without tokens
+	Mode     string    `json:"mode"`              // calls, storm, hold or chaos
+	Loop     string    `json:"loop"`              // open or closed
+	Arrivals string    `json:"arrivals,omitempty"`
+	Stages   []Stage   `json:"stages,omitempty"`
+	About    string    `json:"about,omitempty"` // description in the plan
+	Started  time.Time `json:"started"`
+	Seconds  float64   `json:"seconds"`
+	Seed     uint64    `json:"seed"`
+	Targets  []string  `json:"targets"`
+	// node_… include the generator, which is the same process
+	SelfHosted bool                        `json:"self_hosted"`
+	Part       string                      `json:"part,omitempty"`    // as 2/4; "": the whole run
+	Workers    int                         `json:"workers,omitempty"` // processes that made the calls, if several
+	Users      int                         `json:"users"`
+	Calls      int64                       `json:"calls"`
+	Completed  int64                       `json:"completed"`
+	Abandoned  int64                       `json:"abandoned"` // not started before the run ended
+	CallsPerS  float64                     `json:"calls_per_s"`
+	Outcomes   map[string]int64            `json:"outcomes"`
+	Scenarios  map[string]map[string]int64 `json:"scenarios"`
+	Violations int64                       `json:"violations"`
+	Errors     int64                       `json:"errors"`
+	ErrorTexts map[string]int64            `json:"error_texts"`
+	Codes      map[string]int64            `json:"error_codes"` // errors by the code that the node sent
+	// sends that were rejected with LIMIT_EXCEEDED, and retried
+	Limited    int64            `json:"limited"`
+	Repeats    int64            `json:"repeats"`    // requests that were repeated as there was no answer
+	Reconnects int64            `json:"reconnects"` // connections lost
+	Losses     map[string]int64 `json:"reconnect_causes"`
+	Delayed    int64            `json:"delayed"` // calls during which a side was disconnected
+	Failed     int64            `json:"failed"`
+	FailedBy   map[string]int64 `json:"failed_causes"`
+	Excused    int64            `json:"excused"`
+	ExcusedBy  map[string]int64 `json:"excused_causes"`
+	// calls with an outcome that only a fault of the nodes excuses
+	AllowedBy map[string]int64 `json:"allowed_causes"`
+	// calls of which a client withheld an event from its application
+	KeptBy     map[string]int64             `json:"kept_causes"`
 	LagMs      float64                      `json:"generator_lag_ms"`
 	Latency    map[string]stats.Percentiles `json:"latency"`
 	Histograms map[string]*stats.Histogram  `json:"histograms"` // the histograms of Latency
@@ -177,13 +182,14 @@ type Sample struct {
 
 // SlowCall is one of the slowest calls.
 type SlowCall struct {
-	T        float64  `json:"t"` // when it was due, in seconds from the begin of the run
-	Ms       float64  `json:"ms"`
-	Scenario string   `json:"scenario"`
-	Caller   string   `json:"caller_target"` // the caller's node when the call began
-	Callee   string   `json:"callee_target"` // the callee's node when the call was judged; "" if the callee never logged in
-	Away     float64  `json:"away_ms"`       // how long a side was disconnected during the call
-	History  []string `json:"history"`
+	T        float64 `json:"t"` // when it was due, in seconds from the begin of the run
+	Ms       float64 `json:"ms"`
+	Scenario string  `json:"scenario"`
+	Caller   string  `json:"caller_target"` // the caller's node when the call began
+	// the callee's node when the call was judged; "" if the callee never logged in
+	Callee  string   `json:"callee_target"`
+	Away    float64  `json:"away_ms"` // how long a side was disconnected during the call
+	History []string `json:"history"`
 }
 
 // Storm is the result of --storm.

@@ -202,7 +202,8 @@ func (c *call) accepted(step string, at time.Time) {
 func (c *call) conditions(at time.Time) conditions {
 	o := c.run.options
 	m := conditions{
-		caller: c.caller.absences.during(c.intended, at), patience: 2 * o.reconnectTimeout, late: c.run.lag.worst() + o.takeover,
+		caller: c.caller.absences.during(c.intended, at), patience: 2 * o.reconnectTimeout,
+		late: c.run.lag.worst() + o.takeover,
 	}
 	if c.peer != nil {
 		m.callee = c.peer.absences.during(c.intended, at)

@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Chaos is how a program that injects faults during the run (internal/verify/chaostest) takes part in it. Calls are judged
-// with the faults that happened meanwhile.
+// Chaos is how a program that injects faults during the run (internal/verify/chaostest) takes part in it. Calls are
+// judged with the faults that happened meanwhile.
 type Chaos struct {
 	Ping  time.Duration // client pings after this time without a message, and waits as long for the answer
 	Noisy bool          // messages between nodes are lost, duplicated, reordered and delayed all the time
@@ -101,7 +101,9 @@ func (r *Run) Ring(ctx context.Context, n int, ends invitation.Outcome, expire t
 		name: "hold-" + ends.String(), about: "held, then " + ends.String(), timers: invitation.Timers{Expire: expire},
 		outcomes: []invitation.Outcome{ends},
 	}
-	r.makeCallWithHook(ctx, attempt{draw: int64(n), scenario: s, caller: r.users[n%pairs], callee: r.users[pairs+n%pairs], intended: time.Now()}, func(c *call) { begun(Held{c}) })
+	r.makeCallWithHook(ctx, attempt{
+		draw: int64(n), scenario: s, caller: r.users[n%pairs], callee: r.users[pairs+n%pairs], intended: time.Now(),
+	}, func(c *call) { begun(Held{c}) })
 }
 
 // Caller returns the user who sent it.

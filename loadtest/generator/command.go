@@ -196,7 +196,8 @@ func (r *Run) progress(ctx context.Context) {
 // currentProgress returns the numbers of the status line.
 func (r *Run) currentProgress() *progress {
 	p := &progress{
-		completed: r.completed.Load(), inFlight: r.inFlight.Load(), online: r.online.Load(), lost: r.reconnects.Load(), errors: r.errorCount(),
+		completed: r.completed.Load(), inFlight: r.inFlight.Load(), online: r.online.Load(), lost: r.reconnects.Load(),
+		errors: r.errorCount(),
 	}
 	p.ringing.Merge(&r.recent)
 	r.recent.Reset() // a set-up recorded between the two calls is missing from the status line only

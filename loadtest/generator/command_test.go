@@ -24,7 +24,8 @@ func TestSelfHosted(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "result.json")
 	var out, errs bytes.Buffer
-	if status := Command(t.Context(), []string{"--self-host", "--calls", "200", "--users", "20", "--json", file}, &out, &errs); status != exitOK {
+	if status := Command(t.Context(), []string{"--self-host", "--calls", "200", "--users", "20", "--json", file}, &out,
+		&errs); status != exitOK {
 		t.Fatalf("status %d\n%s%s", status, &out, &errs)
 	}
 	text, err := os.ReadFile(file)
@@ -35,7 +36,8 @@ func TestSelfHosted(t *testing.T) {
 	if err := json.Unmarshal(text, &res); err != nil {
 		t.Fatal(err)
 	}
-	if res.Completed != 200 || res.Calls != 200 || res.Outcomes["accepted"] == 0 || res.Latency["send_to_ringing"].Count == 0 {
+	if res.Completed != 200 || res.Calls != 200 || res.Outcomes["accepted"] == 0 ||
+		res.Latency["send_to_ringing"].Count == 0 {
 		t.Errorf("the result is %s", text)
 	}
 }
@@ -48,7 +50,10 @@ func TestSeedRepeats(t *testing.T) {
 			var first map[string]int64
 			for range 2 {
 				file := filepath.Join(t.TempDir(), "result.json")
-				args := append([]string{"--self-host", "--calls", "120", "--users", "40", "--seed", "7", "--mix", "accept=1,refuse=1,cancel=1", "--json", file}, loop...)
+				args := append([]string{
+					"--self-host", "--calls", "120", "--users", "40", "--seed", "7", "--mix", "accept=1,refuse=1,cancel=1", "--json",
+					file,
+				}, loop...)
 				var out, errs bytes.Buffer
 				if status := Command(t.Context(), args, &out, &errs); status != exitOK {
 					t.Fatalf("status %d\n%s%s", status, &out, &errs)
@@ -76,7 +81,9 @@ func TestSeedRepeats(t *testing.T) {
 
 func TestOpenLoopOverJSON(t *testing.T) {
 	var out, errs bytes.Buffer
-	args := []string{"--self-host", "--rate", "200", "--calls", "100", "--users", "20", "--mix", "accept=1,refuse=1", "--json-protocol"}
+	args := []string{
+		"--self-host", "--rate", "200", "--calls", "100", "--users", "20", "--mix", "accept=1,refuse=1", "--json-protocol",
+	}
 	if status := Command(t.Context(), args, &out, &errs); status != exitOK {
 		t.Fatalf("status %d\n%s%s", status, &out, &errs)
 	}
@@ -116,7 +123,8 @@ func TestWrongFlags(t *testing.T) {
 		{"--self-host --rate 0,5 --users x", "2 mistakes"},
 	} {
 		var out, errs bytes.Buffer
-		if status := Command(t.Context(), strings.Fields(test.args), &out, &errs); status != exitUsage || !strings.Contains(errs.String(), test.want) {
+		if status := Command(t.Context(), strings.Fields(test.args), &out, &errs); status != exitUsage ||
+			!strings.Contains(errs.String(), test.want) {
 			t.Errorf("%q: status %d, %q; want 2 and %q in it", test.args, status, &errs, test.want)
 		}
 	}
@@ -125,7 +133,8 @@ func TestWrongFlags(t *testing.T) {
 func TestVersion(t *testing.T) {
 	for _, arg := range []string{"version", "--version"} {
 		var out, errs bytes.Buffer
-		if status := Command(t.Context(), []string{arg}, &out, &errs); status != exitOK || !strings.HasPrefix(out.String(), "loadtest ") {
+		if status := Command(t.Context(), []string{arg}, &out, &errs); status != exitOK ||
+			!strings.HasPrefix(out.String(), "loadtest ") {
 			t.Errorf("%s: status %d, %q, %q", arg, status, &out, &errs)
 		}
 	}

@@ -134,7 +134,8 @@ func (r *Run) printHistory(what string, c *call, why string) {
 		more = ch.Explain(r, h.sentAt, from, to)
 	}
 	fmt.Fprintf(r.out, "\n%s in a call of scenario %s, %v, at %.3f s, from %s:\n  %s\n%s%s%s",
-		what, h.scenario.name, h.survival.id, c.intended.Sub(r.begin).Seconds(), c.node.target, why, h, c.together.others(h), more)
+		what, h.scenario.name, h.survival.id, c.intended.Sub(r.begin).Seconds(), c.node.target, why, h, c.together.others(h),
+		more)
 }
 
 // violationKind returns the first promise that was broken, and why the call failed. Histories of the same kind are

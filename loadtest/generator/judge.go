@@ -187,7 +187,8 @@ func (h *history) finish(now time.Time, cond conditions) invitation.Outcome {
 	h.judgeSurvival(cond)
 	h.judgeWithheld(cond)
 	excuse := judge.Excuse{
-		VerdictLate: cond.callee.longest > 0 && atLeast(cond.callee.longest, h.timers.Grace), Partitioned: cond.separated(h.decided(now)),
+		VerdictLate: cond.callee.longest > 0 && atLeast(cond.callee.longest, h.timers.Grace),
+		Partitioned: cond.separated(h.decided(now)),
 	}
 	if v := judge.CheckAgreement(&h.caller, []*judge.Record{&h.callee}, excuse); v != nil {
 		h.violations = append(h.violations, v.Error())
@@ -235,7 +236,8 @@ func (h *history) judgeEnd(side invitation.Side, part *judge.Record, now time.Ti
 	case part.Open():
 		h.violate(judge.P2, "the %v has no terminal event, %v after it was due", side, now.Sub(h.due()))
 		h.failed = fmt.Sprintf("the %v has no end", side)
-	case side == invitation.Callee && part.Ended() && h.offeredAt.After(h.endedAt[invitation.Caller]) && !h.endedAt[invitation.Caller].IsZero() &&
+	case side == invitation.Callee && part.Ended() && h.offeredAt.After(h.endedAt[invitation.Caller]) &&
+		!h.endedAt[invitation.Caller].IsZero() &&
 		h.endedAt[side].After(cond.allow(h.offeredAt.Add(slack))):
 		h.violate(judge.P4, "it began to ring after the end, and rang for %v", h.endedAt[side].Sub(h.offeredAt))
 	case part.Ended() && !from.IsZero() && h.endedAt[side].After(cond.allow(until.Add(limit+slack))):

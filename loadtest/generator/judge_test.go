@@ -71,7 +71,8 @@ func TestJudgeBites(t *testing.T) {
 			client.RemoteInvitationAccepted, client.RemoteInvitationRefused, client.RemoteInvitationCanceled,
 			client.RemoteInvitationFailure
 	)
-	accept, race, expire, before := scenarioNamed("accept"), scenarioNamed("race"), scenarioNamed("expire"), scenarioNamed("cancel-before")
+	accept, race, expire, before := scenarioNamed("accept"), scenarioNamed("race"), scenarioNamed("expire"),
+		scenarioNamed("cancel-before")
 	late := epochEvent
 	for _, test := range []struct {
 		name   string
@@ -82,15 +83,27 @@ func TestJudgeBites(t *testing.T) {
 		{"accepted", accept, late(shown, ringing, remoteAccepted, accepted), ""},
 		{"canceled in a race", race, late(shown, ringing, canceled, remoteCanceled), ""},
 		{"canceled unseen", before, late(canceled), ""},
-		{"expired", expire, []client.Observation{told(0, shown), told(0, ringing), told(shortTimer, failed), told(shortTimer, remoteFailed)}, ""},
+		{
+			"expired", expire,
+			[]client.Observation{told(0, shown), told(0, ringing), told(shortTimer, failed), told(shortTimer, remoteFailed)},
+			"",
+		},
 		{"accepted by the caller only", race, late(shown, ringing, accepted, remoteCanceled), "P1"},
 		{"accepted by the callee only", race, late(shown, ringing, remoteAccepted, canceled), "P1"},
 		{"two kinds of ending", race, late(shown, ringing, remoteRefused, canceled), "P1"},
 		{"two ends", race, late(shown, ringing, accepted, canceled, remoteAccepted), "P3"},
 		{"no end of the caller", accept, late(shown, ringing, remoteAccepted), "P2"},
 		{"no end of the callee", race, late(shown, ringing, canceled), "P2"},
-		{"expired early", expire, []client.Observation{told(0, shown), told(time.Millisecond, failed), told(time.Millisecond, remoteFailed)}, "P2"},
-		{"expired late", expire, []client.Observation{told(0, shown), told(time.Minute, failed), told(time.Minute, remoteFailed)}, "P2"},
+		{
+			"expired early", expire,
+			[]client.Observation{told(0, shown), told(time.Millisecond, failed), told(time.Millisecond, remoteFailed)},
+			"P2",
+		},
+		{
+			"expired late", expire,
+			[]client.Observation{told(0, shown), told(time.Minute, failed), told(time.Minute, remoteFailed)},
+			"P2",
+		},
 		{"an event after the end", accept, late(shown, remoteAccepted, accepted, ringing), "P3"},
 		{"an event twice", accept, late(shown, ringing, ringing, remoteAccepted, accepted), "P3"},
 		{"shown after the end", race, late(shown, ringing, remoteCanceled, canceled, shown), "P3"},
@@ -98,14 +111,22 @@ func TestJudgeBites(t *testing.T) {
 		{"shown to who is not there", before, late(shown, remoteCanceled, canceled), "P4"},
 		{
 			"rings late, and for a moment", race,
-			[]client.Observation{told(0, canceled), told(time.Second, shown), told(time.Second+time.Millisecond, remoteCanceled)},
+			[]client.Observation{
+				told(0, canceled), told(time.Second, shown), told(time.Second+time.Millisecond, remoteCanceled),
+			},
 			"",
 		},
-		{"rings late, and for long", race, []client.Observation{told(0, canceled), told(time.Second, shown), told(4*time.Second, remoteCanceled)}, "P4"},
+		{
+			"rings late, and for long", race,
+			[]client.Observation{told(0, canceled), told(time.Second, shown), told(4*time.Second, remoteCanceled)},
+			"P4",
+		},
 		{"an outcome that the scenario rules out", accept, late(shown, ringing, canceled, remoteCanceled), "P5"},
 		{
 			"the client saw the node break the contract", accept,
-			append(late(shown, ringing, remoteAccepted, accepted), client.Observation{Step: client.StepViolation, Violation: client.OtherEnding}),
+			append(late(shown, ringing, remoteAccepted, accepted), client.Observation{
+				Step: client.StepViolation, Violation: client.OtherEnding,
+			}),
 			"contract",
 		},
 	} {
@@ -124,7 +145,8 @@ func TestTogetherBites(t *testing.T) {
 		h := play(group, epochEvent(client.RemoteInvitationReceived, client.LocalInvitationReceivedByPeer,
 			client.RemoteInvitationAccepted, client.LocalInvitationAccepted)...)
 		if i == 0 {
-			h = play(group, epochEvent(client.RemoteInvitationReceived, client.LocalInvitationCanceled, client.RemoteInvitationCanceled)...)
+			h = play(group, epochEvent(client.RemoteInvitationReceived, client.LocalInvitationCanceled,
+				client.RemoteInvitationCanceled)...)
 		}
 		if both.judge(h); len(h.violations) != want {
 			t.Errorf("call %d: broken is %q", i, h.violations)
@@ -139,10 +161,12 @@ func TestExcuses(t *testing.T) {
 		l.Reason, l.LocalCode, r.Reason = local, code, remote
 		return append(epochEvent(client.RemoteInvitationReceived, client.LocalInvitationReceivedByPeer), l, r)
 	}
-	gone := epochEvent(client.RemoteInvitationReceived, client.LocalInvitationReceivedByPeer, client.LocalInvitationCanceled,
+	gone := epochEvent(client.RemoteInvitationReceived, client.LocalInvitationReceivedByPeer,
+		client.LocalInvitationCanceled,
 		client.RemoteInvitationCanceled)
 	gone[2].Reason, gone[3].Reason = invitation.CallerGone, invitation.CallerGone
-	forgotten := epochEvent(client.RemoteInvitationReceived, client.LocalInvitationReceivedByPeer, client.LocalInvitationRefused)
+	forgotten := epochEvent(client.RemoteInvitationReceived, client.LocalInvitationReceivedByPeer,
+		client.LocalInvitationRefused)
 	forgotten = append(forgotten, end(invitation.Expired, invitation.OutcomeForgotten, invitation.LocalExpire)[3])
 	timers := invitation.DefaultTimers
 	for _, test := range []struct {
@@ -153,8 +177,15 @@ func TestExcuses(t *testing.T) {
 		limit  time.Duration
 	}{
 		{"the caller gone", scenarioNamed("accept"), gone, invitation.Caller, timers.Grace},
-		{"the callee lost", scenarioNamed("accept"), end(invitation.CalleeLost, invitation.CalleeLost, invitation.LocalExpire), invitation.Callee, timers.Grace},
-		{"forgotten", scenarioNamed("accept"), end(invitation.OutcomeForgotten, invitation.OutcomeForgotten, invitation.LocalExpire), invitation.Caller, timers.Linger},
+		{
+			"the callee lost", scenarioNamed("accept"),
+			end(invitation.CalleeLost, invitation.CalleeLost, invitation.LocalExpire), invitation.Callee, timers.Grace,
+		},
+		{
+			"forgotten", scenarioNamed("accept"),
+			end(invitation.OutcomeForgotten, invitation.OutcomeForgotten, invitation.LocalExpire), invitation.Caller,
+			timers.Linger,
+		},
 		{"forgotten by the callee", scenarioNamed("refuse"), forgotten, invitation.Callee, timers.Linger},
 	} {
 		for _, c := range []struct {
@@ -171,7 +202,8 @@ func TestExcuses(t *testing.T) {
 			h := watch(test.s, test.events...)
 			h.finish(epoch.Add(time.Hour), cond)
 			if ok := len(h.violations) == 0 && h.failed == ""; ok != c.ok {
-				t.Errorf("%s, away for %v: broken is %q, failed %q, excused %q", test.name, c.away, h.violations, h.failed, h.excused)
+				t.Errorf("%s, away for %v: broken is %q, failed %q, excused %q", test.name, c.away, h.violations, h.failed,
+					h.excused)
 			}
 		}
 	}
@@ -215,14 +247,19 @@ func epochEvent(kinds ...client.EventKind) []client.Observation {
 func TestParseMix(t *testing.T) {
 	// In a file people and spreadsheets write other signs between names and weights.
 	for _, text := range []string{
-		"accept=2\nrefuse=1", "accept: 2\nrefuse: 1", "accept 2\nrefuse 1", "accept,2\r\nrefuse,1\r\n", "accept;2\nrefuse;1;\n", "accept\t2\nrefuse\t1", "Accept = \"2\" # most\n\"refuse\"=1",
+		"accept=2\nrefuse=1", "accept: 2\nrefuse: 1", "accept 2\nrefuse 1", "accept,2\r\nrefuse,1\r\n",
+		"accept;2\nrefuse;1;\n", "accept\t2\nrefuse\t1", "Accept = \"2\" # most\n\"refuse\"=1",
 		"\"accept=2,refuse=1\"",
 	} {
-		if m, err := parseMix(keyFile(t, []byte(text))); err != nil || m.total != 3 || len(m.parts) != 2 || m.parts[0].weight != 2 {
+		if m, err := parseMix(keyFile(t, []byte(text))); err != nil || m.total != 3 || len(m.parts) != 2 ||
+			m.parts[0].weight != 2 {
 			t.Errorf("%q: %v, %v", text, m, err)
 		}
 	}
-	for text, want := range map[string]string{"accept=2\nrefuse=0,5": `line 2: unknown scenario "5"`, "accept": `weight of accept is ""`, "accept,1.5": `"1.5": want a whole number`, "": "no scenario"} {
+	for text, want := range map[string]string{
+		"accept=2\nrefuse=0,5": `line 2: unknown scenario "5"`, "accept": `weight of accept is ""`,
+		"accept,1.5": `"1.5": want a whole number`, "": "no scenario",
+	} {
 		if _, err := parseMix(keyFile(t, []byte(text))); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}

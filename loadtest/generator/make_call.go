@@ -27,7 +27,9 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 		r.makeCrossing(ctx, a)
 		return
 	case s.callee == busy:
-		a.callee = r.guest(ctx, "busy", lateStream+uint64(a.draw), func(c *client.Client) error { return c.SetBusy(time.Hour, "") })
+		a.callee = r.guest(ctx, "busy", lateStream+uint64(a.draw), func(c *client.Client) error {
+			return c.SetBusy(time.Hour, "")
+		})
 		defer r.dismiss(a.callee)
 		a.intended = time.Now()
 	}
@@ -60,8 +62,8 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 func (r *Run) newCall(a attempt) *call {
 	n := r.started.Add(1)
 	c := &call{
-		run: r, number: n, draw: a.draw, tag: r.content(n), node: a.caller.carrier.node(), caller: a.caller, peer: a.callee, intended: a.intended,
-		together: a.together, done: make(chan struct{}),
+		run: r, number: n, draw: a.draw, tag: r.content(n), node: a.caller.carrier.node(), caller: a.caller, peer: a.callee,
+		intended: a.intended, together: a.together, done: make(chan struct{}),
 	}
 	if c.peer != nil {
 		c.callee = c.peer.name
@@ -160,8 +162,8 @@ func (u *user) request(do func(context.Context) error) error {
 	}
 }
 
-// requestTimeout is how long a request may take. It allows for a reconnect, and for the time that a call rings: nodes that
-// replace lost ones may look for the other side that long.
+// requestTimeout is how long a request may take. It allows for a reconnect, and for the time that a call rings: nodes
+// that replace lost ones may look for the other side that long.
 func (r *Run) requestTimeout() time.Duration {
 	return max(invitation.DefaultTimers.Expire+invitation.DefaultTimers.Grace, 2*r.options.reconnectTimeout)
 }

@@ -28,28 +28,35 @@ func runs(t *testing.T, status int, args ...string) (*figures.Run, string) {
 
 func TestStages(t *testing.T) {
 	t.Parallel()
-	res, _ := runs(t, exitOK, "--self-host", "--users", "20", "--stages", "20..60/1s,100/1s", "--arrivals", "poisson", "--seed", "3", "--mix", "accept=1")
-	if res.Loop != "open" || res.Arrivals != "poisson" || len(res.Stages) != 2 || res.Stages[0].To != 60 || res.Mode != "calls" {
+	res, _ := runs(t, exitOK, "--self-host", "--users", "20", "--stages", "20..60/1s,100/1s", "--arrivals", "poisson",
+		"--seed", "3", "--mix", "accept=1")
+	if res.Loop != "open" || res.Arrivals != "poisson" || len(res.Stages) != 2 || res.Stages[0].To != 60 ||
+		res.Mode != "calls" {
 		t.Errorf("%s %s %v", res.Loop, res.Arrivals, res.Stages)
 	}
-	if res.Calls < 100 || res.Calls > 180 || len(res.Phases) != 2 || res.Phases[0].Phase != "1: 20..60/1s" || res.Phases[1].Phase != "2: 100/1s" ||
+	if res.Calls < 100 || res.Calls > 180 || len(res.Phases) != 2 || res.Phases[0].Phase != "1: 20..60/1s" ||
+		res.Phases[1].Phase != "2: 100/1s" ||
 		res.Phases[0].Begun+res.Phases[1].Begun != res.Calls || res.Phases[0].Begun >= res.Phases[1].Begun {
 		t.Errorf("%d calls, phases %+v", res.Calls, res.Phases)
 	}
-	if res.Latency[figures.Sent].Count != res.Calls || res.Latency[figures.Service].P99 > res.Latency[figures.Ringing].P99 {
+	if res.Latency[figures.Sent].Count != res.Calls ||
+		res.Latency[figures.Service].P99 > res.Latency[figures.Ringing].P99 {
 		t.Errorf("%+v", res.Latency)
 	}
 }
 
 func TestStorm(t *testing.T) {
 	t.Parallel()
-	res, out := runs(t, exitOK, "--self-host", "--users", "60", "--storm", "--connect-rate", "200", "--storm-cuts", "1", "--storm-every", "2s", "--rate", "20",
+	res, out := runs(t, exitOK, "--self-host", "--users", "60", "--storm", "--connect-rate", "200", "--storm-cuts", "1",
+		"--storm-every", "2s", "--rate", "20",
 		"--mix", "accept=1,refuse=1")
 	s := res.Storm
-	if res.Mode != "storm" || s == nil || len(s.Cuts) != 1 || s.Cuts[0].Users != 60 || s.Cuts[0].Back != 60 || s.Rate != 200 || s.Seconds < 0.29 {
+	if res.Mode != "storm" || s == nil || len(s.Cuts) != 1 || s.Cuts[0].Users != 60 || s.Cuts[0].Back != 60 ||
+		s.Rate != 200 || s.Seconds < 0.29 {
 		t.Fatalf("%+v\n%s", s, out)
 	}
-	if res.Latency[figures.Connect].Count != 60 || res.Latency[figures.Reconnect].Count != 60 || res.Losses["cut off by the generator"] != 60 || res.Calls == 0 {
+	if res.Latency[figures.Connect].Count != 60 || res.Latency[figures.Reconnect].Count != 60 ||
+		res.Losses["cut off by the generator"] != 60 || res.Calls == 0 {
 		t.Errorf("%+v, %v, %d calls", res.Latency, res.Losses, res.Calls)
 	}
 }
@@ -67,7 +74,8 @@ mix: {held: 3, unheard: 1}
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	res, out := runs(t, exitOK, "--self-host", "--users", "20", "--plan", file, "--calls", "40", "--rate", "400", "--windows", "100ms", "--accept-window", "3s", "--seed", "1")
+	res, out := runs(t, exitOK, "--self-host", "--users", "20", "--plan", file, "--calls", "40", "--rate", "400",
+		"--windows", "100ms", "--accept-window", "3s", "--seed", "1")
 	most := int64(0)
 	for _, w := range res.Windows {
 		most = max(most, w.InFlight)
@@ -80,12 +88,15 @@ mix: {held: 3, unheard: 1}
 
 // TestThresholds passes the verdict, and fails for what was not measured.
 func TestThresholds(t *testing.T) {
-	res, out := runs(t, exitOK, "--self-host", "--users", "10", "--calls", "20", "--mix", "accept=1", "--fail-if", "setup.p99 > 60s", "--fail-if", "violations > 0")
+	res, out := runs(t, exitOK, "--self-host", "--users", "10", "--calls", "20", "--mix", "accept=1", "--fail-if",
+		"setup.p99 > 60s", "--fail-if", "violations > 0")
 	if res.Verdict != figures.Pass || len(res.Checks) != 2 || !strings.Contains(out, "threshold holds") {
 		t.Errorf("%s, %+v", res.Verdict, res.Checks)
 	}
-	res, out = runs(t, exitBroken, "--self-host", "--users", "10", "--calls", "20", "--mix", "accept=1", "--fail-if", "setup.p50 > 1us", "--fail-if", "refuse.p99 > 60s")
-	if res.Verdict != figures.Fail || !res.Checks[0].Fails || !res.Checks[1].Fails || !strings.Contains(out, "not measured") {
+	res, out = runs(t, exitBroken, "--self-host", "--users", "10", "--calls", "20", "--mix", "accept=1", "--fail-if",
+		"setup.p50 > 1us", "--fail-if", "refuse.p99 > 60s")
+	if res.Verdict != figures.Fail || !res.Checks[0].Fails || !res.Checks[1].Fails ||
+		!strings.Contains(out, "not measured") {
 		t.Errorf("%s, %+v\n%s", res.Verdict, res.Checks, out)
 	}
 }
@@ -95,7 +106,10 @@ func TestFiles(t *testing.T) {
 	dir := t.TempDir()
 	a, page := filepath.Join(dir, "a.json"), filepath.Join(dir, "a.html")
 	var out, errs bytes.Buffer
-	args := []string{"--self-host", "--users", "10", "--calls", "30", "--json", a, "--html", page, "--token", "hush", "--scrape-every", "100ms"}
+	args := []string{
+		"--self-host", "--users", "10", "--calls", "30", "--json", a, "--html", page, "--token", "hush", "--scrape-every",
+		"100ms",
+	}
 	if status := Command(t.Context(), args, &out, &errs); status != exitOK {
 		t.Fatalf("status %d\n%s%s", status, &out, &errs)
 	}
@@ -130,7 +144,8 @@ func TestFiles(t *testing.T) {
 		{[]string{"merge", "--help"}, exitOK, "every part"},
 	} {
 		var out bytes.Buffer
-		if status := Command(t.Context(), test.args, &out, &out); status != test.status || !strings.Contains(out.String(), test.want) {
+		if status := Command(t.Context(), test.args, &out, &out); status != test.status ||
+			!strings.Contains(out.String(), test.want) {
 			t.Errorf("%v: status %d, %s; want %d and %q", test.args, status, &out, test.status, test.want)
 		}
 	}
@@ -160,7 +175,8 @@ func TestExamples(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			res, _ := runs(t, exitOK, append([]string{"--self-host", "--plan", file, "--fail-if", "violations > 0"}, short[filepath.Base(file)]...)...)
+			res, _ := runs(t, exitOK, append([]string{"--self-host", "--plan", file, "--fail-if", "violations > 0"},
+				short[filepath.Base(file)]...)...)
 			if res.About != p.About || res.Completed == 0 {
 				t.Errorf("%q, %d calls", res.About, res.Completed)
 			}
@@ -191,7 +207,8 @@ func TestWrongPlans(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out, errs bytes.Buffer
-		if status := Command(t.Context(), []string{"--self-host", "--plan", file}, &out, &errs); status != exitUsage || !strings.Contains(errs.String(), want) {
+		if status := Command(t.Context(), []string{"--self-host", "--plan", file}, &out, &errs); status != exitUsage ||
+			!strings.Contains(errs.String(), want) {
 			t.Errorf("%q: status %d, %q; want 2 and %q in it", text, status, &errs, want)
 		}
 	}
@@ -200,7 +217,8 @@ func TestWrongPlans(t *testing.T) {
 // TestTogether makes calls to two users at once, calls that cross, and calls to users who want none.
 func TestTogether(t *testing.T) {
 	t.Parallel()
-	res, out := runs(t, exitOK, "--self-host", "--users", "40", "--mix", "group=1,crossing=1,busy=1", "--calls", "90", "--rate", "60", "--seed", "5")
+	res, out := runs(t, exitOK, "--self-host", "--users", "40", "--mix", "group=1,crossing=1,busy=1", "--calls", "90",
+		"--rate", "60", "--seed", "5")
 	group, crossing, busy := res.Scenarios["group"], res.Scenarios["crossing"], res.Scenarios["busy"]
 	for _, one := range []map[string]int64{group, crossing} {
 		if one["accepted"] < 15 || one["accepted"] != one["canceled"] || len(one) != 2 {

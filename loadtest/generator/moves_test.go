@@ -142,7 +142,8 @@ func TestUsersMove(t *testing.T) {
 	case res.Losses["SHUTDOWN"] != a.Reconnects || res.Losses["broken"] != b.Reconnects:
 		t.Errorf("connections were lost by %v", res.Losses)
 	}
-	if len(res.Phases) != 2 || res.Phases[0].Phase != "calm" || res.Phases[0].Reconnects != 0 || res.Phases[1].Reconnects != res.Reconnects ||
+	if len(res.Phases) != 2 || res.Phases[0].Phase != "calm" || res.Phases[0].Reconnects != 0 ||
+		res.Phases[1].Reconnects != res.Reconnects ||
 		res.Phases[1].Setup.P99 <= res.Phases[0].Setup.P99 || res.Phases[1].Connected.Max >= res.Phases[1].Setup.Max {
 		t.Errorf("phases %+v", res.Phases)
 	}
@@ -186,7 +187,8 @@ func TestAwayForLongerThanTheContractWaits(t *testing.T) {
 	res := perform(t, homeless(50*time.Second), "--allow-reconnects", "--reconnect-timeout", "90s")
 	if res.Violations+res.Failed+res.Errors > 0 || res.Completed != res.Calls ||
 		res.ExcusedBy["accept: the callee was away longer than the no-response time"] == 0 {
-		t.Errorf("%d violations, failed %v, errors %v, excused %v", res.Violations, res.FailedBy, res.ErrorTexts, res.ExcusedBy)
+		t.Errorf("%d violations, failed %v, errors %v, excused %v", res.Violations, res.FailedBy, res.ErrorTexts,
+			res.ExcusedBy)
 	}
 	if away := res.Latency[figures.Reconnect].Max / 1000; away > 61 {
 		t.Errorf("a user was back after %.0f s: want at most the 50 s of the outage and the SDK's backoff of 10 s", away)
@@ -197,7 +199,8 @@ func TestAwayForLongerThanTheContractWaits(t *testing.T) {
 func TestAwayForLongerThanUsersTake(t *testing.T) {
 	t.Parallel()
 	res := perform(t, homeless(20*time.Second), "--allow-reconnects", "--mix", "accept=1,refuse=1")
-	if res.Errors != res.Nodes[0].Placed || res.ErrorTexts["a user could not connect for longer than 15s"] != res.Errors || res.Failed > 0 {
+	if res.Errors != res.Nodes[0].Placed || res.ErrorTexts["a user could not connect for longer than 15s"] != res.Errors ||
+		res.Failed > 0 {
 		t.Errorf("errors %v, failed %v, want one for each of %d users", res.ErrorTexts, res.FailedBy, res.Nodes[0].Placed)
 	}
 }
@@ -208,7 +211,9 @@ func TestNodesThatStartLater(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			d := &door{node: startNodes(t, []string{"a"}, "")[0], shut: true}
 			var out bytes.Buffer
-			o, err := parseOptions([]string{"--target", "a", "--users", "4", "--calls", "10", "--seed", "1", "--ready-timeout", patience}, &out)
+			o, err := parseOptions([]string{
+				"--target", "a", "--users", "4", "--calls", "10", "--seed", "1", "--ready-timeout", patience,
+			}, &out)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -75,7 +75,9 @@ func (r *Run) newCarrier(number uint64) *rotatingCarrier {
 const carrierStream = 1 << 32
 
 // Dial implements client.Carrier.
-func (p *rotatingCarrier) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
+func (p *rotatingCarrier) Dial(
+	ctx context.Context, login invitation.Login, receiver client.Receiver,
+) (client.Link, error) {
 	p.mu.Lock()
 	p.dials++
 	p.mu.Unlock()

@@ -53,9 +53,12 @@ func startNodes(t *testing.T, names []string, address string) []*ringfleet.Node 
 func TestNodes(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "result.json")
-	args := []string{"--calls", "400", "--users", "40", "--seed", "7", "--windows", "100ms", "--slow-log", "3", "--json", file}
+	args := []string{
+		"--calls", "400", "--users", "40", "--seed", "7", "--windows", "100ms", "--slow-log", "3", "--json", file,
+	}
 	for _, node := range startNodes(t, []string{"a", "b", "c"}, "127.0.0.1:0") {
-		args = append(args, "--target", "ws://"+node.ClientAddress().String(), "--metrics", "http://"+node.AdminAddress().String()+"/metrics")
+		args = append(args, "--target", "ws://"+node.ClientAddress().String(), "--metrics",
+			"http://"+node.AdminAddress().String()+"/metrics")
 	}
 	var out, errs bytes.Buffer
 	if status := Command(t.Context(), args, &out, &errs); status != exitOK {
@@ -71,17 +74,20 @@ func TestNodes(t *testing.T) {
 	}
 	addsUp(t, &res)
 	for _, n := range res.Nodes {
-		if n.Placed == 0 || n.Placed == 40 || n.Sessions != n.Placed || n.Calls == 0 || n.Setup.P99 < n.Setup.P50 || n.Reconnects > 0 {
+		if n.Placed == 0 || n.Placed == 40 || n.Sessions != n.Placed || n.Calls == 0 || n.Setup.P99 < n.Setup.P50 ||
+			n.Reconnects > 0 {
 			t.Errorf("node %+v", n)
 		}
 		if n.CPU == nil || n.RSSBefore == nil || n.RSSAfter == nil || n.Bytes != nil {
 			t.Errorf("node %+v lacks what its metrics tell", n)
 		}
 	}
-	if res.Calls != 400 || len(res.Slowest) != 3 || res.Slowest[0].Ms < res.Slowest[2].Ms || len(res.Slowest[0].History) < 5 {
+	if res.Calls != 400 || len(res.Slowest) != 3 || res.Slowest[0].Ms < res.Slowest[2].Ms ||
+		len(res.Slowest[0].History) < 5 {
 		t.Errorf("%d calls, slowest %+v", res.Calls, res.Slowest)
 	}
-	if res.CPUPerCall == nil || *res.CPUPerCall <= *res.NodeCPU || res.Bytes != nil || res.Messages != nil { // the link in memory tells no bytes
+	// the link in memory tells no bytes
+	if res.CPUPerCall == nil || *res.CPUPerCall <= *res.NodeCPU || res.Bytes != nil || res.Messages != nil {
 		t.Errorf("per call: %v and %v µs CPU, %v bytes, %v messages", res.CPUPerCall, res.NodeCPU, res.Bytes, res.Messages)
 	}
 }

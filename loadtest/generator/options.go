@@ -81,7 +81,8 @@ type Options struct {
 	awaitStart func() error
 
 	dialer func(target string) client.Carrier // nil: a WebSocket
-	exact  bool                               // start calls as precisely as the system can, not with the runtime's timers alone
+	// start calls as precisely as the system can, not with the runtime's timers alone
+	exact bool
 }
 
 // carrier returns the transport of connections to a target.
@@ -111,29 +112,42 @@ func (l *list) Set(s string) error {
 // NewOptions returns the default options, and registers the flags that change them.
 func NewOptions(f *flag.FlagSet) *Options {
 	o := &Options{Timers: invitation.DefaultTimers}
-	f.Var((*list)(&o.Targets), "target", "`URL` of a node, as ws://127.0.0.1:8080; may be repeated: users are spread over the nodes at random, and connect to another one when they lose their connection")
+	f.Var((*list)(&o.Targets), "target",
+		"`URL` of a node, as ws://127.0.0.1:8080; may be repeated: users are spread over the nodes at random, and "+
+			"connect to another one when they lose their connection")
 	f.BoolVar(&o.selfHost, "self-host", false, "start a node in this process, on a free loopback port")
 	f.IntVar(&o.Users, "users", 100, "number of users")
 	f.Int64Var(&o.Calls, "calls", 0, "number of calls; default 1,000 if there is no --duration")
 	f.DurationVar(&o.Duration, "duration", 0, "how long calls are made")
-	f.Float64Var(&o.Rate, "rate", 0, "calls per second, started on schedule (open loop); default: a call starts when an earlier one ends (closed loop)")
+	f.Float64Var(&o.Rate, "rate", 0,
+		"calls per second, started on schedule (open loop); default: a call starts when an earlier one ends (closed loop)")
 	f.IntVar(&o.concurrency, "concurrency", 0, "concurrent calls in the closed loop; default: half the number of users")
 	f.StringVar(&o.mixText, "mix", "", "weights of the scenarios, as accept=80,refuse=20, or a `file` with one per line")
 	f.StringVar(&o.jsonFile, "json", "", "`file` for the result as JSON")
 	f.BoolVar(&o.json, "json-protocol", false, "use the JSON subprotocol instead of protobuf")
 	f.IntVar(&o.contentBytes, "content-bytes", 64, "size of each invitation's content, in bytes")
 	f.Uint64Var(&o.Seed, "seed", 0, "seed of the random choices; default: a random one, which is printed")
-	f.Var((*list)(&o.Metrics), "metrics", "`URL` of a node's metrics, as http://127.0.0.1:9090/metrics, to report its CPU and memory; may be repeated, in the order of the targets; further URLs are of nodes without users; \"discover\" finds the URL of each target")
-	f.BoolVar(&o.AllowReconnects, "allow-reconnects", false, "do not count a lost connection as an error if the user reconnects")
-	f.DurationVar(&o.reconnectTimeout, "reconnect-timeout", 15*time.Second, "count an error if a user cannot reconnect for longer than this")
-	f.DurationVar(&o.readyTimeout, "ready-timeout", 0, "how long to wait at the start until the nodes accept logins; default: do not wait")
-	f.DurationVar(&o.takeover, "takeover", 0, "additional time that events may be late: set it if nodes are killed during the run")
+	f.Var((*list)(&o.Metrics), "metrics",
+		"`URL` of a node's metrics, as http://127.0.0.1:9090/metrics, to report its CPU and memory; may be repeated, in "+
+			"the order of the targets; further URLs are of nodes without users; \"discover\" finds the URL of each target")
+	f.BoolVar(&o.AllowReconnects, "allow-reconnects", false,
+		"do not count a lost connection as an error if the user reconnects")
+	f.DurationVar(&o.reconnectTimeout, "reconnect-timeout", 15*time.Second,
+		"count an error if a user cannot reconnect for longer than this")
+	f.DurationVar(&o.readyTimeout, "ready-timeout", 0,
+		"how long to wait at the start until the nodes accept logins; default: do not wait")
+	f.DurationVar(&o.takeover, "takeover", 0,
+		"additional time that events may be late: set it if nodes are killed during the run")
 	f.DurationVar(&o.windows, "windows", time.Second, "interval of the time series in the result")
-	f.StringVar(&o.mark, "mark", "", "`file` with the name of the current phase, which you may change during the run; the result has figures for each phase")
+	f.StringVar(&o.mark, "mark", "",
+		"`file` with the name of the current phase, which you may change during the run; the result has figures "+
+			"for each phase")
 	f.IntVar(&o.slowLog, "slow-log", 0, "print the histories of this many of the slowest calls")
-	f.DurationVar(&o.Timers.NoResponse, "no-response", o.Timers.NoResponse, "this time limit of the nodes, if it is not their default")
+	f.DurationVar(&o.Timers.NoResponse, "no-response", o.Timers.NoResponse,
+		"this time limit of the nodes, if it is not their default")
 	f.DurationVar(&o.Timers.Expire, "expire", o.Timers.Expire, "this time limit of the nodes, if it is not their default")
-	f.DurationVar(&o.Timers.AcceptWindow, "accept-window", o.Timers.AcceptWindow, "this time limit of the nodes, if it is not their default")
+	f.DurationVar(&o.Timers.AcceptWindow, "accept-window", o.Timers.AcceptWindow,
+		"this time limit of the nodes, if it is not their default")
 	f.DurationVar(&o.Timers.Grace, "grace", o.Timers.Grace, "this time limit of the nodes, if it is not their default")
 	f.DurationVar(&o.Timers.Linger, "linger", o.Timers.Linger, "this time limit of the nodes, if it is not their default")
 	o.tokens.register(f)
@@ -154,7 +168,8 @@ func parseJob(args []string, help io.Writer, j *job) (*Options, error) {
 	err := flagset.Arguments(f, args, nil)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
-		fmt.Fprint(help, strings.NewReplacer("LOADTEST", guide.Command("loadtest"), "SPEC", guide.Page("spec.md"), "PAGE", guide.Page("loadtest.md")).Replace(usage))
+		fmt.Fprint(help, strings.NewReplacer("LOADTEST", guide.Command("loadtest"), "SPEC", guide.Page("spec.md"), "PAGE",
+			guide.Page("loadtest.md")).Replace(usage))
 		printFlags(f, help)
 		fmt.Fprintln(help, "\nScenarios, with their weights in the default mix:")
 		for _, s := range scenarios {
@@ -173,7 +188,8 @@ func parseJob(args []string, help io.Writer, j *job) (*Options, error) {
 var seldom = []string{
 	"accept-window", "await", "content-bytes", "expire", "grace", "hold-lasts", "hold-rate", "listen",
 	"json-protocol", "jwt-audience", "jwt-issuer", "jwt-key-id", "jwt-lifetime", "linger",
-	"mark", "metrics-token-file", "no-response", "progress", "reconnect-timeout", "scrape-every", "slow-log", "storm-every", "storm-share",
+	"mark", "metrics-token-file", "no-response", "progress", "reconnect-timeout", "scrape-every", "slow-log",
+	"storm-every", "storm-share",
 	"takeover", "windows",
 }
 
@@ -297,7 +313,8 @@ func (o *Options) checkFiles() error {
 		return nil
 	}
 	if fits := (limit - otherFiles) / each; o.Users > fits {
-		return fmt.Errorf("--users %d: this process can open connections for %d users at most (its limit is %d open files; raise it with ulimit -n, or divide the run with --workers)",
+		return fmt.Errorf("--users %d: this process can open connections for %d users at most (its limit is %d open "+
+			"files; raise it with ulimit -n, or divide the run with --workers)",
 			o.Users, fits, limit)
 	}
 	return nil

@@ -24,8 +24,10 @@ func TestParts(t *testing.T) {
 		parts.Go(func() {
 			var out, errs bytes.Buffer
 			args := []string{
-				"--part", strconv.Itoa(i+1) + "/2", "--target", "ws://" + node.ClientAddress().String(), "--metrics", "http://" + node.AdminAddress().String() + "/metrics",
-				"--users", "21", "--calls", "301", "--rate", "300", "--mix", "accept=3,refuse=1", "--seed", "5", "--scrape-every", "200ms", "--slow-log", "3",
+				"--part", strconv.Itoa(i+1) + "/2", "--target", "ws://" + node.ClientAddress().String(), "--metrics",
+				"http://" + node.AdminAddress().String() + "/metrics",
+				"--users", "21", "--calls", "301", "--rate", "300", "--mix", "accept=3,refuse=1", "--seed", "5", "--scrape-every",
+				"200ms", "--slow-log", "3",
 				"--json", file, "--fail-if", "setup.p99 > 60s",
 			}
 			if status := Command(t.Context(), args, &out, &errs); status != exitOK {
@@ -36,7 +38,9 @@ func TestParts(t *testing.T) {
 	parts.Wait()
 	whole := filepath.Join(dir, "whole.json")
 	var out, errs bytes.Buffer
-	if status := Command(t.Context(), append([]string{"merge", "--json", whole, "--html", filepath.Join(dir, "whole.html")}, files...), &out, &errs); status != exitOK {
+	if status := Command(t.Context(), append([]string{
+		"merge", "--json", whole, "--html", filepath.Join(dir, "whole.html"),
+	}, files...), &out, &errs); status != exitOK {
 		t.Fatalf("status %d\n%s%s", status, &out, &errs)
 	}
 	run, err := figures.Read(whole)
@@ -44,11 +48,14 @@ func TestParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	addsUp(t, &Result{Run: *run})
-	if run.Calls != 301 || run.Completed != 301 || run.Users != 21 || run.Workers != 2 || run.Seed != 5 || run.Part != "" || len(run.Nodes) != 1 {
+	if run.Calls != 301 || run.Completed != 301 || run.Users != 21 || run.Workers != 2 || run.Seed != 5 ||
+		run.Part != "" || len(run.Nodes) != 1 {
 		t.Errorf("%+v", run)
 	}
-	if run.Histograms[figures.Ringing].Count() != 301 || run.Latency[figures.Ringing].P99 == 0 || run.CPUPerCall == nil || len(run.Nodes[0].Samples) == 0 ||
-		run.Verdict != figures.Pass || len(run.Checks) != 1 || run.Checks[0].Value == nil || len(run.Slowest) != 6 || run.Stages[0].From != 300 {
+	if run.Histograms[figures.Ringing].Count() != 301 || run.Latency[figures.Ringing].P99 == 0 || run.CPUPerCall == nil ||
+		len(run.Nodes[0].Samples) == 0 ||
+		run.Verdict != figures.Pass || len(run.Checks) != 1 || run.Checks[0].Value == nil || len(run.Slowest) != 6 ||
+		run.Stages[0].From != 300 {
 		t.Errorf("%+v", run)
 	}
 	for _, w := range run.Windows {
@@ -64,7 +71,8 @@ func TestParts(t *testing.T) {
 		{[]string{files[0], files[0]}, "are both part 1/2"},
 	} {
 		var errs bytes.Buffer
-		if status := Command(t.Context(), append([]string{"merge"}, test.files...), &errs, &errs); status != exitUsage || !strings.Contains(errs.String(), test.want) {
+		if status := Command(t.Context(), append([]string{"merge"}, test.files...), &errs, &errs); status != exitUsage ||
+			!strings.Contains(errs.String(), test.want) {
 			t.Errorf("merge %v: status %d, %s, want %q", test.files, status, &errs, test.want)
 		}
 	}
@@ -72,7 +80,10 @@ func TestParts(t *testing.T) {
 
 // TestShare divides users, calls and connections so that nothing is lost, and draws nothing twice.
 func TestShare(t *testing.T) {
-	args := []string{"--target", "ws://x", "--metrics", "http://x/metrics", "--users", "100", "--calls", "1001", "--rate", "90", "--connect-rate", "30", "--seed", "7", "--part"}
+	args := []string{
+		"--target", "ws://x", "--metrics", "http://x/metrics", "--users", "100", "--calls", "1001", "--rate", "90",
+		"--connect-rate", "30", "--seed", "7", "--part",
+	}
 	for _, names := range [][]string{{"1/3", "2/3", "3/3"}, {"0/3", "1/3", "2/3"}} {
 		users, calls, meters, seeds := 0, int64(0), 0, map[uint64]bool{}
 		for _, name := range names {

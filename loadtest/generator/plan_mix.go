@@ -17,7 +17,9 @@ func mixOf(p *plan.Plan) (mix, error) {
 	for i := range p.Scenarios {
 		from := &p.Scenarios[i]
 		if scenarioNamed(from.Name) != nil {
-			return m, &plan.ValueError{Line: from.Line, Key: "scenarios", Value: from.Name, Want: "a name that no scenario of loadtest has"}
+			return m, &plan.ValueError{
+				Line: from.Line, Key: "scenarios", Value: from.Name, Want: "a name that no scenario of loadtest has",
+			}
 		}
 		s, err := scenarioOf(from)
 		if err != nil {
@@ -34,7 +36,9 @@ func mixOf(p *plan.Plan) (mix, error) {
 			s = scenarioNamed(w.Scenario)
 		}
 		if s == nil {
-			return m, &plan.ValueError{Line: w.Line, Key: "mix", Value: w.Scenario, Want: "a scenario of the file, or one of " + scenarioNames()}
+			return m, &plan.ValueError{
+				Line: w.Line, Key: "mix", Value: w.Scenario, Want: "a scenario of the file, or one of " + scenarioNames(),
+			}
 		}
 		m.set(s, w.Weight)
 	}
@@ -62,11 +66,13 @@ func scenarioOf(from *plan.Scenario) (*scenario, error) {
 		return &plan.ValueError{Line: from.Line, Key: from.Name + "." + key, Value: value, Want: want}
 	}
 	if !s.timers.InBounds() {
-		return nil, wrong("timers", fmt.Sprint(s.timers), fmt.Sprintf("%v to %v each", invitation.MinTimer, invitation.MaxTimer))
+		return nil, wrong("timers", fmt.Sprint(s.timers),
+			fmt.Sprintf("%v to %v each", invitation.MinTimer, invitation.MaxTimer))
 	}
 	expire := s.timers.Or(invitation.DefaultTimers).Expire
 	if s.wait.most > 0 && s.wait.most > expire-leastLeft {
-		return nil, wrong("after", s.wait.most.String(), fmt.Sprintf("at least %v less than the %v after which it expires", leastLeft, expire))
+		return nil, wrong("after", s.wait.most.String(),
+			fmt.Sprintf("at least %v less than the %v after which it expires", leastLeft, expire))
 	}
 	s.outcomes = s.ends()
 	return s, nil

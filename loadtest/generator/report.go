@@ -31,9 +31,10 @@ func (r *Run) figures(took time.Duration) *figures.Run {
 		CallsPerS: float64(r.completed.Load()) / took.Seconds(), Outcomes: maps.Clone(r.outcomes), Scenarios: r.scenarios,
 		Violations: r.violations, Errors: sum(r.errors), ErrorTexts: maps.Clone(r.errors), Codes: maps.Clone(r.codes),
 		Limited: r.limited.Load(), Repeats: r.repeats.Load(), Reconnects: r.reconnects.Load(), Losses: maps.Clone(r.losses),
-		Delayed: r.delayed, Failed: sum(r.failed), FailedBy: maps.Clone(r.failed), Excused: sum(r.excused), ExcusedBy: maps.Clone(r.excused),
-		AllowedBy: maps.Clone(r.allowed), KeptBy: maps.Clone(r.withheld), LagMs: stats.Ms(r.lag.worst()), Windows: windows, Phases: phases,
-		Latency: map[string]stats.Percentiles{}, Histograms: r.steps, Slowest: r.slowest.report(), Storm: r.storm, Held: r.held,
+		Delayed: r.delayed, Failed: sum(r.failed), FailedBy: maps.Clone(r.failed), Excused: sum(r.excused),
+		ExcusedBy: maps.Clone(r.excused), AllowedBy: maps.Clone(r.allowed), KeptBy: maps.Clone(r.withheld),
+		LagMs: stats.Ms(r.lag.worst()), Windows: windows, Phases: phases, Latency: map[string]stats.Percentiles{},
+		Histograms: r.steps, Slowest: r.slowest.report(), Storm: r.storm, Held: r.held,
 	}
 	r.options.describe(f)
 	for step, h := range r.steps {
@@ -48,7 +49,8 @@ func (r *Run) figures(took time.Duration) *figures.Run {
 // describe adds the options of the run.
 func (o *Options) describe(f *figures.Run) {
 	f.Build, f.Command, f.About = build(), o.redactedArgs(), o.about
-	f.Mode, f.Loop, f.Seed, f.Targets, f.SelfHosted, f.Part = o.mode(), "closed", o.Seed-uint64(o.part.index()), o.Targets, o.selfHost, o.part.String()
+	f.Mode, f.Loop, f.Seed, f.Targets, f.SelfHosted, f.Part =
+		o.mode(), "closed", o.Seed-uint64(o.part.index()), o.Targets, o.selfHost, o.part.String()
 	if o.open() {
 		f.Loop, f.Arrivals = "open", o.process.String()
 		f.Stages = nil
@@ -123,7 +125,9 @@ func (res *Result) print(w io.Writer) {
 	res.printNodes(w)
 	res.printPhases(w)
 	printSlowest(w, res.Slowest)
-	fmt.Fprintf(w, "\n%d sends limited, %d requests repeated, %d connections lost, %d calls with a side away, the generator lagged %.1f ms at most\n",
+	fmt.Fprintf(w,
+		"\n%d sends limited, %d requests repeated, %d connections lost, %d calls with a side away, the generator lagged "+
+			"%.1f ms at most\n",
 		res.Limited, res.Repeats, res.Reconnects, res.Delayed, res.LagMs)
 	printCounts(w, "connections lost", res.Losses)
 	printCounts(w, "excused", res.ExcusedBy)
@@ -138,9 +142,11 @@ func (res *Result) print(w io.Writer) {
 // printStorm prints how long users took to connect.
 func (res *Result) printStorm(w io.Writer) {
 	if s := res.Storm; s != nil {
-		fmt.Fprintf(w, "\nconnected %d users in %.2f s: %.0f/s\n", res.Users, s.Seconds, float64(res.Users)/max(s.Seconds, 1e-3))
+		fmt.Fprintf(w, "\nconnected %d users in %.2f s: %.0f/s\n", res.Users, s.Seconds,
+			float64(res.Users)/max(s.Seconds, 1e-3))
 		for i, c := range s.Cuts {
-			fmt.Fprintf(w, "cut %d, at %.1f s: %d connections, %d users back within %.2f s\n", i+1, c.T, c.Users, c.Back, c.Seconds)
+			fmt.Fprintf(w, "cut %d, at %.1f s: %d connections, %d users back within %.2f s\n", i+1, c.T, c.Users, c.Back,
+				c.Seconds)
 		}
 	}
 }

@@ -12,7 +12,8 @@ import (
 func (n *node) counted(parts bool) figures.Node {
 	f := figures.Node{
 		Target: n.target, Placed: n.placed, Sessions: n.sessions.Load(), Calls: n.calls.Load(), Setup: n.setup.Quick(),
-		Accept: n.accept.Quick(), Reconnects: n.lost.Load(), Gained: n.gained.Load(), Failed: n.failed.Load(), Errors: n.errors.Load(),
+		Accept: n.accept.Quick(), Reconnects: n.lost.Load(), Gained: n.gained.Load(), Failed: n.failed.Load(),
+		Errors: n.errors.Load(),
 	}
 	if parts {
 		f.Counted = figures.NewCounted(0)
@@ -61,7 +62,8 @@ func (res *Result) printNodes(w io.Writer) {
 			name = n.Metrics
 		}
 		fmt.Fprintf(w, "%-28s %7d %7d %9d %9.2f %9.2f %9.2f %9.2f %6d %6d %6d %8s %8s %10s\n", name, n.Placed, n.Sessions,
-			n.Calls, n.Setup.P50, n.Setup.P99, n.Setup.Max, n.Accept.P99, n.Reconnects, n.Gained, n.Errors, number(n.CPU, "%.2f", 1),
+			n.Calls, n.Setup.P50, n.Setup.P99, n.Setup.Max, n.Accept.P99, n.Reconnects, n.Gained, n.Errors,
+			number(n.CPU, "%.2f", 1),
 			number(n.RSSAfter, "%.1f", 1<<20), number(n.Bytes, "%.1f MB", 1e6))
 	}
 	whose := "the nodes"
@@ -91,7 +93,8 @@ func (res *Result) printPhases(w io.Writer) {
 	if len(res.Phases) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\n%-20s %8s %9s %9s %9s %9s %9s %9s %6s %6s %6s\n", "phase", "seconds", "calls/s", "setup p50", "p99", "max",
+	fmt.Fprintf(w, "\n%-20s %8s %9s %9s %9s %9s %9s %9s %6s %6s %6s\n", "phase", "seconds", "calls/s", "setup p50", "p99",
+		"max",
 		"conn. p99", "acc. p99", "lost", "failed", "errors")
 	for i := range res.Phases {
 		p := &res.Phases[i]

@@ -58,8 +58,9 @@ type Run struct {
 func newRun(o *Options, out io.Writer) *Run {
 	r := &Run{
 		options: o, out: onScreen(out), prefix: "load-" + strings.ToLower(rand.Text()[:6]), timers: o.Timers,
-		outcomes: map[string]int64{}, codes: map[string]int64{}, scenarios: map[string]map[string]int64{}, errors: map[string]int64{},
-		losses: map[string]int64{}, failed: map[string]int64{}, excused: map[string]int64{}, allowed: map[string]int64{}, withheld: map[string]int64{}, printed: map[string]int64{},
+		outcomes: map[string]int64{}, codes: map[string]int64{}, scenarios: map[string]map[string]int64{},
+		errors: map[string]int64{}, losses: map[string]int64{}, failed: map[string]int64{}, excused: map[string]int64{},
+		allowed: map[string]int64{}, withheld: map[string]int64{}, printed: map[string]int64{},
 		slowest: slowest{most: o.slowLog}, steps: newTimings(),
 	}
 	r.series.width, r.series.parts = o.windows, o.part.of > 0

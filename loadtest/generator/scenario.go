@@ -79,15 +79,17 @@ var scenarios = []*scenario{
 	},
 	{
 		name: "race", about: "the callee accepts while the caller cancels", weight: 10,
-		answer: invitation.Accept, cancel: onRinging, outcomes: []invitation.Outcome{invitation.Accepted, invitation.Canceled},
+		answer: invitation.Accept, cancel: onRinging,
+		outcomes: []invitation.Outcome{invitation.Accepted, invitation.Canceled},
 	},
 	{
 		name: "expire", about: "nobody answers for a second", weight: 5, timers: invitation.Timers{Expire: shortTimer},
 		outcomes: []invitation.Outcome{invitation.Unanswered},
 	},
 	{
-		name: "offline", about: "the callee stays offline for a second", weight: 3, timers: invitation.Timers{NoResponse: shortTimer},
-		callee: absent, outcomes: []invitation.Outcome{invitation.Undelivered},
+		name: "offline", about: "the callee stays offline for a second", weight: 3,
+		timers: invitation.Timers{NoResponse: shortTimer}, callee: absent,
+		outcomes: []invitation.Outcome{invitation.Undelivered},
 	},
 	{
 		name: "late", about: "the callee logs in after the send, and accepts", weight: 2,
@@ -122,8 +124,9 @@ var scenarios = []*scenario{
 		outcomes: []invitation.Outcome{invitation.Unanswered},
 	},
 	{
-		name: "long-offline", about: "the callee stays offline for 12 seconds", timers: invitation.Timers{NoResponse: longTimer},
-		callee: absent, outcomes: []invitation.Outcome{invitation.Undelivered},
+		name: "long-offline", about: "the callee stays offline for 12 seconds",
+		timers: invitation.Timers{NoResponse: longTimer}, callee: absent,
+		outcomes: []invitation.Outcome{invitation.Undelivered},
 	},
 }
 
@@ -196,7 +199,9 @@ func parseMix(text string) (mix, error) {
 // read adds the scenarios in text with their weights. It accepts = : , ; and blanks as separators, as people and
 // spreadsheets write them.
 func (m *mix) read(text string) error {
-	words := strings.FieldsFunc(textfile.Unquote(text), func(r rune) bool { return strings.ContainsRune("=:,;", r) || unicode.IsSpace(r) })
+	words := strings.FieldsFunc(textfile.Unquote(text), func(r rune) bool {
+		return strings.ContainsRune("=:,;", r) || unicode.IsSpace(r)
+	})
 	for i := 0; i < len(words); i += 2 {
 		name, number := textfile.Unquote(words[i]), ""
 		s := scenarioNamed(strings.ToLower(name))

@@ -37,7 +37,9 @@ func (s *slowest) add(c *call, cond conditions, begin time.Time) {
 	if c.peer != nil {
 		one.Callee = c.peer.carrier.node().target
 	}
-	at, _ := slices.BinarySearchFunc(s.calls, ms, func(c figures.SlowCall, ms float64) int { return cmp.Compare(ms, c.Ms) })
+	at, _ := slices.BinarySearchFunc(s.calls, ms, func(c figures.SlowCall, ms float64) int {
+		return cmp.Compare(ms, c.Ms)
+	})
 	s.calls = slices.Insert(s.calls, at, one)
 	s.calls = s.calls[:min(len(s.calls), s.most)]
 }

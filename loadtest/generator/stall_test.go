@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// stalling is the way to a node that takes a millisecond for whatever it is told, and can stand still: what is said to it meanwhile
-// it takes when it goes on.
+// stalling is the way to a node that takes a millisecond for whatever it is told, and can stand still: what is said to
+// it meanwhile it takes when it goes on.
 type stalling struct {
 	door
 
@@ -103,13 +103,14 @@ func above(run *figures.Run, step string, d time.Duration) int {
 	return 0
 }
 
-// TestOmissionIsCorrected lets a node stand still for two of ten seconds. At 100 calls a second a fifth of all users wait, a
-// tenth of all for a second or more, and so the open loop must say. The closed loop makes no calls meanwhile, and says that hardly
-// anybody waits: what it cannot see is what the open loop is for.
+// TestOmissionIsCorrected lets a node stand still for two of ten seconds. At 100 calls a second a fifth of all users
+// wait, a tenth of all for a second or more, and so the open loop must say. The closed loop makes no calls meanwhile,
+// and says that hardly anybody waits: what it cannot see is what the open loop is for.
 func TestOmissionIsCorrected(t *testing.T) {
 	t.Parallel()
 	open := through(t, "--rate", "100")
-	if n := above(open, figures.Ringing, 20*time.Millisecond); open.Calls < 1000 || open.Calls > 1001 || n < 190 || n > 210 {
+	if n := above(open, figures.Ringing, 20*time.Millisecond); open.Calls < 1000 || open.Calls > 1001 || n < 190 ||
+		n > 210 {
 		t.Errorf("%d of %d calls waited, want 200 of 1000", n, open.Calls)
 	}
 	if n := above(open, figures.Ringing, time.Second); n < 95 || n > 105 {
@@ -132,8 +133,8 @@ func TestOmissionIsCorrected(t *testing.T) {
 	}
 }
 
-// TestLateGeneratorIsCorrected makes a call long after it was due, as a generator that stood still itself: its latencies count
-// from when it was due.
+// TestLateGeneratorIsCorrected makes a call long after it was due, as a generator that stood still itself: its
+// latencies count from when it was due.
 func TestLateGeneratorIsCorrected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := &door{node: startNodes(t, []string{"a"}, "")[0]}
@@ -147,7 +148,10 @@ func TestLateGeneratorIsCorrected(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.begin = time.Now()
-		r.makeCall(t.Context(), attempt{draw: 1, scenario: scenarioNamed("accept"), caller: r.users[0], callee: r.users[1], intended: time.Now().Add(-3 * time.Second)})
+		r.makeCall(t.Context(), attempt{
+			draw: 1, scenario: scenarioNamed("accept"), caller: r.users[0], callee: r.users[1],
+			intended: time.Now().Add(-3 * time.Second),
+		})
 		r.judging.Wait()
 		r.disconnect()
 		for _, step := range []string{figures.Sent, figures.Taken, figures.Ringing} {

@@ -90,7 +90,8 @@ func (r *Run) cut(ctx context.Context, random *rand.Rand, n int) figures.Cut {
 	}
 	one.Back = one.Users - int64(len(gone))
 	r.series.enter("connected")
-	fmt.Fprintf(r.out, "%6.0f s  cut %d: %d connections, %d users back within %.2f s\n", one.T, n, one.Users, one.Back, one.Seconds)
+	fmt.Fprintf(r.out, "%6.0f s  cut %d: %d connections, %d users back within %.2f s\n", one.T, n, one.Users, one.Back,
+		one.Seconds)
 	return one
 }
 

@@ -108,7 +108,8 @@ func (h *history) expiredInFault(reason invitation.Reason, cond conditions) bool
 // expiredUnheard reports whether the call expired on the callee's side while a fault kept the caller's side from
 // learning that it rang. The caller's side then ends as if it had never rung.
 func (h *history) expiredUnheard(cond conditions) bool {
-	return h.caller.End == device.Failed && h.callee.Reason == invitation.Expired && h.expiredInFault(invitation.Expired, cond)
+	return h.caller.End == device.Failed && h.callee.Reason == invitation.Expired &&
+		h.expiredInFault(invitation.Expired, cond)
 }
 
 // noteViolation records a message with which a node violates the protocol, as the client reports it. A confirmation

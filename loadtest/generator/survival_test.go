@@ -29,7 +29,9 @@ func notice(at time.Duration, side invitation.Side, ringing bool, remaining time
 
 // fault makes one that began and ended at times after the epoch.
 func fault(kind faults.Kind, began, ended time.Duration) faults.Record {
-	return faults.Record{Fault: faults.Fault{N: 1, Kind: kind}, Node: "a", Began: epoch.Add(began), Ended: epoch.Add(ended)}
+	return faults.Record{
+		Fault: faults.Fault{N: 1, Kind: kind}, Node: "a", Began: epoch.Add(began), Ended: epoch.Add(ended),
+	}
 }
 
 // judged judges a history under faults, some time after its end.
@@ -72,7 +74,9 @@ func TestSurvivalBites(t *testing.T) {
 	}
 	kinds := []client.Observation{told(2*s, client.LocalInvitationCanceled), told(2*s, client.RemoteInvitationRefused)}
 	accepts := []client.Observation{{Step: client.StepRequested, Request: invitation.Accept, Side: callee, At: epoch}}
-	answered := []client.Observation{accepts[0], {Step: client.StepAnswered, Request: invitation.Accept, Side: callee, At: epoch}}
+	answered := []client.Observation{
+		accepts[0], {Step: client.StepAnswered, Request: invitation.Accept, Side: callee, At: epoch},
+	}
 	noCaller := func(at time.Duration) []client.Observation {
 		o := told(at, client.RemoteInvitationFailure)
 		o.RemoteCode, o.Reason = invitation.RemoteLocalOffline, invitation.CallerOffline
@@ -91,25 +95,90 @@ func TestSurvivalBites(t *testing.T) {
 		want   string // in what is broken; "" nothing is
 		allow  bool   // by a fault
 	}{
-		{"kept over a kill", accept, kill, []client.Observation{notice(0, caller, true, 60*s), notice(20*s, caller, true, 40*s)}, ends(21 * s), "", false},
+		{
+			"kept over a kill", accept, kill,
+			[]client.Observation{notice(0, caller, true, 60*s), notice(20*s, caller, true, 40*s)},
+			ends(21 * s), "", false,
+		},
 		{"another id", accept, kill, []client.Observation{otherID}, ends(3 * s), "P6", false},
 		{"another content", accept, kill, []client.Observation{otherContent}, ends(3 * s), "P6", false},
-		{"a deadline restarted, as the caller is told", accept, kill, []client.Observation{notice(20*s, caller, true, 60*s)}, ends(21 * s), "P6", false},
-		{"a deadline restarted, as the callee is told", accept, kill, []client.Observation{notice(20*s, callee, true, 60*s)}, ends(21 * s), "P6", false},
-		{"a deadline too soon", accept, kill, []client.Observation{notice(10*s, caller, true, 20*s)}, ends(11 * s), "P6", false},
-		{"a notice that was under way during a cut", accept, cut, []client.Observation{notice(15*s, caller, true, 50*s)}, ends(16 * s), "", false},
-		{"the same without a cut", accept, nil, []client.Observation{notice(15*s, caller, true, 50*s)}, ends(16 * s), "P6", false},
-		{"back after the deadline", accept, nil, []client.Observation{notice(70*s, caller, true, time.Millisecond)}, ends(70 * s), "", false},
-		{"expired right after the takeover", expire, []faults.Record{fault(faults.Kill, 11*s, 12*s)}, nil, expires(17 * s), "", false},
-		{"expired later than that", expire, []faults.Record{fault(faults.Kill, 11*s, 12*s)}, nil, expires(18 * s), "P2", false},
-		{"expired late, with a drain", expire, []faults.Record{fault(faults.Drain, 11*s, 12*s)}, nil, expires(14 * s), "P2", false},
-		{"expired late, the fault came after", expire, []faults.Record{fault(faults.Kill, 14*s, 15*s)}, nil, expires(15 * s), "P2", false},
+		{
+			"a deadline restarted, as the caller is told", accept, kill,
+			[]client.Observation{notice(20*s, caller, true, 60*s)},
+			ends(21 * s), "P6", false,
+		},
+		{
+			"a deadline restarted, as the callee is told", accept, kill,
+			[]client.Observation{notice(20*s, callee, true, 60*s)},
+			ends(21 * s), "P6", false,
+		},
+		{
+			"a deadline too soon", accept, kill,
+			[]client.Observation{notice(10*s, caller, true, 20*s)},
+			ends(11 * s), "P6",
+			false,
+		},
+		{
+			"a notice that was under way during a cut", accept, cut,
+			[]client.Observation{notice(15*s, caller, true, 50*s)},
+			ends(16 * s), "", false,
+		},
+		{
+			"the same without a cut", accept, nil,
+			[]client.Observation{notice(15*s, caller, true, 50*s)},
+			ends(16 * s), "P6",
+			false,
+		},
+		{
+			"back after the deadline", accept, nil,
+			[]client.Observation{notice(70*s, caller, true, time.Millisecond)},
+			ends(70 * s), "", false,
+		},
+		{
+			"expired right after the takeover", expire,
+			[]faults.Record{fault(faults.Kill, 11*s, 12*s)},
+			nil, expires(17 * s),
+			"", false,
+		},
+		{
+			"expired later than that", expire,
+			[]faults.Record{fault(faults.Kill, 11*s, 12*s)},
+			nil, expires(18 * s), "P2",
+			false,
+		},
+		{
+			"expired late, with a drain", expire,
+			[]faults.Record{fault(faults.Drain, 11*s, 12*s)},
+			nil, expires(14 * s), "P2",
+			false,
+		},
+		{
+			"expired late, the fault came after", expire,
+			[]faults.Record{fault(faults.Kill, 14*s, 15*s)},
+			nil, expires(15 * s),
+			"P2", false,
+		},
 		{"expired though it was to be accepted", accept, kill, nil, expires(60 * s), "P5", false},
-		{"canceled though it was to be accepted", accept, kill, nil, []client.Observation{told(3*s, client.LocalInvitationCanceled), told(3*s, client.RemoteInvitationCanceled)}, "P5", false},
-		{"it ran out during the takeover", accept, []faults.Record{fault(faults.Kill, 58*s, 59*s)}, nil, expires(61 * s), "", true},
+		{
+			"canceled though it was to be accepted", accept, kill, nil,
+			[]client.Observation{told(3*s, client.LocalInvitationCanceled), told(3*s, client.RemoteInvitationCanceled)},
+			"P5",
+			false,
+		},
+		{
+			"it ran out during the takeover", accept,
+			[]faults.Record{fault(faults.Kill, 58*s, 59*s)},
+			nil, expires(61 * s), "",
+			true,
+		},
 		{"two kinds of no call, apart", race, cut, nil, kinds, "", true},
 		{"two kinds of no call, together", race, nil, nil, kinds, "P1", false},
-		{"accepted on one side, apart", race, cut, nil, []client.Observation{told(2*s, client.LocalInvitationCanceled), told(2*s, client.RemoteInvitationAccepted)}, "P1", false},
+		{
+			"accepted on one side, apart", race, cut, nil,
+			[]client.Observation{told(2*s, client.LocalInvitationCanceled), told(2*s, client.RemoteInvitationAccepted)},
+			"P1",
+			false,
+		},
 		{"a lost accept ends with the ringing", race, kill, accepts, noCaller(60 * s), "", true},
 		{"a lost accept ends later", race, kill, accepts, noCaller(70 * s), "P2", true},
 		{"an answered accept ends with the ringing", race, kill, answered, noCaller(60 * s), "P2", true},

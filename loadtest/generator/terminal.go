@@ -105,5 +105,6 @@ func statusOf(p *progress, since, lasted time.Duration, completedBefore int64) s
 	}
 	return fmt.Sprintf("%6.0f s  %9d calls  %7.0f/s  %6d in flight  %6d online  %s  "+
 		"%d lost connections  %d violations  %d failed  %d errors", since.Seconds(), p.completed,
-		float64(p.completed-completedBefore)/max(lasted.Seconds(), 1e-3), p.inFlight, p.online, rang, p.lost, p.violations, p.failed, p.errors)
+		float64(p.completed-completedBefore)/max(lasted.Seconds(), 1e-3), p.inFlight, p.online, rang, p.lost, p.violations,
+		p.failed, p.errors)
 }

@@ -37,7 +37,8 @@ func (t *together) to(u invitation.User, c *call) *call {
 	return c
 }
 
-// judge keeps h for [together.others], and records a violation if another of these calls was accepted, too. t may be nil.
+// judge keeps h for [together.others], and records a violation if another of these calls was accepted, too. t may be
+// nil.
 func (t *together) judge(h *history) {
 	if t == nil {
 		return
@@ -54,7 +55,8 @@ func (t *together) judge(h *history) {
 	t.accepted = true
 }
 
-// others returns the histories of the other calls that have been judged, with times counted from h's send. t may be nil.
+// others returns the histories of the other calls that have been judged, with times counted from h's send. t may be
+// nil.
 func (t *together) others(h *history) string {
 	if t == nil {
 		return ""

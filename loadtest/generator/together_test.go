@@ -21,8 +21,8 @@ func (s *slowCarrier) Dial(ctx context.Context, login invitation.Login, receiver
 
 type slowReceiver struct{ client.Receiver }
 
-// Receive delays an offer until its send is answered, plus 0 to 3 ms so that one of two crossing offers comes first. It delays a
-// cancel until the other call has ended.
+// Receive delays an offer until its send is answered, plus 0 to 3 ms so that one of two crossing offers comes first. It
+// delays a cancel until the other call has ended.
 func (s slowReceiver) Receive(down invitation.Down) {
 	n := down.Notice
 	if n == nil || n.Side != invitation.Callee {
@@ -40,10 +40,13 @@ func (s slowReceiver) Receive(down invitation.Down) {
 	time.AfterFunc(delay, func() { s.Receiver.Receive(down) })
 }
 
-// runCrossing makes calls that cross over a carrier, ten pairs a second. limit is the flag that ends the run, with its value.
+// runCrossing makes calls that cross over a carrier, ten pairs a second. limit is the flag that ends the run, with its
+// value.
 func runCrossing(t *testing.T, node client.Carrier, limit ...string) *Result {
 	t.Helper()
-	o, err := parseOptions(append([]string{"--target", "a", "--users", "4", "--mix", "crossing=1", "--rate", "10"}, limit...), io.Discard)
+	o, err := parseOptions(append([]string{
+		"--target", "a", "--users", "4", "--mix", "crossing=1", "--rate", "10",
+	}, limit...), io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,8 +58,8 @@ func runCrossing(t *testing.T, node client.Carrier, limit ...string) *Result {
 	return res
 }
 
-// TestGuestsStayForLateOffers: of two calls that cross, the canceled one may ring after its end. Its callee must stay logged
-// in until the cancel arrives, or the generator reports a false violation.
+// TestGuestsStayForLateOffers: of two calls that cross, the canceled one may ring after its end. Its callee must stay
+// logged in until the cancel arrives, or the generator reports a false violation.
 func TestGuestsStayForLateOffers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := &slowCarrier{door{node: startNodes(t, []string{"a"}, "")[0]}}
@@ -88,17 +91,22 @@ func TestRunEndsWhileGuestsLogIn(t *testing.T) {
 	})
 }
 
-// TestHistoriesOfOthers: a call's history is followed by those of the calls that were made together with it, on its clock.
+// TestHistoriesOfOthers: a call's history is followed by those of the calls that were made together with it, on its
+// clock.
 func TestHistoriesOfOthers(t *testing.T) {
 	var both together
 	begin := time.Now()
-	first := &history{survival: survival{id: invitation.ID{1}}, moments: []moment{{begin, invitation.Caller, "the first call"}}}
+	first := &history{
+		survival: survival{id: invitation.ID{1}}, moments: []moment{{begin, invitation.Caller, "the first call"}},
+	}
 	second := &history{
-		survival: survival{id: invitation.ID{2}}, sentAt: begin.Add(time.Second), moments: []moment{{begin, invitation.Caller, "the second call"}},
+		survival: survival{id: invitation.ID{2}}, sentAt: begin.Add(time.Second),
+		moments: []moment{{begin, invitation.Caller, "the second call"}},
 	}
 	both.judge(first)
 	both.judge(second)
-	want := fmt.Sprintf("the call %v, made together with it:\n   -1000.000 ms  caller  the first call\n", first.survival.id)
+	want := fmt.Sprintf("the call %v, made together with it:\n   -1000.000 ms  caller  the first call\n",
+		first.survival.id)
 	if got := both.others(second); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -37,13 +37,16 @@ type tokenOptions struct {
 }
 
 func (t *tokenOptions) register(f *flag.FlagSet) {
-	f.StringVar(&t.token, "token", "", "the `token` of every user, for nodes whose authenticator takes one for all; others on this machine can see it")
+	f.StringVar(&t.token, "token", "",
+		"the `token` of every user, for nodes whose authenticator takes one for all; others on this machine can see it")
 	f.StringVar(&t.file, "token-file", "", "`file` with such a token, read for each login")
-	f.StringVar(&t.keyFile, "jwt-key-file", "", "PEM `file` of a private key (Ed25519, P-256, RSA), or with an HS256 secret: each user's tokens are signed with it")
+	f.StringVar(&t.keyFile, "jwt-key-file", "",
+		"PEM `file` of a private key (Ed25519, P-256, RSA), or with an HS256 secret: each user's tokens are signed with it")
 	f.StringVar(&t.audience, "jwt-audience", "", "the aud of these tokens")
 	f.StringVar(&t.issuer, "jwt-issuer", "", "the iss of these tokens")
 	f.StringVar(&t.keyID, "jwt-key-id", "", "the kid of these tokens")
-	f.DurationVar(&t.lifetime, "jwt-lifetime", time.Hour, "the lifetime of these tokens; connections that last longer get new ones")
+	f.DurationVar(&t.lifetime, "jwt-lifetime", time.Hour,
+		"the lifetime of these tokens; connections that last longer get new ones")
 	f.StringVar(&t.metrics, "metrics-token-file", "", "`file` with the token for --metrics")
 }
 
@@ -83,7 +86,8 @@ func (t *tokenOptions) parseKey(text []byte) error {
 		return err
 	}
 	for _, one := range textfile.Blocks(decoded) {
-		if block, _ := pem.Decode(one); block != nil && block.Type != "EC PARAMETERS" { // openssl writes this block before the key
+		// openssl writes this block before the key
+		if block, _ := pem.Decode(one); block != nil && block.Type != "EC PARAMETERS" {
 			return t.parsePrivate(block)
 		}
 	}
@@ -162,7 +166,8 @@ func (t *tokenOptions) source() func(context.Context, invitation.User) (string, 
 func (t *tokenOptions) sign(_ context.Context, user invitation.User) (string, error) {
 	now := time.Now()
 	claims := jwt.RegisteredClaims{
-		Subject: string(user), Issuer: t.issuer, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(t.lifetime)),
+		Subject: string(user), Issuer: t.issuer, IssuedAt: jwt.NewNumericDate(now),
+		ExpiresAt: jwt.NewNumericDate(now.Add(t.lifetime)),
 	}
 	if t.audience != "" {
 		claims.Audience = jwt.ClaimStrings{t.audience}

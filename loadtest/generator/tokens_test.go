@@ -55,8 +55,10 @@ func TestTokens(t *testing.T) {
 	}
 	for name, args := range map[string][]string{
 		"Ed25519": {
-			"--jwt-key-file", keyFile(t, privatePEM(t, edwards)), "--jwt-audience", "calls", "--jwt-issuer", "us", "--jwt-key-id", "1",
-			"--jwt-lifetime", "5s", "--duration", "17s", "--rate", "20", // without new ones, connections end 15 s after their login
+			"--jwt-key-file", keyFile(t, privatePEM(t, edwards)), "--jwt-audience", "calls", "--jwt-issuer", "us",
+			"--jwt-key-id", "1",
+			// without new ones, connections end 15 s after their login
+			"--jwt-lifetime", "5s", "--duration", "17s", "--rate", "20",
 		},
 		"P-256":  {"--jwt-key-file", keyFile(t, privatePEM(t, curve)), "--calls", "50"},
 		"secret": {"--jwt-key-file", keyFile(t, bytes.Repeat([]byte("s"), 32)), "--calls", "50"},
@@ -69,7 +71,8 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// TestKeyFiles: private keys are read as openssl writes them by any of its commands; what does not sign is refused by name.
+// TestKeyFiles: private keys are read as openssl writes them by any of its commands; what does not sign is refused by
+// name.
 func TestKeyFiles(t *testing.T) {
 	curve, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -88,13 +91,15 @@ func TestKeyFiles(t *testing.T) {
 	}
 	whole := string(privatePEM(t, curve))
 	for name, f := range map[string]struct{ text, want string }{
-		"openssl genpkey":         {whole, "ES256"},
-		"openssl ecparam -genkey": {block("EC PARAMETERS", []byte{6, 8, 42, 134, 72, 206, 61, 3, 1, 7}) + block("EC PRIVATE KEY", sec1), "ES256"},
-		"encrypted":               {block("ENCRYPTED PRIVATE KEY", sec1), "decrypt it"},
-		"public":                  {block("PUBLIC KEY", pkix), "this is a PUBLIC KEY"},
-		"cut off":                 {whole[:len(whole)/2], "cut off"},
-		"empty":                   {"\n", "the file is empty"},
-		"JSON":                    {`{"kty": "oct", "k": "c2VjcmV0"}`, "JSON Web Key"},
+		"openssl genpkey": {whole, "ES256"},
+		"openssl ecparam -genkey": {
+			block("EC PARAMETERS", []byte{6, 8, 42, 134, 72, 206, 61, 3, 1, 7}) + block("EC PRIVATE KEY", sec1), "ES256",
+		},
+		"encrypted": {block("ENCRYPTED PRIVATE KEY", sec1), "decrypt it"},
+		"public":    {block("PUBLIC KEY", pkix), "this is a PUBLIC KEY"},
+		"cut off":   {whole[:len(whole)/2], "cut off"},
+		"empty":     {"\n", "the file is empty"},
+		"JSON":      {`{"kty": "oct", "k": "c2VjcmV0"}`, "JSON Web Key"},
 	} {
 		options := tokenOptions{lifetime: minLifetime, keyFile: keyFile(t, []byte(f.text))}
 		got := ""
@@ -153,13 +158,15 @@ func TestSavedFiles(t *testing.T) {
 			}
 			return fmt.Sprint(p.Flags, " ", p.About), nil
 		}, "[{users 40}] größer"},
-		"result": {`{"version": 1, "calls": 7,` + "\n" + `"latency": {}}` + "\n", forms.Files(), func(file string) (string, error) {
-			r, err := figures.Read(file)
-			if err != nil {
-				return "", err
-			}
-			return fmt.Sprint(r.Calls), nil
-		}, "7"},
+		"result": {
+			`{"version": 1, "calls": 7,` + "\n" + `"latency": {}}` + "\n", forms.Files(), func(file string) (string, error) {
+				r, err := figures.Read(file)
+				if err != nil {
+					return "", err
+				}
+				return fmt.Sprint(r.Calls), nil
+			}, "7",
+		},
 	} {
 		for form, as := range f.forms {
 			if got, err := f.check(keyFile(t, []byte(as(f.text)))); err != nil || got != f.want {
@@ -222,7 +229,8 @@ func TestMetricsToken(t *testing.T) {
 		_, _ = w.Write([]byte("process_cpu_seconds_total 7\n"))
 	}))
 	defer node.Close()
-	if s, err := scrape.Read(t.Context(), node.URL, keyFile(t, []byte(strings.Repeat("m", 32)+"\n"))); err != nil || s[scrape.CPU] != 7 {
+	if s, err := scrape.Read(t.Context(), node.URL, keyFile(t, []byte(strings.Repeat("m", 32)+"\n"))); err != nil ||
+		s[scrape.CPU] != 7 {
 		t.Errorf("%v, %v", s, err)
 	}
 	if _, err := scrape.Read(t.Context(), node.URL, ""); err == nil {

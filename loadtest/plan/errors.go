@@ -34,7 +34,8 @@ func (e *KeyError) Error() string {
 	if n := nearest(e.Key, e.Known); n != "" {
 		near = fmt.Sprintf("; did you mean %s?", n)
 	}
-	return fmt.Sprintf("line %d: there is no key %q here: want one of %s%s", e.Line, e.Key, strings.Join(e.Known, ", "), near)
+	return fmt.Sprintf("line %d: there is no key %q here: want one of %s%s", e.Line, e.Key, strings.Join(e.Known, ", "),
+		near)
 }
 
 // ValueError is the error for an invalid value.

@@ -81,7 +81,8 @@ func Parse(text []byte, isJSON bool) (*Plan, error) {
 		text = bytes.ReplaceAll(text, []byte("\t"), []byte(" ")) // JSON strings contain no tabs
 		text = escape.ReplaceAllFunc(text, unescape)
 	}
-	text = bytes.ReplaceAll(text, []byte("\u00a0"), []byte(" ")) // in text copied from web pages; YAML treats it as a letter
+	// in text copied from web pages; YAML treats it as a letter
+	text = bytes.ReplaceAll(text, []byte("\u00a0"), []byte(" "))
 	var document yaml.Node
 	if err := yaml.Unmarshal(text, &document); err != nil {
 		if tab := indentedByTab.FindIndex(text); tab != nil {
@@ -104,7 +105,8 @@ var escape = regexp.MustCompile(`\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-
 
 func unescape(text []byte) []byte {
 	var character string
-	if len(text) == 2 && text[1] != '/' || json.Unmarshal(slices.Concat([]byte(`"`), text, []byte(`"`)), &character) != nil {
+	if len(text) == 2 && text[1] != '/' ||
+		json.Unmarshal(slices.Concat([]byte(`"`), text, []byte(`"`)), &character) != nil {
 		return text
 	}
 	return []byte(character)
@@ -116,8 +118,8 @@ var plain = map[string]struct {
 	kind kind
 }{
 	"users": {"users", aCount}, "calls": {"calls", aCount}, "concurrency": {"concurrency", aCount},
-	"duration": {"duration", aTime}, "rate": {"rate", aRate}, "content_bytes": {"content-bytes", aCount}, "seed": {"seed", aCount},
-	"arrivals": {"arrivals", aWord}, "workers": {"workers", aCount},
+	"duration": {"duration", aTime}, "rate": {"rate", aRate}, "content_bytes": {"content-bytes", aCount},
+	"seed": {"seed", aCount}, "arrivals": {"arrivals", aWord}, "workers": {"workers", aCount},
 }
 
 func (p *Plan) read(root *yaml.Node) error {
@@ -140,7 +142,9 @@ func (p *Plan) read(root *yaml.Node) error {
 		"fail_if":   p.readRules,
 		"hold": p.flags(map[string]string{"invitations": "hold", "rate": "hold-rate", "for": "hold-lasts"},
 			map[string]kind{"invitations": aCount, "rate": aRate, "for": aTime}, ""),
-		"storm": p.flags(map[string]string{"connect_rate": "connect-rate", "cuts": "storm-cuts", "every": "storm-every", "share": "storm-share"},
+		"storm": p.flags(map[string]string{
+			"connect_rate": "connect-rate", "cuts": "storm-cuts", "every": "storm-every", "share": "storm-share",
+		},
 			map[string]kind{"connect_rate": aRate, "cuts": aCount, "every": aTime, "share": aRate}, "storm"),
 	}
 	for name, k := range plain {
@@ -189,7 +193,9 @@ func (p *Plan) readStages(key string, n *yaml.Node) error {
 				return err
 			}
 		}
-		if err := object("a stage", n, map[string]reader{"rate": take(aRate), "from": take(aRate), "to": take(aRate), "for": take(aTime)}); err != nil {
+		if err := object("a stage", n, map[string]reader{
+			"rate": take(aRate), "from": take(aRate), "to": take(aRate), "for": take(aTime),
+		}); err != nil {
 			return err
 		}
 		rate := got["rate"]

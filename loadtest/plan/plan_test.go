@@ -67,11 +67,13 @@ func TestWholePlan(t *testing.T) {
 	if !slices.Equal(p.Flags, want) {
 		t.Errorf("flags\n%v, want\n%v", p.Flags, want)
 	}
-	if len(p.Scenarios) != 3 || p.About != "everything at once" || p.Rules[0] != "setup.p99 > 5ms" || p.Mix[1].Scenario != "slow" || p.Mix[1].Weight != 1 {
+	if len(p.Scenarios) != 3 || p.About != "everything at once" || p.Rules[0] != "setup.p99 > 5ms" ||
+		p.Mix[1].Scenario != "slow" || p.Mix[1].Weight != 1 {
 		t.Errorf("%+v", p)
 	}
 	slow, fast := p.Scenarios[0], p.Scenarios[2]
-	if slow.Callee != "late" || slow.Most != 2*time.Second || slow.Expire != 9*time.Second || slow.Cancel != "never" || fast.Least != 100*time.Millisecond {
+	if slow.Callee != "late" || slow.Most != 2*time.Second || slow.Expire != 9*time.Second || slow.Cancel != "never" ||
+		fast.Least != 100*time.Millisecond {
 		t.Errorf("%+v, %+v", slow, fast)
 	}
 }
@@ -119,14 +121,16 @@ func TestStrict(t *testing.T) {
 		var key *KeyError
 		var value *ValueError
 		var syntax *SyntaxError
-		if !errors.As(err, &key) && !errors.As(err, &value) && !errors.As(err, &syntax) || !strings.Contains(err.Error(), test.want) {
+		if !errors.As(err, &key) && !errors.As(err, &value) && !errors.As(err, &syntax) ||
+			!strings.Contains(err.Error(), test.want) {
 			t.Errorf("%q: %v, want %q in it", test.text, err, test.want)
 		}
 	}
 }
 
 func TestJSON(t *testing.T) {
-	p, err := Parse([]byte("{\n\t\"version\": 1,\n\t\"about\": \"\\ud83c\\udf89 \\\\ud83c\\/\\u00f6\",\n\t\"users\": 4,\n\t\"mix\": {\"accept\": 1}\n}"), true)
+	p, err := Parse([]byte("{\n\t\"version\": 1,\n\t\"about\": \"\\ud83c\\udf89 \\\\ud83c\\/\\u00f6\",\n\t\"users\": "+
+		"4,\n\t\"mix\": {\"accept\": 1}\n}"), true)
 	if err != nil || len(p.Flags) != 1 || len(p.Mix) != 1 || p.About != `🎉 \ud83c/ö` {
 		t.Errorf("%+v, %v", p, err)
 	}
@@ -134,7 +138,8 @@ func TestJSON(t *testing.T) {
 	if _, err := Parse([]byte("version: 1"), true); !errors.As(err, &syntax) {
 		t.Errorf("YAML was taken for JSON: %v", err)
 	}
-	if _, err := Parse([]byte("{\n\"version\": 1,\n\"usrs\": 4}"), true); err == nil || !strings.Contains(err.Error(), "line 3") {
+	if _, err := Parse([]byte("{\n\"version\": 1,\n\"usrs\": 4}"), true); err == nil ||
+		!strings.Contains(err.Error(), "line 3") {
 		t.Error(err)
 	}
 	if _, err := Parse(make([]byte, maxFile+1), false); !errors.As(err, &syntax) {
@@ -157,15 +162,18 @@ func TestReadNamesTheFile(t *testing.T) {
 
 // TestWhatPeopleType is read as they mean it, or refused with the cause.
 func TestWhatPeopleType(t *testing.T) {
-	p, err := Parse([]byte("version:\u00a01\ncalls: 010\narrivals: POISSON\nscenarios:\n  a:\n    answer: Accept\n"), false)
+	p, err := Parse([]byte("version:\u00a01\ncalls: 010\narrivals: POISSON\nscenarios:\n  a:\n    answer: Accept\n"),
+		false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := []Flag{{Name: "calls", Value: "10"}, {Name: "arrivals", Value: "POISSON"}}; !slices.Equal(p.Flags, want) || p.Scenarios[0].Answer != "accept" {
+	if want := []Flag{{Name: "calls", Value: "10"}, {Name: "arrivals", Value: "POISSON"}}; !slices.Equal(p.Flags, want) ||
+		p.Scenarios[0].Answer != "accept" {
 		t.Errorf("%+v", p)
 	}
 	for _, isJSON := range []bool{false, true} {
-		if _, err := Parse([]byte("{\"version\": 1,\n\"about\": \"K\xf6ln\"}"), isJSON); err == nil || !strings.Contains(err.Error(), "line 2") || !strings.Contains(err.Error(), "save it as UTF-8") {
+		if _, err := Parse([]byte("{\"version\": 1,\n\"about\": \"K\xf6ln\"}"), isJSON); err == nil ||
+			!strings.Contains(err.Error(), "line 2") || !strings.Contains(err.Error(), "save it as UTF-8") {
 			t.Errorf("%v", err)
 		}
 	}

@@ -97,9 +97,11 @@ func (p *plot) SVG() template.HTML {
 	ticks, y := p.scale(least, most)
 	x := func(at float64) float64 { return left + min(at/p.until, 1)*(width-left) }
 	var b strings.Builder
-	fmt.Fprintf(&b, `<svg viewBox="0 0 %g %g" role="img" aria-label="%s">`, width, height, template.HTMLEscapeString(p.Title))
+	fmt.Fprintf(&b, `<svg viewBox="0 0 %g %g" role="img" aria-label="%s">`, width, height,
+		template.HTMLEscapeString(p.Title))
 	for _, t := range ticks {
-		fmt.Fprintf(&b, `<path class="grid" d="M%g %.1fH%g"/><text x="%g" y="%.1f" text-anchor="end">%g</text>`, left, y(t), width, left-6, y(t)+4, t)
+		fmt.Fprintf(&b, `<path class="grid" d="M%g %.1fH%g"/><text x="%g" y="%.1f" text-anchor="end">%g</text>`, left, y(t),
+			width, left-6, y(t)+4, t)
 	}
 	for i := range 5 {
 		at := p.until * float64(i) / 4

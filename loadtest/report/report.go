@@ -79,7 +79,8 @@ func facts(run *figures.Run) string {
 		loop = "on schedule (open loop, " + run.Arrivals + ")"
 	}
 	text := fmt.Sprintf("%s: %d calls of %d users to %d nodes in %.0f s, %.0f/s, made %s; begun %s, seed %d.",
-		run.Mode, run.Calls, run.Users, max(len(run.Targets), 1), run.Seconds, run.CallsPerS, loop, run.Started.Format(time.DateTime+" MST"), run.Seed)
+		run.Mode, run.Calls, run.Users, max(len(run.Targets), 1), run.Seconds, run.CallsPerS, loop,
+		run.Started.Format(time.DateTime+" MST"), run.Seed)
 	if late := run.Latency[figures.Sent].P99; late > 1 {
 		text += fmt.Sprintf(" The generator made one call in a hundred %.1f ms late or more: it was short of CPU.", late)
 	}
@@ -113,7 +114,9 @@ func tables(run *figures.Run) []table {
 	for _, c := range run.Checks {
 		checks.add(c.Rule, map[bool]string{true: "✗ fails", false: "✓ holds"}[c.Fails], c.Shown)
 	}
-	latencies := table{Title: "Latencies, ms", Texts: 1, Head: []string{"step", "count", "50 %", "90 %", "99 %", "99.9 %", "longest"}}
+	latencies := table{
+		Title: "Latencies, ms", Texts: 1, Head: []string{"step", "count", "50 %", "90 %", "99 %", "99.9 %", "longest"},
+	}
 	for _, step := range figures.Steps {
 		if p := run.Latency[step]; p.Count > 0 {
 			latencies.add(step, p.Count, p.P50, p.P90, p.P99, p.P999, p.Max)
@@ -125,9 +128,16 @@ func tables(run *figures.Run) []table {
 			outcomes.add(scenario, outcome, run.Scenarios[scenario][outcome])
 		}
 	}
-	phases := table{Title: "Phases", Texts: 1, Head: []string{"phase", "begins, s", "lasts, s", "calls/s", "set-up 50 %, ms", "99 %", "longest", "connections lost", "failed calls", "errors"}}
+	phases := table{
+		Title: "Phases", Texts: 1,
+		Head: []string{
+			"phase", "begins, s", "lasts, s", "calls/s", "set-up 50 %, ms", "99 %", "longest", "connections lost",
+			"failed calls", "errors",
+		},
+	}
 	for _, p := range run.Phases {
-		phases.add(p.Phase, p.T, p.Seconds, p.CallsPerS, p.Setup.P50, p.Setup.P99, p.Setup.Max, p.Reconnects, p.Failed, p.Errors)
+		phases.add(p.Phase, p.T, p.Seconds, p.CallsPerS, p.Setup.P50, p.Setup.P99, p.Setup.Max, p.Reconnects, p.Failed,
+			p.Errors)
 	}
 	faults := table{Title: "Faults", Texts: 1, Head: []string{"fault", "begins, s", "lasts, s", "settled after, s"}}
 	if run.Chaos != nil {
@@ -146,7 +156,8 @@ func tables(run *figures.Run) []table {
 
 func nodes(run *figures.Run) table {
 	t := table{Title: "Nodes", Texts: 1, Head: []string{
-		"node", "users", "calls", "set-up 50 %, ms", "99 %", "accept 99 %", "connections lost", "errors", "CPU, s", "memory, MiB", "at most", "restarts",
+		"node", "users", "calls", "set-up 50 %, ms", "99 %", "accept 99 %", "connections lost", "errors", "CPU, s",
+		"memory, MiB", "at most", "restarts",
 	}}
 	scaled := func(v *float64, unit float64) any {
 		if v == nil {
@@ -156,7 +167,8 @@ func nodes(run *figures.Run) table {
 	}
 	for i := range run.Nodes {
 		n := &run.Nodes[i]
-		t.add(nodeName(n), n.Placed, n.Calls, n.Setup.P50, n.Setup.P99, n.Accept.P99, n.Reconnects, n.Errors, scaled(n.CPU, 1), scaled(n.RSSAfter, 1<<20),
+		t.add(nodeName(n), n.Placed, n.Calls, n.Setup.P50, n.Setup.P99, n.Accept.P99, n.Reconnects, n.Errors,
+			scaled(n.CPU, 1), scaled(n.RSSAfter, 1<<20),
 			scaled(n.RSSMost, 1<<20), n.Restarts)
 	}
 	return t
@@ -208,13 +220,18 @@ func plots(run *figures.Run) []*plot {
 			seconds += w.Seconds
 			sum.Begun += w.Begun
 			sum.Completed += w.Completed
-			sum.Setup = stats.Quick{P50: max(sum.Setup.P50, w.Setup.P50), P99: max(sum.Setup.P99, w.Setup.P99), Max: max(sum.Setup.Max, w.Setup.Max)}
+			sum.Setup = stats.Quick{
+				P50: max(sum.Setup.P50, w.Setup.P50), P99: max(sum.Setup.P99, w.Setup.P99), Max: max(sum.Setup.Max, w.Setup.Max),
+			}
 		}
 		if sum.Setup.Max > 0 {
-			p50, p99, longest = append(p50, point{at, sum.Setup.P50}), append(p99, point{at, sum.Setup.P99}), append(longest, point{at, sum.Setup.Max})
+			p50, p99, longest = append(p50, point{at, sum.Setup.P50}), append(p99, point{at, sum.Setup.P99}), append(longest,
+				point{at, sum.Setup.Max})
 		}
 		if seconds > 0.1 { // a shorter last window gives no useful rate
-			begun, ended = append(begun, point{at, float64(sum.Begun) / seconds}), append(ended, point{at, float64(sum.Completed) / seconds})
+			begun, ended = append(begun, point{at, float64(sum.Begun) / seconds}), append(ended, point{
+				at, float64(sum.Completed) / seconds,
+			})
 		}
 	}
 	setup.add("50 %", p50)

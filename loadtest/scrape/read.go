@@ -30,7 +30,8 @@ const (
 )
 
 var wanted = map[string]bool{
-	CPU: true, RSS: true, Start: true, Heap: true, Goroutines: true, GCs: true, Pauses: true, Connections: true, PeerBytes: true, PeerSent: true,
+	CPU: true, RSS: true, Start: true, Heap: true, Goroutines: true, GCs: true, Pauses: true, Connections: true,
+	PeerBytes: true, PeerSent: true,
 }
 
 // Reading has a node's metrics at one time, by name, summed over their labels.

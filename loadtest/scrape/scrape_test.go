@@ -26,7 +26,8 @@ func reading(t *testing.T, start, cpu, bytes int) Reading {
 		fmt.Sprintf("process_resident_memory_bytes %de+06", bytes),
 		fmt.Sprintf(`ringfleet_peer_sent_bytes_total{peer="a b"} %d`, bytes),
 		fmt.Sprintf(`ringfleet_peer_sent_bytes_total{peer="c"} %d`, bytes),
-		"go_goroutines 12", "go_gc_duration_seconds{quantile=\"0\"} 7", "go_gc_duration_seconds_sum 0.5", "go_gc_duration_seconds_count 3",
+		"go_goroutines 12", "go_gc_duration_seconds{quantile=\"0\"} 7", "go_gc_duration_seconds_sum 0.5",
+		"go_gc_duration_seconds_count 3",
 		"process_cpu_seconds_totally 1000", "nonsense",
 	}, "\n")))
 	if err != nil {
@@ -105,7 +106,8 @@ func admin(t *testing.T, gateway, token string) *httptest.Server {
 		case r.URL.Path == "/metrics":
 			fmt.Fprintln(w, "ringfleet_gateway_connections 3")
 		default:
-			fmt.Fprintf(w, `{"node": "a", "cluster": {"members": [{"name": "b", "gateway": "x:1"}, {"name": "a", "gateway": %q}]}}`, gateway)
+			fmt.Fprintf(w,
+				`{"node": "a", "cluster": {"members": [{"name": "b", "gateway": "x:1"}, {"name": "a", "gateway": %q}]}}`, gateway)
 		}
 	}))
 	t.Cleanup(server.Close)
@@ -130,18 +132,21 @@ func TestDiscover(t *testing.T) {
 		t.Errorf("%q, %v", found, err)
 	}
 	var typed *DiscoverError
-	if _, err := Discover(t.Context(), "ws://"+clients(server), ""); !errors.As(err, &typed) || !strings.Contains(err.Error(), "401") {
+	if _, err := Discover(t.Context(), "ws://"+clients(server), ""); !errors.As(err, &typed) ||
+		!strings.Contains(err.Error(), "401") {
 		t.Error(err)
 	}
 	empty := filepath.Join(t.TempDir(), "empty")
 	if err := os.WriteFile(empty, []byte("\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Discover(t.Context(), "ws://"+clients(server), empty); err == nil || !strings.Contains(err.Error(), "has no token") {
+	if _, err := Discover(t.Context(), "ws://"+clients(server), empty); err == nil ||
+		!strings.Contains(err.Error(), "has no token") {
 		t.Errorf("of a file without a token it says: %v", err)
 	}
 	other := admin(t, "127.0.0.1:1", "")
-	if _, err := Discover(t.Context(), "ws://"+clients(other), ""); err == nil || !strings.Contains(err.Error(), "--metrics") {
+	if _, err := Discover(t.Context(), "ws://"+clients(other), ""); err == nil ||
+		!strings.Contains(err.Error(), "--metrics") {
 		t.Errorf("another node's admin address was taken: %v", err)
 	}
 	if _, err := Discover(t.Context(), "ws://host", ""); !errors.As(err, &typed) {

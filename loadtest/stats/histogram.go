@@ -26,9 +26,10 @@ type Histogram struct {
 	// Digits is the number of significant digits, 1 to 5; zero: 3. Set it before the first use.
 	Digits int
 
-	mu   sync.Mutex
-	hdr  *hdrhistogram.Histogram // nil: empty, or packed
-	text []byte                  // the text form of a packed histogram, which takes a thirtieth of the memory; nil: not packed
+	mu  sync.Mutex
+	hdr *hdrhistogram.Histogram // nil: empty, or packed
+	// the text form of a packed histogram, which takes a thirtieth of the memory; nil: not packed
+	text []byte
 }
 
 // counted returns the counts, nil if there are none. The mutex must be held.
@@ -171,7 +172,8 @@ func (h *Histogram) UnmarshalText(text []byte) error {
 		return fmt.Errorf("decode a histogram: %w", err)
 	}
 	if hdr.LowestTrackableValue() != Least.Microseconds() || hdr.HighestTrackableValue() != Most.Microseconds() {
-		return fmt.Errorf("decode a histogram: it is of %d to %d, not of %d to %d", hdr.LowestTrackableValue(), hdr.HighestTrackableValue(),
+		return fmt.Errorf("decode a histogram: it is of %d to %d, not of %d to %d", hdr.LowestTrackableValue(),
+			hdr.HighestTrackableValue(),
 			Least.Microseconds(), Most.Microseconds())
 	}
 	h.text, h.Digits = slices.Clone(text), int(hdr.SignificantFigures())

@@ -25,7 +25,8 @@ type Quick struct {
 // Percentiles returns the percentiles.
 func (h *Histogram) Percentiles() Percentiles {
 	return Percentiles{
-		Count: h.Count(), P50: Ms(h.At(0.5)), P90: Ms(h.At(0.9)), P99: Ms(h.At(0.99)), P999: Ms(h.At(0.999)), Max: Ms(h.Max()),
+		Count: h.Count(), P50: Ms(h.At(0.5)), P90: Ms(h.At(0.9)), P99: Ms(h.At(0.99)), P999: Ms(h.At(0.999)),
+		Max: Ms(h.Max()),
 	}
 }
 

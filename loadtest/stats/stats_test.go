@@ -90,8 +90,8 @@ func TestCoarse(t *testing.T) {
 	}
 }
 
-// TestPacked wants a copy that is packed to be what it is of, to stay packed while it is merged and sent, and to be no part
-// of what it is of.
+// TestPacked wants a copy that is packed to be what it is of, to stay packed while it is merged and sent, and to be no
+// part of what it is of.
 func TestPacked(t *testing.T) {
 	h := Histogram{Digits: Coarse}
 	if p := h.Packed(); p.Count() != 0 || p.Max() != 0 {

@@ -13,8 +13,10 @@ import (
 // rules.
 var (
 	Compared = []string{
-		"throughput", "completed", "setup.p50", "setup.p99", "setup.p99.9", "accept.p50", "accept.p99", "refuse.p99", "cancel.p99", "expiry.p99",
-		"connect.p99", "reconnect.p99", "node-cpu", "node-rss", "node-rss-most", "peer-bytes", "generator.p99", "reconnects", "excused",
+		"throughput", "completed", "setup.p50", "setup.p99", "setup.p99.9", "accept.p50", "accept.p99", "refuse.p99",
+		"cancel.p99", "expiry.p99",
+		"connect.p99", "reconnect.p99", "node-cpu", "node-rss", "node-rss-most", "peer-bytes", "generator.p99", "reconnects",
+		"excused",
 		"failed", "errors", "violations",
 	}
 	decisive = []string{"throughput", "setup.p50", "setup.p99", "accept.p50", "accept.p99", "node-cpu", "node-rss"}
@@ -96,8 +98,9 @@ func notes(from, to *figures.Run) []string {
 	}
 	for i, r := range []*figures.Run{from, to} {
 		if late := r.Latency[figures.Sent]; late.P99 > 1 {
-			found = append(found, fmt.Sprintf("the generator of the %s run made one call in a hundred %.1f ms late or more: it was short of CPU",
-				[]string{"first", "second"}[i], late.P99))
+			found = append(found,
+				fmt.Sprintf("the generator of the %s run made one call in a hundred %.1f ms late or more: it was short of CPU",
+					[]string{"first", "second"}[i], late.P99))
 		}
 	}
 	return found

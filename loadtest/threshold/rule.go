@@ -31,7 +31,8 @@ type SyntaxError struct {
 
 // Error implements error.
 func (e *SyntaxError) Error() string {
-	return fmt.Sprintf("rule %q: %s; a rule is FIGURE OP VALUE and says when the run fails, as \"setup.p99 > 5ms\" or \"throughput < 450/s\"", e.Rule, e.Want)
+	return fmt.Sprintf("rule %q: %s; a rule is FIGURE OP VALUE and says when the run fails, as \"setup.p99 > 5ms\" or "+
+		"\"throughput < 450/s\"", e.Rule, e.Want)
 }
 
 // ops are the operators. Longer ones come before their prefixes.

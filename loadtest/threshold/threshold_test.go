@@ -129,12 +129,20 @@ func TestCompare(t *testing.T) {
 		{"slower", result(13*time.Millisecond, 500), nil, true, "WORSE"},
 		{"less", result(10*time.Millisecond, 390), nil, true, "-22.0 %  WORSE"},
 		{"better", result(time.Millisecond, 900), nil, false, "-90"},
-		{"slower, as a rule allows", result(13*time.Millisecond, 500), []string{"setup.p99 > +50%"}, false, "threshold holds"},
-		{"slower, as a rule does not", result(13*time.Millisecond, 500), []string{"setup.p99 > +25%"}, true, "threshold FAILED"},
+		{
+			"slower, as a rule allows", result(13*time.Millisecond, 500), []string{"setup.p99 > +50%"}, false, "threshold holds",
+		},
+		{
+			"slower, as a rule does not", result(13*time.Millisecond, 500),
+			[]string{"setup.p99 > +25%"},
+			true,
+			"threshold FAILED",
+		},
 		{"by an absolute rule", result(13*time.Millisecond, 500), []string{"setup.p99 > 12ms"}, true, "threshold FAILED"},
 		{"what was not measured", result(10*time.Millisecond, 500), []string{"cancel.p99 > +5%"}, true, "not measured"},
 	} {
-		if c, text := compare(t, before, test.to, test.rules...); c.Fails != test.fails || !strings.Contains(text, test.says) {
+		if c, text := compare(t, before, test.to, test.rules...); c.Fails != test.fails ||
+			!strings.Contains(text, test.says) {
 			t.Errorf("%s: fails %v\n%s", test.name, c.Fails, text)
 		}
 	}

@@ -229,7 +229,8 @@ type ErrorDetail struct {
 	Retryable bool `protobuf:"varint,2,opt,name=retryable,proto3" json:"retryable,omitempty"`
 	// When to try again, if known.
 	RetryAfterMs uint32 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// The rule that was applied, where the code does not say all, like "SEND_RATE". docs/codes.md has the list, which grows.
+	// The rule that was applied, where the code does not say all, like "SEND_RATE". docs/codes.md has the list, which
+	// grows.
 	Cause         string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1100,8 +1101,8 @@ type Group struct {
 	Caller string                 `protobuf:"bytes,1,opt,name=caller,proto3" json:"caller,omitempty"`
 	// The key that it was sent with, or what the phone has named it.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// How the whole call stands: ACCEPTED_BY_REMOTE once a callee has accepted; else, while a callee may still answer, RECEIVED_BY_REMOTE
-	// if one was shown the call, or SENT_TO_REMOTE; and then how it ended with the last of them.
+	// How the whole call stands: ACCEPTED_BY_REMOTE once a callee has accepted; else, while a callee may still answer,
+	// RECEIVED_BY_REMOTE if one was shown the call, or SENT_TO_REMOTE; and then how it ended with the last of them.
 	LocalState clientpb.LocalInvitationState `protobuf:"varint,3,opt,name=local_state,json=localState,proto3,enum=ringfleet.client.v1.LocalInvitationState" json:"local_state,omitempty"`
 	// By callee, and for each the newest.
 	Invitations   []*Invitation `protobuf:"bytes,4,rep,name=invitations,proto3" json:"invitations,omitempty"`

@@ -1009,7 +1009,8 @@ type Login struct {
 	Heartbeat bool `protobuf:"varint,9,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
 	// As the device has said it last, with the time that remains. Absent: its user takes calls.
 	Busy *Busy `protobuf:"bytes,10,opt,name=busy,proto3" json:"busy,omitempty"`
-	// On resume: the device keeps more invitations than words has room for. The node then asks for the reports that it needs.
+	// On resume: the device keeps more invitations than words has room for. The node then asks for the reports that it
+	// needs.
 	MoreWords bool `protobuf:"varint,11,opt,name=more_words,json=moreWords,proto3" json:"more_words,omitempty"`
 	// On resume: how many Logins the device has sent with this stamp before, without receiving a Welcome.
 	MissedWelcomes uint32 `protobuf:"varint,12,opt,name=missed_welcomes,json=missedWelcomes,proto3" json:"missed_welcomes,omitempty"`
@@ -1131,9 +1132,9 @@ func (x *Login) GetMissedWelcomes() uint32 {
 	return 0
 }
 
-// Busy says that the device's user wants no calls for a while, on any device. New invitations are refused at once, with the reason
-// CALLEE_BUSY. It replaces what the device has said of this before, and holds until the time is over, the device's login ends, or the
-// device has been away for long. It is said only to a node whose Welcome has busy.
+// Busy says that the device's user wants no calls for a while, on any device. New invitations are refused at once, with
+// the reason CALLEE_BUSY. It replaces what the device has said of this before, and holds until the time is over, the
+// device's login ends, or the device has been away for long. It is said only to a node whose Welcome has busy.
 type Busy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// For how long from now on. 0: the user takes calls.
@@ -1571,7 +1572,8 @@ type TokenState struct {
 	Refused string `protobuf:"bytes,2,opt,name=refused,proto3" json:"refused,omitempty"`
 	// With refused: the Renew may be said again with that token, after this time. 0: it would be refused again.
 	RetryAfterMs uint32 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// With refused: the rule that was applied, for programs, like "TOKEN_EXPIRED". docs/codes.md has the list, which grows.
+	// With refused: the rule that was applied, for programs, like "TOKEN_EXPIRED". docs/codes.md has the list, which
+	// grows.
 	Cause         string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1636,8 +1638,8 @@ func (x *TokenState) GetCause() string {
 }
 
 // QueryPresence asks which users are online: which have a device connected now. It is answered by a Presence with the
-// same request_id, within about a second. It is not repeated by the node or remembered: a client that gets no answer may
-// send it again.
+// same request_id, within about a second. It is not repeated by the node or remembered: a client that gets no answer
+// may send it again.
 type QueryPresence struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Not 0; chosen by the device.
@@ -1692,8 +1694,8 @@ func (x *QueryPresence) GetUsers() []string {
 	return nil
 }
 
-// Presence answers a QueryPresence. Each user that was asked for is in one of the lists, once, unless the asking user may
-// not invite it: then it is in none.
+// Presence answers a QueryPresence. Each user that was asked for is in one of the lists, once, unless the asking user
+// may not invite it: then it is in none.
 type Presence struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -1782,8 +1784,8 @@ func (x *Presence) GetUnknown() []string {
 	return nil
 }
 
-// QueryMissed asks which calls to its user the device has missed. It is answered by a Missed with the same request_id, within about a
-// second. A client that gets no answer may send it again. It counts towards the rate of QueryPresence.
+// QueryMissed asks which calls to its user the device has missed. It is answered by a Missed with the same request_id,
+// within about a second. A client that gets no answer may send it again. It counts towards the rate of QueryPresence.
 type QueryMissed struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Not 0; chosen by the device.
@@ -1843,8 +1845,8 @@ func (x *QueryMissed) GetByUser() bool {
 type Missed struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// OK; LIMIT_EXCEEDED: asked too often; UNAVAILABLE: the node is too busy, or a node was lost a moment ago and the others still send each
-	// other what they know. Without OK there are no calls.
+	// OK; LIMIT_EXCEEDED: asked too often; UNAVAILABLE: the node is too busy, or a node was lost a moment ago and the
+	// others still send each other what they know. Without OK there are no calls.
 	Error InvitationApiCallError `protobuf:"varint,2,opt,name=error,proto3,enum=ringfleet.client.v1.InvitationApiCallError" json:"error,omitempty"`
 	// With LIMIT_EXCEEDED and UNAVAILABLE: when to ask again.
 	RetryAfterMs uint32 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
@@ -1912,7 +1914,8 @@ func (x *Missed) GetCalls() []*MissedCall {
 	return nil
 }
 
-// MissedCall is a call to the user that has ended and that this device has not answered, also if the device was shown it.
+// MissedCall is a call to the user that has ended and that this device has not answered, also if the device was shown
+// it.
 type MissedCall struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
@@ -2180,8 +2183,8 @@ type Send struct {
 	// Retell. All else is as it was in the first Send, but that the answer to a Retell has a new request id.
 	// A node that knows the invitation pays no attention to it.
 	Resumed *Resumed `protobuf:"bytes,7,opt,name=resumed,proto3" json:"resumed,omitempty"`
-	// The same in the Sends of one call to several users, each with a key of its own: they count as one towards the rate. 1 to 64
-	// bytes, as in key. Empty: one user is called.
+	// The same in the Sends of one call to several users, each with a key of its own: they count as one towards the rate.
+	// 1 to 64 bytes, as in key. Empty: one user is called.
 	Group         string `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2343,7 +2346,8 @@ type Cancel struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	RequestId    uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	InvitationId string                 `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	// The device has confirmed the accept of another user of the group. Both sides are told the reason ANSWERED_ELSEWHERE.
+	// The device has confirmed the accept of another user of the group. Both sides are told the reason
+	// ANSWERED_ELSEWHERE.
 	AnsweredElsewhere bool `protobuf:"varint,3,opt,name=answered_elsewhere,json=answeredElsewhere,proto3" json:"answered_elsewhere,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -3148,8 +3152,8 @@ type Answer struct {
 	// is known.
 	Local  *LocalView  `protobuf:"bytes,5,opt,name=local,proto3" json:"local,omitempty"`
 	Remote *RemoteView `protobuf:"bytes,6,opt,name=remote,proto3" json:"remote,omitempty"`
-	// With an error, where it does not say all: the rule that was applied, for programs, like "SEND_RATE". docs/codes.md has
-	// the list, which grows.
+	// With an error, where it does not say all: the rule that was applied, for programs, like "SEND_RATE". docs/codes.md
+	// has the list, which grows.
 	Cause string `protobuf:"bytes,7,opt,name=cause,proto3" json:"cause,omitempty"`
 	// With cause: the same for people.
 	Message       string `protobuf:"bytes,8,opt,name=message,proto3" json:"message,omitempty"`
@@ -3267,8 +3271,8 @@ type LocalView struct {
 	RemainingMs uint32 `protobuf:"varint,10,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
 	// The node's wall clock, in milliseconds since 1970. For display only.
 	ServerTimeMs uint64 `protobuf:"varint,11,opt,name=server_time_ms,json=serverTimeMs,proto3" json:"server_time_ms,omitempty"`
-	// With SENT_TO_REMOTE: the callee has no connected device. The invitation is kept, and offered to a device that connects
-	// in time; another view follows when one does.
+	// With SENT_TO_REMOTE: the callee has no connected device. The invitation is kept, and offered to a device that
+	// connects in time; another view follows when one does.
 	CalleeOffline bool `protobuf:"varint,12,opt,name=callee_offline,json=calleeOffline,proto3" json:"callee_offline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -6,9 +6,9 @@
 
 // The internal peer protocol: what two nodes of a cluster say to each other; docs/cluster.md tells the story.
 //
-// Every message may be lost, doubled, reordered or late without harm. A node ignores fields that it does not know, and counts and drops envelopes whose kind, or
-// whose message, it does not know: that is what lets two versions work together. Points in time do
-// not travel; what travels is the time that remains, in microseconds.
+// Every message may be lost, doubled, reordered or late without harm. A node ignores fields that it does not know, and
+// counts and drops envelopes whose kind, or whose message, it does not know: that is what lets two versions work
+// together. Points in time do not travel; what travels is the time that remains, in microseconds.
 
 package peerpb
 
@@ -1388,8 +1388,8 @@ type PresenceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 256.
 	Users []string `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
-	// The asking node has just taken these users over from the node that it asks. Without this, a node reports only its own users as
-	// offline.
+	// The asking node has just taken these users over from the node that it asks. Without this, a node reports only its
+	// own users as offline.
 	TakenOver     bool `protobuf:"varint,2,opt,name=taken_over,json=takenOver,proto3" json:"taken_over,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1493,11 +1493,12 @@ func (x *PresenceResponse) GetOffline() []string {
 	return nil
 }
 
-// HomeLookRequest asks a node what it knows of a device that is connected there, or of an invitation that such a device has sent.
+// HomeLookRequest asks a node what it knows of a device that is connected there, or of an invitation that such a device
+// has sent.
 type HomeLookRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Exactly one is set. The invitation's id has 16 bytes. A device without a name stands for all of a user whom the node has in its
-	// part of the directory.
+	// Exactly one is set. The invitation's id has 16 bytes. A device without a name stands for all of a user whom the
+	// node has in its part of the directory.
 	Device        *DeviceName `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
 	InvitationId  []byte      `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1693,8 +1694,8 @@ type KnownInvitation struct {
 	Reason        uint32 `protobuf:"varint,6,opt,name=reason,proto3" json:"reason,omitempty"`
 	Settled       bool   `protobuf:"varint,7,opt,name=settled,proto3" json:"settled,omitempty"`
 	CalleeOffline bool   `protobuf:"varint,8,opt,name=callee_offline,json=calleeOffline,proto3" json:"callee_offline,omitempty"`
-	// When the stage ends by itself, when the invitation was sent, and when its stage was reached; in microseconds from when this was
-	// written, below 0 for the past. Absent: never, or not known.
+	// When the stage ends by itself, when the invitation was sent, and when its stage was reached; in microseconds from
+	// when this was written, below 0 for the past. Absent: never, or not known.
 	DeadlineUs    *int64 `protobuf:"varint,9,opt,name=deadline_us,json=deadlineUs,proto3,oneof" json:"deadline_us,omitempty"`
 	SentUs        *int64 `protobuf:"varint,10,opt,name=sent_us,json=sentUs,proto3,oneof" json:"sent_us,omitempty"`
 	ReachedUs     *int64 `protobuf:"varint,11,opt,name=reached_us,json=reachedUs,proto3,oneof" json:"reached_us,omitempty"`
@@ -1908,8 +1909,8 @@ func (*SayForResponse) Descriptor() ([]byte, []int) {
 	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
-// AgentCall is a value of the replicated table "calls": a call that the API makes on behalf of a user, in the state from
-// which another node resumes it.
+// AgentCall is a value of the replicated table "calls": a call that the API makes on behalf of a user, in the state
+// from which another node resumes it.
 type AgentCall struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Caller string                 `protobuf:"bytes,1,opt,name=caller,proto3" json:"caller,omitempty"`
@@ -3127,8 +3128,8 @@ type NodeMeta struct {
 	Lifecycle  Lifecycle `protobuf:"varint,9,opt,name=lifecycle,proto3,enum=ringfleet.peer.v1.Lifecycle" json:"lifecycle,omitempty"`
 	// The version of the software, for people.
 	Build string `protobuf:"bytes,10,opt,name=build,proto3" json:"build,omitempty"`
-	// Where the cluster lives, as a namespace of Kubernetes. Nodes that name different ones do not let each other in; a node
-	// that names none is let in.
+	// Where the cluster lives, as a namespace of Kubernetes. Nodes that name different ones do not let each other in; a
+	// node that names none is let in.
 	Namespace string `protobuf:"bytes,11,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	// The additions to this version of the protocol that the node understands, one bit each (cluster.Features). A node
 	// ignores the bits that it does not know, and sends a member only the messages that the member understands.
@@ -3916,8 +3917,8 @@ func (x *HelloAnswer) GetClockUs() uint64 {
 	return 0
 }
 
-// HomeMessage is what nodes tell each other about the homes of devices. Points in time are relative to when the message was
-// written, in microseconds.
+// HomeMessage is what nodes tell each other about the homes of devices. Points in time are relative to when the message
+// was written, in microseconds.
 type HomeMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	From  *HomeAddress           `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`

@@ -18,9 +18,11 @@ type pair interface {
 // patience is how long a handshake may take.
 const patience = 10 * time.Second
 
-// drive lets pairs make handshakes for some time, and returns how many they finished. With a rate, handshakes begin on schedule;
-// without, so many are always under way. The first that fails ends them all.
-func drive(ctx context.Context, pairs []pair, rate float64, concurrent int, duration time.Duration) (done int, err error) {
+// drive lets pairs make handshakes for some time, and returns how many they finished. With a rate, handshakes begin on
+// schedule; without, so many are always under way. The first that fails ends them all.
+func drive(
+	ctx context.Context, pairs []pair, rate float64, concurrent int, duration time.Duration,
+) (done int, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	free := make(chan pair, len(pairs)) // those that have waited for longest come first

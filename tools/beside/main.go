@@ -1,9 +1,9 @@
 // Command beside compares ringfleet with servers that only pass messages on: nats-server, and a server on the library
-// centrifuge. It lets pairs of connected users make the same handshake (invite, received, accept, confirm) through each of them,
-// and prints how much processor time the server needs for it. Servers run one at a time, in turn, on loopback.
+// centrifuge. It lets pairs of connected users make the same handshake (invite, received, accept, confirm) through each
+// of them, and prints how much processor time the server needs for it. Servers run one at a time, in turn, on loopback.
 //
-// The others keep nothing: there a handshake is over when its last message has arrived. Ringfleet keeps the state of each call:
-// there it is over when both sides have its outcome.
+// The others keep nothing: there a handshake is over when its last message has arrived. Ringfleet keeps the state of
+// each call: there it is over when both sides have its outcome.
 //
 // Linux only, and run nothing else meanwhile.
 package main
@@ -38,7 +38,8 @@ func main() {
 	flag.DurationVar(&o.warm, "warm", 2*time.Second, "load before each measurement")
 	flag.DurationVar(&o.duration, "duration", 8*time.Second, "of each measurement")
 	flag.Parse()
-	if flag.NArg() > 0 || o.runs < 1 || o.concurrent < 1 || o.pairs < o.concurrent || o.rate <= 0 || o.warm < 0 || o.duration <= 0 {
+	if flag.NArg() > 0 || o.runs < 1 || o.concurrent < 1 || o.pairs < o.concurrent || o.rate <= 0 || o.warm < 0 ||
+		o.duration <= 0 {
 		fmt.Fprintln(os.Stderr, "beside: wrong arguments; see --help")
 		os.Exit(2)
 	}
@@ -101,7 +102,8 @@ func printTable(loads []load, costs map[string][]float64) {
 	}
 }
 
-// measure starts a server, connects the users, and returns the seconds of CPU time that the server needs for 1,000 handshakes.
+// measure starts a server, connects the users, and returns the seconds of CPU time that the server needs for 1,000
+// handshakes.
 func measure(ctx context.Context, dir string, s server, l load, o options) (float64, error) {
 	running, err := start(ctx, dir, s)
 	if err != nil {

@@ -21,7 +21,9 @@ func connectRingfleet(ctx context.Context, address, caller, callee string) (pair
 	p := &ringfleetPair{ended: make(chan client.Event, 1)}
 	carrier := &client.WebSocket{URLs: []string{"ws://" + address}}
 	var err error
-	if p.callee, err = client.Dial(ctx, carrier, client.Options{User: invitation.User(callee), OnEvent: p.atCallee}); err != nil {
+	if p.callee, err = client.Dial(ctx, carrier, client.Options{
+		User: invitation.User(callee), OnEvent: p.atCallee,
+	}); err != nil {
 		return nil, err
 	}
 	if p.caller, err = client.Dial(ctx, carrier, client.Options{User: invitation.User(caller)}); err != nil {

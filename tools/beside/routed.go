@@ -36,7 +36,9 @@ type routedPair struct {
 
 func routed(dial dialer) func(ctx context.Context, address, caller, callee string) (pair, error) {
 	return func(_ context.Context, address, caller, callee string) (pair, error) {
-		p := &routedPair{callerID: caller, calleeID: callee, confirmed: make(chan struct{}, 1), unexpected: make(chan string, 1)}
+		p := &routedPair{
+			callerID: caller, calleeID: callee, confirmed: make(chan struct{}, 1), unexpected: make(chan string, 1),
+		}
 		var err error
 		if p.callee, err = dial(address, callee, p.toCallee); err != nil {
 			return nil, err

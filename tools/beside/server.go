@@ -77,7 +77,9 @@ func start(ctx context.Context, dir string, s server) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &process{cmd: exec.Command(filepath.Join(dir, s.name), s.args(address)...), address: address, ended: make(chan struct{})}
+	p := &process{
+		cmd: exec.Command(filepath.Join(dir, s.name), s.args(address)...), address: address, ended: make(chan struct{}),
+	}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, &p.output, &p.output
 	if err := p.cmd.Start(); err != nil {
 		return nil, err

@@ -1,5 +1,5 @@
-// Package apierror creates the errors of the API: each has a gRPC code, a text for people, and an apipb.ErrorDetail with the
-// contract's code and when to retry. Nodes pass them on unchanged.
+// Package apierror creates the errors of the API: each has a gRPC code, a text for people, and an apipb.ErrorDetail
+// with the contract's code and when to retry. Nodes pass them on unchanged.
 package apierror
 
 import (
@@ -51,7 +51,8 @@ func CallAfter(code invitation.CallError, after time.Duration, format string, ar
 	}, fmt.Sprintf(format, args...))
 }
 
-// Refused returns the error for a request that was refused with a code and, if it is known, a reason. what names the request in the text.
+// Refused returns the error for a request that was refused with a code and, if it is known, a reason. what names the
+// request in the text.
 func Refused(code invitation.CallError, after time.Duration, why *invitation.Refusal, what string) *connect.Error {
 	detail := &apipb.ErrorDetail{
 		Code: clientpb.InvitationApiCallError(code), Retryable: code.Row().Retryable, RetryAfterMs: milliseconds(after),

@@ -67,7 +67,8 @@ func TestErrorsTravel(t *testing.T) {
 		arrived := apierror.FromNode(fmt.Errorf("asked: %w", apierror.ToNode(err)))
 		one, _ := apierror.Detail(typed)
 		other, ok := apierror.Detail(arrived)
-		if connect.CodeOf(arrived) != connect.CodeOf(typed) || arrived.Error() != typed.Error() || !ok || !proto.Equal(one, other) {
+		if connect.CodeOf(arrived) != connect.CodeOf(typed) || arrived.Error() != typed.Error() || !ok ||
+			!proto.Equal(one, other) {
 			t.Errorf("%s: %v %v arrives as %v %v", name, typed, one, arrived, other)
 		}
 	}
@@ -84,10 +85,15 @@ func TestSilence(t *testing.T) {
 			t.Errorf("%v becomes %v", err, got)
 		}
 	}
-	if got := apierror.FromNode(fmt.Errorf("%w: %w", ask.ErrNoAnswer, context.Canceled)); connect.CodeOf(got) != connect.CodeCanceled {
+	if got := apierror.FromNode(fmt.Errorf("%w: %w", ask.ErrNoAnswer,
+		context.Canceled)); connect.CodeOf(got) != connect.CodeCanceled {
 		t.Errorf("a canceled request becomes %v", got)
 	}
-	if got := apierror.FromNode(&ask.Error{Code: 99, Message: "of another version"}); connect.CodeOf(got) != connect.CodeInternal {
+	if got := apierror.FromNode(
+		&ask.Error{Code: 99, Message: "of another version"},
+	); connect.CodeOf(
+		got,
+	) != connect.CodeInternal {
 		t.Errorf("a code that is none becomes %v", got)
 	}
 	if apierror.Typed(nil) != nil || apierror.FromNode(nil) != nil {

@@ -67,7 +67,8 @@ func (a *agents) init(config *Config) {
 	a.records.init(config, a.settle)
 }
 
-// acquire returns the agent of a user for one more call, and logs it in if necessary. Call agent.release after the call. The caller holds mu.
+// acquire returns the agent of a user for one more call, and logs it in if necessary. Call agent.release after the
+// call. The caller holds mu.
 func (a *agents) acquire(user invitation.User) (*agent, error) {
 	of := a.byUser[user]
 	switch {
@@ -88,7 +89,9 @@ func (a *agents) acquire(user invitation.User) (*agent, error) {
 
 // newAgent adds the agent of a user, which is not logged in yet. The caller holds mu.
 func (a *agents) newAgent(user invitation.User) *agent {
-	of := &agent{agents: a, user: user, ready: make(chan struct{}), calls: map[callKey]*call{}, byID: map[invitation.ID]*call{}}
+	of := &agent{
+		agents: a, user: user, ready: make(chan struct{}), calls: map[callKey]*call{}, byID: map[invitation.ID]*call{},
+	}
 	of.ctx, of.cancel = context.WithCancel(context.Background())
 	of.gate = &gate{agent: of}
 	of.carrier = &showCarrier{Carrier: of.gate}

@@ -71,7 +71,8 @@ func (a *agents) answer(r *peerpb.AnswerRequest) (*answer, error) {
 	a.answers[id] = begun
 	of.answers++
 	go func() {
-		if begun.err = of.answer(id, r); begun.err != nil && of.gate.isShut() { // the agent was stopped, and the next one answers
+		// the agent was stopped, and the next one answers
+		if begun.err = of.answer(id, r); begun.err != nil && of.gate.isShut() {
 			begun.err = apierror.Moved()
 		}
 		a.mu.Lock()
@@ -106,7 +107,8 @@ func (of *agent) answer(id invitation.ID, r *peerpb.AnswerRequest) error {
 	return i.Wait(ctx)
 }
 
-// showCarrier is a carrier that can show its client an invitation to answer. The node itself offers no invitations to agents.
+// showCarrier is a carrier that can show its client an invitation to answer. The node itself offers no invitations to
+// agents.
 type showCarrier struct {
 	client.Carrier
 	mu       sync.Mutex
@@ -127,7 +129,8 @@ const showTime = time.Second
 
 var errNotShown = errors.New("the device does not show the invitation")
 
-// show shows the client an invitation, and returns that of the client. It returns nil if the client has lost its connection, or logs out.
+// show shows the client an invitation, and returns that of the client. It returns nil if the client has lost its
+// connection, or logs out.
 func (s *showCarrier) show(n *invitation.Notice) *client.RemoteInvitation {
 	taken := make(chan *client.RemoteInvitation, 1)
 	s.mu.Lock()

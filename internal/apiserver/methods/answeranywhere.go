@@ -24,8 +24,9 @@ func awaitEnd(ctx context.Context) error {
 	}
 }
 
-// AnswerAnywhere accepts or refuses an invitation for its callee, and returns it after its end. do calls a method on the owner
-// of a shard. If the invitation has ended otherwise, or a device of the callee has accepted it, the error is ALREADY_END.
+// AnswerAnywhere accepts or refuses an invitation for its callee, and returns it after its end. do calls a method on
+// the owner of a shard. If the invitation has ended otherwise, or a device of the callee has accepted it, the error is
+// ALREADY_END.
 func AnswerAnywhere(
 	ctx context.Context, do func(context.Context, invitation.Shard, string, proto.Message) (proto.Message, error),
 	id invitation.ID, response string, accept bool,
@@ -41,7 +42,8 @@ func AnswerAnywhere(
 		}
 		r, _ := got.(*apipb.GetInvitationResponse)
 		switch found := r.GetInvitation(); {
-		case found.GetStage() == apipb.Stage_STAGE_ENDED && (found.GetOutcome() != want || accept && found.GetCalleeDevice() != string(Device)):
+		case found.GetStage() == apipb.Stage_STAGE_ENDED &&
+			(found.GetOutcome() != want || accept && found.GetCalleeDevice() != string(Device)):
 			return found, apierror.Call(invitation.AlreadyEnd, "it has ended: %s", ending(found))
 		case found.GetStage() == apipb.Stage_STAGE_ENDED:
 			return found, nil

@@ -316,7 +316,8 @@ func (c *call) awaitCopy(ctx context.Context, messages []heldMessage) bool {
 }
 
 func confirms(up invitation.Up) bool {
-	return up.Word != nil && up.Word.Kind == invitation.WordConfirmed || up.Call != nil && up.Call.Resumed != nil && up.Call.Resumed.Confirmed != ""
+	return up.Word != nil && up.Word.Kind == invitation.WordConfirmed ||
+		up.Call != nil && up.Call.Resumed != nil && up.Call.Resumed.Confirmed != ""
 }
 
 // copied waits until another node has the saved state, if a node needs it, and reports whether this node still has the

@@ -10,16 +10,22 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// cancelOfDevice cancels an invitation of one of the caller's own devices, as if the device had done so, and returns it after its end.
-func (d *Dispatcher) cancelOfDevice(ctx context.Context, id invitation.ID, found *apipb.Invitation) (*apipb.Invitation, error) {
+// cancelOfDevice cancels an invitation of one of the caller's own devices, as if the device had done so, and returns it
+// after its end.
+func (d *Dispatcher) cancelOfDevice(
+	ctx context.Context, id invitation.ID, found *apipb.Invitation,
+) (*apipb.Invitation, error) {
 	user, name := invitation.User(found.GetCaller()), invitation.Device(found.GetCallerDevice())
 	known, err := d.config.Users.User(ctx, user)
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(known.Devices, func(d peerwire.KnownDevice) bool { return d.Name == name && d.Connected && !d.LoggedOut })
+	i := slices.IndexFunc(known.Devices, func(d peerwire.KnownDevice) bool {
+		return d.Name == name && d.Connected && !d.LoggedOut
+	})
 	if i < 0 {
-		return nil, apierror.Unavailable("the device that sent it is not connected: unless it reconnects, the invitation ends within the grace")
+		return nil, apierror.Unavailable("the device that sent it is not connected: unless it reconnects, the invitation " +
+			"ends within the grace")
 	}
 	if err := d.config.Users.Cancel(ctx, user, &known.Devices[i], id); err != nil {
 		return nil, err

@@ -3,8 +3,8 @@
 //
 // # Calls on behalf of a user
 //
-// To send an invitation, the node logs in a device of the caller, named [Device], in this process. It is a client of package
-// client, which also confirms accepts and retries lost messages. It logs out after the end of its last call.
+// To send an invitation, the node logs in a device of the caller, named [Device], in this process. It is a client of
+// package client, which also confirms accepts and retries lost messages. It logs out after the end of its last call.
 //
 // Each call has a [Record], of which another node has a copy. When another node takes over the user's part of the
 // directory, after a drain, a join or a loss, that node restores the calls from their records and resumes the session,

@@ -15,15 +15,20 @@ func (d *Dispatcher) endSession(ctx context.Context, r *apipb.EndSessionRequest)
 }
 
 func (d *Dispatcher) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (*apipb.EndDeviceResponse, error) {
-	ended, err := d.end(ctx, invitation.User(r.GetUser()), func(name invitation.Device) bool { return string(name) == r.GetDevice() })
+	ended, err := d.end(ctx, invitation.User(r.GetUser()), func(name invitation.Device) bool {
+		return string(name) == r.GetDevice()
+	})
 	if err == nil && len(ended) == 0 {
 		err = apierror.Call(invitation.NotFound, "the user has no such device, or it is not logged in")
 	}
 	return &apipb.EndDeviceResponse{}, err
 }
 
-// end logs out devices of a user, as if they had done so, and returns their names. When it returns, their homes have handled that.
-func (d *Dispatcher) end(ctx context.Context, user invitation.User, which func(invitation.Device) bool) ([]string, error) {
+// end logs out devices of a user, as if they had done so, and returns their names. When it returns, their homes have
+// handled that.
+func (d *Dispatcher) end(
+	ctx context.Context, user invitation.User, which func(invitation.Device) bool,
+) ([]string, error) {
 	known, err := d.config.Users.User(ctx, user)
 	if err != nil {
 		return nil, err

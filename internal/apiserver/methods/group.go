@@ -39,7 +39,8 @@ func (d *Dispatcher) sendGroupHere(ctx context.Context, r *apipb.SendGroupReques
 	c, first, err := d.agents.begin(groupKey(r.GetCaller(), r.GetKey()), func(c *call) {
 		g := c.agent.client.NewGroupInvitation(usersOf(r.GetCallees())...)
 		// These cannot fail before the call is sent.
-		_, _, _, _ = g.SetKey(r.GetKey()), g.SetContent(r.GetContent()), g.SetChannelID(r.GetChannelId()), g.SetTimers(timers(r.GetTimers()))
+		_, _, _, _ = g.SetKey(r.GetKey()), g.SetContent(r.GetContent()), g.SetChannelID(r.GetChannelId()),
+			g.SetTimers(timers(r.GetTimers()))
 		if r.GetOpen() {
 			_ = g.SetOpen()
 		}
@@ -78,7 +79,9 @@ func notCalled(err error) (list []*apipb.NotCalled) {
 		if !ok {
 			continue
 		}
-		n := &apipb.NotCalled{Callee: string(callee.Callee), Error: clientpb.InvitationApiCallError_INVITATION_API_CALL_ERROR_UNAVAILABLE}
+		n := &apipb.NotCalled{
+			Callee: string(callee.Callee), Error: clientpb.InvitationApiCallError_INVITATION_API_CALL_ERROR_UNAVAILABLE,
+		}
 		if code, ok := errors.AsType[invitation.CallError](err); ok {
 			n.Error = clientpb.InvitationApiCallError(code)
 		}
@@ -92,7 +95,8 @@ func notCalled(err error) (list []*apipb.NotCalled) {
 
 func (d *Dispatcher) getGroup(ctx context.Context, r *apipb.GetGroupRequest) (*apipb.GetGroupResponse, error) {
 	devices := d.config.Users.User
-	if d.agents.records.get(groupKey(r.GetCaller(), r.GetKey())) != nil { // the API has made the call, so the user's phones do not matter
+	// the API has made the call, so the user's phones do not matter
+	if d.agents.records.get(groupKey(r.GetCaller(), r.GetKey())) != nil {
 		devices = d.config.Users.Agent
 	}
 	found, err := d.findGroup(ctx, devices, invitation.User(r.GetCaller()), r.GetKey())
@@ -147,7 +151,9 @@ func (d *Dispatcher) findGroup(
 	slices.SortFunc(out.GetInvitations(), func(a, b *apipb.Invitation) int {
 		return cmp.Or(cmp.Compare(a.GetCallee(), b.GetCallee()), cmp.Compare(b.GetSentTimeMs(), a.GetSentTimeMs()))
 	})
-	out.Invitations = slices.CompactFunc(out.GetInvitations(), func(a, b *apipb.Invitation) bool { return a.GetCallee() == b.GetCallee() })
+	out.Invitations = slices.CompactFunc(out.GetInvitations(), func(a, b *apipb.Invitation) bool {
+		return a.GetCallee() == b.GetCallee()
+	})
 	out.LocalState = groupState(out.GetInvitations())
 	return out, nil
 }
@@ -172,7 +178,8 @@ func groupState(invitations []*apipb.Invitation) clientpb.LocalInvitationState {
 		// A phone also gives this reason when it joins a crossing call, and it may lie. The API does neither.
 		byAPI := i.GetCallerDevice() == string(invitation.Agent)
 		taken = taken || byAPI && i.GetReason() == clientpb.Reason_REASON_ANSWERED_ELSEWHERE
-		found = found || i.GetOutcome() == apipb.Outcome_OUTCOME_CALLEE_LOST || i.GetOutcome() == apipb.Outcome_OUTCOME_UNCONFIRMED
+		found = found || i.GetOutcome() == apipb.Outcome_OUTCOME_CALLEE_LOST ||
+			i.GetOutcome() == apipb.Outcome_OUTCOME_UNCONFIRMED
 		switch {
 		case i.GetLocalState() == accepted:
 			return accepted
@@ -203,7 +210,9 @@ func (d *Dispatcher) changeGroup(ctx context.Context, r *apipb.ChangeGroupReques
 	return changed, err
 }
 
-func (d *Dispatcher) changeGroupHere(ctx context.Context, r *apipb.ChangeGroupRequest) (*apipb.ChangeGroupResponse, error) {
+func (d *Dispatcher) changeGroupHere(
+	ctx context.Context, r *apipb.ChangeGroupRequest,
+) (*apipb.ChangeGroupResponse, error) {
 	c, err := d.groupHere(ctx, r.GetCaller(), r.GetKey())
 	if err != nil {
 		return nil, err
@@ -252,7 +261,8 @@ func (d *Dispatcher) groupHere(ctx context.Context, caller, key string) (*call, 
 		return nil, err
 	}
 	live := func(i *apipb.Invitation) bool { return i.GetStage() != apipb.Stage_STAGE_ENDED }
-	if record := d.agents.records.get(groupKey(caller, key)); record != nil && record.state != ended || slices.ContainsFunc(found.GetInvitations(), live) {
+	if record := d.agents.records.get(groupKey(caller, key)); record != nil && record.state != ended ||
+		slices.ContainsFunc(found.GetInvitations(), live) {
 		return nil, apierror.Moved() // the call is on its way to this node
 	}
 	return nil, groupOver()
@@ -266,13 +276,16 @@ func (d *Dispatcher) cancelGroup(ctx context.Context, r *apipb.CancelGroupReques
 		_, err = d.cancelGroupHere(ctx, r)
 	}
 	found, findErr := d.findGroup(ctx, d.config.Users.Agent, caller, r.GetKey())
-	if err == nil || found.GetLocalState() == clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_CANCELED { // by an earlier request
+	// by an earlier request
+	if err == nil || found.GetLocalState() == clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_CANCELED {
 		err = findErr
 	}
 	return &apipb.CancelGroupResponse{Group: found}, err
 }
 
-func (d *Dispatcher) cancelGroupHere(ctx context.Context, r *apipb.CancelGroupRequest) (*apipb.CancelGroupResponse, error) {
+func (d *Dispatcher) cancelGroupHere(
+	ctx context.Context, r *apipb.CancelGroupRequest,
+) (*apipb.CancelGroupResponse, error) {
 	c, err := d.groupHere(ctx, r.GetCaller(), r.GetKey())
 	if err != nil {
 		return nil, err

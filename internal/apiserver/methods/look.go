@@ -25,7 +25,9 @@ func ParseID(text string) (invitation.ID, error) {
 	return invitation.ParseID(text)
 }
 
-func (d *Dispatcher) getInvitation(ctx context.Context, r *apipb.GetInvitationRequest) (*apipb.GetInvitationResponse, error) {
+func (d *Dispatcher) getInvitation(
+	ctx context.Context, r *apipb.GetInvitationRequest,
+) (*apipb.GetInvitationResponse, error) {
 	id, err := invitation.ParseID(r.GetInvitationId())
 	if err != nil {
 		return nil, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
@@ -89,11 +91,11 @@ func wallTime(wall time.Time, now, at invitation.Time) uint64 {
 func invitationOf(v *invitation.View, now invitation.Time) *apipb.Invitation {
 	state, code, reason := v.Local()
 	out := &apipb.Invitation{
-		Id: v.Terms.ID.String(), Uuid: v.Terms.ID.UUID(), Caller: string(v.Terms.Caller), CallerDevice: string(v.Terms.Device),
-		Callee: string(v.Terms.Callee), CalleeDevice: string(v.Chosen), Stage: apipb.Stage(v.Stage) + 1,
-		LocalState: clientpb.LocalInvitationState(state), LocalError: clientpb.LocalInvitationError(code),
-		Reason: clientpb.Reason(reason), Outcome: apipb.Outcome(v.Outcome), ChannelId: v.Terms.ChannelID,
-		CalleeOffline: v.CalleeOffline, Group: v.Terms.Group,
+		Id: v.Terms.ID.String(), Uuid: v.Terms.ID.UUID(), Caller: string(v.Terms.Caller),
+		CallerDevice: string(v.Terms.Device), Callee: string(v.Terms.Callee), CalleeDevice: string(v.Chosen),
+		Stage: apipb.Stage(v.Stage) + 1, LocalState: clientpb.LocalInvitationState(state),
+		LocalError: clientpb.LocalInvitationError(code), Reason: clientpb.Reason(reason), Outcome: apipb.Outcome(v.Outcome),
+		ChannelId: v.Terms.ChannelID, CalleeOffline: v.CalleeOffline, Group: v.Terms.Group,
 	}
 	if v.Stage != invitation.Ended && v.Deadline > now {
 		out.RemainingMs = uint32(min(v.Deadline.Sub(now).Milliseconds(), math.MaxUint32))
@@ -103,10 +105,11 @@ func invitationOf(v *invitation.View, now invitation.Time) *apipb.Invitation {
 
 func outcomeOf(o *outcomes.Outcome) *apipb.Invitation {
 	out := &apipb.Invitation{
-		Id: o.ID.String(), Uuid: o.ID.UUID(), Caller: string(o.Caller), CallerDevice: string(o.CallerDevice), Callee: string(o.Callee),
-		CalleeDevice: string(o.CalleeDevice), Stage: apipb.Stage_STAGE_ENDED, LocalState: clientpb.LocalInvitationState(o.Local),
-		LocalError: clientpb.LocalInvitationError(o.Code), Reason: clientpb.Reason(o.Reason), Outcome: apipb.Outcome(o.Outcome),
-		ChannelId: o.ChannelID, Group: o.Group, EndedTimeMs: uint64(max(o.Ended/1_000, 0)),
+		Id: o.ID.String(), Uuid: o.ID.UUID(), Caller: string(o.Caller), CallerDevice: string(o.CallerDevice),
+		Callee: string(o.Callee), CalleeDevice: string(o.CalleeDevice), Stage: apipb.Stage_STAGE_ENDED,
+		LocalState: clientpb.LocalInvitationState(o.Local), LocalError: clientpb.LocalInvitationError(o.Code),
+		Reason: clientpb.Reason(o.Reason), Outcome: apipb.Outcome(o.Outcome), ChannelId: o.ChannelID, Group: o.Group,
+		EndedTimeMs: uint64(max(o.Ended/1_000, 0)),
 	}
 	if o.Sent != 0 {
 		out.SentTimeMs = uint64(max(o.Sent/1_000, 0))
@@ -148,7 +151,9 @@ func (d *Dispatcher) getUser(ctx context.Context, r *apipb.GetUserRequest) (*api
 	return &apipb.GetUserResponse{User: user}, nil
 }
 
-func (d *Dispatcher) listInvitations(ctx context.Context, r *apipb.ListUserInvitationsRequest) (*apipb.ListUserInvitationsResponse, error) {
+func (d *Dispatcher) listInvitations(
+	ctx context.Context, r *apipb.ListUserInvitationsRequest,
+) (*apipb.ListUserInvitationsResponse, error) {
 	after, err := invitationToken.id(r.GetPageToken())
 	if err != nil {
 		return nil, err
@@ -177,7 +182,9 @@ func (d *Dispatcher) listInvitations(ctx context.Context, r *apipb.ListUserInvit
 	return out, nil
 }
 
-func (d *Dispatcher) listOutcomes(_ context.Context, r *apipb.ListUserOutcomesRequest) (*apipb.ListUserOutcomesResponse, error) {
+func (d *Dispatcher) listOutcomes(
+	_ context.Context, r *apipb.ListUserOutcomesRequest,
+) (*apipb.ListUserOutcomesResponse, error) {
 	before, err := outcomeToken.point(r.GetPageToken())
 	if err != nil {
 		return nil, err

@@ -37,8 +37,8 @@ type Config struct {
 	TakeEvents func(context.Context, *peerpb.TakeEventsRequest) (*peerpb.TakeEventsResponse, error)
 	// Status returns more of this node's state than State does, as JSON, for operators.
 	Status func() ([]byte, error)
-	// Presence returns the users that are online and those that are offline. Users that this node does not know are in neither list.
-	// takenOver: the asking node has just taken the users over from this one.
+	// Presence returns the users that are online and those that are offline. Users that this node does not know are in
+	// neither list. takenOver: the asking node has just taken the users over from this one.
 	Presence func(users []string, takenOver bool) (online, offline []string)
 	// SetBusy sets a user busy. KeepBusy and CopyBusy do so on this node, for an older member. CopyBusy does not
 	// replace what this node has already.
@@ -51,7 +51,8 @@ type Config struct {
 	SayFor   func(context.Context, *peerpb.SayForRequest) (*peerpb.SayForResponse, error)
 }
 
-// Users looks up the users in this node's part of the directory, and their invitations. Its errors are those of package apierror.
+// Users looks up the users in this node's part of the directory, and their invitations. Its errors are those of package
+// apierror.
 type Users interface {
 	// User returns a user's devices and their invitations.
 	User(ctx context.Context, user invitation.User) (*peerwire.Known, error)
@@ -61,7 +62,8 @@ type Users interface {
 	Invitation(ctx context.Context, id invitation.ID) (*peerwire.KnownInvitation, error)
 	// Search returns an invitation that a device on another node has sent; nil: there is none.
 	Search(ctx context.Context, id invitation.ID) (*peerwire.KnownInvitation, error)
-	// Lost returns the invitations of a call to several users that the callees' devices know, if the caller's node may be lost.
+	// Lost returns the invitations of a call to several users that the callees' devices know, if the caller's node may be
+	// lost.
 	Lost(ctx context.Context, caller invitation.User, group string, callees []invitation.User) (*peerwire.Known, error)
 	// Forgotten reports whether the API has sent this invitation, and its outcome has expired.
 	Forgotten(id invitation.ID) bool
@@ -128,8 +130,8 @@ const (
 	// GetStatus returns a node's status for the operators' page. Its request is a peerpb.StatusRequest.
 	GetStatus = "GetStatus"
 
-	// LookHome queries the home of a device, on the node that the device is connected to. SayFor passes it a message as if the
-	// device had sent it. Their requests are a peerpb.HomeLookRequest and a peerpb.SayForRequest.
+	// LookHome queries the home of a device, on the node that the device is connected to. SayFor passes it a message as if
+	// the device had sent it. Their requests are a peerpb.HomeLookRequest and a peerpb.SayForRequest.
 	LookHome = "LookHome"
 	SayFor   = "SayFor"
 
@@ -140,7 +142,8 @@ const (
 	// GetBusy returns a user's do-not-disturb as an apipb.BusyState. Its request is an apipb.GetUserRequest.
 	GetBusy = "GetBusy"
 
-	// GetPresence returns the presence of users in a node's part of the directory. Its request is a peerpb.PresenceRequest.
+	// GetPresence returns the presence of users in a node's part of the directory. Its request is a
+	// peerpb.PresenceRequest.
 	GetPresence = "GetPresence"
 )
 

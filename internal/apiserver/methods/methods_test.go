@@ -12,7 +12,9 @@ import (
 )
 
 func TestPageSizes(t *testing.T) {
-	for asked, want := range map[uint32]int{0: defaultPage, 1: 1, MaxPage: MaxPage, MaxPage + 1: MaxPage, 1<<32 - 1: MaxPage} {
+	for asked, want := range map[uint32]int{
+		0: defaultPage, 1: 1, MaxPage: MaxPage, MaxPage + 1: MaxPage, 1<<32 - 1: MaxPage,
+	} {
 		if got := pageSize(asked); got != want {
 			t.Errorf("of a page of %d are told %d, want %d", asked, got, want)
 		}
@@ -75,7 +77,8 @@ func TestRefusals(t *testing.T) {
 	} {
 		got := refused(err)
 		detail, ok := apierror.Detail(got)
-		if connect.CodeOf(got) != want || !ok || detail.GetRetryable() != (want == connect.CodeUnavailable || want == connect.CodeResourceExhausted) {
+		if connect.CodeOf(got) != want || !ok ||
+			detail.GetRetryable() != (want == connect.CodeUnavailable || want == connect.CodeResourceExhausted) {
 			t.Errorf("%v is told as %v, %v, want %v", err, got, detail, want)
 		}
 	}

@@ -23,7 +23,8 @@ func pageSize(asked uint32) int {
 	return int(min(asked, MaxPage))
 }
 
-// token is a kind of page tokens, which are opaque to clients. A token is checked when it is parsed, as anybody can make one.
+// token is a kind of page tokens, which are opaque to clients. A token is checked when it is parsed, as anybody can
+// make one.
 type token byte
 
 const (
@@ -46,7 +47,8 @@ func (t token) point(text string) (outcomes.Point, error) {
 	}
 	b, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	if err != nil || len(b) != tokenSize || b[0] != byte(t) {
-		return outcomes.Point{}, apierror.Call(invitation.InvalidArgument, "page_token: want the next_page_token of the page before")
+		return outcomes.Point{}, apierror.Call(invitation.InvalidArgument,
+			"page_token: want the next_page_token of the page before")
 	}
 	return outcomes.Point{Ended: int64(binary.BigEndian.Uint64(b[1:9])), ID: invitation.ID(b[9:])}, nil
 }

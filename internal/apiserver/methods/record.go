@@ -96,8 +96,8 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		Epoch: r.claim.epoch, SinceNs: r.claim.since, Holder: r.claim.holder.Name(), HolderBoot: r.claim.holder.Start(),
 		Released: r.state == released, Ended: r.state == ended, Admitted: r.admitted, LastsUs: r.lasts.Microseconds(),
 		Stamp: call.Stamp, Content: call.Content, ChannelId: call.ChannelID, Important: call.Important, Open: call.Open,
-		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(), AcceptWindowUs: t.AcceptWindow.Microseconds(),
-		GraceUs: t.Grace.Microseconds(), LingerUs: t.Linger.Microseconds(),
+		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(),
+		AcceptWindowUs: t.AcceptWindow.Microseconds(), GraceUs: t.Grace.Microseconds(), LingerUs: t.Linger.Microseconds(),
 	}
 	for _, i := range call.Invitations {
 		m.Invitations = append(m.Invitations, &peerpb.AgentInvitation{
@@ -134,7 +134,8 @@ func DecodeRecord(data []byte) (*Record, error) {
 		r.state = released
 	}
 	r.call = client.Saved{
-		Stamp: m.GetStamp(), Key: m.GetKey(), Content: m.GetContent(), ChannelID: m.GetChannelId(), Important: m.GetImportant(), Open: m.GetOpen(),
+		Stamp: m.GetStamp(), Key: m.GetKey(), Content: m.GetContent(), ChannelID: m.GetChannelId(),
+		Important: m.GetImportant(), Open: m.GetOpen(),
 		Timers: invitation.Timers{
 			NoResponse: span(m.GetNoResponseUs()), Expire: span(m.GetExpireUs()), AcceptWindow: span(m.GetAcceptWindowUs()),
 			Grace: span(m.GetGraceUs()), Linger: span(m.GetLingerUs()),
@@ -146,7 +147,8 @@ func DecodeRecord(data []byte) (*Record, error) {
 		}
 		r.call.Invitations = append(r.call.Invitations, client.SavedInvitation{
 			Callee: invitation.User(i.GetCallee()), Round: int(i.GetRound()), State: invitation.LocalState(i.GetState()),
-			Remaining: span(i.GetRemainingUs()), Confirmed: invitation.Device(i.GetConfirmed()), Cancel: invitation.Reason(i.GetCancel()),
+			Remaining: span(i.GetRemainingUs()), Confirmed: invitation.Device(i.GetConfirmed()),
+			Cancel: invitation.Reason(i.GetCancel()),
 		})
 	}
 	return r, nil

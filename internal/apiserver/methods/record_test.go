@@ -17,10 +17,14 @@ func sampleRecords() []*Record {
 	return []*Record{
 		{key: callKey{"alice", "k", false}, claim: held, state: ended, admitted: true, lasts: time.Minute},
 		{key: callKey{"alice", "k", true}, claim: held, state: released, lasts: 3 * time.Minute, call: client.Saved{
-			Stamp: 7, Key: "k", Content: "leak", ChannelID: "room", Important: true, Open: true, Timers: invitation.DefaultTimers,
+			Stamp: 7, Key: "k", Content: "leak", ChannelID: "room", Important: true, Open: true,
+			Timers: invitation.DefaultTimers,
 			Invitations: []client.SavedInvitation{
 				{Callee: "bob", State: invitation.LocalReceivedByRemote, Confirmed: "phone"},
-				{Callee: "carol", Round: 1, State: invitation.LocalSentToRemote, Remaining: 20 * time.Second, Cancel: invitation.AnsweredElsewhere},
+				{
+					Callee: "carol", Round: 1, State: invitation.LocalSentToRemote, Remaining: 20 * time.Second,
+					Cancel: invitation.AnsweredElsewhere,
+				},
 			},
 		}},
 	}
@@ -40,7 +44,9 @@ func TestRecordsSurviveEncoding(t *testing.T) {
 
 func TestRecordThatIsTooLarge(t *testing.T) {
 	r := sampleRecords()[1]
-	r.call.Invitations = slices.Repeat([]client.SavedInvitation{{Callee: invitation.User(strings.Repeat("x", 255))}}, 1_000)
+	r.call.Invitations = slices.Repeat([]client.SavedInvitation{
+		{Callee: invitation.User(strings.Repeat("x", 255))},
+	}, 1_000)
 	data, _ := EncodeRecord(r)
 	if again, err := DecodeRecord(data); err != nil || again.state != ended || again.claim != r.claim {
 		t.Errorf("a record of %d bytes arrives with %d bytes: %v", r.size(), len(data), err)

@@ -75,9 +75,12 @@ func (d *Dispatcher) known(ctx context.Context, terms *invitation.Terms) (*apipb
 	return nil, err
 }
 
-// repeats reports whether a send repeats the existing invitation with its key. One that has ended may have lost its content.
+// repeats reports whether a send repeats the existing invitation with its key. One that has ended may have lost its
+// content.
 func repeats(terms *invitation.Terms, found *apipb.Invitation) bool {
-	first := invitation.Terms{Callee: invitation.User(found.GetCallee()), Content: found.GetContent(), ChannelID: found.GetChannelId()}
+	first := invitation.Terms{
+		Callee: invitation.User(found.GetCallee()), Content: found.GetContent(), ChannelID: found.GetChannelId(),
+	}
 	if first.Content == "" && found.GetStage() == apipb.Stage_STAGE_ENDED {
 		first.Content = terms.Content
 	}
@@ -85,12 +88,15 @@ func repeats(terms *invitation.Terms, found *apipb.Invitation) bool {
 }
 
 func keyUsed() error {
-	return apierror.Call(invitation.AlreadySent, "this key was used for an invitation to another callee, or with another content or channel id: use another key")
+	return apierror.Call(invitation.AlreadySent,
+		"this key was used for an invitation to another callee, or with another content or channel id: use another key")
 }
 
 // atOlderAgent calls a method on the node of a user's agent, if that node is too old to give its calls to this one.
 // Otherwise it returns nil, nil.
-func (d *Dispatcher) atOlderAgent(ctx context.Context, user invitation.User, method string, request proto.Message) (proto.Message, error) {
+func (d *Dispatcher) atOlderAgent(
+	ctx context.Context, user invitation.User, method string, request proto.Message,
+) (proto.Message, error) {
 	if d.config.Cluster.AllResume() || d.agents.agentOf(user) != nil {
 		return nil, nil //nolint:nilnil // there is no such agent
 	}
@@ -108,7 +114,9 @@ func (d *Dispatcher) atOlderAgent(ctx context.Context, user invitation.User, met
 }
 
 // sendHere sends from the user's device on this node.
-func (d *Dispatcher) sendHere(ctx context.Context, r *apipb.SendInvitationRequest) (*apipb.SendInvitationResponse, error) {
+func (d *Dispatcher) sendHere(
+	ctx context.Context, r *apipb.SendInvitationRequest,
+) (*apipb.SendInvitationResponse, error) {
 	terms, code := Terms(r)
 	if code != invitation.OK {
 		return nil, apierror.Call(code, "not an invitation: %s", code.Row().When)
@@ -116,7 +124,8 @@ func (d *Dispatcher) sendHere(ctx context.Context, r *apipb.SendInvitationReques
 	c, first, err := d.agents.begin(callKey{caller: terms.Caller, key: r.GetKey()}, func(c *call) {
 		l := c.agent.client.NewLocalInvitation(terms.Callee)
 		// These cannot fail before the invitation is sent.
-		_, _, _, _ = l.SetKey(r.GetKey()), l.SetContent(terms.Content), l.SetChannelID(terms.ChannelID), l.SetTimers(terms.Timers)
+		_, _, _, _ = l.SetKey(r.GetKey()), l.SetContent(terms.Content), l.SetChannelID(terms.ChannelID),
+			l.SetTimers(terms.Timers)
 		if r.GetImportant() {
 			_ = l.SetImportant()
 		}
@@ -127,7 +136,9 @@ func (d *Dispatcher) sendHere(ctx context.Context, r *apipb.SendInvitationReques
 		return nil, refused(err)
 	case first:
 		c.send(ctx, c.local.Send)
-	case !terms.Repeats(&invitation.Terms{Callee: c.local.Callee(), Content: c.local.Content(), ChannelID: c.local.ChannelID()}):
+	case !terms.Repeats(&invitation.Terms{
+		Callee: c.local.Callee(), Content: c.local.Content(), ChannelID: c.local.ChannelID(),
+	}):
 		return nil, keyUsed()
 	}
 	if err := c.awaitSent(ctx); err != nil {
@@ -140,10 +151,11 @@ func (d *Dispatcher) sendHere(ctx context.Context, r *apipb.SendInvitationReques
 func fromClient(terms *invitation.Terms, l *client.LocalInvitation) *apipb.Invitation {
 	state := l.State()
 	out := &apipb.Invitation{
-		Id: terms.ID.String(), Uuid: terms.ID.UUID(), CalleeOffline: l.CalleeOffline(), Caller: string(terms.Caller), CallerDevice: string(Device), Callee: string(terms.Callee),
-		Stage: apipb.Stage_STAGE_OFFERING, LocalState: clientpb.LocalInvitationState(state),
-		LocalError: clientpb.LocalInvitationError(l.Code()), Reason: clientpb.Reason(l.Reason()),
-		Content: terms.Content, ChannelId: terms.ChannelID, Response: l.Response(), RemainingMs: uint32(l.Remaining().Milliseconds()),
+		Id: terms.ID.String(), Uuid: terms.ID.UUID(), CalleeOffline: l.CalleeOffline(), Caller: string(terms.Caller),
+		CallerDevice: string(Device), Callee: string(terms.Callee), Stage: apipb.Stage_STAGE_OFFERING,
+		LocalState: clientpb.LocalInvitationState(state), LocalError: clientpb.LocalInvitationError(l.Code()),
+		Reason: clientpb.Reason(l.Reason()), Content: terms.Content, ChannelId: terms.ChannelID, Response: l.Response(),
+		RemainingMs: uint32(l.Remaining().Milliseconds()),
 	}
 	switch {
 	case state.Terminal():
@@ -173,7 +185,8 @@ func refused(err error) error {
 	case errors.Is(err, errBusy):
 		return apierror.Call(invitation.LimitExceeded, "%s", err.Error())
 	case ended && end == invitation.EndTooMany:
-		return apierror.Call(invitation.LimitExceeded, "the caller has as many devices as it may have, and sending needs one more")
+		return apierror.Call(invitation.LimitExceeded,
+			"the caller has as many devices as it may have, and sending needs one more")
 	case ended && !end.Reconnect():
 		return apierror.New(connect.CodeFailedPrecondition, "the caller could not be logged in: %s", end.Row().When)
 	}
@@ -181,7 +194,9 @@ func refused(err error) error {
 }
 
 // cancel cancels an invitation that was sent on behalf of a user in this node's part of the directory.
-func (d *Dispatcher) cancel(ctx context.Context, r *apipb.CancelInvitationRequest) (*apipb.CancelInvitationResponse, error) {
+func (d *Dispatcher) cancel(
+	ctx context.Context, r *apipb.CancelInvitationRequest,
+) (*apipb.CancelInvitationResponse, error) {
 	id, err := invitation.ParseID(r.GetInvitationId())
 	if err != nil {
 		return nil, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
@@ -191,7 +206,8 @@ func (d *Dispatcher) cancel(ctx context.Context, r *apipb.CancelInvitationReques
 	case err != nil:
 		return nil, err
 	case found.GetCallerDevice() != string(Device) && !r.GetAnyDevice():
-		return nil, apierror.Call(invitation.Forbidden, "a device of the caller sent it: with any_device it is canceled all the same")
+		return nil, apierror.Call(invitation.Forbidden,
+			"a device of the caller sent it: with any_device it is canceled all the same")
 	case wasCanceled(found):
 		return &apipb.CancelInvitationResponse{Invitation: found}, nil
 	case found.GetStage() == apipb.Stage_STAGE_ENDED:
@@ -231,7 +247,9 @@ func (of *agent) cancelInvitation(ctx context.Context, id invitation.ID) error {
 }
 
 // cancelHere cancels by the user's device on this node.
-func (d *Dispatcher) cancelHere(ctx context.Context, r *apipb.CancelInvitationRequest) (*apipb.CancelInvitationResponse, error) {
+func (d *Dispatcher) cancelHere(
+	ctx context.Context, r *apipb.CancelInvitationRequest,
+) (*apipb.CancelInvitationResponse, error) {
 	id, err := invitation.ParseID(r.GetInvitationId())
 	if err != nil {
 		return nil, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
@@ -240,7 +258,8 @@ func (d *Dispatcher) cancelHere(ctx context.Context, r *apipb.CancelInvitationRe
 	if err != nil {
 		return nil, apierror.Moved()
 	}
-	return &apipb.CancelInvitationResponse{}, d.agents.agentOf(invitation.User(found.GetCaller())).cancelInvitation(ctx, id)
+	return &apipb.CancelInvitationResponse{}, d.agents.agentOf(invitation.User(found.GetCaller())).cancelInvitation(ctx,
+		id)
 }
 
 func canceled(err error) error {

@@ -147,7 +147,8 @@ func (a *agents) claim(user invitation.User) (claimed []replica.Entry[*Record]) 
 		}
 		next := *known
 		next.state = running
-		if known.claim.holder != a.config.Self { // a node that resumes its own call must lose if another one has taken it over meanwhile
+		// a node that resumes its own call must lose if another one has taken it over meanwhile
+		if known.claim.holder != a.config.Self {
 			next.claim = a.nextClaim(known)
 		}
 		unchanged := e.Value == known

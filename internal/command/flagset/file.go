@@ -73,7 +73,9 @@ func plainName(word string) string {
 
 // unknownSetting returns the error for a word that is no setting.
 func unknownSetting(word string, known map[string]string, all []string) string {
-	end := strings.IndexFunc(word, func(r rune) bool { return r != '-' && r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	end := strings.IndexFunc(word, func(r rune) bool {
+		return r != '-' && r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
+	})
 	if end > 0 {
 		if name, ok := known[plainName(word[:end])]; ok {
 			return fmt.Sprintf("%q: want a blank or an = behind %s", word, name)
@@ -123,9 +125,12 @@ func openQuote(value string) bool {
 }
 
 var (
-	errNoValue      = errors.New(`there is no value: give one, write "" for an empty one, or leave the line out for the default`)
-	errTrailingText = errors.New("there is more behind the value: comments begin with #, and lines have no ; or , at the end; put a value with such characters in quotes")
-	errEncoding     = errors.New("the value is not in UTF-8, as the file has an older encoding, such as Windows-1252: save it as UTF-8")
+	errNoValue = errors.New(
+		`there is no value: give one, write "" for an empty one, or leave the line out for the default`)
+	errTrailingText = errors.New("there is more behind the value: comments begin with #, and lines have no ; or , at " +
+		"the end; put a value with such characters in quotes")
+	errEncoding = errors.New("the value is not in UTF-8, as the file has an older encoding, such as Windows-1252: " +
+		"save it as UTF-8")
 )
 
 // trailingText matches what other formats have after a value: a comment, or the end of a line.
@@ -133,7 +138,8 @@ var trailingText = regexp.MustCompile(`\s(;|//)\s|;$|^".*",$|^'.*',$`)
 
 // Quote returns a value as it is written in a file: in quotes if it would be read differently without them.
 func Quote(value string) string {
-	if _, read, _ := splitLine("name " + value); read == value && textfile.Unquote(value) == value && !trailingText.MatchString(value) {
+	if _, read, _ := splitLine("name " + value); read == value && textfile.Unquote(value) == value &&
+		!trailingText.MatchString(value) {
 		return value
 	}
 	if strings.Contains(value, `"`) {

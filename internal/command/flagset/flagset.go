@@ -81,7 +81,9 @@ var ErrVersion = errors.New("the version is asked for")
 // Parse sets the flags. Its only errors are flag.ErrHelp and [ErrVersion]. [Result.Err] has the mistakes, so that the
 // caller can add its own. f.Args has the remaining arguments, as with f.Parse.
 func Parse(f *flag.FlagSet, args []string, s Sources) (*Result, error) {
-	r := &Result{flags: f, synonyms: s.Synonyms, origins: map[string]Origin{}, invalid: map[string]bool{}, unquote: s.Prefix != ""}
+	r := &Result{
+		flags: f, synonyms: s.Synonyms, origins: map[string]Origin{}, invalid: map[string]bool{}, unquote: s.Prefix != "",
+	}
 	r.lists = s.Lists
 	if s.Prefix != "" {
 		r.scope = " in the settings"

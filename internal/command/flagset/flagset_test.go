@@ -43,7 +43,9 @@ func normalize(args, environ []string) (values, *flagset.Result, error) {
 	f.Float64Var(&v.number, "number", 1, "")
 	f.BoolVar(&v.yes, "yes", false, "")
 	f.StringVar(&v.config, "config", "", "")
-	r, err := flagset.Parse(f, args, flagset.Sources{Prefix: "APP", Environ: environ, File: "config", Synonyms: map[string]string{"old": "a-text"}})
+	r, err := flagset.Parse(f, args, flagset.Sources{
+		Prefix: "APP", Environ: environ, File: "config", Synonyms: map[string]string{"old": "a-text"},
+	})
 	if err != nil {
 		return v, nil, err
 	}
@@ -143,7 +145,8 @@ func TestMistakes(t *testing.T) {
 			file[1] + ":3: " + tt.name:       {file, nil},
 		} {
 			got, _, err := normalize(source.args, source.environ)
-			if err == nil || !strings.HasPrefix(err.Error(), where) || !strings.Contains(err.Error(), tt.want) || got != defaults {
+			if err == nil || !strings.HasPrefix(err.Error(), where) || !strings.Contains(err.Error(), tt.want) ||
+				got != defaults {
 				t.Errorf("%s %s: %v, want it to begin with %s and to have %q", tt.name, tt.value, err, where, tt.want)
 			}
 		}
@@ -171,7 +174,8 @@ func TestLines(t *testing.T) {
 		`a-text "x; y" # old`:    "",
 		"# gr\xf6\xdfer\nyes no": "",
 	} {
-		if _, _, err := normalize(conf(t, text), nil); want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+		if _, _, err := normalize(conf(t, text), nil); want == "" && err != nil ||
+			want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: %v, want %q", text, err, want)
 		}
 	}
@@ -186,7 +190,9 @@ func TestLines(t *testing.T) {
 
 // TestQuote reads what it writes.
 func TestQuote(t *testing.T) {
-	for _, value := range []string{"x", "=x", ": x", ":8080", ":=x", "x ; y", "x;", "x // y", "a # b", "#", `"x"`, "'x'", "“x”", "https://a/b"} {
+	for _, value := range []string{
+		"x", "=x", ": x", ":8080", ":=x", "x ; y", "x;", "x // y", "a # b", "#", `"x"`, "'x'", "“x”", "https://a/b",
+	} {
 		if got, _, err := normalize(conf(t, "a-text "+flagset.Quote(value)), nil); err != nil || got.text != value {
 			t.Errorf("%s became %q, %v", value, got.text, err)
 		}
@@ -200,11 +206,14 @@ func TestAllAtOnce(t *testing.T) {
 	if err == nil {
 		t.Fatal("all is right")
 	}
-	err = r.Err(errors.Join(errors.New("a-text is too short"), errors.Join(errors.New("whole is 1: want more"), errors.New("word is odd"))), errors.New("word is odd"))
+	err = r.Err(errors.Join(errors.New("a-text is too short"),
+		errors.Join(errors.New("whole is 1: want more"), errors.New("word is odd"))), errors.New("word is odd"))
 	lines := strings.Split(err.Error(), "\n")
 	want := []string{
-		"8 mistakes in the settings:", `--whole "x": want a whole number, as 5000`, "there is no setting --no-such (see --help)", "--count needs a value",
-		`APP_NUMBER: number "x": want a number, as 0.5`, "environment variable APP_TEXT names no setting; did you mean APP_A_TEXT?",
+		"8 mistakes in the settings:", `--whole "x": want a whole number, as 5000`,
+		"there is no setting --no-such (see --help)", "--count needs a value",
+		`APP_NUMBER: number "x": want a number, as 0.5`,
+		"environment variable APP_TEXT names no setting; did you mean APP_A_TEXT?",
 		args[1] + `:1: time "5": want a time with its unit, as 5s`, args[1] + ":2: a-text is too short", "word is odd",
 	}
 	if !slices.Equal(lines, want) {
@@ -221,7 +230,9 @@ func TestPrecedence(t *testing.T) {
 	if err != nil || got != want {
 		t.Errorf("%+v, %v; want %+v", got, err, want)
 	}
-	for name, from := range map[string]string{"time": "command line", "number": "APP_NUMBER", "whole": args[1] + ":5", "yes": "default"} {
+	for name, from := range map[string]string{
+		"time": "command line", "number": "APP_NUMBER", "whole": args[1] + ":5", "yes": "default",
+	} {
 		if got := r.Origin(name).String(); got != from {
 			t.Errorf("%s is from %s, want %s", name, got, from)
 		}
@@ -257,7 +268,8 @@ func TestArguments(t *testing.T) {
 	// What a shell left of quotes belongs to the value, where there are arguments only.
 	f := flag.NewFlagSet("", flag.ContinueOnError)
 	text := f.String("a-text", "", "")
-	if r, err := flagset.Parse(f, []string{"--a-text", `"x"`}, flagset.Sources{}); err != nil || r.Err() != nil || *text != `"x"` {
+	if r, err := flagset.Parse(f, []string{"--a-text", `"x"`}, flagset.Sources{}); err != nil || r.Err() != nil ||
+		*text != `"x"` {
 		t.Errorf("%q, %v", *text, err)
 	}
 }
@@ -268,8 +280,9 @@ func TestKubernetes(t *testing.T) {
 		var environ []string
 		for name, value := range map[string]string{
 			"SERVICE_HOST": "10.0.0.1", "SERVICE_PORT": "8080", "SERVICE_PORT_CLIENTS": "8080", "PORT": "tcp://10.0.0.1:8080",
-			"PORT_8080_TCP": "tcp://[fd00::1]:8080", "PORT_8080_TCP_PROTO": "tcp", "PORT_8080_TCP_PORT": "8080", "PORT_8080_TCP_ADDR": "10.0.0.1",
-			"PORT_7946_UDP": "udp://10.0.0.1:7946", "PORT_7946_UDP_PROTO": "udp",
+			"PORT_8080_TCP": "tcp://[fd00::1]:8080", "PORT_8080_TCP_PROTO": "tcp", "PORT_8080_TCP_PORT": "8080",
+			"PORT_8080_TCP_ADDR": "10.0.0.1",
+			"PORT_7946_UDP":      "udp://10.0.0.1:7946", "PORT_7946_UDP_PROTO": "udp",
 		} {
 			environ = append(environ, fmt.Sprintf("%s_%s=%s", service, name, value))
 		}
@@ -277,7 +290,9 @@ func TestKubernetes(t *testing.T) {
 			t.Errorf("Service %s: %v", service, err)
 		}
 	}
-	for _, variable := range []string{"APP_PORT=9000", "APP_SERVICE_HOST=example.com", "APP_SERVICE=x", "APP_PORTS=tcp://10.0.0.1:8080"} {
+	for _, variable := range []string{
+		"APP_PORT=9000", "APP_SERVICE_HOST=example.com", "APP_SERVICE=x", "APP_PORTS=tcp://10.0.0.1:8080",
+	} {
 		if _, _, err := normalize(nil, []string{variable}); err == nil || !strings.Contains(err.Error(), "names no setting") {
 			t.Errorf("%s: %v", variable, err)
 		}
@@ -288,11 +303,13 @@ func TestSavedFile(t *testing.T) {
 	want := defaults
 	want.text, want.time, want.yes = "größer", 2*time.Second, true
 	for form, as := range forms.Files() {
-		if got, _, err := normalize(conf(t, as("# 漢字\na-text größer\ntime = \"2s\"\nyes\n")), nil); err != nil || got != want {
+		if got, _, err := normalize(conf(t, as("# 漢字\na-text größer\ntime = \"2s\"\nyes\n")), nil); err != nil ||
+			got != want {
 			t.Errorf("%s: %+v, %v", form, got, err)
 		}
 	}
-	if _, _, err := normalize([]string{"--config", "no-such-file"}, nil); err == nil || !strings.HasPrefix(err.Error(), "--config: open no-such-file") {
+	if _, _, err := normalize([]string{"--config", "no-such-file"}, nil); err == nil ||
+		!strings.HasPrefix(err.Error(), "--config: open no-such-file") {
 		t.Errorf("%v", err)
 	}
 }

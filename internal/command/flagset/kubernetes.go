@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// Kubernetes sets variables in each container for the Services of its namespace. For a Service named like the prefix these are,
-// with the forms of their values, RINGFLEET_SERVICE_HOST=10.0.0.1, RINGFLEET_SERVICE_PORT=8080, RINGFLEET_SERVICE_PORT_API=9190,
-// RINGFLEET_PORT=tcp://10.0.0.1:8080, RINGFLEET_PORT_8080_TCP and, with _PROTO, _PORT or _ADDR behind it, its parts. Those of a
-// Service whose name goes on after the prefix have that between the two.
+// Kubernetes sets variables in each container for the Services of its namespace. For a Service named like the prefix
+// these are, with the forms of their values, RINGFLEET_SERVICE_HOST=10.0.0.1, RINGFLEET_SERVICE_PORT=8080,
+// RINGFLEET_SERVICE_PORT_API=9190, RINGFLEET_PORT=tcp://10.0.0.1:8080, RINGFLEET_PORT_8080_TCP and, with _PROTO, _PORT
+// or _ADDR behind it, its parts. Those of a Service whose name goes on after the prefix have that between the two.
 var (
 	serviceHost = regexp.MustCompile(`_SERVICE_HOST$`)
 	servicePort = regexp.MustCompile(`_SERVICE_PORT(_[A-Z0-9_]+)?$`)

@@ -26,7 +26,8 @@ func TestElsewhere(t *testing.T) {
 	if got := guide.Command("ringctl"); got != "ringctl" {
 		t.Errorf("%q", got)
 	}
-	if got := guide.Page("cluster.md"); !strings.HasPrefix(got, "https://") || !strings.HasSuffix(got, "/docs/cluster.md") {
+	if got := guide.Page("cluster.md"); !strings.HasPrefix(got, "https://") ||
+		!strings.HasSuffix(got, "/docs/cluster.md") {
 		t.Errorf("%q", got)
 	}
 }

@@ -30,8 +30,11 @@ const (
 func (a *apiSettings) register(f *flag.FlagSet) {
 	flagset.Text(f, &a.address, "api-address", auto, "`host:port` for the API of back ends; off: none; auto: "+apiAddress+
 		" or, if that is in use, another port, with auth development or api-tokens-file; otherwise none", off, auto)
-	f.StringVar(&a.tokens, "api-tokens-file", "", "`file` of tokens for the API, one a line: name, scopes (read, call, admin, or *), token or sha256:HASH; read again when it changes")
-	f.StringVar(&a.cert, "api-tls-cert-file", "", "PEM `file` with the certificate of the API; read again when it changes; default: no TLS")
+	f.StringVar(&a.tokens, "api-tokens-file", "",
+		"`file` of tokens for the API, one a line: name, scopes (read, call, admin, or *), token or sha256:HASH; read "+
+			"again when it changes")
+	f.StringVar(&a.cert, "api-tls-cert-file", "",
+		"PEM `file` with the certificate of the API; read again when it changes; default: no TLS")
 	f.StringVar(&a.key, "api-tls-key-file", "", "PEM `file` with the key of api-tls-cert-file")
 	f.Float64Var(&a.rate, "api-rate", 100, "requests per second of one token; more than 0")
 }
@@ -42,7 +45,8 @@ func (a *apiSettings) resolve(development bool) (*ringfleet.APIConfig, error) {
 	switch {
 	case a.address == off || a.address == "":
 		if a.tokens != "" || a.cert != "" || a.key != "" {
-			return nil, errors.New("api-tokens-file, api-tls-cert-file and api-tls-key-file are for an API, but api-address is off")
+			return nil,
+				errors.New("api-tokens-file, api-tls-cert-file and api-tls-key-file are for an API, but api-address is off")
 		}
 		return nil, nil //nolint:nilnil // no API
 	case a.address == auto && open && !development:

@@ -39,21 +39,34 @@ const off = "off"
 
 func (c *clusterSettings) register(f *flag.FlagSet) {
 	f.StringVar(&c.name, "cluster-name", "ringfleet", "`name` of the cluster; nodes of other clusters are rejected")
-	f.StringVar(&c.namespace, "cluster-namespace", "", "Kubernetes `namespace` of the cluster; nodes of other namespaces are rejected, nodes without one are not")
-	flagset.Text(f, &c.gossip, "gossip-address", "127.0.0.1:7946", "`IP:port` where nodes find each other (UDP and TCP); off: a single node", off)
-	f.StringVar(&c.gossipAdvertise, "gossip-advertise", "", "`IP:port` at which other nodes reach gossip-address; default: gossip-address or, if that is every interface, this machine's address on the route to the nodes to join")
-	f.StringVar(&c.keysFile, "gossip-keys-file", "", "`file` of base64 keys of 16, 24 or 32 bytes, one a line: the first encrypts the gossip, all decrypt; read again when it changes")
-	f.StringVar(&c.join, "join", "", "comma-separated `places` to find other nodes: IP:port, name:port, file:PATH with one a line")
-	f.DurationVar(&c.joinTimeout, "join-timeout", 5*time.Second, "time to wait for a node in join; then this node serves alone and keeps trying; "+
-		"also the time to wait for another node with this name to end; more than 0")
+	f.StringVar(&c.namespace, "cluster-namespace", "",
+		"Kubernetes `namespace` of the cluster; nodes of other namespaces are rejected, nodes without one are not")
+	flagset.Text(f, &c.gossip, "gossip-address", "127.0.0.1:7946",
+		"`IP:port` where nodes find each other (UDP and TCP); off: a single node", off)
+	f.StringVar(&c.gossipAdvertise, "gossip-advertise", "",
+		"`IP:port` at which other nodes reach gossip-address; default: gossip-address or, if that is every interface, "+
+			"this machine's address on the route to the nodes to join")
+	f.StringVar(&c.keysFile, "gossip-keys-file", "",
+		"`file` of base64 keys of 16, 24 or 32 bytes, one a line: the first encrypts the gossip, all decrypt; read again "+
+			"when it changes")
+	f.StringVar(&c.join, "join", "",
+		"comma-separated `places` to find other nodes: IP:port, name:port, file:PATH with one a line")
+	f.DurationVar(&c.joinTimeout, "join-timeout", 5*time.Second,
+		"time to wait for a node in join; then this node serves alone and keeps trying; "+
+			"also the time to wait for another node with this name to end; more than 0")
 	f.StringVar(&c.peer, "peer-address", "127.0.0.1:7947", "`host:port` for the messages of other nodes")
-	f.StringVar(&c.peerAdvertise, "peer-advertise", "", "`host:port` at which other nodes reach peer-address; default: peer-address")
-	f.StringVar(&c.cert, "peer-tls-cert-file", "", "PEM `file` with this node's certificate, for the DNS name ringfleet-node, as client and server")
+	f.StringVar(&c.peerAdvertise, "peer-advertise", "",
+		"`host:port` at which other nodes reach peer-address; default: peer-address")
+	f.StringVar(&c.cert, "peer-tls-cert-file", "",
+		"PEM `file` with this node's certificate, for the DNS name ringfleet-node, as client and server")
 	f.StringVar(&c.key, "peer-tls-key-file", "", "PEM `file` with the key of peer-tls-cert-file")
 	f.StringVar(&c.ca, "peer-tls-ca-file", "", "PEM `file` with the certificate authorities of all nodes")
-	f.StringVar(&c.clientAdvertise, "client-advertise", "", "`address` for clients that is shown to other nodes and operators; default: client-address")
-	f.BoolVar(&c.balance, "balance", true, "move devices without a call to other nodes while this one has more than its share of connections")
-	f.BoolVar(&c.insecure, "insecure-cluster", false, "allow gossip and peer addresses beyond loopback without gossip keys or peer certificates")
+	f.StringVar(&c.clientAdvertise, "client-advertise", "",
+		"`address` for clients that is shown to other nodes and operators; default: client-address")
+	f.BoolVar(&c.balance, "balance", true,
+		"move devices without a call to other nodes while this one has more than its share of connections")
+	f.BoolVar(&c.insecure, "insecure-cluster", false,
+		"allow gossip and peer addresses beyond loopback without gossip keys or peer certificates")
 }
 
 // resolve returns the configuration of the cluster, nil for a single node. The error lists all mistakes. node is the
@@ -78,8 +91,8 @@ func (c *clusterSettings) resolve(node string) (*ringfleet.ClusterConfig, error)
 		GossipAddress: c.gossip, GossipAdvertise: c.gossipAdvertise, Join: flagset.Split(c.join), GossipKeys: keys,
 	}
 	member := membership.Config{
-		Cluster: config.Name, Namespace: c.namespace, Name: node, Bind: c.gossip, Advertise: c.gossipAdvertise, Peer: c.peerAdvertise,
-		Gateway: c.clientAdvertise, Build: config.Build, Keys: keys,
+		Cluster: config.Name, Namespace: c.namespace, Name: node, Bind: c.gossip, Advertise: c.gossipAdvertise,
+		Peer: c.peerAdvertise, Gateway: c.clientAdvertise, Build: config.Build, Keys: keys,
 	}
 	errs = []error{withSettingNames(member.Check())}
 	for _, place := range config.Join {
@@ -120,8 +133,10 @@ func (c *clusterSettings) addresses() error {
 	if _, err := netip.ParseAddrPort(c.gossip); err != nil {
 		errs = append(errs, fmt.Errorf("gossip-address %q: want IP:port, as 0.0.0.0:7946 or [::]:7946, or off", c.gossip))
 	} else if !isLoopback(c.gossip) && c.keysFile == "" && !c.insecure {
-		errs = append(errs, fmt.Errorf("gossip-address %q is not on loopback, and without keys anyone who reaches it can join: give all nodes "+
-			"the same --gossip-keys-file (a key: openssl rand -base64 32), or, on a network of their own, --insecure-cluster", c.gossip))
+		errs = append(errs,
+			fmt.Errorf("gossip-address %q is not on loopback, and without keys anyone who reaches it can join: give all nodes "+
+				"the same --gossip-keys-file (a key: openssl rand -base64 32), or, on a network of their own, --insecure-cluster",
+				c.gossip))
 	}
 	if _, err := netip.ParseAddrPort(c.gossipAdvertise); err != nil && c.gossipAdvertise != "" {
 		errs = append(errs, fmt.Errorf("gossip-advertise %q: want IP:port", c.gossipAdvertise))
@@ -132,9 +147,12 @@ func (c *clusterSettings) addresses() error {
 	if _, _, err := net.SplitHostPort(c.peer); err != nil {
 		errs = append(errs, fmt.Errorf("peer-address: %w", err))
 	} else if !isLoopback(c.peer) && c.cert == "" && !c.insecure {
-		errs = append(errs, fmt.Errorf("peer-address %q is not on loopback, and without certificates anyone who reaches it can read or forge messages: "+
-			"give each node --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file (%s), or, on a network of their own, "+
-			"--insecure-cluster", c.peer, guide.Page("cluster.md")))
+		errs = append(errs,
+			fmt.Errorf("peer-address %q is not on loopback, and without certificates anyone who reaches it can read or "+
+				"forge messages: "+
+				"give each node --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file (%s), or, on a network of "+
+				"their own, "+
+				"--insecure-cluster", c.peer, guide.Page("cluster.md")))
 	}
 	return errors.Join(errs...)
 }
@@ -158,7 +176,8 @@ func (c *clusterSettings) tls() (*ringfleet.TLS, error) {
 		{"peer-tls-cert-file", c.cert}, {"peer-tls-key-file", c.key}, {"peer-tls-ca-file", c.ca},
 	} {
 		if s.value == "" {
-			return nil, fmt.Errorf("%s is missing: want all of peer-tls-cert-file, peer-tls-key-file and peer-tls-ca-file, or none", s.name)
+			return nil,
+				fmt.Errorf("%s is missing: want all of peer-tls-cert-file, peer-tls-key-file and peer-tls-ca-file, or none", s.name)
 		}
 	}
 	tls := &ringfleet.TLS{Cert: c.cert, Key: c.key, CA: c.ca}
@@ -181,16 +200,19 @@ func (c *clusterSettings) keys() ([][]byte, error) {
 	for number, line := range textfile.Lines(text) {
 		key, err := base64.StdEncoding.DecodeString(textfile.Unquote(textfile.CutComment(line)))
 		if err != nil {
-			return nil, fmt.Errorf("gossip-keys-file %s: line %d is not base64 (a key: openssl rand -base64 32)", c.keysFile, number)
+			return nil, fmt.Errorf("gossip-keys-file %s: line %d is not base64 (a key: openssl rand -base64 32)", c.keysFile,
+				number)
 		}
 		if n := len(key); n != 16 && n != 24 && n != 32 {
-			return nil, fmt.Errorf("gossip-keys-file %s: the key in line %d has %d bytes: want 16, 24 or 32 (openssl rand -base64 32)",
-				c.keysFile, number, n)
+			return nil,
+				fmt.Errorf("gossip-keys-file %s: the key in line %d has %d bytes: want 16, 24 or 32 (openssl rand -base64 32)",
+					c.keysFile, number, n)
 		}
 		keys = append(keys, key)
 	}
 	if len(keys) == 0 {
-		return nil, fmt.Errorf("gossip-keys-file %s has no key: want base64, one a line (openssl rand -base64 32)", c.keysFile)
+		return nil, fmt.Errorf("gossip-keys-file %s has no key: want base64, one a line (openssl rand -base64 32)",
+			c.keysFile)
 	}
 	return keys, nil
 }

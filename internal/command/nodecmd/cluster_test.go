@@ -59,7 +59,10 @@ func certificates(t *testing.T, name string) []string {
 	der, err = x509.CreateCertificate(rand.Reader, node, authority, &key.PublicKey, key)
 	cert := write("cert.pem", "CERTIFICATE", der, err)
 	der, err = x509.MarshalPKCS8PrivateKey(key)
-	return []string{"--peer-tls-cert-file", cert, "--peer-tls-key-file", write("key.pem", "PRIVATE KEY", der, err), "--peer-tls-ca-file", ca}
+	return []string{
+		"--peer-tls-cert-file", cert, "--peer-tls-key-file", write("key.pem", "PRIVATE KEY", der, err), "--peer-tls-ca-file",
+		ca,
+	}
 }
 
 // TestWrongClusterSettings: each mistake ends the command before anything starts, with the reason.
@@ -118,9 +121,13 @@ func TestRightClusterSettings(t *testing.T) {
 		{"--gossip-address", ""},
 		{"--gossip-address", "0.0.0.0:7946", "--peer-address", ":7947", "--insecure-cluster"},
 		append([]string{"--gossip-address", "[::]:7946", "--peer-address", ":7947", "--gossip-keys-file", key}, tls...),
-		{"--gossip-address", "[::1]:0", "--peer-address", "localhost:0", "--join", "127.0.0.1:1, nodes.example:2,file:/etc/nodes"},
+		{
+			"--gossip-address", "[::1]:0", "--peer-address", "localhost:0", "--join",
+			"127.0.0.1:1, nodes.example:2,file:/etc/nodes",
+		},
 	} {
-		if code, stdout, stderr := command(append(args, "--check")...); code != exitOK || stdout != "configuration OK\n" || stderr != "" {
+		if code, stdout, stderr := command(append(args, "--check")...); code != exitOK || stdout != "configuration OK\n" ||
+			stderr != "" {
 			t.Errorf("node %v: status %d, %q, %q", args, code, stdout, stderr)
 		}
 	}
@@ -183,11 +190,14 @@ func TestTwoNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	b := start(t, slices.Concat(secure, []string{"--name", "b", "--cluster-name", "two", "--join", a.gossip, "--client-advertise", "b.example:443"})...)
+	b := start(t, slices.Concat(secure, []string{
+		"--name", "b", "--cluster-name", "two", "--join", a.gossip, "--client-advertise", "b.example:443",
+	})...)
 	gateways := []string{strings.TrimPrefix(a.client, "ws://"), "b.example:443"}
 	both := awaitStable(ctx, t, 2, a.admin, b.admin)
 	if both[0].Sessions != users || both[1].Sessions != 0 {
-		t.Errorf("%d and %d of %d sessions are there, want all where their devices are connected", both[0].Sessions, both[1].Sessions, users)
+		t.Errorf("%d and %d of %d sessions are there, want all where their devices are connected", both[0].Sessions,
+			both[1].Sessions, users)
 	}
 	for i, s := range both {
 		if s.Cluster.Name != "two" || s.Node != []string{"a", "b"}[i] {
@@ -195,7 +205,8 @@ func TestTwoNodes(t *testing.T) {
 		}
 		for j, p := range []*process{a, b} {
 			m := s.Cluster.Members[j]
-			if m.Name != []string{"a", "b"}[j] || m.Gossip != p.gossip || m.Peer != p.peer || m.Gateway != gateways[j] || m.Boot == 0 {
+			if m.Name != []string{"a", "b"}[j] || m.Gossip != p.gossip || m.Peer != p.peer || m.Gateway != gateways[j] ||
+				m.Boot == 0 {
 				t.Errorf("node %s shows %+v, which gossips on %s with peers on %s", s.Node, m, p.gossip, p.peer)
 			}
 		}
@@ -247,7 +258,9 @@ func compareMetrics(ctx context.Context, t *testing.T, admin string) {
 			t.Errorf("the status of %s has %d, the metrics have no %q", s.Node, value, line)
 		}
 	}
-	for _, name := range []string{"ringfleet_peer_sent_bytes_total", "ringfleet_peer_sent_messages_total", "ringfleet_router_messages_total"} {
+	for _, name := range []string{
+		"ringfleet_peer_sent_bytes_total", "ringfleet_peer_sent_messages_total", "ringfleet_router_messages_total",
+	} {
 		if !strings.Contains(metrics, "\n# TYPE "+name+" counter\n") {
 			t.Errorf("%s has no %s", s.Node, name)
 		}
@@ -264,7 +277,8 @@ func TestAlone(t *testing.T) {
 	if err != nil || !s.Ready || s.Cluster != nil {
 		t.Errorf("the status is %+v, %v", s, err)
 	}
-	if metrics := get(ctx, t, p.admin+"/metrics"); strings.Contains(metrics, "ringfleet_shards") || strings.Contains(metrics, "ringfleet_peer") {
+	if metrics := get(ctx, t, p.admin+"/metrics"); strings.Contains(metrics, "ringfleet_shards") ||
+		strings.Contains(metrics, "ringfleet_peer") {
 		t.Error("it has metrics of a cluster")
 	}
 	if code := p.stop(syscall.SIGTERM); code != exitOK {
@@ -309,7 +323,8 @@ func TestKeysFileChanges(t *testing.T) {
 		}
 	}
 	write(newer, func() bool {
-		return strings.Contains(a.stderr.String(), "lacks the key that encrypts now") && strings.Contains(b.stderr.String(), "lacks the key")
+		return strings.Contains(a.stderr.String(), "lacks the key that encrypts now") &&
+			strings.Contains(b.stderr.String(), "lacks the key")
 	})
 	have := func(want func(string) bool) func() bool {
 		return func() bool { return want(keysOf(ctx, t, a.admin)) && want(keysOf(ctx, t, b.admin)) }
@@ -364,7 +379,8 @@ func TestRotateKeys(t *testing.T) {
 	}
 	c := start(t, "--name", "c", "--gossip-keys-file", writeFile(t, "newer", newer), "--join", a.gossip)
 	awaitStable(ctx, t, 3, a.admin, b.admin, c.admin)
-	d := start(t, "--name", "d", "--gossip-keys-file", writeFile(t, "older", older), "--join", a.gossip, "--join-timeout", "1s")
+	d := start(t, "--name", "d", "--gossip-keys-file", writeFile(t, "older", older), "--join", a.gossip, "--join-timeout",
+		"1s")
 	if err := fleet.Until(ctx, func(ctx context.Context) error {
 		if s, err := status(ctx, d.admin); err != nil || s.Ready || !strings.Contains(s.Reason, "gossip keys") {
 			return fmt.Errorf("it is ready: %v, %q, %w", s.Ready, s.Reason, err)

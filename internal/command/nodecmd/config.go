@@ -78,7 +78,8 @@ Settings:
 `
 
 func help(program string) string {
-	return strings.NewReplacer("NODE", guide.Command(program), "RINGCTL", guide.Command("ringctl"), "CLUSTER", guide.Page("cluster.md")).Replace(usage)
+	return strings.NewReplacer("NODE", guide.Command(program), "RINGCTL", guide.Command("ringctl"), "CLUSTER",
+		guide.Page("cluster.md")).Replace(usage)
 }
 
 // register declares every setting.
@@ -86,59 +87,84 @@ func (s *settings) register(f *flag.FlagSet) {
 	d := session.DefaultConfig
 	n, u, g := &s.node, &s.node.Session, &s.node.Gateway
 	f.StringVar(&n.Name, "name", "node", "`name` of the node, stable over restarts")
-	f.StringVar(&n.ClientAddress, "client-address", "127.0.0.1:8080", "`host:port` for clients; an empty host is every interface")
-	f.StringVar(&n.AdminAddress, "admin-address", "127.0.0.1:9090", "`host:port` for health, metrics and status; keep it private")
+	f.StringVar(&n.ClientAddress, "client-address", "127.0.0.1:8080",
+		"`host:port` for clients; an empty host is every interface")
+	f.StringVar(&n.AdminAddress, "admin-address", "127.0.0.1:9090",
+		"`host:port` for health, metrics and status; keep it private")
 	s.edge.register(f)
 	s.invite.register(f)
-	f.StringVar(&n.AdminTokenFile, "admin-tokens-file", "", "`file` of tokens for admin-address, one a line: name, scopes, token; only /healthz and /readyz need none")
+	f.StringVar(&n.AdminTokenFile, "admin-tokens-file", "",
+		"`file` of tokens for admin-address, one a line: name, scopes, token; only /healthz and /readyz need none")
 	f.BoolVar(&n.AdminOpenMetrics, "admin-open-metrics", false, "show /metrics without a token")
-	f.BoolVar(&s.pages, "pages", true, "serve pages for browsers: the nodes' state at admin-address and, with auth development, phones at client-address")
-	f.BoolVar(&s.insecureAdmin, "insecure-admin", false, "allow an admin-address beyond loopback without admin-tokens-file")
+	f.BoolVar(&s.pages, "pages", true,
+		"serve pages for browsers: the nodes' state at admin-address and, with auth development, phones at client-address")
+	f.BoolVar(&s.insecureAdmin, "insecure-admin", false,
+		"allow an admin-address beyond loopback without admin-tokens-file")
 	s.cluster.register(f)
 	s.events.register(f)
 	s.api.register(f)
 	s.trace.register(f)
-	f.IntVar(&s.nodes, "nodes", 0, "for development: start this `number` of nodes on this machine, as one cluster; 0: only this one")
+	f.IntVar(&s.nodes, "nodes", 0,
+		"for development: start this `number` of nodes on this machine, as one cluster; 0: only this one")
 	s.tokens.register(f)
-	flagset.Choice(f, &s.policy, "device-policy", "single", "single: a newer login ends the older device; multi: all devices ring", "single", "multi")
-	f.DurationVar(&u.Timers.NoResponse, "no-response", d.Timers.NoResponse, "time for a callee's device to acknowledge; 0: the default")
+	flagset.Choice(f, &s.policy, "device-policy", "single",
+		"single: a newer login ends the older device; multi: all devices ring", "single", "multi")
+	f.DurationVar(&u.Timers.NoResponse, "no-response", d.Timers.NoResponse,
+		"time for a callee's device to acknowledge; 0: the default")
 	f.DurationVar(&u.Timers.Expire, "expire", d.Timers.Expire, "time to answer, from the acknowledgement; 0: the default")
-	f.DurationVar(&u.Timers.AcceptWindow, "accept-window", d.Timers.AcceptWindow, "time for the caller's device to confirm an accept; 0: the default")
+	f.DurationVar(&u.Timers.AcceptWindow, "accept-window", d.Timers.AcceptWindow,
+		"time for the caller's device to confirm an accept; 0: the default")
 	f.DurationVar(&u.Timers.Grace, "grace", d.Timers.Grace, "time for a disconnected device to reconnect; 0: the default")
-	f.DurationVar(&u.Timers.Linger, "linger", d.Timers.Linger, "time for which the outcome of an invitation is kept for disconnected devices; 0: the default")
+	f.DurationVar(&u.Timers.Linger, "linger", d.Timers.Linger,
+		"time for which the outcome of an invitation is kept for disconnected devices; 0: the default")
 	f.IntVar(&s.node.MaxOutcomes, "max-outcomes", 100_000,
-		"ended invitations that the node stores for missed calls and the API; 0: the default; negative: none, so no missed calls")
+		"ended invitations that the node stores for missed calls and the API; 0: the default; negative: none, so no "+
+			"missed calls")
 	f.IntVar(&u.MaxDevices, "max-devices", d.MaxDevices, "devices of a user (policy multi); 0: the default")
-	f.IntVar(&u.MaxOutgoing, "max-outgoing", d.MaxOutgoing, "live outgoing invitations of a user on one node; 0: the default")
+	f.IntVar(&u.MaxOutgoing, "max-outgoing", d.MaxOutgoing,
+		"live outgoing invitations of a user on one node; 0: the default")
 	f.IntVar(&u.MaxIncoming, "max-incoming", d.MaxIncoming, "live incoming invitations of a user; 0: the default")
-	f.IntVar(&u.MaxPerCaller, "max-incoming-per-caller", d.MaxPerCaller, "live incoming invitations of a user from one caller; 0: the default")
+	f.IntVar(&u.MaxPerCaller, "max-incoming-per-caller", d.MaxPerCaller,
+		"live incoming invitations of a user from one caller; 0: the default")
 	f.Float64Var(&u.SendRate, "send-rate", d.SendRate, "sends per second of a user on one node, sustained; 0: the default")
 	f.IntVar(&u.SendBurst, "send-burst", d.SendBurst, "sends of a user on one node at once; 0: the default")
 	f.IntVar(&g.MaxConnections, "max-connections", 0, "connections of the node; 0: what the limit of open files allows")
 	f.IntVar(&g.MaxPerAddress, "max-connections-per-address", 0, "connections from one address; 0: no limit")
 	f.IntVar(&g.LoginRate, "login-rate", 5_000, "logins per second of the node; 0: the default")
-	f.IntVar(&g.LoginRatePerAddress, "login-rate-per-address", 0, "logins per second from one address, ten times that at once; 0: no limit")
-	f.IntVar(&g.LoginRatePerUser, "login-rate-per-user", 2, "logins per second of one user, ten times that at once; 0: no limit")
-	f.IntVar(&g.PresenceRate, "presence-rate", 2, "presence, missed-call and do-not-disturb requests per second of one user, ten times that at once; 0: no presence queries")
-	f.IntVar(&g.FrameRate, "frame-rate", 100, "frames per second of a connection, sustained; 0: the default, which grows with max-incoming and max-outgoing")
-	f.IntVar(&g.FrameBurst, "frame-burst", 3_000, "frames of a connection at once; 0: the default, which grows with max-incoming and max-outgoing")
+	f.IntVar(&g.LoginRatePerAddress, "login-rate-per-address", 0,
+		"logins per second from one address, ten times that at once; 0: no limit")
+	f.IntVar(&g.LoginRatePerUser, "login-rate-per-user", 2,
+		"logins per second of one user, ten times that at once; 0: no limit")
+	f.IntVar(&g.PresenceRate, "presence-rate", 2,
+		"presence, missed-call and do-not-disturb requests per second of one user, ten times that at once; 0: no "+
+			"presence queries")
+	f.IntVar(&g.FrameRate, "frame-rate", 100,
+		"frames per second of a connection, sustained; 0: the default, which grows with max-incoming and max-outgoing")
+	f.IntVar(&g.FrameBurst, "frame-burst", 3_000,
+		"frames of a connection at once; 0: the default, which grows with max-incoming and max-outgoing")
 	f.IntVar(&g.MaxFrame, "max-frame", 128<<10, "`bytes` of the largest frame a client may send; 0: the default")
-	f.DurationVar(&g.MaxDelay, "max-queue-delay", 100*time.Millisecond, "queueing delay above which new sends are rejected with UNAVAILABLE; 0: the default; negative: no limit")
+	f.DurationVar(&g.MaxDelay, "max-queue-delay", 100*time.Millisecond,
+		"queueing delay above which new sends are rejected with UNAVAILABLE; 0: the default; negative: no limit")
 	f.DurationVar(&g.LoginTimeout, "login-timeout", 10*time.Second, "time for a new connection to log in; 0: the default")
-	f.DurationVar(&g.ExpiryWarning, "token-expiry-warning", time.Minute, "how long before its token expires a client is asked for a new one; 0: the default")
-	f.DurationVar(&g.PingInterval, "ping-interval", 25*time.Second, "interval of pings, which keep connections open through proxies; 0: the default")
-	f.DurationVar(&g.IdleTimeout, "idle-timeout", 60*time.Second, "time without a frame after which a connection is closed; 0: the default")
+	f.DurationVar(&g.ExpiryWarning, "token-expiry-warning", time.Minute,
+		"how long before its token expires a client is asked for a new one; 0: the default")
+	f.DurationVar(&g.PingInterval, "ping-interval", 25*time.Second,
+		"interval of pings, which keep connections open through proxies; 0: the default")
+	f.DurationVar(&g.IdleTimeout, "idle-timeout", 60*time.Second,
+		"time without a frame after which a connection is closed; 0: the default")
 	flagset.Choice(f, &s.logLevel, "log-level", "info", "debug, info, warn or error", "debug", "info", "warn", "error")
 	flagset.Choice(f, &s.logFormat, "log-format", "text", "text or json", "text", "json")
-	f.DurationVar(&g.DrainTime, "drain-spread", 3*time.Second, "time over which a node that shuts down disconnects its clients; 0: as fast as it can")
-	f.DurationVar(&s.shutdownTimeout, "shutdown-timeout", 30*time.Second, "time limit of the shutdown on SIGTERM or SIGINT; more than 0")
+	f.DurationVar(&g.DrainTime, "drain-spread", 3*time.Second,
+		"time over which a node that shuts down disconnects its clients; 0: as fast as it can")
+	f.DurationVar(&s.shutdownTimeout, "shutdown-timeout", 30*time.Second,
+		"time limit of the shutdown on SIGTERM or SIGINT; more than 0")
 	f.DurationVar(&s.clockOffset, "wall-clock-offset", 0, "for tests: offset of this node's wall clock; 0: none")
 	f.BoolVar(&s.check, "check", false, "check the settings, start nothing")
 	f.String("config", "", "`file` with settings, one a line: name value, or name = value")
 }
 
-// parse reads the settings from arguments, environment and file. If the arguments ask for help or the version, the error
-// is flag.ErrHelp or flagset.ErrVersion; any other error lists all mistakes.
+// parse reads the settings from arguments, environment and file. If the arguments ask for help or the version, the
+// error is flag.ErrHelp or flagset.ErrVersion; any other error lists all mistakes.
 func parse(args, environ []string) (*settings, error) {
 	s := &settings{}
 	f := flag.NewFlagSet("node", flag.ContinueOnError)
@@ -185,8 +211,10 @@ func (s *settings) resolve(failed bool) error {
 	s.node.Cluster = cluster
 	errs = append(errs, err)
 	s.node.API, err = s.api.resolve(s.tokens.mode == "development")
-	errs = append(errs, err, checkListen("client-address", s.node.ClientAddress), checkListen("admin-address", s.node.AdminAddress))
-	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node), s.checkNodes(), s.checkAdmin())
+	errs = append(errs, err, checkListen("client-address", s.node.ClientAddress),
+		checkListen("admin-address", s.node.AdminAddress))
+	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node),
+		s.checkNodes(), s.checkAdmin())
 	failed = failed || errors.Join(errs...) != nil
 	s.node.Events, err = s.events.resolve(failed || s.check || s.nodes > 0)
 	errs = append(errs, err)
@@ -224,7 +252,8 @@ func (s *settings) checkAdmin() error {
 		return errors.New("admin-open-metrics needs admin-tokens-file: without it every path is open")
 	}
 	if n.AdminAddress != "" && !isLoopback(n.AdminAddress) && !s.insecureAdmin && checkListen("", n.AdminAddress) == nil {
-		return fmt.Errorf("admin-address %q is not on loopback, and without tokens anyone who reaches it can see the cluster and change "+
+		return fmt.Errorf("admin-address %q is not on loopback, and without tokens anyone who reaches it can see the "+
+			"cluster and change "+
 			"its members: set --admin-tokens-file (a line: oncall * TOKEN; a token: openssl rand -hex 32), or, on a network of "+
 			"its own, --insecure-admin", n.AdminAddress)
 	}

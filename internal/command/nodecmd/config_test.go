@@ -104,7 +104,8 @@ func TestAllMistakesAtOnce(t *testing.T) {
 	t.Setenv("RINGFLEET_CONFIG", path)
 	t.Setenv("RINGFLEET_SEND_RATE", "0,5")
 	t.Setenv("RINGFLEET_MAX_FRAME", "100")
-	_, _, stderr := command("--device-policy", "both", "--linger", "11m", "--cluster-name", strings.Repeat("c", 65), "--webhook-events", "sent")
+	_, _, stderr := command("--device-policy", "both", "--linger", "11m", "--cluster-name", strings.Repeat("c", 65),
+		"--webhook-events", "sent")
 	for _, want := range []string{
 		"node: 9 mistakes in the settings:\n",
 		"\n" + path + `:2: expire "30": want a time with its unit, as 30s` + "\n",
@@ -219,7 +220,8 @@ func TestNearestName(t *testing.T) {
 		}
 	}
 	t.Setenv("RINGFLEET_CLIENTS_ADDRESS", ":1")
-	if _, _, stderr := command("--check"); !strings.Contains(stderr, "RINGFLEET_CLIENTS_ADDRESS names no setting; did you mean RINGFLEET_CLIENT_ADDRESS?") {
+	if _, _, stderr := command("--check"); !strings.Contains(stderr,
+		"RINGFLEET_CLIENTS_ADDRESS names no setting; did you mean RINGFLEET_CLIENT_ADDRESS?") {
 		t.Errorf("%q", stderr)
 	}
 }
@@ -230,8 +232,10 @@ func TestConfigPrint(t *testing.T) {
 	t.Setenv("RINGFLEET_CONFIG", path)
 	t.Setenv("RINGFLEET_LINGER", "3s")
 	args := []string{
-		"--expire", "4s", "--cluster-name", "= a # b", "--webhook-url", "https://a.example/in", "--webhook-url", "https://b.example/in,2",
-		"--webhook-secret-file", writeFile(t, "secret", firstSecret), "--auth", "jwt", "--token-jwks-url", "https://user:sesame@issuer.example/keys?key=sesame", "--origins", "https://a.example,https://b.example",
+		"--expire", "4s", "--cluster-name", "= a # b", "--webhook-url", "https://a.example/in", "--webhook-url",
+		"https://b.example/in,2",
+		"--webhook-secret-file", writeFile(t, "secret", firstSecret), "--auth", "jwt", "--token-jwks-url",
+		"https://user:sesame@issuer.example/keys?key=sesame", "--origins", "https://a.example,https://b.example",
 	}
 	code, printed, stderr := command(append([]string{"config", "print"}, args...)...)
 	if code != exitOK || stderr != "" {
@@ -241,8 +245,9 @@ func TestConfigPrint(t *testing.T) {
 		t.Errorf("it prints a password: %s", printed)
 	}
 	for name, want := range map[string]string{
-		"expire": "4s # flag", "linger": "3s # RINGFLEET_LINGER", "grace": "2s # file " + path, "no-response": "30s # default",
-		"accept-window": "7s # file " + path, "origins": "https://a.example,https://b.example # flag",
+		"expire": "4s # flag", "linger": "3s # RINGFLEET_LINGER", "grace": "2s # file " + path,
+		"no-response": "30s # default", "accept-window": "7s # file " + path,
+		"origins": "https://a.example,https://b.example # flag",
 	} {
 		line := regexp.MustCompile(`(?m)^` + name + ` .*$`).FindString(printed)
 		if got := strings.Join(strings.Fields(line), " "); got != name+" "+want {
@@ -263,10 +268,13 @@ func TestConfigPrint(t *testing.T) {
 
 // TestConfigCheck: config check is the same as --check.
 func TestConfigCheck(t *testing.T) {
-	if code, stdout, stderr := command("config", "check"); code != exitOK || stdout != "configuration OK\n" || stderr != "" {
+	if code, stdout, stderr := command("config", "check"); code != exitOK || stdout != "configuration OK\n" ||
+		stderr != "" {
 		t.Errorf("status %d, %q, %q", code, stdout, stderr)
 	}
-	for _, args := range []string{"config", "config show", "config check --expire soon", "config print --expire soon", "config check more"} {
+	for _, args := range []string{
+		"config", "config show", "config check --expire soon", "config print --expire soon", "config check more",
+	} {
 		if code, stdout, stderr := command(strings.Fields(args)...); code != exitUsage || stdout != "" || stderr == "" {
 			t.Errorf("node %s: status %d, %q, %q", args, code, stdout, stderr)
 		}
@@ -295,7 +303,8 @@ func TestWrongFile(t *testing.T) {
 	}
 }
 
-// TestPrecedence sets one setting in the file, the environment and a flag, one in two of them, and one in the file only.
+// TestPrecedence sets one setting in the file, the environment and a flag, one in two of them, and one in the file
+// only.
 func TestPrecedence(t *testing.T) {
 	config := writeFile(t, "node.conf", "# timers\nexpire 2s\nlinger 2s\ngrace 2s\ndevice-policy multi\n")
 	t.Setenv("RINGFLEET_CONFIG", config)
@@ -316,13 +325,21 @@ func TestCheck(t *testing.T) {
 	for _, args := range [][]string{
 		{"--check"},
 		{"--check", "--client-address", "localhost:0", "--origins", "https://a.example,https://b.example"},
-		{"--check", "--client-address", "[::1]:8080", "--device-policy", "multi", "--log-format", "json", "--log-level", "debug"},
-		{"--check", "--client-address", ":8080", "--auth", "jwt", "--token-public-keys-file", keys(t), "--token-issuer", "me"},
+		{
+			"--check", "--client-address", "[::1]:8080", "--device-policy", "multi", "--log-format", "json", "--log-level",
+			"debug",
+		},
+		{
+			"--check", "--client-address", ":8080", "--auth", "jwt", "--token-public-keys-file", keys(t), "--token-issuer", "me",
+		},
 		{"--check", "--auth", "jwt", "--token-secret-file", writeFile(t, "secret", strings.Repeat("s", 32)+"\n")},
 		{"--check", "--auth", "jwt", "--token-jwks-url", "https://issuer.example/keys"},
 		{"--check", "--trusted-proxies", "10.0.0.0/8, 192.0.2.1,fd00::1", "--proxy-header", "forwarded", "--origins", "*"},
 		{"--check", "--admin-address", ":9090", "--insecure-admin"},
-		{"--check", "--admin-address", ":9090", "--admin-tokens-file", writeFile(t, "admin", adminTokens), "--admin-open-metrics"},
+		{
+			"--check", "--admin-address", ":9090", "--admin-tokens-file", writeFile(t, "admin", adminTokens),
+			"--admin-open-metrics",
+		},
 	} {
 		if code, stdout, stderr := command(args...); code != exitOK || stdout != "configuration OK\n" || stderr != "" {
 			t.Errorf("node %v: status %d, %q, %q", args, code, stdout, stderr)
@@ -379,7 +396,8 @@ func TestWrongKeys(t *testing.T) {
 
 func TestVersion(t *testing.T) {
 	for _, args := range [][]string{{"version"}, {"--version"}, {"-version"}, {"--name", "n", "--version"}} {
-		if code, stdout, stderr := command(args...); code != exitOK || !strings.HasPrefix(stdout, "ringfleet ") || !strings.Contains(stdout, runtime.Version()) || stderr != "" {
+		if code, stdout, stderr := command(args...); code != exitOK || !strings.HasPrefix(stdout, "ringfleet ") ||
+			!strings.Contains(stdout, runtime.Version()) || stderr != "" {
 			t.Errorf("node %q: status %d, %q, %q", args, code, stdout, stderr)
 		}
 	}
@@ -399,7 +417,8 @@ func TestHelp(t *testing.T) {
 		}
 	})
 	for _, want := range []string{
-		"RINGFLEET_CLIENT_ADDRESS", "--config", "  ringctl demo\n", "127.0.0.1:8080", "127.0.0.1:9090", "  node --nodes 3\n", "https://github.com/",
+		"RINGFLEET_CLIENT_ADDRESS", "--config", "  ringctl demo\n", "127.0.0.1:8080", "127.0.0.1:9090", "  node --nodes 3\n",
+		"https://github.com/",
 	} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("the help does not say %q", want)

@@ -21,7 +21,8 @@ func page(t *testing.T, name string) string {
 }
 
 // foreign has the flags of other programs in the pages.
-const foreign = " --api --content --data-urlencode --defaults --from --insecure --key --listen --output --output-json --response --secret-file --storage --subjects --target --to --token --user "
+const foreign = " --api --content --data-urlencode --defaults --from --insecure --key --listen --output " +
+	"--output-json --response --secret-file --storage --subjects --target --to --token --user "
 
 // TestDocumentedNames: each setting and metric in a page is in docs/reference.md, which is generated.
 func TestDocumentedNames(t *testing.T) {
@@ -29,7 +30,8 @@ func TestDocumentedNames(t *testing.T) {
 	settingsOf := flag.NewFlagSet("node", flag.ContinueOnError)
 	new(settings).register(settingsOf)
 	for _, name := range []string{
-		"../README.md", "agora.md", "api.md", "cluster.md", "codes.md", "events.md", "go.md", "guarantees.md", "javascript.md", "phones.md",
+		"../README.md", "agora.md", "api.md", "cluster.md", "codes.md", "events.md", "go.md", "guarantees.md",
+		"javascript.md", "phones.md",
 		"protocol.md", "recipes.md", "spec.md", "start.md",
 	} {
 		text := page(t, name)

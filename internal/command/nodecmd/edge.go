@@ -22,12 +22,21 @@ type edgeSettings struct {
 }
 
 func (s *edgeSettings) register(f *flag.FlagSet) {
-	f.StringVar(&s.cert, "client-tls-cert-file", "", "PEM `file` with the certificate for clients, and its chain; read again when it changes; default: no TLS, as behind a proxy that has it")
+	f.StringVar(&s.cert, "client-tls-cert-file", "",
+		"PEM `file` with the certificate for clients, and its chain; read again when it changes; default: no TLS, as "+
+			"behind a proxy that has it")
 	f.StringVar(&s.key, "client-tls-key-file", "", "PEM `file` with the key of client-tls-cert-file")
-	flagset.Choice(f, &s.minVersion, "client-tls-min-version", "1.2", "lowest version of TLS for clients: 1.2 or 1.3", "1.2", "1.3")
-	f.StringVar(&s.proxies, "trusted-proxies", "", "comma-separated `addresses` of proxies in front, as 10.0.0.0/8, that are trusted to name the client's address")
-	flagset.Choice(f, &s.proxyHeader, "proxy-header", gateway.XForwardedFor, "header in which trusted-proxies send the client's address: X-Forwarded-For or Forwarded", gateway.XForwardedFor, gateway.Forwarded)
-	f.StringVar(&s.origins, "origins", "", "comma-separated `origins` of pages and web views that may connect, as https://app.example.com, https://*.example.com, capacitor://localhost, file:// or null; *: all; default: pages of the host that they connect to and, with auth development, of localhost")
+	flagset.Choice(f, &s.minVersion, "client-tls-min-version", "1.2", "lowest version of TLS for clients: 1.2 or 1.3",
+		"1.2", "1.3")
+	f.StringVar(&s.proxies, "trusted-proxies", "",
+		"comma-separated `addresses` of proxies in front, as 10.0.0.0/8, that are trusted to name the client's address")
+	flagset.Choice(f, &s.proxyHeader, "proxy-header", gateway.XForwardedFor,
+		"header in which trusted-proxies send the client's address: X-Forwarded-For or Forwarded", gateway.XForwardedFor,
+		gateway.Forwarded)
+	f.StringVar(&s.origins, "origins", "",
+		"comma-separated `origins` of pages and web views that may connect, as https://app.example.com, "+
+			"https://*.example.com, capacitor://localhost, file:// or null; *: all; default: pages of the host that they "+
+			"connect to and, with auth development, of localhost")
 }
 
 // resolve sets these parts of the configuration. The error lists all mistakes.

@@ -63,18 +63,28 @@ func (l *list) Set(value string) error {
 
 func (s *eventSettings) register(f *flag.FlagSet) {
 	f.Var(&s.urls, "webhook-url", "`URL` that events of invitations are posted to; may be given more than once")
-	f.StringVar(&s.secretFile, "webhook-secret-file", "", "`file` with the secret (whsec_…) that signs requests to webhook-url; while you replace it, the old one on a second line")
-	f.IntVar(&s.batch, "webhook-batch", 100, "events in a request, as a list; 1: a single event, without a list; 0: the default")
+	f.StringVar(&s.secretFile, "webhook-secret-file", "",
+		"`file` with the secret (whsec_…) that signs requests to webhook-url; while you replace it, the old one on a "+
+			"second line")
+	f.IntVar(&s.batch, "webhook-batch", 100,
+		"events in a request, as a list; 1: a single event, without a list; 0: the default")
 	flagset.Choice(f, &s.contentType, "webhook-content-type", cloudEvents,
 		"Content-Type of requests to webhook-url: cloudevents, or application/json for the same body", cloudEvents, plainJSON)
-	f.StringVar(&s.kinds, "webhook-events", "", "comma-separated `kinds` of events for webhook-url: sent, callee_offline, ringing, close, caller_offline, ended, group_ended; default: all")
+	f.StringVar(&s.kinds, "webhook-events", "",
+		"comma-separated `kinds` of events for webhook-url: sent, callee_offline, ringing, close, caller_offline, ended, "+
+			"group_ended; default: all")
 	f.StringVar(&s.file, "webhooks-file", "", "JSON `file` with more webhooks, each with its own name, secret and kinds")
 	f.StringVar(&s.natsURL, "nats-url", "", "`URL` of a NATS server to whose JetStream events are published")
-	f.StringVar(&s.natsSubject, "nats-subject", jetstream.DefaultSubject, "subject that events are published to, followed by the kind of event")
+	f.StringVar(&s.natsSubject, "nats-subject", jetstream.DefaultSubject,
+		"subject that events are published to, followed by the kind of event")
 	f.StringVar(&s.natsFile, "nats-credentials-file", "", "`file` with the credentials for the NATS server; default: none")
-	f.StringVar(&s.linksURL, "links-url", "", "`URL` at which phones reach this service: callee_offline events (with device-policy multi also sent events) get a signed link that says whether to ring")
-	f.StringVar(&s.linksFile, "links-key-file", "", "`file` with the key that signs links, 32 bytes or more in base64; the same on all nodes")
-	f.IntVar(&s.queue, "events-queue", 100_000, "events that may wait for a receiver; above that the oldest is dropped; more than 0")
+	f.StringVar(&s.linksURL, "links-url", "",
+		"`URL` at which phones reach this service: callee_offline events (with device-policy multi also sent events) get "+
+			"a signed link that says whether to ring")
+	f.StringVar(&s.linksFile, "links-key-file", "",
+		"`file` with the key that signs links, 32 bytes or more in base64; the same on all nodes")
+	f.IntVar(&s.queue, "events-queue", 100_000,
+		"events that may wait for a receiver; above that the oldest is dropped; more than 0")
 	f.DurationVar(&s.age, "events-age", 15*time.Minute, "time an event may wait for a receiver; more than 0")
 	f.BoolVar(&s.content, "events-content", false, "include the content of invitations and the responses in events")
 	f.StringVar(&s.source, "events-source", "/ringfleet", "the `source` of events, the same on all nodes")
@@ -118,7 +128,8 @@ type webhook struct {
 func (h *webhook) addTo(config *events.Config, setting, secretSetting string) error {
 	h.URL, h.SecretFile = textfile.Trim(h.URL), textfile.Trim(h.SecretFile)
 	if h.SecretFile == "" {
-		return fmt.Errorf("%s: %s is missing: want a file with the secret that signs events, as of: echo \"whsec_$(openssl rand -base64 32)\"", setting, secretSetting)
+		return fmt.Errorf("%s: %s is missing: want a file with the secret that signs events, as of: echo "+
+			"\"whsec_$(openssl rand -base64 32)\"", setting, secretSetting)
 	}
 	contentType := strings.ToLower(textfile.Trim(h.ContentType))
 	if contentType != "" && contentType != cloudEvents && contentType != plainJSON {
@@ -144,7 +155,9 @@ func (h *webhook) addTo(config *events.Config, setting, secretSetting string) er
 
 func kindsOf(names []string) (kinds []invitation.EventKind, err error) {
 	for _, name := range names {
-		i := slices.IndexFunc(allKinds, func(k invitation.EventKind) bool { return strings.EqualFold(k.String(), textfile.Unquote(name)) })
+		i := slices.IndexFunc(allKinds, func(k invitation.EventKind) bool {
+			return strings.EqualFold(k.String(), textfile.Unquote(name))
+		})
 		if i < 0 {
 			return nil, fmt.Errorf("there is no event %q: want some of %v", name, allKinds)
 		}
@@ -175,8 +188,10 @@ func (s *eventSettings) addWebhooksFile(config *events.Config) error {
 	for i := range hooks {
 		hooks[i].Name = textfile.Trim(hooks[i].Name)
 		if !invitation.Device(hooks[i].Name).Valid() {
-			errs = append(errs, fmt.Errorf("webhooks-file: %s, webhook %d: name %q: want 1 to %d bytes of letters, digits and some signs, as push-1",
-				s.file, i+1, hooks[i].Name, invitation.MaxDevice))
+			errs = append(errs,
+				fmt.Errorf("webhooks-file: %s, webhook %d: name %q: want 1 to %d bytes of letters, digits and some "+
+					"signs, as push-1",
+					s.file, i+1, hooks[i].Name, invitation.MaxDevice))
 			continue
 		}
 		errs = append(errs, hooks[i].addTo(config, "webhooks-file: "+hooks[i].Name, "secret_file"))

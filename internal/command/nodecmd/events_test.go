@@ -25,7 +25,8 @@ func TestEventSettings(t *testing.T) {
 	s, err := parse([]string{
 		"--webhook-url", "https://a.example/in", "--webhook-url", "http://127.0.0.1:1/in", "--webhook-secret-file", secrets,
 		"--webhooks-file", hooks, "--links-url", "https://ring.example/", "--links-key-file", key, "--events-queue", "7",
-		"--events-age", "1m", "--events-content", "--events-source", "/here", "--nats-url", "nats://127.0.0.1:4222", "--check",
+		"--events-age", "1m", "--events-content", "--events-source", "/here", "--nats-url", "nats://127.0.0.1:4222",
+		"--check",
 	}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +39,8 @@ func TestEventSettings(t *testing.T) {
 	if got := strings.Join(names, " "); got != "webhook[] 100 webhook-2[] 100 push[callee_offline close] 1" {
 		t.Errorf("the sinks are %s", got)
 	}
-	if c.Queue != 7 || c.MaxAge != time.Minute || !c.Content || c.Source != "/here" || c.Links.Base != "https://ring.example" {
+	if c.Queue != 7 || c.MaxAge != time.Minute || !c.Content || c.Source != "/here" ||
+		c.Links.Base != "https://ring.example" {
 		t.Errorf("the configuration is %+v", c)
 	}
 }
@@ -49,18 +51,23 @@ func TestWrongEventSettings(t *testing.T) {
 		"no-such-file":        {"--webhook-url", "https://a.example", "--webhook-secret-file", "no-such-file"},
 		"whsec_":              {"--webhook-url", "https://a.example", "--webhook-secret-file", writeFile(t, "bad", "secret")},
 		"http:// or https://": {"--webhook-url", "a.example", "--webhook-secret-file", secrets},
-		"no event":            {"--webhook-url", "https://a.example", "--webhook-secret-file", secrets, "--webhook-events", "sent,rung"},
-		"missing":             {"--webhook-secret-file", secrets},
-		"no field \"uri\"":    {"--webhooks-file", writeFile(t, "hooks", `[{"name": "x", "uri": ""}]`)},
-		"or application/json": {"--webhooks-file", writeFile(t, "types", `[{"name": "x", "secret_file": "s", "content_type": "json"}]`)},
-		"want both":           {"--links-url", "https://ring.example"},
-		"openssl rand":        {"--links-url", "https://ring.example", "--links-key-file", writeFile(t, "key", "?")},
-		"32 or more":          {"--links-url", "https://ring.example", "--links-key-file", writeFile(t, "short", "c2hvcnQ=")},
-		"events-queue":        {"--events-queue", "0"},
-		"nats-url":            {"--nats-url", "nowhere"},
-		"for nats-url":        {"--nats-credentials-file", secrets},
+		"no event": {
+			"--webhook-url", "https://a.example", "--webhook-secret-file", secrets, "--webhook-events", "sent,rung",
+		},
+		"missing":          {"--webhook-secret-file", secrets},
+		"no field \"uri\"": {"--webhooks-file", writeFile(t, "hooks", `[{"name": "x", "uri": ""}]`)},
+		"or application/json": {
+			"--webhooks-file", writeFile(t, "types", `[{"name": "x", "secret_file": "s", "content_type": "json"}]`),
+		},
+		"want both":    {"--links-url", "https://ring.example"},
+		"openssl rand": {"--links-url", "https://ring.example", "--links-key-file", writeFile(t, "key", "?")},
+		"32 or more":   {"--links-url", "https://ring.example", "--links-key-file", writeFile(t, "short", "c2hvcnQ=")},
+		"events-queue": {"--events-queue", "0"},
+		"nats-url":     {"--nats-url", "nowhere"},
+		"for nats-url": {"--nats-credentials-file", secrets},
 	} {
-		if code, _, stderr := command(args...); code != exitUsage || !strings.Contains(stderr, name) || strings.Contains(stderr, firstSecret) {
+		if code, _, stderr := command(args...); code != exitUsage || !strings.Contains(stderr, name) ||
+			strings.Contains(stderr, firstSecret) {
 			t.Errorf("node %s: status %d, %q; want 2 and a reason with %q", args, code, stderr, name)
 		}
 	}
@@ -75,8 +82,9 @@ func TestEventsDocument(t *testing.T) {
 		}
 	}
 	whole, err := json.Marshal(events.Message{Data: events.Data{
-		CalleeDevice: "x", ChannelID: "x", Content: "x", Response: "x", RemainingMs: 1, ExpiresAt: new(time.Time), ValidURL: "x", Outcome: "x",
-		State: "x", Code: "x", Reason: "x", SetUpMs: new(int64), RingMs: new(int64), DurationMs: new(int64),
+		CalleeDevice: "x", ChannelID: "x", Content: "x", Response: "x", RemainingMs: 1, ExpiresAt: new(time.Time),
+		ValidURL: "x", Outcome: "x", State: "x", Code: "x", Reason: "x", SetUpMs: new(int64), RingMs: new(int64),
+		DurationMs: new(int64),
 	}})
 	if err != nil {
 		t.Fatal(err)

@@ -69,35 +69,56 @@ func savedFiles(t *testing.T) map[string]savedFile {
 		t.Fatal(err)
 	}
 	return map[string]savedFile{
-		"token secret": {secret + "\n", "--auth jwt --token-secret-file FILE", true, login(sign(jwt.SigningMethodHS256, []byte(secret)))},
-		"public key":   {publicPEM(t, public), "--auth jwt --token-public-keys-file FILE", false, login(sign(jwt.SigningMethodEdDSA, private))},
-		"key set":      {string(set) + "\n", "--auth jwt --token-public-keys-file FILE", false, login(sign(jwt.SigningMethodEdDSA, private))},
-		"gossip keys": {"# new, old\n" + gossipKey('n', 32) + gossipKey('o', 16), "--gossip-keys-file FILE", false, func(s *settings) error {
-			keys := s.node.Cluster.GossipKeys
-			return want("the gossip's keys", len(keys) == 2 && string(keys[0]) == strings.Repeat("n", 32) && len(keys[1]) == 16)
-		}},
-		"webhook secrets": {firstSecret + "\n" + secondSecret + "\n", "--webhook-url http://127.0.0.1:1 --webhook-secret-file FILE", false, func(s *settings) error {
-			return want("the webhook", len(s.node.Events.Sinks) == 1)
-		}},
+		"token secret": {
+			secret + "\n", "--auth jwt --token-secret-file FILE", true, login(sign(jwt.SigningMethodHS256, []byte(secret))),
+		},
+		"public key": {
+			publicPEM(t, public), "--auth jwt --token-public-keys-file FILE", false,
+			login(sign(jwt.SigningMethodEdDSA, private)),
+		},
+		"key set": {
+			string(set) + "\n", "--auth jwt --token-public-keys-file FILE", false, login(sign(jwt.SigningMethodEdDSA, private)),
+		},
+		"gossip keys": {
+			"# new, old\n" + gossipKey('n', 32) + gossipKey('o', 16), "--gossip-keys-file FILE", false, func(s *settings) error {
+				keys := s.node.Cluster.GossipKeys
+				return want("the gossip's keys", len(keys) == 2 && string(keys[0]) == strings.Repeat("n", 32) && len(keys[1]) == 16)
+			},
+		},
+		"webhook secrets": {
+			firstSecret + "\n" + secondSecret + "\n", "--webhook-url http://127.0.0.1:1 --webhook-secret-file FILE", false,
+			func(s *settings) error {
+				return want("the webhook", len(s.node.Events.Sinks) == 1)
+			},
+		},
 		"webhooks": {
-			`[{"name": "push", "url": "http://127.0.0.1:1", "secret_file": "` + hook + `",` + "\n" + `"events": ["close"], "batch": 7}]` + "\n",
+			`[{"name": "push", "url": "http://127.0.0.1:1", "secret_file": "` + hook + `",` + "\n" +
+				`"events": ["close"], "batch": 7}]` + "\n",
 			"--webhooks-file FILE", false, func(s *settings) error {
 				sinks := s.node.Events.Sinks
-				return want("the webhook", len(sinks) == 1 && sinks[0].Name == "push" && sinks[0].Batch == 7 && len(sinks[0].Kinds) == 1)
+				return want("the webhook", len(sinks) == 1 && sinks[0].Name == "push" && sinks[0].Batch == 7 &&
+					len(sinks[0].Kinds) == 1)
 			},
 		},
 		"links' key": {
 			base64.StdEncoding.EncodeToString([]byte(key)) + "\n", "--links-url http://127.0.0.1:1 --links-key-file FILE", true,
 			func(s *settings) error { return want("the key", string(s.node.Events.Links.Key) == key) },
 		},
-		"admin tokens": {adminTokens, "--admin-tokens-file FILE", false, func(s *settings) error { return s.node.CheckAdminTokens() }},
-		"API tokens":   {"push read " + boss + "\n", "--api-tokens-file FILE", false, func(s *settings) error { return want("the API", s.node.API != nil) }},
+		"admin tokens": {adminTokens, "--admin-tokens-file FILE", false, func(s *settings) error {
+			return s.node.CheckAdminTokens()
+		}},
+		"API tokens": {"push read " + boss + "\n", "--api-tokens-file FILE", false, func(s *settings) error {
+			return want("the API", s.node.API != nil)
+		}},
 		"certificate": {
-			string(pem), strings.Join(tls, " ") + " --peer-tls-cert-file FILE", false, func(s *settings) error { return want("the certificate", s.node.Cluster.TLS != nil) },
+			string(pem), strings.Join(tls, " ") + " --peer-tls-cert-file FILE", false,
+			func(s *settings) error { return want("the certificate", s.node.Cluster.TLS != nil) },
 		},
 		"settings": {
-			"# of the node\nexpire 7s\nname n\ndevice-policy multi\nevents-content\n", "--config FILE", false, func(s *settings) error {
-				return want("the settings", s.node.Session.Timers.Expire == 7*time.Second && s.node.Name == "n" && s.policy == "multi" && s.events.content)
+			"# of the node\nexpire 7s\nname n\ndevice-policy multi\nevents-content\n", "--config FILE", false,
+			func(s *settings) error {
+				return want("the settings",
+					s.node.Session.Timers.Expire == 7*time.Second && s.node.Name == "n" && s.policy == "multi" && s.events.content)
 			},
 		},
 	}
@@ -120,13 +141,16 @@ func TestSavedFiles(t *testing.T) {
 			}
 		}
 		for cause, text := range map[string]string{
-			"rich text": `{\rtf1\ansi ` + f.text + "}", "Office document": "PK\x03\x04" + f.text, "empty|no key|0 tokens|has 0 keys|no certificate|too short|has no certificate": "",
+			"rich text": `{\rtf1\ansi ` + f.text + "}", "Office document": "PK\x03\x04" + f.text,
+			"empty|no key|0 tokens|has 0 keys|no certificate|too short|has no certificate": "",
 		} {
 			if kind == "settings" && text == "" {
 				continue // same as the defaults
 			}
 			_, err := parse(strings.Fields(strings.ReplaceAll(f.args, "FILE", writeFile(t, "saved", text))), nil)
-			if err == nil || !slices.ContainsFunc(strings.Split(cause, "|"), func(c string) bool { return strings.Contains(err.Error(), c) }) {
+			if err == nil || !slices.ContainsFunc(strings.Split(cause, "|"), func(c string) bool {
+				return strings.Contains(err.Error(), c)
+			}) {
 				t.Errorf("%s: %v, want that it is %s", kind, err, cause)
 			}
 		}
@@ -142,7 +166,9 @@ func TestBinarySecret(t *testing.T) {
 			t.Errorf("%q: %v", secret, err)
 			continue
 		}
-		token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{"sub": "a", "exp": time.Now().Add(time.Hour).Unix()}).SignedString([]byte(secret))
+		token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{
+			"sub": "a", "exp": time.Now().Add(time.Hour).Unix(),
+		}).SignedString([]byte(secret))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -43,7 +43,9 @@ func (k *gossipKeys) load() ([][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !k.forced && !slices.ContainsFunc(keys, func(key []byte) bool { return slices.Equal(key, k.inUse[0]) }) && !k.isAlone() {
+	if !k.forced && !slices.ContainsFunc(keys, func(key []byte) bool {
+		return slices.Equal(key, k.inUse[0])
+	}) && !k.isAlone() {
 		return nil, errKeyInUse
 	}
 	if err := k.node.SetGossipKeys(keys); err != nil {

@@ -19,7 +19,8 @@ func TestMayInviteSettings(t *testing.T) {
 	}
 	backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		if err := events.Verify([]events.Secret{secret}, r.Header, body, time.Now()); err != nil || string(body) != `{"caller":"alice","callee":"bob"}` {
+		if err := events.Verify([]events.Secret{secret}, r.Header, body, time.Now()); err != nil ||
+			string(body) != `{"caller":"alice","callee":"bob"}` {
 			t.Errorf("asked %s, %v", body, err)
 		}
 		_, _ = io.WriteString(w, `{"allow": false}`)
@@ -44,13 +45,17 @@ func TestMayInviteSettings(t *testing.T) {
 func TestWrongMayInviteSettings(t *testing.T) {
 	secrets := writeFile(t, "secrets", firstSecret)
 	for reason, args := range map[string][]string{
-		"want may-invite-secret-file":   {"--may-invite-url", "https://a.example"},
-		"which is missing":              {"--may-invite-secret-file", secrets},
-		"http:// or https://":           {"--may-invite-url", "a.example", "--may-invite-secret-file", secrets},
-		"whsec_":                        {"--may-invite-url", "https://a.example", "--may-invite-secret-file", writeFile(t, "bad", "secret")},
-		"want more than 0":              {"--may-invite-timeout", "0"},
-		"want refuse or allow":          {"--may-invite-unanswered", "ask"},
-		"may-invite-secret-file: open ": {"--may-invite-url", "https://a.example", "--may-invite-secret-file", "no-such-file"},
+		"want may-invite-secret-file": {"--may-invite-url", "https://a.example"},
+		"which is missing":            {"--may-invite-secret-file", secrets},
+		"http:// or https://":         {"--may-invite-url", "a.example", "--may-invite-secret-file", secrets},
+		"whsec_": {
+			"--may-invite-url", "https://a.example", "--may-invite-secret-file", writeFile(t, "bad", "secret"),
+		},
+		"want more than 0":     {"--may-invite-timeout", "0"},
+		"want refuse or allow": {"--may-invite-unanswered", "ask"},
+		"may-invite-secret-file: open ": {
+			"--may-invite-url", "https://a.example", "--may-invite-secret-file", "no-such-file",
+		},
 	} {
 		if code, _, stderr := command(args...); code != exitUsage || !strings.Contains(stderr, reason) {
 			t.Errorf("node %s: status %d, %q; want 2 and a reason with %q", args, code, stderr, reason)

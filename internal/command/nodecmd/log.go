@@ -26,8 +26,8 @@ func (s *settings) logger() {
 	}
 }
 
-// jsonLogger returns a logger for JSON. Unlike the text handler, slog's JSON handler does not escape all characters that
-// a terminal obeys.
+// jsonLogger returns a logger for JSON. Unlike the text handler, slog's JSON handler does not escape all characters
+// that a terminal obeys.
 func jsonLogger(w io.Writer, level slog.Level) *slog.Logger {
 	return slog.New(slog.NewJSONHandler(printable.Writer(w), &slog.HandlerOptions{Level: level, ReplaceAttr: withUnit}))
 }

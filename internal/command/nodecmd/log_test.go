@@ -66,7 +66,8 @@ func TestJSONLog(t *testing.T) {
 	p, stdout := startJSON(t, "--client-tls-cert-file", tls[1], "--client-tls-key-file", tls[3])
 	api := awaitOutput(t, stdout, `serves its API on (http://[\d.:]+)`)[1]
 	const user = "a\u202eb\u009bc"
-	response, err := http.Post(api+"/ringfleet.api.v1.UserService/GetUser", "application/json", strings.NewReader(`{"user":"`+user+`"}`))
+	response, err := http.Post(api+"/ringfleet.api.v1.UserService/GetUser", "application/json",
+		strings.NewReader(`{"user":"`+user+`"}`))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,8 +24,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
-// Main runs the command with the arguments and the environment of the process, and ends the process. program is the name
-// that its messages begin with.
+// Main runs the command with the arguments and the environment of the process, and ends the process. program is the
+// name that its messages begin with.
 func Main(program string) { os.Exit(run(program, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)) }
 
 // The exit statuses.
@@ -106,11 +106,13 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 			hint("--auth jwt")...)
 	}
 	if s.cluster.insecure && s.node.Cluster != nil {
-		log.LogAttrs(ctx, slog.LevelWarn, "insecure-cluster is set: anyone who reaches the gossip and peer addresses can join the cluster",
+		log.LogAttrs(ctx, slog.LevelWarn,
+			"insecure-cluster is set: anyone who reaches the gossip and peer addresses can join the cluster",
 			hint("--gossip-keys-file, --peer-tls-cert-file, --peer-tls-key-file and --peer-tls-ca-file")...)
 	}
 	if s.insecureAdmin && s.node.AdminTokenFile == "" {
-		log.LogAttrs(ctx, slog.LevelWarn, "insecure-admin is set: anyone who reaches the admin address can see the cluster and change its members",
+		log.LogAttrs(ctx, slog.LevelWarn,
+			"insecure-admin is set: anyone who reaches the admin address can see the cluster and change its members",
 			hint("--admin-tokens-file")...)
 	}
 	if s.api.isUnencrypted(s.node.API) {
@@ -193,7 +195,8 @@ func (s *settings) wait(ctx context.Context, node *ringfleet.Node) {
 
 // hasReloadableFiles reports whether there are files that SIGHUP reloads.
 func (s *settings) hasReloadableFiles() bool {
-	return s.cluster.keysFile != "" || s.node.AdminTokenFile != "" || s.node.ClientTLS != nil || s.api.cert != "" || s.tokens.keys != nil || s.tokens.set != nil
+	return s.cluster.keysFile != "" || s.node.AdminTokenFile != "" || s.node.ClientTLS != nil || s.api.cert != "" ||
+		s.tokens.keys != nil || s.tokens.set != nil
 }
 
 // reload reloads the files that may change while the node runs. After an error the earlier version is kept.

@@ -141,7 +141,8 @@ func TestNodesDoNotStart(t *testing.T) {
 	if code := p.cmd.ProcessState.ExitCode(); err == nil || code != exitError {
 		t.Errorf("status %d, %v", code, err)
 	}
-	if output := p.stderr.String(); !strings.Contains(output, "-0 did not start") || !strings.Contains(output, "-0 | node: ") {
+	if output := p.stderr.String(); !strings.Contains(output, "-0 did not start") ||
+		!strings.Contains(output, "-0 | node: ") {
 		t.Errorf("output %q", output)
 	}
 }

@@ -54,7 +54,8 @@ var emptyIsDefault = []string{"cluster-name", "events-source", "nats-subject", "
 // effectiveValue returns a flag's value, or its default if the value means that.
 func effectiveValue(fl *flag.Flag) string {
 	value := fl.Value.String()
-	if (value == "0" || value == "0s") && strings.Contains(fl.Usage, "; 0: the default") || value == "" && slices.Contains(emptyIsDefault, fl.Name) {
+	if (value == "0" || value == "0s") && strings.Contains(fl.Usage, "; 0: the default") ||
+		value == "" && slices.Contains(emptyIsDefault, fl.Name) {
 		return fl.DefValue
 	}
 	return value

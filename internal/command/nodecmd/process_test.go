@@ -82,12 +82,15 @@ func newProcess(t *testing.T, args ...string) *process {
 	return p
 }
 
-var addresses = regexp.MustCompile(`^ringfleet \S+ serves clients on (ws://\S+)/v1/connect and its operator on (http://\S+)\n` +
-	`(?:ringfleet \S+ gossips on (\S+) and listens for peers on (\S+), cluster \S+\n)?$`)
+var addresses = regexp.MustCompile(
+	`^ringfleet \S+ serves clients on (ws://\S+)/v1/connect and its operator on (http://\S+)\n` +
+		`(?:ringfleet \S+ gossips on (\S+) and listens for peers on (\S+), cluster \S+\n)?$`,
+)
 
 // freePorts has the node listen on free ports.
 var freePorts = []string{
-	"--client-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0", "--gossip-address", "127.0.0.1:0", "--peer-address", "127.0.0.1:0",
+	"--client-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0", "--gossip-address", "127.0.0.1:0",
+	"--peer-address", "127.0.0.1:0",
 }
 
 // start starts a node on free ports, and waits until it is ready.
@@ -168,7 +171,8 @@ func TestServeAndStop(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		bob.OnRemoteInvitation(func(r *client.RemoteInvitation) { _ = r.Accept(ctx, "yes") }) // an error shows in the call's end
+		// an error shows in the call's end
+		bob.OnRemoteInvitation(func(r *client.RemoteInvitation) { _ = r.Accept(ctx, "yes") })
 		call := alice.NewLocalInvitation("bob")
 		if err := errors.Join(call.Send(ctx), call.Wait(ctx)); err != nil {
 			t.Fatal(err)
@@ -241,7 +245,8 @@ func TestTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := start(t, "--auth", "jwt", "--token-public-keys-file", writeFile(t, "keys.pem", publicPEM(t, public)), "--token-audience", "rings")
+	p := start(t, "--auth", "jwt", "--token-public-keys-file", writeFile(t, "keys.pem", publicPEM(t, public)),
+		"--token-audience", "rings")
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	sign := func(key ed25519.PrivateKey, audience string, expires time.Duration) string {

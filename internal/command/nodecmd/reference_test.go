@@ -56,10 +56,13 @@ secret do not count, except that an HS256 secret is also accepted with them.
 func TestReference(t *testing.T) {
 	const page = "../../../docs/reference.md"
 	var want bytes.Buffer
-	want.WriteString("<!-- Written by `go test ./internal/command/nodecmd -run Reference -update`. -->\n\n" + strings.ReplaceAll(settingsText, "~", "`"))
+	want.WriteString("<!-- Written by `go test ./internal/command/nodecmd -run Reference -update`. -->\n\n" +
+		strings.ReplaceAll(settingsText, "~", "`"))
 	writeSettings(&want)
-	want.WriteString("\n## Metrics\n\nOf a node in a cluster, beside those of Go and of the process (`go_…`, `process_…`). Those of events and traces are there only\n" +
-		"if they are configured; TLS, an issuer of tokens and the API add more.\n\n| metric | kind | labels | what it is |\n|---|---|---|---|\n")
+	want.WriteString("\n## Metrics\n\nOf a node in a cluster, beside those of Go and of the process (`go_…`, " +
+		"`process_…`). Those of events and traces are there only\n" +
+		"if they are configured; TLS, an issuer of tokens and the API add more.\n\n| metric | kind | labels | what it is " +
+		"|\n|---|---|---|---|\n")
 	writeMetrics(t, &want)
 	if *update {
 		if err := os.WriteFile(page, want.Bytes(), 0o644); err != nil {
@@ -125,7 +128,8 @@ func writeMetrics(t *testing.T, out io.Writer) {
 		for _, l := range f.GetMetric()[0].GetLabel() {
 			labels = append(labels, "`"+l.GetName()+"`")
 		}
-		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %s |\n", f.GetName(), strings.ToLower(f.GetType().String()), strings.Join(labels, ", "), cell(f.GetHelp())))
+		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %s |\n", f.GetName(), strings.ToLower(f.GetType().String()),
+			strings.Join(labels, ", "), cell(f.GetHelp())))
 	}
 	rows = append(rows, vector(t, "ringfleet_invitations_ended_total", "counter"))
 	slices.Sort(rows)

@@ -25,7 +25,8 @@ func TestRepeatedSettings(t *testing.T) {
 	} {
 		file := writeFile(t, "node.conf", text)
 		code, stdout, stderr := command("config", "check", "--config", file)
-		if code != exitOK || stdout != "configuration OK\n" || (stderr == "") != (want == "") || strings.Contains(stderr, "sesame") {
+		if code != exitOK || stdout != "configuration OK\n" || (stderr == "") != (want == "") ||
+			strings.Contains(stderr, "sesame") {
 			t.Errorf("%q: status %d, %q, %q", text, code, stdout, stderr)
 		}
 		for _, part := range []string{"warning", file + ":1", file + ":3", want} {

@@ -36,15 +36,22 @@ type tokenSettings struct {
 }
 
 func (s *tokenSettings) register(f *flag.FlagSet) {
-	flagset.Choice(f, &s.mode, "auth", "development", "authentication of clients: development (none; loopback only) or jwt", "development", "jwt")
-	f.StringVar(&s.publicKeys, "token-public-keys-file", "", "PEM `file` of Ed25519, P-256 or RSA public keys that sign tokens; read again when it changes (auth jwt)")
-	f.StringVar(&s.secret, "token-secret-file", "", "`file` with the HS256 secret, 32 bytes or more; read again when it changes (auth jwt)")
-	f.StringVar(&s.jwks, "token-jwks-url", "", "`URL` where the tokens' issuer publishes its keys, a JSON Web Key Set (auth jwt)")
-	f.DurationVar(&s.refresh, "token-jwks-refresh", 10*time.Minute, "interval at which token-jwks-url is fetched again; 0: the default")
-	f.DurationVar(&s.keep, "token-jwks-keep", 24*time.Hour, "time for which the keys of token-jwks-url stay valid while it is unreachable; 0: the default")
+	flagset.Choice(f, &s.mode, "auth", "development",
+		"authentication of clients: development (none; loopback only) or jwt", "development", "jwt")
+	f.StringVar(&s.publicKeys, "token-public-keys-file", "",
+		"PEM `file` of Ed25519, P-256 or RSA public keys that sign tokens; read again when it changes (auth jwt)")
+	f.StringVar(&s.secret, "token-secret-file", "",
+		"`file` with the HS256 secret, 32 bytes or more; read again when it changes (auth jwt)")
+	f.StringVar(&s.jwks, "token-jwks-url", "",
+		"`URL` where the tokens' issuer publishes its keys, a JSON Web Key Set (auth jwt)")
+	f.DurationVar(&s.refresh, "token-jwks-refresh", 10*time.Minute,
+		"interval at which token-jwks-url is fetched again; 0: the default")
+	f.DurationVar(&s.keep, "token-jwks-keep", 24*time.Hour,
+		"time for which the keys of token-jwks-url stay valid while it is unreachable; 0: the default")
 	f.StringVar(&s.issuer, "token-issuer", "", "the iss that tokens must have; default: any")
 	f.StringVar(&s.audience, "token-audience", "", "the aud that tokens must have; default: any")
-	f.StringVar(&s.claim, "token-user-claim", "sub", "the claim of tokens that has the user id: text of printable ASCII, 255 bytes at most, or a whole number")
+	f.StringVar(&s.claim, "token-user-claim", "sub",
+		"the claim of tokens that has the user id: text of printable ASCII, 255 bytes at most, or a whole number")
 }
 
 // resolveAuth sets the configuration's Authenticator.
@@ -147,7 +154,8 @@ func (s *tokenSettings) readSecret() ([]auth.Key, error) {
 	case err != nil && otherErr != nil:
 		return nil, err
 	case err != nil: // only the exact bytes are long enough
-		s.logger.Warn("the token secret is too short without the blanks, quotes or marks around it: tokens are checked with the whole file",
+		s.logger.Warn("the token secret is too short without the blanks, quotes or marks around it: tokens are checked "+
+			"with the whole file",
 			"file", s.secret, "want_bytes", auth.MinSecretBytes, "bytes", len(meant))
 		return []auth.Key{other}, nil
 	case otherErr != nil:
@@ -180,7 +188,8 @@ func (s *tokenSettings) readPublic() ([]auth.Key, error) {
 		}
 	}
 	if len(keys) == 0 || len(keys) > auth.MaxKeys {
-		return nil, fmt.Errorf("%s has %d keys: want 1 to %d (with -----BEGIN PUBLIC KEY-----)", s.publicKeys, len(keys), auth.MaxKeys)
+		return nil, fmt.Errorf("%s has %d keys: want 1 to %d (with -----BEGIN PUBLIC KEY-----)", s.publicKeys, len(keys),
+			auth.MaxKeys)
 	}
 	return keys, nil
 }

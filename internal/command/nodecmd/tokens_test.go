@@ -44,7 +44,9 @@ func newPair(t *testing.T, id string) pair {
 // sign returns a token for alice that expires after a time.
 func (p pair) sign(expires time.Duration) string {
 	p.t.Helper()
-	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, jwt.MapClaims{"sub": "alice", "exp": time.Now().Add(expires).Unix()})
+	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, jwt.MapClaims{
+		"sub": "alice", "exp": time.Now().Add(expires).Unix(),
+	})
 	token.Header["kid"] = p.id
 	text, err := token.SignedString(p.private)
 	if err != nil {
@@ -56,7 +58,8 @@ func (p pair) sign(expires time.Duration) string {
 // TestKeyRotation changes the token keys in a file and those that an issuer publishes, while a node runs.
 func TestKeyRotation(t *testing.T) {
 	t.Parallel()
-	filed, refiled, first, second, stranger := newPair(t, "f"), newPair(t, "g"), newPair(t, "1"), newPair(t, "2"), newPair(t, "3")
+	filed, refiled, first, second, stranger :=
+		newPair(t, "f"), newPair(t, "g"), newPair(t, "1"), newPair(t, "2"), newPair(t, "3")
 	var set atomic.Pointer[jose.JSONWebKeySet]
 	set.Store(&jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{KeyID: "1", Key: first.public}}})
 	issuer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -120,11 +123,14 @@ func TestUserClaim(t *testing.T) {
 		t.Fatal(err)
 	}
 	for claim, want := range map[string]invitation.User{"": "6f0c", "username": "alice"} {
-		s, err := parse([]string{"--auth", "jwt", "--token-secret-file", writeFile(t, "secret", secret), "--token-user-claim", claim}, nil)
+		s, err := parse([]string{
+			"--auth", "jwt", "--token-secret-file", writeFile(t, "secret", secret), "--token-user-claim", claim,
+		}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if who, err := s.node.Gateway.Authenticator.Authenticate(t.Context(), auth.Request{Token: text}); err != nil || who.User != want {
+		if who, err := s.node.Gateway.Authenticator.Authenticate(t.Context(), auth.Request{Token: text}); err != nil ||
+			who.User != want {
 			t.Errorf("claim %q: %q, %v; want %s", claim, who.User, err, want)
 		}
 	}

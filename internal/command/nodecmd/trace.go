@@ -19,8 +19,11 @@ type traceSettings struct {
 }
 
 func (s *traceSettings) register(f *flag.FlagSet) {
-	f.StringVar(&s.endpoint, "trace-endpoint", "", "`URL` of an OpenTelemetry collector that takes OTLP over HTTP, as http://127.0.0.1:4318; without a path: /v1/traces; default: no traces")
-	f.Float64Var(&s.ratio, "trace-ratio", 0.01, "share of the invitations that are traced, more than 0, at most 1; the same on all nodes")
+	f.StringVar(&s.endpoint, "trace-endpoint", "",
+		"`URL` of an OpenTelemetry collector that takes OTLP over HTTP, as http://127.0.0.1:4318; without a path: "+
+			"/v1/traces; default: no traces")
+	f.Float64Var(&s.ratio, "trace-ratio", 0.01,
+		"share of the invitations that are traced, more than 0, at most 1; the same on all nodes")
 }
 
 // resolve sets the configuration's Trace.

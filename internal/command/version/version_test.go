@@ -21,7 +21,8 @@ func TestVersion(t *testing.T) {
 			"0123456789ab", "ringfleet v1.2.4-0.20260101000000-0123456789ab (commit 0123456789ab), go",
 		},
 		"a changed clone": {
-			&debug.BuildInfo{Main: debug.Module{Version: "(devel)"}, Settings: vcs("true")}, "0123456789ab+modified", "ringfleet commit 0123456789ab+modified, go",
+			&debug.BuildInfo{Main: debug.Module{Version: "(devel)"}, Settings: vcs("true")}, "0123456789ab+modified",
+			"ringfleet commit 0123456789ab+modified, go",
 		},
 		"go run":  {&debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}, "", "ringfleet development build, go"},
 		"no info": {nil, "", "ringfleet development build, go"},

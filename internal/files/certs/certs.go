@@ -18,8 +18,8 @@ type Files struct {
 	MinVersion uint16 // of TLS; the default, 0, is TLS 1.2
 }
 
-// Cert is a certificate that is reloaded when its files change. Open connections are not affected. After an error, which
-// is logged, the earlier certificate stays.
+// Cert is a certificate that is reloaded when its files change. Open connections are not affected. After an error,
+// which is logged, the earlier certificate stays.
 type Cert struct {
 	source     *filereload.Source[*tls.Certificate]
 	minVersion uint16
@@ -43,7 +43,8 @@ func Open(what string, files Files, logger *slog.Logger) (*Cert, error) {
 			return nil, fmt.Errorf("ringfleet: %s: %w", what, err)
 		}
 		if now := time.Now(); now.After(cert.Leaf.NotAfter) {
-			return nil, fmt.Errorf("ringfleet: %s: the certificate in %s expired on %s", what, files.Cert, cert.Leaf.NotAfter.Format(time.DateOnly))
+			return nil, fmt.Errorf("ringfleet: %s: the certificate in %s expired on %s", what, files.Cert,
+				cert.Leaf.NotAfter.Format(time.DateOnly))
 		}
 		return &cert, nil
 	}, files.Cert, files.Key)

@@ -57,8 +57,8 @@ func New[T any](kind string, logger *slog.Logger, load func() (T, error), files 
 	return s, nil
 }
 
-// Get returns the value, and reloads it first if the files have changed. If another caller is reloading, Get returns the
-// earlier value without waiting.
+// Get returns the value, and reloads it first if the files have changed. If another caller is reloading, Get returns
+// the earlier value without waiting.
 func (s *Source[T]) Get() T {
 	if now := time.Now().UnixNano(); now-s.checkedAt.Load() >= int64(CheckInterval) && s.mu.TryLock() {
 		s.checkedAt.Store(now)

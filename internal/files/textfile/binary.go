@@ -58,10 +58,13 @@ func checkFormat(data []byte) error {
 	}
 	const pkcs12 = 3 // its version; certificates and keys begin with others
 	if _, err := asn1.Unmarshal(data, &sequence); err == nil && sequence.Version == pkcs12 {
-		return &FormatError{Format: "a PKCS #12 file (.pfx, .p12)", Remedy: "convert it to PEM (openssl pkcs12 -nodes)", Certain: true}
+		return &FormatError{
+			Format: "a PKCS #12 file (.pfx, .p12)", Remedy: "convert it to PEM (openssl pkcs12 -nodes)", Certain: true,
+		}
 	}
 	return &FormatError{
-		Format: "a binary certificate or key (DER)", Remedy: "convert it to PEM (openssl x509 -inform der, or openssl pkey -inform der)", Certain: true,
+		Format: "a binary certificate or key (DER)",
+		Remedy: "convert it to PEM (openssl x509 -inform der, or openssl pkey -inform der)", Certain: true,
 	}
 }
 
@@ -105,5 +108,6 @@ func decodeUTF16(data []byte, mostlyASCII bool) (string, bool) {
 
 // isText reports whether text may have this character.
 func isText(r rune) bool {
-	return r != unicode.ReplacementChar && (unicode.IsGraphic(r) || isBlank(r) || unicode.Is(unicode.Cf, r) || unicode.Is(unicode.Co, r))
+	return r != unicode.ReplacementChar &&
+		(unicode.IsGraphic(r) || isBlank(r) || unicode.Is(unicode.Cf, r) || unicode.Is(unicode.Co, r))
 }

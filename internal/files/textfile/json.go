@@ -31,13 +31,15 @@ func UnmarshalJSON(text string, into any, strict bool) error {
 		return fmt.Errorf("line %d is not JSON: %s", lineAt(text, syntax.Offset), syntaxCause(text, syntax))
 	}
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("line %d: %s: found %s, want %s", lineAt(text, wrong.Offset), cmp.Or(wrong.Field, "the value"), wrong.Value, kindOf(wrong))
+		return fmt.Errorf("line %d: %s: found %s, want %s", lineAt(text, wrong.Offset), cmp.Or(wrong.Field, "the value"),
+			wrong.Value, kindOf(wrong))
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("the JSON ends too early: the file is empty or was cut off")
 	}
 	if wrong, ok := errors.AsType[*time.ParseError](err); ok {
-		return fmt.Errorf("line %d: found %q, want a time as 2006-01-02T15:04:05Z", lineAt(text, int64(strings.Index(text, wrong.Value)+1)), strings.Trim(wrong.Value, `"`))
+		return fmt.Errorf("line %d: found %q, want a time as 2006-01-02T15:04:05Z",
+			lineAt(text, int64(strings.Index(text, wrong.Value)+1)), strings.Trim(wrong.Value, `"`))
 	}
 	const unknown = "json: unknown field "
 	if field, ok := strings.CutPrefix(err.Error(), unknown); ok { // the error lacks the offset

@@ -38,7 +38,8 @@ func Secret(data []byte) (meant, exact []byte, err error) {
 		return nil, nil, err
 	case public.MatchString(text):
 		return nil, nil, ErrNoSecret
-	case strings.HasPrefix(Trim(text), "{") && json.Unmarshal([]byte(text), &key) == nil && (key.Kind != "" || len(key.Keys) > 0):
+	case strings.HasPrefix(Trim(text), "{") && json.Unmarshal([]byte(text), &key) == nil &&
+		(key.Kind != "" || len(key.Keys) > 0):
 		return nil, nil, ErrJWK
 	}
 	meant, exact = secret(data)
@@ -132,8 +133,8 @@ func Blocks(text []byte) [][]byte {
 	return parts[1:]
 }
 
-// isDamaged reports whether a block is not what its first line says. Only the length of a key or certificate is compared with
-// that in its first bytes: a line that is missing changes it.
+// isDamaged reports whether a block is not what its first line says. Only the length of a key or certificate is
+// compared with that in its first bytes: a line that is missing changes it.
 func isDamaged(text []byte) bool {
 	block, _ := pem.Decode(text)
 	if block == nil {
@@ -147,7 +148,8 @@ func isDamaged(text []byte) bool {
 }
 
 // ErrEncrypted is returned by [KeyPair] for a key that needs a passphrase.
-var ErrEncrypted = errors.New("the key is encrypted, and a passphrase cannot be entered: decrypt it (openssl pkey -in FILE -out FILE)")
+var ErrEncrypted = errors.New("the key is encrypted, and a passphrase cannot be entered: decrypt it (openssl pkey " +
+	"-in FILE -out FILE)")
 
 // KeyPair returns the certificate, with its chain, and the key in two PEM files.
 func KeyPair(cert, key string) (tls.Certificate, error) {
@@ -159,12 +161,16 @@ func KeyPair(cert, key string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	if text := string(keyText); strings.Contains(text, "BEGIN ENCRYPTED PRIVATE KEY") || strings.Contains(text, "Proc-Type: 4,ENCRYPTED") {
+	if text := string(keyText); strings.Contains(text, "BEGIN ENCRYPTED PRIVATE KEY") ||
+		strings.Contains(text, "Proc-Type: 4,ENCRYPTED") {
 		return tls.Certificate{}, fmt.Errorf("%s: %w", key, ErrEncrypted)
 	}
-	for _, f := range []struct{ name, text, kind string }{{cert, string(certText), "CERTIFICATE"}, {key, string(keyText), "PRIVATE KEY"}} {
+	for _, f := range []struct{ name, text, kind string }{
+		{cert, string(certText), "CERTIFICATE"}, {key, string(keyText), "PRIVATE KEY"},
+	} {
 		if !strings.Contains(f.text, f.kind+"-----") {
-			return tls.Certificate{}, fmt.Errorf("%s has no %s: want a PEM file with -----BEGIN %s-----", f.name, strings.ToLower(f.kind), f.kind)
+			return tls.Certificate{}, fmt.Errorf("%s has no %s: want a PEM file with -----BEGIN %s-----", f.name,
+				strings.ToLower(f.kind), f.kind)
 		}
 	}
 	pair, err := tls.X509KeyPair(certText, keyText)

@@ -82,7 +82,8 @@ type EncodingError struct {
 
 // Error implements error.
 func (e *EncodingError) Error() string {
-	return fmt.Sprintf("line %d: the byte %#x is not UTF-8, so the file has an older encoding, such as Windows-1252: save it as UTF-8", e.Line, e.Byte)
+	return fmt.Sprintf("line %d: the byte %#x is not UTF-8, so the file has an older encoding, such as Windows-1252: "+
+		"save it as UTF-8", e.Line, e.Byte)
 }
 
 // Valid returns an [EncodingError] if text is not in UTF-8.
@@ -128,8 +129,8 @@ func CutComment(line string) string {
 	return line
 }
 
-// Trim removes surrounding blanks, including invisible ones: no-break spaces, and the zero-width characters in text from
-// web pages.
+// Trim removes surrounding blanks, including invisible ones: no-break spaces, and the zero-width characters in text
+// from web pages.
 func Trim(text string) string { return strings.TrimFunc(text, isBlank) }
 
 func isBlank(r rune) bool {
@@ -189,8 +190,8 @@ var (
 	ErrTokenWords = errors.New("there is more than one word: want the token alone, without name and scopes")
 )
 
-// Token returns the token in a text that was saved or pasted, "" for none. It removes surrounding blanks and quotes, and
-// a leading "Bearer".
+// Token returns the token in a text that was saved or pasted, "" for none. It removes surrounding blanks and quotes,
+// and a leading "Bearer".
 func Token(text string) (string, error) {
 	token := Unquote(text)
 	if first, rest, _ := strings.Cut(token, " "); strings.EqualFold(first, "Bearer") {

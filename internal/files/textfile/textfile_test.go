@@ -80,7 +80,8 @@ func TestValid(t *testing.T) {
 		t.Error(err)
 	}
 	err := textfile.Valid("gr\u00f6\u00dfer\nK\xf6ln")
-	if err == nil || !strings.Contains(err.Error(), "line 2") || !strings.Contains(err.Error(), "0xf6") || !strings.Contains(err.Error(), "save it as UTF-8") {
+	if err == nil || !strings.Contains(err.Error(), "line 2") || !strings.Contains(err.Error(), "0xf6") ||
+		!strings.Contains(err.Error(), "save it as UTF-8") {
 		t.Errorf("%v", err)
 	}
 }
@@ -97,8 +98,8 @@ func TestLines(t *testing.T) {
 
 func TestUnquote(t *testing.T) {
 	for text, want := range map[string]string{
-		`abc`: `abc`, ` "abc" `: `abc`, `'abc'`: `abc`, "“abc”": `abc`, "„abc“": `abc`, `""`: ``, `"`: `"`, `"abc`: `"abc`, `"abc'`: `"abc'`,
-		`""abc""`: `""abc""`, `"a","b"`: `"a","b"`, `"it's"`: `it's`, `" a "`: ` a `, ``: ``,
+		`abc`: `abc`, ` "abc" `: `abc`, `'abc'`: `abc`, "“abc”": `abc`, "„abc“": `abc`, `""`: ``, `"`: `"`, `"abc`: `"abc`,
+		`"abc'`: `"abc'`, `""abc""`: `""abc""`, `"a","b"`: `"a","b"`, `"it's"`: `it's`, `" a "`: ` a `, ``: ``,
 	} {
 		if got := textfile.Unquote(text); got != want {
 			t.Errorf("%s: %q, want %q", text, got, want)
@@ -107,13 +108,16 @@ func TestUnquote(t *testing.T) {
 }
 
 func TestValue(t *testing.T) {
-	for text, want := range map[string]string{"\ufeff \"token\" \r\n\r\n": "token", "token": "token", " \n": "", "t\xf6ken": ""} {
+	for text, want := range map[string]string{
+		"\ufeff \"token\" \r\n\r\n": "token", "token": "token", " \n": "", "t\xf6ken": "",
+	} {
 		file := filepath.Join(t.TempDir(), "token")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		got, err := textfile.Value(file)
-		if got != want || (err == nil) != (want != "") || err != nil && (!strings.Contains(err.Error(), file) || strings.Contains(err.Error(), "ken ")) {
+		if got != want || (err == nil) != (want != "") ||
+			err != nil && (!strings.Contains(err.Error(), file) || strings.Contains(err.Error(), "ken ")) {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}
@@ -122,14 +126,17 @@ func TestValue(t *testing.T) {
 // TestToken: a token is read as tools print it and people paste it, and what is no token is refused by name.
 func TestToken(t *testing.T) {
 	for text, want := range map[string]string{
-		"token": "token", " 'token'\n": "token", "Bearer token": "token", `"bearer  token"`: "token", `Bearer "token"`: "token", "Bearer ": "", "": "",
-		"alice desk": "alice desk", // an authenticator of one's own may want such
+		"token": "token", " 'token'\n": "token", "Bearer token": "token", `"bearer  token"`: "token",
+		// an authenticator of one's own may want such
+		`Bearer "token"`: "token", "Bearer ": "", "": "", "alice desk": "alice desk",
 	} {
 		if got, err := textfile.Token(text); got != want || err != nil {
 			t.Errorf("%q: %q, %v; want %q", text, got, err, want)
 		}
 	}
-	for text, want := range map[string]error{`{"access_token": "secret"}`: textfile.ErrTokenJSON, "secret\nsecret": textfile.ErrTokenLines} {
+	for text, want := range map[string]error{
+		`{"access_token": "secret"}`: textfile.ErrTokenJSON, "secret\nsecret": textfile.ErrTokenLines,
+	} {
 		if got, err := textfile.Token(text); got != "" || !errors.Is(err, want) {
 			t.Errorf("%q: %q, %v; want %v", text, got, err, want)
 		}
@@ -143,8 +150,9 @@ func TestToken(t *testing.T) {
 func TestSecret(t *testing.T) {
 	const secret = "0123456789abcdef0123456789abcdef"
 	for name, data := range map[string][]byte{
-		"plain": []byte(secret), "a line end": []byte(secret + "\r\n"), "blanks": []byte(" " + secret + " \n"), "quotes": []byte(`"` + secret + `"`),
-		"a mark": []byte("\ufeff" + secret), "UTF-16": utf16Of(binary.LittleEndian, "\ufeff"+secret+"\r\n"),
+		"plain": []byte(secret), "a line end": []byte(secret + "\r\n"), "blanks": []byte(" " + secret + " \n"),
+		"quotes": []byte(`"` + secret + `"`), "a mark": []byte("\ufeff" + secret),
+		"UTF-16": utf16Of(binary.LittleEndian, "\ufeff"+secret+"\r\n"),
 	} {
 		meant, exact, err := textfile.Secret(data)
 		if err != nil || string(meant) != secret || !bytes.Equal(exact, bytes.TrimRight(data, "\r\n")) {
@@ -155,19 +163,23 @@ func TestSecret(t *testing.T) {
 		random := make([]byte, 32)
 		rand.Read(random) // never fails
 		random = slices.Concat([]byte(begin), random, []byte("\x80 \""))
-		if meant, exact, err := textfile.Secret(random); err != nil || !bytes.Equal(meant, random) || !bytes.Equal(exact, random) {
+		if meant, exact, err := textfile.Secret(random); err != nil || !bytes.Equal(meant, random) ||
+			!bytes.Equal(exact, random) {
 			t.Errorf("%q became %q and %q, %v", random, meant, exact, err)
 		}
 	}
 	cert, key := certificate(t)
 	for _, public := range [][]byte{
-		cert, key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: cert}),
+		cert, key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}),
+		pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: cert}),
 	} {
 		if _, _, err := textfile.Secret(public); err == nil {
 			t.Errorf("%.30q is taken for a secret", public)
 		}
 	}
-	for _, key := range []string{`{"kty": "oct", "k": "c2VjcmV0"}`, ` {"keys": [{"kty": "oct", "k": "c2VjcmV0"}]}` + "\n"} {
+	for _, key := range []string{
+		`{"kty": "oct", "k": "c2VjcmV0"}`, ` {"keys": [{"kty": "oct", "k": "c2VjcmV0"}]}` + "\n",
+	} {
 		if _, _, err := textfile.Secret([]byte(key)); !errors.Is(err, textfile.ErrJWK) {
 			t.Errorf("%s: %v", key, err)
 		}
@@ -181,7 +193,9 @@ func certificate(t *testing.T) (cert, key []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "a"}, NotAfter: time.Now().Add(time.Hour)}
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "a"}, NotAfter: time.Now().Add(time.Hour),
+	}
 	if cert, err = x509.CreateCertificate(rand.Reader, template, template, &private.PublicKey, private); err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +225,9 @@ func TestKeyPair(t *testing.T) {
 		"indented":              func(s string) []byte { return []byte("    " + strings.ReplaceAll(s, "\n", " \n    ")) },
 		"one line, as in JSON":  func(s string) []byte { return []byte(`"` + strings.ReplaceAll(s, "\n", `\n`) + `"`) },
 		"one line, with blanks": func(s string) []byte { return []byte(strings.ReplaceAll(s, "\n", " ")) },
-		"text before it":        func(s string) []byte { return []byte("Bag Attributes\n    friendlyName: gr\xf6\xdfer\n" + s) },
+		"text before it": func(s string) []byte {
+			return []byte("Bag Attributes\n    friendlyName: gr\xf6\xdfer\n" + s)
+		},
 	} {
 		pair, err := textfile.KeyPair(file(form(strings.TrimSpace(cert)+strings.TrimSpace(cert))), file(form(key)))
 		if err != nil || len(pair.Certificate) != 2 || pair.Leaf == nil {
@@ -222,12 +238,14 @@ func TestKeyPair(t *testing.T) {
 	if _, err := textfile.KeyPair(file([]byte(cert)), file([]byte(encrypted))); !errors.Is(err, textfile.ErrEncrypted) {
 		t.Errorf("an encrypted key: %v", err)
 	}
-	if _, err := textfile.KeyPair(file(der), file([]byte(key))); err == nil || !strings.Contains(err.Error(), "openssl x509 -inform der") {
+	if _, err := textfile.KeyPair(file(der), file([]byte(key))); err == nil ||
+		!strings.Contains(err.Error(), "openssl x509 -inform der") {
 		t.Errorf("a binary certificate: %v", err)
 	}
 }
 
-// TestDamagedPEM: a block that package pem passes over is an error that names its line, so that no key is missing unnoticed.
+// TestDamagedPEM: a block that package pem passes over is an error that names its line, so that no key is missing
+// unnoticed.
 func TestDamagedPEM(t *testing.T) {
 	der, _ := certificate(t)
 	block := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
@@ -241,7 +259,8 @@ func TestDamagedPEM(t *testing.T) {
 		for _, text := range []string{block + "# next\n" + damaged, block + "# next\n" + damaged + block} {
 			var wrong *textfile.DamagedError
 			want := strings.Count(block, "\n") + 2
-			if got, err := textfile.PEM([]byte(text)); !errors.As(err, &wrong) || wrong.Line != want || wrong.Type != "CERTIFICATE" {
+			if got, err := textfile.PEM([]byte(text)); !errors.As(err, &wrong) || wrong.Line != want ||
+				wrong.Type != "CERTIFICATE" {
 				t.Errorf("%s: %.20q, %v; want a damaged certificate in line %d", name, got, err, want)
 			}
 		}

@@ -1,14 +1,14 @@
-// Package tokenfile authenticates operators and back ends by bearer tokens (RFC 6750) from a file. Each token has a name,
-// for the log, and scopes, which it may be used for.
+// Package tokenfile authenticates operators and back ends by bearer tokens (RFC 6750) from a file. Each token has a
+// name, for the log, and scopes, which it may be used for.
 //
 //	tokens, err := tokenfile.Open(tokenfile.Config{File: "admin-tokens", Scopes: []string{"metrics", "status"}})
 //	mux.Handle("GET /status", tokens.Require("status", handler))
 //
 // # The file
 //
-// One token a line: name, scopes (comma-separated; * for all), token. Empty lines and comments (#) are skipped. A token has
-// 32 characters or more (openssl rand -hex 32); instead of it the file may have its hash, as sha256: and 64 hexadecimal
-// digits, and then holds no secret:
+// One token a line: name, scopes (comma-separated; * for all), token. Empty lines and comments (#) are skipped. A token
+// has 32 characters or more (openssl rand -hex 32); instead of it the file may have its hash, as sha256: and 64
+// hexadecimal digits, and then holds no secret:
 //
 //	prometheus  metrics         3f0c…
 //	oncall      metrics,status  sha256:9f86…
@@ -21,9 +21,9 @@
 //
 // # Security
 //
-// Only hashes of tokens are kept, and each request is compared with all of them, so that its duration reveals nothing about
-// them. No error and no log line has a token or a part of one. There is no limit on attempts: a token should have 128 random
-// bits or more.
+// Only hashes of tokens are kept, and each request is compared with all of them, so that its duration reveals nothing
+// about them. No error and no log line has a token or a part of one. There is no limit on attempts: a token should have
+// 128 random bits or more.
 package tokenfile
 
 import (
@@ -65,8 +65,8 @@ type Config struct {
 	Logger *slog.Logger // logs changes of the file; the default discards
 }
 
-// Tokens are the tokens of a file. Make them with [Open]; safe for concurrent use. A nil *Tokens rejects everything with
-// [ErrClosed].
+// Tokens are the tokens of a file. Make them with [Open]; safe for concurrent use. A nil *Tokens rejects everything
+// with [ErrClosed].
 type Tokens struct {
 	source *filereload.Source[[]entry]
 }
@@ -173,11 +173,14 @@ func parse(line string, known []string) ([]entry, error) {
 	if len(fields) != 3 {
 		return nil, errors.New("want a name, scopes and a token, with spaces between them")
 	}
-	grant := Grant{Name: textfile.Unquote(fields[0]), Scopes: strings.Split(strings.ToLower(textfile.Unquote(fields[1])), ",")}
+	grant := Grant{
+		Name: textfile.Unquote(fields[0]), Scopes: strings.Split(strings.ToLower(textfile.Unquote(fields[1])), ","),
+	}
 	for i, scope := range grant.Scopes {
 		if scope != All && !slices.Contains(known, scope) {
 			// The error does not show the scope: if the scopes are missing, it is the token.
-			return nil, fmt.Errorf("scope number %d of %s is not known: want %s or %s", i+1, grant.Name, strings.Join(known, ", "), All)
+			return nil, fmt.Errorf("scope number %d of %s is not known: want %s or %s", i+1, grant.Name,
+				strings.Join(known, ", "), All)
 		}
 	}
 	token := textfile.Unquote(strings.TrimRight(fields[2], ",;"))
@@ -189,7 +192,8 @@ func parse(line string, known []string) ([]entry, error) {
 		return []entry{{[sha256.Size]byte(hash), grant}}, nil
 	}
 	if len(token) < MinToken {
-		return nil, fmt.Errorf("a token of %d characters can be guessed: want %d or more (openssl rand -hex 32)", len(token), MinToken)
+		return nil, fmt.Errorf("a token of %d characters can be guessed: want %d or more (openssl rand -hex 32)", len(token),
+			MinToken)
 	}
 	entries := []entry{{sha256.Sum256([]byte(token)), grant}}
 	if token != fields[2] { // a client that reads the same file may send all of it

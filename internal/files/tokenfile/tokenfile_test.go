@@ -100,8 +100,10 @@ func TestSavedFiles(t *testing.T) {
 	digits := hex.EncodeToString(hash[:])
 	for _, text := range []string{
 		"\ufeffreader read " + secret, "\r\nreader\tread\t" + secret + "  \r\n", "reader READ " + secret + " # since May",
-		`reader read "` + secret + `"`, `"reader" "read" "` + secret + `"`, `"reader read ` + secret + `"`, "reader read, write " + secret, "reader read " + secret + ",", `reader read "` + secret + `";`,
-		"reader read SHA256:" + digits, "reader read Sha256:" + strings.ToUpper(digits), `reader read "sha256:` + digits + `"`,
+		`reader read "` + secret + `"`, `"reader" "read" "` + secret + `"`, `"reader read ` + secret + `"`,
+		"reader read, write " + secret, "reader read " + secret + ",", `reader read "` + secret + `";`,
+		"reader read SHA256:" + digits, "reader read Sha256:" + strings.ToUpper(digits),
+		`reader read "sha256:` + digits + `"`,
 		"# f\xfcr alle\nreader read " + secret,
 	} {
 		tokens, _, err := open(t, text)
@@ -176,8 +178,10 @@ func TestRequire(t *testing.T) {
 		w := httptest.NewRecorder()
 		tt.tokens.Require(tt.scope, whoami).ServeHTTP(w, r)
 		challenge := w.Header().Get("WWW-Authenticate")
-		if w.Code != tt.status || !strings.Contains(w.Body.String(), tt.says) || (challenge != "") != (tt.status == http.StatusUnauthorized) {
-			t.Errorf("%.12s for %s: %d %q %q, want %d %q", tt.header, tt.scope, w.Code, w.Body.String(), challenge, tt.status, tt.says)
+		if w.Code != tt.status || !strings.Contains(w.Body.String(), tt.says) ||
+			(challenge != "") != (tt.status == http.StatusUnauthorized) {
+			t.Errorf("%.12s for %s: %d %q %q, want %d %q", tt.header, tt.scope, w.Code, w.Body.String(), challenge, tt.status,
+				tt.says)
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package eventsource creates the events for back ends from the stages of invitations. Other nodes keep copies of undelivered outcomes, and
-// deliver them if this node is lost.
+// Package eventsource creates the events for back ends from the stages of invitations. Other nodes keep copies of
+// undelivered outcomes, and deliver them if this node is lost.
 package eventsource
 
 import (
@@ -18,8 +18,8 @@ import (
 type Config struct {
 	Self   string // this node's name
 	Events events.Config
-	// WakeOthers adds links to sent events, so that a back end can wake further devices of a callee who is online. It needs
-	// users with several devices: otherwise the login of the woken device would end that of the other one.
+	// WakeOthers adds links to sent events, so that a back end can wake further devices of a callee who is online. It
+	// needs users with several devices: otherwise the login of the woken device would end that of the other one.
 	WakeOthers bool
 	// Outcomes says that the nodes serve the API, whose lookup of outcomes the event of a group needs.
 	Outcomes bool
@@ -29,7 +29,8 @@ type Config struct {
 	Logger    *slog.Logger
 }
 
-// Source creates events from the stages of invitations. It implements homes.Events. Make it with [New]. A nil Source drops all events.
+// Source creates events from the stages of invitations. It implements homes.Events. Make it with [New]. A nil Source
+// drops all events.
 type Source struct {
 	config Config
 	stream *events.Stream
@@ -93,7 +94,8 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	v, terms := stage.View, stage.View.Terms
 	e := &invitation.Event{
 		Kind: kind, ID: terms.ID, At: s.config.WallClock().UnixMicro(), Caller: terms.Caller, CallerDevice: terms.Device,
-		Callee: terms.Callee, CalleeDevice: v.Chosen, ChannelID: terms.ChannelID, Group: terms.Group, Recovered: stage.Recovered,
+		Callee: terms.Callee, CalleeDevice: v.Chosen, ChannelID: terms.ChannelID, Group: terms.Group,
+		Recovered: stage.Recovered,
 	}
 	if s.config.Events.Content {
 		e.Content = terms.Content
@@ -126,7 +128,8 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	}
 }
 
-// durations returns the times of an ended invitation from the send to the ringing, from there to the answer, and in all.
+// durations returns the times of an ended invitation from the send to the ringing, from there to the answer, and in
+// all.
 func durations(s homes.Stage) (setUp, ring, total time.Duration) {
 	if s.Recovered {
 		return 0, 0, 0

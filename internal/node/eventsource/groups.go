@@ -10,7 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// No node owns a call to several users. So after the end of one of its invitations the source queries the others, as a back end could.
+// No node owns a call to several users. So after the end of one of its invitations the source queries the others, as a
+// back end could.
 const (
 	groupDelay   = time.Second // most invitations of a group end at the same time
 	groupRetry   = 2 * time.Second
@@ -52,7 +53,9 @@ func (s *Source) lookUpGroup(k groupKey, retries int) {
 	s.groups.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), groupRetry)
 	defer cancel()
-	response, err := s.remote.DoAtOwner(ctx, invitation.ShardOf(k.caller), methods.GetGroup, &apipb.GetGroupRequest{Caller: string(k.caller), Key: k.group})
+	response, err := s.remote.DoAtOwner(ctx, invitation.ShardOf(k.caller), methods.GetGroup, &apipb.GetGroupRequest{
+		Caller: string(k.caller), Key: k.group,
+	})
 	if err != nil {
 		if retries > 0 {
 			time.AfterFunc(groupRetry, func() { s.lookUpGroup(k, retries-1) })
@@ -89,10 +92,11 @@ func (s *Source) groupEvent(g *apipb.Group) *invitation.Event {
 	}
 	id, _ := invitation.ParseID(decisive.GetId()) // was parsed above
 	return &invitation.Event{
-		Kind: invitation.EventGroupEnded, ID: id, At: s.config.WallClock().UnixMicro(), Caller: invitation.User(g.GetCaller()),
-		CallerDevice: invitation.Device(decisive.GetCallerDevice()), Callee: invitation.User(decisive.GetCallee()),
-		CalleeDevice: invitation.Device(decisive.GetCalleeDevice()), ChannelID: decisive.GetChannelId(), Group: g.GetKey(),
-		Outcome: invitation.Outcome(decisive.GetOutcome()), Local: invitation.LocalState(decisive.GetLocalState()),
-		Code: invitation.LocalError(decisive.GetLocalError()), Reason: invitation.Reason(decisive.GetReason()), GroupResult: result,
+		Kind: invitation.EventGroupEnded, ID: id, At: s.config.WallClock().UnixMicro(),
+		Caller: invitation.User(g.GetCaller()), CallerDevice: invitation.Device(decisive.GetCallerDevice()),
+		Callee: invitation.User(decisive.GetCallee()), CalleeDevice: invitation.Device(decisive.GetCalleeDevice()),
+		ChannelID: decisive.GetChannelId(), Group: g.GetKey(), Outcome: invitation.Outcome(decisive.GetOutcome()),
+		Local: invitation.LocalState(decisive.GetLocalState()), Code: invitation.LocalError(decisive.GetLocalError()),
+		Reason: invitation.Reason(decisive.GetReason()), GroupResult: result,
 	}
 }

@@ -97,7 +97,8 @@ func (h *History) sendToOlder(node string, entries []entry) {
 
 // remember sends outcomes to an older member, and reports whether it has stored them.
 func (h *History) remember(node string, sides []outcomes.Outcome) bool {
-	response, _ := h.nodes.DoAt(context.Background(), node, methods.Remember, peerwire.OutcomesMessage(sides)) // it has a timeout
+	// it has a timeout
+	response, _ := h.nodes.DoAt(context.Background(), node, methods.Remember, peerwire.OutcomesMessage(sides))
 	return response != nil
 }
 

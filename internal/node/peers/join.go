@@ -12,8 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
-// A node owns shards only when it can serve them. Without connections to the others it would take over users that it cannot reach, or form a
-// second cluster.
+// A node owns shards only when it can serve them. Without connections to the others it would take over users that it
+// cannot reach, or form a second cluster.
 
 // ErrJoining means that a node does not serve yet.
 var ErrJoining = errors.New("ringfleet: the node is joining its cluster")
@@ -34,7 +34,8 @@ const (
 const (
 	waitsForName   = "another node with this name still answers; this node exits unless that one ends soon"
 	waitsForAnswer = "none of the addresses to join has answered yet"
-	waitsForSeeds  = "the addresses to join answer, but have other gossip keys, another cluster name or another version, " +
+	waitsForSeeds  = "the addresses to join answer, but have other gossip keys, another cluster name or " +
+		"another version, " +
 		"and the log names them; correct the settings, or have it serve without them (ringctl accept-members)"
 	waitsForLinks = "it has no connections to and from other nodes at their peer addresses, and the log says why; " +
 		"compare the peer certificates, and let TCP through both ways"
@@ -93,8 +94,10 @@ func (p *Peers) isAccepted() bool {
 // logAlone warns if this node serves alone although it should have joined others.
 func (p *Peers) logAlone(waited time.Duration) {
 	if len(p.cluster.Gossip.Seeds) > 0 && len(p.router.View().Members) <= 1 {
-		p.config.Logger.LogAttrs(context.Background(), slog.LevelWarn, "no address to join has answered: serving alone, still retrying",
-			renamed.WithOldKeys(slog.Any("join", p.cluster.Gossip.Seeds), slog.Duration("elapsed", waited.Round(time.Millisecond)))...)
+		p.config.Logger.LogAttrs(context.Background(), slog.LevelWarn,
+			"no address to join has answered: serving alone, still retrying",
+			renamed.WithOldKeys(slog.Any("join", p.cluster.Gossip.Seeds),
+				slog.Duration("elapsed", waited.Round(time.Millisecond)))...)
 	}
 }
 
@@ -124,8 +127,9 @@ func (p *Peers) obstacle(waited time.Duration) string {
 
 // obstacle is [Peers.obstacle] for a node called self. late says that it has waited long enough to serve alone.
 //
-// If other nodes serve, it needs connections to at least half of them; messages to the rest are relayed. If no node serves yet, it starts to
-// serve if its view has more nodes than have rejected it. So if a whole cluster starts, the larger part of it serves.
+// If other nodes serve, it needs connections to at least half of them; messages to the rest are relayed. If no node
+// serves yet, it starts to serve if its view has more nodes than have rejected it. So if a whole cluster starts, the
+// larger part of it serves.
 func obstacle(self string, view cluster.View, seeds membership.Seeds, connected func(string) bool, late bool) string {
 	if _, ok := view.Member(self); !ok {
 		return waitsForName
@@ -156,7 +160,8 @@ func obstacle(self string, view cluster.View, seeds membership.Seeds, connected 
 // Joined reports whether this node has joined its cluster and serves. It is always true for a node that is alone.
 func (p *Peers) Joined() bool { return p.Alone() || p.joined.Load() }
 
-// Ready returns nil if this node can serve as a member of its cluster, else [ErrJoining] with the reason, or [ErrCutOff].
+// Ready returns nil if this node can serve as a member of its cluster, else [ErrJoining] with the reason, or
+// [ErrCutOff].
 func (p *Peers) Ready() error {
 	switch reason := p.waitReason.Load(); {
 	case p.Joined() && p.cutOff.Load():

@@ -44,7 +44,9 @@ func TestObstacle(t *testing.T) {
 			members = append(members, m)
 		}
 		seeds := membership.Seeds{Rounds: tt.seen.rounds, Rejected: make([]string, tt.seen.rejected)}
-		got := obstacle("self", cluster.NewView(1, members...), seeds, func(name string) bool { return connected[name] }, tt.seen.late)
+		got := obstacle("self", cluster.NewView(1, members...), seeds, func(name string) bool {
+			return connected[name]
+		}, tt.seen.late)
 		if got != tt.want {
 			t.Errorf("%s: waits for %q, want %q", name, got, tt.want)
 		}

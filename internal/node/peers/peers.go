@@ -1,5 +1,5 @@
-// Package peers is a node's part in its cluster. It finds the other nodes, joins them as soon as this node can serve, carries
-// messages to them, notices when this node is cut off from most of them, and leaves in order.
+// Package peers is a node's part in its cluster. It finds the other nodes, joins them as soon as this node can serve,
+// carries messages to them, notices when this node is cut off from most of them, and leaves in order.
 //
 // docs/cluster.md describes the behavior for operators.
 package peers
@@ -50,7 +50,8 @@ type Config struct {
 	Changed func(lost []string)
 	// Lost is called when a node has left, was lost, or has restarted.
 	Lost func(node string)
-	// CutOff is called when this node begins to be cut off from most of its cluster, and when it no longer is. It must not block.
+	// CutOff is called when this node begins to be cut off from most of its cluster, and when it no longer is. It must not
+	// block.
 	CutOff func(bool)
 	// Conflict is called when another node has the same name and started earlier. This node cannot go on then.
 	Conflict func(error)
@@ -60,7 +61,8 @@ type Config struct {
 
 // Cluster says how the other members are found and reached.
 type Cluster struct {
-	// Gossip finds the members. Its Cluster is the cluster's name; its Peer and Gateway are optional, its callbacks are set here.
+	// Gossip finds the members. Its Cluster is the cluster's name; its Peer and Gateway are optional, its callbacks are
+	// set here.
 	Gossip membership.Config
 	// Members are the names of all members, if they never change: then there is no gossip.
 	Members []string
@@ -74,8 +76,8 @@ type Cluster struct {
 // Fixed reports whether the members never change.
 func (c *Cluster) Fixed() bool { return len(c.Members) > 0 }
 
-// Peers are the other nodes of the cluster. Make them with [New]. For a node that is alone, all methods behave as in a cluster with this one
-// member.
+// Peers are the other nodes of the cluster. Make them with [New]. For a node that is alone, all methods behave as in a
+// cluster with this one member.
 type Peers struct {
 	config  Config
 	cluster *Cluster        // nil for a node that is alone, as are link and router
@@ -173,8 +175,8 @@ func (p *Peers) listen() error {
 	return nil
 }
 
-// Announce makes this node known to the other members, and begins to join them. Call it when the node's own listeners are open; client is
-// the address for clients, if no other was configured.
+// Announce makes this node known to the other members, and begins to join them. Call it when the node's own listeners
+// are open; client is the address for clients, if no other was configured.
 func (p *Peers) Announce(client net.Addr) error {
 	if !p.Changeable() {
 		return nil
@@ -298,8 +300,8 @@ func (p *Peers) Owns(shard invitation.Shard) bool {
 	return self
 }
 
-// FormerOwner returns the node that had a user in its part of the directory until this node joined; false: this node joined more than 5 s
-// ago, or there was no other node.
+// FormerOwner returns the node that had a user in its part of the directory until this node joined; false: this node
+// joined more than 5 s ago, or there was no other node.
 func (p *Peers) FormerOwner(user invitation.User) (node string, ok bool) {
 	if p.Alone() || !p.within(&p.joinedAt, learning) {
 		return "", false
@@ -415,7 +417,8 @@ func (p *Peers) State() (observe.ClusterState, bool) {
 		return observe.ClusterState{}, false
 	}
 	s := observe.ClusterState{
-		Node: p.config.Self.Name(), Cluster: p.cluster.Gossip.Cluster, View: p.router.View(), Owned: map[string]int{}, Router: p.router.Stats(),
+		Node: p.config.Self.Name(), Cluster: p.cluster.Gossip.Cluster, View: p.router.View(), Owned: map[string]int{},
+		Router: p.router.Stats(),
 	}
 	if table := p.router.Placement(); table != nil {
 		for i, owned := range table.Counts() {

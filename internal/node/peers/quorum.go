@@ -12,15 +12,19 @@ import (
 
 // ErrCutOff means that a node sees less than half of its cluster, or has connections to less than half.
 var ErrCutOff = errors.New("ringfleet: the node sees less than half of the members that it saw last; " +
-	"it serves again when it sees more, or when it is told that they are gone (ringctl accept-members, or POST /cluster/agree)")
+	"it serves again when it sees more, or when it is told that they are gone (ringctl accept-members, or POST " +
+	"/cluster/agree)")
 
-// ErrNotClustered is returned by [Peers.AcceptMembers] for a node that is in no cluster, or in one whose members never change.
+// ErrNotClustered is returned by [Peers.AcceptMembers] for a node that is in no cluster, or in one whose members never
+// change.
 var ErrNotClustered = errors.New("ringfleet: the node is in no cluster, or in one with fixed members")
 
-// quorum are the members of which a node must see at least half: all that it has seen serving, except those that have left cleanly.
+// quorum are the members of which a node must see at least half: all that it has seen serving, except those that have
+// left cleanly.
 type quorum struct{ names map[string]bool }
 
-// acceptAfter is the time after which missing members no longer count for the quorum, if the node sees the majority all that time.
+// acceptAfter is the time after which missing members no longer count for the quorum, if the node sees the majority all
+// that time.
 const acceptAfter = time.Minute
 
 // update updates the quorum for a new view, and reports whether the view has less than half of it. A member that is
@@ -60,9 +64,13 @@ func (p *Peers) setCutOff(off bool) {
 		return
 	}
 	if off {
-		members := renamed.WithOldKeys(slog.Int("visible_members", len(p.last.Members)), slog.Int("expected_members", len(p.quorum.names)))
-		p.config.Logger.LogAttrs(context.Background(), slog.LevelWarn, "quorum lost: disconnecting clients so that they connect to other nodes",
-			append(members, slog.Any("unlinked_members", p.unlinked.names()), slog.String("hint", "the node serves again when it sees more members; if they are gone for good: ringctl accept-members"))...)
+		members := renamed.WithOldKeys(slog.Int("visible_members", len(p.last.Members)),
+			slog.Int("expected_members", len(p.quorum.names)))
+		p.config.Logger.LogAttrs(context.Background(), slog.LevelWarn,
+			"quorum lost: disconnecting clients so that they connect to other nodes",
+			append(members, slog.Any("unlinked_members", p.unlinked.names()),
+				slog.String("hint",
+					"the node serves again when it sees more members; if they are gone for good: ringctl accept-members"))...)
 	} else {
 		p.config.Logger.Info("quorum regained: serving again")
 	}
@@ -96,8 +104,8 @@ func (p *Peers) acceptView(epoch uint64) {
 	}
 }
 
-// AcceptMembers makes the members that the node sees now the quorum. So it serves again if it was cut off, and also if it has not joined any
-// other node yet.
+// AcceptMembers makes the members that the node sees now the quorum. So it serves again if it was cut off, and also if
+// it has not joined any other node yet.
 func (p *Peers) AcceptMembers() error {
 	if !p.Changeable() {
 		return ErrNotClustered

@@ -20,7 +20,9 @@ const (
 
 // Follow is [Nodes.DoAtOwner] for a request that may be repeated. If the shard gets another owner meanwhile, or the
 // nodes disagree about its owner, Follow repeats the request instead of returning an error.
-func (n *Nodes) Follow(ctx context.Context, shard invitation.Shard, method string, request proto.Message) (proto.Message, error) {
+func (n *Nodes) Follow(
+	ctx context.Context, shard invitation.Shard, method string, request proto.Message,
+) (proto.Message, error) {
 	if !n.config.Peers.Changeable() {
 		return n.DoAtOwner(ctx, shard, method, request)
 	}

@@ -1,5 +1,5 @@
-// Package remote sends requests to the node that can handle them: the owner of a shard, or a node with a given name. The requests and
-// responses are those of package methods.
+// Package remote sends requests to the node that can handle them: the owner of a shard, or a node with a given name.
+// The requests and responses are those of package methods.
 package remote
 
 import (
@@ -60,8 +60,11 @@ func (n *Nodes) SetLocal(local *methods.Dispatcher) { n.local = local }
 // Close cancels the requests of other nodes.
 func (n *Nodes) Close() { n.asker.Close() }
 
-// DoAtOwner sends a request to the node that owns a shard, and returns the response. The errors are those of package apierror.
-func (n *Nodes) DoAtOwner(ctx context.Context, shard invitation.Shard, method string, request proto.Message) (proto.Message, error) {
+// DoAtOwner sends a request to the node that owns a shard, and returns the response. The errors are those of package
+// apierror.
+func (n *Nodes) DoAtOwner(
+	ctx context.Context, shard invitation.Shard, method string, request proto.Message,
+) (proto.Message, error) {
 	if !n.config.Peers.Owns(shard) {
 		return n.forward(ctx, method, request, func(r *ask.Request) error {
 			return n.config.Peers.SendToOwner(shard, peerwire.KindRequest, r)
@@ -78,7 +81,8 @@ func (n *Nodes) DoAtOwner(ctx context.Context, shard invitation.Shard, method st
 	return response, nil
 }
 
-// DoAt sends a request to the node of that name, and returns the response. It returns nil, nil if there is no such node.
+// DoAt sends a request to the node of that name, and returns the response. It returns nil, nil if there is no such
+// node.
 func (n *Nodes) DoAt(ctx context.Context, node, method string, request proto.Message) (proto.Message, error) {
 	switch {
 	case node == n.config.Self:
@@ -92,7 +96,9 @@ func (n *Nodes) DoAt(ctx context.Context, node, method string, request proto.Mes
 }
 
 // forward sends a request to another node, and waits for the response.
-func (n *Nodes) forward(ctx context.Context, method string, request proto.Message, send func(*ask.Request) error) (proto.Message, error) {
+func (n *Nodes) forward(
+	ctx context.Context, method string, request proto.Message, send func(*ask.Request) error,
+) (proto.Message, error) {
 	response := n.local.Response(method)
 	body, err := proto.Marshal(request)
 	if err != nil || response == nil {
@@ -142,7 +148,8 @@ func (n *Nodes) ReceiveResponse(r *ask.Response) { n.asker.HandleResponse(r) }
 func (n *Nodes) reply(node string, r *ask.Response) error {
 	err := n.config.Peers.Send(node, peerwire.KindResponse, r)
 	if errors.Is(err, cluster.ErrTooLarge) {
-		tooLarge := apierror.ToNode(apierror.Call(invitation.LimitExceeded, "the answer is too large: ask for a smaller page"))
+		tooLarge := apierror.ToNode(apierror.Call(invitation.LimitExceeded,
+			"the answer is too large: ask for a smaller page"))
 		err = n.config.Peers.Send(node, peerwire.KindResponse, &ask.Response{
 			ID: r.ID, Code: tooLarge.Code, Message: tooLarge.Message, Detail: tooLarge.Detail,
 		})
@@ -150,8 +157,8 @@ func (n *Nodes) reply(node string, r *ask.Response) error {
 	return err
 }
 
-// whileOwned calls do and returns its error, or another one if this node did not own the shard all the time, or does not know all of its
-// invitations yet.
+// whileOwned calls do and returns its error, or another one if this node did not own the shard all the time, or does
+// not know all of its invitations yet.
 func (n *Nodes) whileOwned(shard invitation.Shard, method string, do func() error) error {
 	if err := n.checkOwned(shard); err != nil {
 		return err
@@ -161,9 +168,11 @@ func (n *Nodes) whileOwned(shard invitation.Shard, method string, do func() erro
 		return lost
 	}
 	// A device may still report an invitation that no node knows.
-	if (method == methods.GetInvitation || method == methods.CancelInvitation) && connect.CodeOf(err) == connect.CodeNotFound &&
+	if (method == methods.GetInvitation || method == methods.CancelInvitation) &&
+		connect.CodeOf(err) == connect.CodeNotFound &&
 		n.config.Peers.Learning(n.config.Grace) {
-		return apierror.Unavailable("a node was lost, or the cluster has just started, and a device may still bring this invitation back: try again")
+		return apierror.Unavailable("a node was lost, or the cluster has just started, and a device may still bring this " +
+			"invitation back: try again")
 	}
 	return err
 }

@@ -16,7 +16,9 @@ func (u *Users) LogOut(ctx context.Context, user invitation.User, d *peerwire.Kn
 	if !u.Homes.Complete() { // the user may have further devices to log out
 		return errRegistering
 	}
-	return u.sayFor(ctx, d, &peerpb.SayForRequest{Device: &peerpb.DeviceName{User: string(user), Device: string(d.Name)}, Conn: d.Conn})
+	return u.sayFor(ctx, d, &peerpb.SayForRequest{
+		Device: &peerpb.DeviceName{User: string(user), Device: string(d.Name)}, Conn: d.Conn,
+	})
 }
 
 // Cancel implements methods.Users.

@@ -1,5 +1,5 @@
-// Package users looks up users and their invitations in the cluster. The node that has a user in its part of the directory queries the nodes
-// that the user's devices are connected to.
+// Package users looks up users and their invitations in the cluster. The node that has a user in its part of the
+// directory queries the nodes that the user's devices are connected to.
 package users
 
 import (
@@ -104,7 +104,9 @@ func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownIn
 }
 
 // Lost implements methods.Users. It queries the nodes of all callees at once, and only after the loss of a node.
-func (u *Users) Lost(ctx context.Context, caller invitation.User, group string, callees []invitation.User) (*peerwire.Known, error) {
+func (u *Users) Lost(
+	ctx context.Context, caller invitation.User, group string, callees []invitation.User,
+) (*peerwire.Known, error) {
 	all := new(peerwire.Known)
 	if !u.Peers.LostWithin(u.Linger) {
 		return all, nil
@@ -149,16 +151,19 @@ func (u *Users) User(ctx context.Context, user invitation.User) (*peerwire.Known
 }
 
 // errRegistering is returned for 5 s after the members have changed, while devices reconnect and homes register.
-var errRegistering = apierror.Unavailable("a node has joined, left or been drained less than 5 s ago, and devices are still registering: retry")
+var errRegistering = apierror.Unavailable("a node has joined, left or been drained less than 5 s ago, and devices " +
+	"are still registering: retry")
 
-// wasOffline reports whether a user was offline when this node joined. It asks the node that had the user in its part of the directory until
-// then.
+// wasOffline reports whether a user was offline when this node joined. It asks the node that had the user in its part
+// of the directory until then.
 func (u *Users) wasOffline(ctx context.Context, user invitation.User) bool {
 	owner, ok := u.Peers.FormerOwner(user)
 	if !ok {
 		return false
 	}
-	response, err := u.Remote.DoAt(ctx, owner, methods.GetPresence, &peerpb.PresenceRequest{Users: []string{string(user)}, TakenOver: true})
+	response, err := u.Remote.DoAt(ctx, owner, methods.GetPresence, &peerpb.PresenceRequest{
+		Users: []string{string(user)}, TakenOver: true,
+	})
 	answer, ok := response.(*peerpb.PresenceResponse)
 	return ok && err == nil && len(answer.GetOffline()) > 0
 }
@@ -189,12 +194,13 @@ func (u *Users) Agent(ctx context.Context, user invitation.User) (*peerwire.Know
 		nodes = append(nodes, u.Replicas.FormerOwners(invitation.ShardOf(user))...)
 	}
 	slices.Sort(nodes)
-	found, _ = u.queryNodes(ctx, slices.Compact(nodes), r) // a node that does not answer is most likely lost, with its devices
+	// a node that does not answer is most likely lost, with its devices
+	found, _ = u.queryNodes(ctx, slices.Compact(nodes), r)
 	return found, nil
 }
 
-// queryNodes queries nodes concurrently, and returns the first result that is not empty. If there is none, the error is that of a node that
-// has not answered.
+// queryNodes queries nodes concurrently, and returns the first result that is not empty. If there is none, the error is
+// that of a node that has not answered.
 func (u *Users) queryNodes(ctx context.Context, nodes []string, r *peerpb.HomeLookRequest) (*peerwire.Known, error) {
 	looks := make([]query, len(nodes))
 	for i, name := range nodes {
@@ -216,7 +222,8 @@ type query struct {
 	request *peerpb.HomeLookRequest
 }
 
-// queryConcurrently sends all queries at the same time, and yields the results as they arrive. When the iteration stops, it cancels the rest.
+// queryConcurrently sends all queries at the same time, and yields the results as they arrive. When the iteration
+// stops, it cancels the rest.
 func (u *Users) queryConcurrently(ctx context.Context, looks []query) iter.Seq2[*peerwire.Known, error] {
 	type answer struct {
 		found *peerwire.Known
@@ -271,7 +278,8 @@ func (u *Users) known(ctx context.Context, r *peerpb.HomeLookRequest) (*peerwire
 	case r.GetDevice() != nil:
 		return u.knownDevice(ctx, deviceOf(r.GetDevice()))
 	case len(r.GetInvitationId()) != len(invitation.ID{}):
-		return new(peerwire.Known), apierror.Call(invitation.InvalidArgument, "an invitation id of %d bytes", len(r.GetInvitationId()))
+		return new(peerwire.Known), apierror.Call(invitation.InvalidArgument, "an invitation id of %d bytes",
+			len(r.GetInvitationId()))
 	}
 	return u.knownInvitation(ctx, invitation.ID(r.GetInvitationId()))
 }
@@ -311,9 +319,9 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 	return known, nil
 }
 
-// Answer returns the answer to a device's query for an invitation that its home does not know. It looks the invitation up at the homes of the
-// user's other devices, and returns a if they do not know it either. For the grace after the loss of a node it returns
-// UNAVAILABLE instead, as a phone may bring the invitation back.
+// Answer returns the answer to a device's query for an invitation that its home does not know. It looks the invitation
+// up at the homes of the user's other devices, and returns a if they do not know it either. For the grace after the
+// loss of a node it returns UNAVAILABLE instead, as a phone may bring the invitation back.
 func (u *Users) Answer(d facts.Device, a *invitation.Answer) *invitation.Answer {
 	ctx, cancel := context.WithTimeout(context.Background(), remote.Timeout)
 	defer cancel()
@@ -321,7 +329,8 @@ func (u *Users) Answer(d facts.Device, a *invitation.Answer) *invitation.Answer 
 	found, err := u.queryNode(ctx, owner, &peerpb.HomeLookRequest{Device: &peerpb.DeviceName{User: string(d.User)}})
 	answer := *a
 	if err != nil || u.Peers.LostWithin(u.Grace) {
-		answer.Error, answer.RetryAfter, answer.Refusal = invitation.Unavailable, time.Second, invitation.NodeRecovering.Refusal()
+		answer.Error, answer.RetryAfter, answer.Refusal =
+			invitation.Unavailable, time.Second, invitation.NodeRecovering.Refusal()
 	}
 	if err == nil {
 		for i := range found.Invitations {

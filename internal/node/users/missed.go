@@ -14,24 +14,29 @@ import (
 // outcomesMove is how long the nodes may take after the loss of a node to move the outcomes of its users.
 const outcomesMove = 5 * time.Second
 
-// Missed returns the calls that a device has missed, from the node that has the user in its part of the directory. It implements
-// gateway.Config.Missed.
-func (u *Users) Missed(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error) {
+// Missed returns the calls that a device has missed, from the node that has the user in its part of the directory. It
+// implements gateway.Config.Missed.
+func (u *Users) Missed(
+	ctx context.Context, user invitation.User, device invitation.Device,
+) ([]invitation.MissedCall, error) {
 	return u.missed(ctx, user, device, false)
 }
 
-// Unanswered implements gateway.Config.Unanswered. An older owner ignores the flag and returns the calls that the device
-// has missed, so this node filters them, too.
-func (u *Users) Unanswered(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error) {
+// Unanswered implements gateway.Config.Unanswered. An older owner ignores the flag and returns the calls that the
+// device has missed, so this node filters them, too.
+func (u *Users) Unanswered(
+	ctx context.Context, user invitation.User, device invitation.Device,
+) ([]invitation.MissedCall, error) {
 	return u.missed(ctx, user, device, true)
 }
 
 func (u *Users) missed(
 	ctx context.Context, user invitation.User, device invitation.Device, unanswered bool,
 ) ([]invitation.MissedCall, error) {
-	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), methods.ListUserOutcomes, &apipb.ListUserOutcomesRequest{
-		User: string(user), PageSize: invitation.MaxMissedCalls, MissedBy: string(device), Unanswered: unanswered,
-	})
+	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), methods.ListUserOutcomes,
+		&apipb.ListUserOutcomesRequest{
+			User: string(user), PageSize: invitation.MaxMissedCalls, MissedBy: string(device), Unanswered: unanswered,
+		})
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +49,8 @@ func (u *Users) missed(
 		if o.GetSide() != clientpb.Side_SIDE_CALLEE {
 			continue // the other node is of an older version
 		}
-		if i := o.GetInvitation(); unanswered && i.GetCalleeDevice() != "" && i.GetReason() != clientpb.Reason_REASON_CALLEE_BUSY {
+		if i := o.GetInvitation(); unanswered && i.GetCalleeDevice() != "" &&
+			i.GetReason() != clientpb.Reason_REASON_CALLEE_BUSY {
 			continue
 		}
 		call, err := missedCall(device, o.GetInvitation())

@@ -11,13 +11,14 @@ import (
 )
 
 const (
-	// presenceAttempt bounds the wait for the other nodes. The next attempt looks up the owners of the missing users again, as they may have
-	// changed.
+	// presenceAttempt bounds the wait for the other nodes. The next attempt looks up the owners of the missing users
+	// again, as they may have changed.
 	presenceAttempt = 400 * time.Millisecond
 	presenceRetry   = 100 * time.Millisecond // the pause between two attempts
 )
 
-// Presence returns which users are online, as far as their nodes answer before ctx is done. It implements gateway.Config.Presence.
+// Presence returns which users are online, as far as their nodes answer before ctx is done. It implements
+// gateway.Config.Presence.
 func (u *Users) Presence(ctx context.Context, users []invitation.User) map[invitation.User]invitation.Presence {
 	found := make(map[invitation.User]invitation.Presence, len(users))
 	for {
@@ -40,7 +41,9 @@ func (u *Users) Presence(ctx context.Context, users []invitation.User) map[invit
 }
 
 // lookUpPresence queries the owners of the users once, and adds their answers to found.
-func (u *Users) lookUpPresence(ctx context.Context, users []invitation.User, found map[invitation.User]invitation.Presence) {
+func (u *Users) lookUpPresence(
+	ctx context.Context, users []invitation.User, found map[invitation.User]invitation.Presence,
+) {
 	ctx, cancel := context.WithTimeout(ctx, presenceAttempt)
 	defer cancel()
 	var mu sync.Mutex
@@ -82,11 +85,12 @@ func (u *Users) byOwner(users []invitation.User) (here []string, elsewhere map[s
 	return here, elsewhere
 }
 
-// PresenceHere implements methods.Config.Presence. It does not report a user as offline who may not have registered here yet:
-// the members have just changed, or only the asking node knows of the change so far.
+// PresenceHere implements methods.Config.Presence. It does not report a user as offline who may not have registered
+// here yet: the members have just changed, or only the asking node knows of the change so far.
 func (u *Users) PresenceHere(users []string, takenOver bool) (online, offline []string) {
 	for _, user := range users {
-		_, owned := u.Peers.Owner(invitation.User(user)) // read first: a takeover resets the directory before the owner changes
+		// read first: a takeover resets the directory before the owner changes
+		_, owned := u.Peers.Owner(invitation.User(user))
 		switch u.Homes.Presence(invitation.User(user)) {
 		case invitation.PresenceOnline:
 			online = append(online, user)

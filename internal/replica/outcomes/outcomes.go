@@ -63,7 +63,8 @@ func (o *Outcome) Unanswered() bool {
 func Of(user invitation.User, v *invitation.View, sent, now time.Time) Outcome {
 	o := Outcome{
 		ID: v.Terms.ID, Side: invitation.Callee, Caller: v.Terms.Caller, CallerDevice: v.Terms.Device, Callee: v.Terms.Callee,
-		CalleeDevice: v.Chosen, ChannelID: v.Terms.ChannelID, Group: v.Terms.Group, Outcome: v.Outcome, Sent: micro(sent), Ended: micro(now),
+		CalleeDevice: v.Chosen, ChannelID: v.Terms.ChannelID, Group: v.Terms.Group, Outcome: v.Outcome, Sent: micro(sent),
+		Ended: micro(now),
 	}
 	if user == v.Terms.Caller {
 		o.Side = invitation.Caller
@@ -93,7 +94,8 @@ func Compare(a, b invitation.Outcome) int {
 // order implements replica.Config.Order. Of two equally strong outcomes, the invitation's own wins over that of a
 // callee's home, which does not know when the invitation was sent. After that the earlier outcome wins.
 func order(a, b *Outcome) int {
-	return cmp.Or(Compare(a.Outcome, b.Outcome), cmp.Compare(min(a.Sent, 1), min(b.Sent, 1)), cmp.Compare(b.Ended, a.Ended))
+	return cmp.Or(Compare(a.Outcome, b.Outcome), cmp.Compare(min(a.Sent, 1), min(b.Sent, 1)),
+		cmp.Compare(b.Ended, a.Ended))
 }
 
 // micro returns a time in Unix microseconds; 0 for the zero time.

@@ -12,7 +12,9 @@ import (
 
 func ended(caller invitation.User, key string) *invitation.View {
 	return &invitation.View{
-		Terms: &invitation.Terms{ID: invitation.NewID(caller, "d", key), Caller: caller, Device: "d", Callee: "bob", ChannelID: "room"},
+		Terms: &invitation.Terms{
+			ID: invitation.NewID(caller, "d", key), Caller: caller, Device: "d", Callee: "bob", ChannelID: "room",
+		},
 		Stage: invitation.Ended, Outcome: invitation.Refused, Chosen: "desk", Response: "no",
 	}
 }
@@ -34,7 +36,8 @@ func TestOutcomesOfBothSides(t *testing.T) {
 		s.Add(outcomes.Of("bob", v, sent, time.Now())) // again, from a node that knows more
 		add(s, v)
 		got, ok := s.Find(v.Terms.ID)
-		if !ok || got.Side != invitation.Caller || got.Sent != sent.UnixMicro() || got.Local != invitation.LocalRefusedByRemote {
+		if !ok || got.Side != invitation.Caller || got.Sent != sent.UnixMicro() ||
+			got.Local != invitation.LocalRefusedByRemote {
 			t.Errorf("found %+v, %v", got, ok)
 		}
 		for user, side := range map[invitation.User]invitation.Side{"alice": invitation.Caller, "bob": invitation.Callee} {
@@ -68,8 +71,10 @@ func TestWeakerOutcomeNeverWins(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 			got, _ := s.Find(v.Terms.ID)
-			if listed := list(s, "bob", outcomes.Point{}, 10); got.Outcome != c.want || len(listed) != 1 || listed[0].Outcome != c.want {
-				t.Errorf("after %v and %v the outcome is %v, and the callee has %v; want %v", c.first, c.second, got.Outcome, listed, c.want)
+			if listed := list(s, "bob", outcomes.Point{}, 10); got.Outcome != c.want || len(listed) != 1 ||
+				listed[0].Outcome != c.want {
+				t.Errorf("after %v and %v the outcome is %v, and the callee has %v; want %v", c.first, c.second, got.Outcome,
+					listed, c.want)
 			}
 		})
 	}
@@ -97,7 +102,8 @@ func TestOutcomesAreBounded(t *testing.T) {
 	})
 }
 
-// TestSentByTheAPI: the store keeps the id of an invitation from the API for longer than its outcome, so that its key is not used again.
+// TestSentByTheAPI: the store keeps the id of an invitation from the API for longer than its outcome, so that its key
+// is not used again.
 func TestSentByTheAPI(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := outcomes.New(outcomes.Config{Max: 5})
@@ -114,7 +120,8 @@ func TestSentByTheAPI(t *testing.T) {
 		}
 		time.Sleep(invitation.DefaultTimers.Linger)
 		if _, ok := s.Find(id); ok || !s.Forgotten(id) || s.Forgotten(phones) {
-			t.Errorf("later its end is known: %v, it is over: %v, and what a phone has sent: %v", ok, s.Forgotten(id), s.Forgotten(phones))
+			t.Errorf("later its end is known: %v, it is over: %v, and what a phone has sent: %v", ok, s.Forgotten(id),
+				s.Forgotten(phones))
 		}
 		second := add(invitation.Agent, "more than the store may have")
 		for i := range 20 {

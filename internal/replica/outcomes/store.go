@@ -39,9 +39,10 @@ type Store struct {
 	config Config
 	table  *replica.Table[*Outcome]
 
-	mu        sync.Mutex                     // taken after the lock of the table
-	byUser    map[invitation.User][]*Outcome // the outcomes in the table, under both of their users
-	forgotten [2]map[invitation.ID]struct{}  // ids of removed outcomes of invitations from the API, the younger and the older half
+	mu     sync.Mutex                     // taken after the lock of the table
+	byUser map[invitation.User][]*Outcome // the outcomes in the table, under both of their users
+	// ids of removed outcomes of invitations from the API, the younger and the older half
+	forgotten [2]map[invitation.ID]struct{}
 }
 
 // New returns an empty store.
@@ -68,7 +69,9 @@ func New(config Config) *Store {
 // Entry returns the entry of an outcome in the table.
 func (s *Store) Entry(o *Outcome) replica.Entry[*Outcome] {
 	left := s.config.Linger - s.config.WallClock().Sub(time.UnixMicro(o.Ended))
-	return replica.Entry[*Outcome]{Key: string(o.ID[:]), Value: new(o.For(invitation.Caller)), Expires: time.Now().Add(left)}
+	return replica.Entry[*Outcome]{
+		Key: string(o.ID[:]), Value: new(o.For(invitation.Caller)), Expires: time.Now().Add(left),
+	}
 }
 
 // Add stores the outcome of an invitation for both sides, unless a better one is known: see [Compare].

@@ -116,8 +116,8 @@ func New(config Config) *Asker {
 // Close cancels the requests that are being served, and those that wait for a response.
 func (a *Asker) Close() { a.cancel() }
 
-// Ask sends a request with send and waits for its response until ctx is done, which should have a deadline. The error is
-// an [*Error], or wraps one of the errors of this package.
+// Ask sends a request with send and waits for its response until ctx is done, which should have a deadline. The error
+// is an [*Error], or wraps one of the errors of this package.
 func (a *Asker) Ask(ctx context.Context, send func(*Request) error, method string, body []byte) ([]byte, error) {
 	return a.AskRepeatedly(ctx, 0, send, method, body)
 }
@@ -194,8 +194,8 @@ func (a *Asker) HandleResponse(r *Response) {
 	}
 }
 
-// HandleRequest serves a request of another node on its own goroutine, and sends the response. An [*Error] is sent as it
-// is, any other error as internal.
+// HandleRequest serves a request of another node on its own goroutine, and sends the response. An [*Error] is sent as
+// it is, any other error as internal.
 func (a *Asker) HandleRequest(r *Request, serve Handler) {
 	a.mu.Lock()
 	full := a.serving >= a.config.MaxServing

@@ -54,11 +54,15 @@ func TestAsk(t *testing.T) {
 				t.Errorf("%s: %v", method, err)
 			}
 		}
-		if _, err := a.Ask(ctx, func(*ask.Request) error { return errors.New("cut") }, "echo", nil); !errors.Is(err, ask.ErrNotSent) {
+		if _, err := a.Ask(ctx, func(*ask.Request) error {
+			return errors.New("cut")
+		}, "echo", nil); !errors.Is(err, ask.ErrNotSent) {
 			t.Errorf("not sent: %v", err)
 		}
 		began := time.Now()
-		if _, err := a.Ask(ctx, func(*ask.Request) error { return nil }, "echo", nil); !errors.Is(err, ask.ErrNoAnswer) || time.Since(began) != 3*time.Second {
+		if _, err := a.Ask(ctx, func(*ask.Request) error {
+			return nil
+		}, "echo", nil); !errors.Is(err, ask.ErrNoAnswer) || time.Since(began) != 3*time.Second {
 			t.Errorf("lost: %v after %v", err, time.Since(began))
 		}
 	})
@@ -83,13 +87,14 @@ func TestAskAnswersOnce(t *testing.T) {
 func TestAskBounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		a, send := pair(ask.Config{MaxServing: 1, MaxWaiting: 2}, func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
-			select {
-			case <-release:
-			case <-ctx.Done():
-			}
-			return nil, ctx.Err()
-		})
+		a, send := pair(ask.Config{MaxServing: 1, MaxWaiting: 2},
+			func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+				select {
+				case <-release:
+				case <-ctx.Done():
+				}
+				return nil, ctx.Err()
+			})
 		done := make(chan error, 1)
 		go func() {
 			_, err := a.Ask(t.Context(), send, "m", nil)
@@ -158,7 +163,8 @@ func TestAskRepeatedly(t *testing.T) {
 		}
 		lost := func(*ask.Request) error { sent++; return nil }
 		sent = 0
-		if _, err := a.AskRepeatedly(ctx, 300*time.Millisecond, lost, "m", nil); !errors.Is(err, ask.ErrNoAnswer) || sent != 5 {
+		if _, err := a.AskRepeatedly(ctx, 300*time.Millisecond, lost, "m", nil); !errors.Is(err, ask.ErrNoAnswer) ||
+			sent != 5 {
 			t.Errorf("nobody answers: %v after %d requests, want 5", err, sent)
 		}
 	})

@@ -5,14 +5,17 @@
 //	asker := ask.New(ask.Config{Self: "a", Reply: reply})
 //	body, err := asker.Ask(ctx, send, "GetUser", request)
 //
-// The router's Deliver calls [Asker.HandleRequest] with the requests of others and [Asker.HandleResponse] with their answers.
+// The router's Deliver calls [Asker.HandleRequest] with the requests of others and [Asker.HandleResponse] with their
+// answers.
 //
 // # Guarantees
 //
 // A request of Ask is served at most once, and answered at most once. It is not repeated: without a response,
 // as a message was lost or a node has died, Ask returns [ErrNoAnswer], and the caller tries again if the request may
-// be served twice. AskRepeatedly does that by itself; its first response counts. A deadline is sent as the time that remains.
+// be served twice. AskRepeatedly does that by itself; its first response counts. A deadline is sent as the time that
+// remains.
 //
-// Ask, HandleRequest and what they call are safe for concurrent use. HandleRequest never blocks. The requests that wait for
-// a response, and those served at once for other nodes, are limited; above the limit a request is rejected with [Unavailable].
+// Ask, HandleRequest and what they call are safe for concurrent use. HandleRequest never blocks. The requests that wait
+// for a response, and those served at once for other nodes, are limited; above the limit a request is rejected with
+// [Unavailable].
 package ask

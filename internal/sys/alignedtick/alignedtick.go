@@ -1,5 +1,5 @@
-// Package alignedtick aligns periodic work of a process to the same moments: waking an idle process costs more than most
-// of that work.
+// Package alignedtick aligns periodic work of a process to the same moments: waking an idle process costs more than
+// most of that work.
 package alignedtick
 
 import "time"

@@ -11,7 +11,9 @@ import (
 // TestNext: timers fire at the same moments, once an interval, whenever they start.
 func TestNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for _, begin := range []time.Duration{0, 100 * time.Millisecond, 499 * time.Millisecond, 501 * time.Millisecond, 999 * time.Millisecond} {
+		for _, begin := range []time.Duration{
+			0, 100 * time.Millisecond, 499 * time.Millisecond, 501 * time.Millisecond, 999 * time.Millisecond,
+		} {
 			time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second + begin)))
 			for i := range 3 {
 				wait := alignedtick.Next(time.Second)

@@ -40,7 +40,8 @@ func Stop(p *os.Process) error { return p.Signal(syscall.SIGTERM) }
 
 const pauseTimeout = 10 * time.Second
 
-// Pause suspends a child process until Resume. On Linux it has stopped when Pause returns; elsewhere it may run a moment longer.
+// Pause suspends a child process until Resume. On Linux it has stopped when Pause returns; elsewhere it may run a
+// moment longer.
 func Pause(p *os.Process) error {
 	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		return err

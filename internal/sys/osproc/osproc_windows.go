@@ -35,7 +35,8 @@ func Group() *syscall.SysProcAttr {
 // Stop sends Ctrl-Break to a process that was started with the attributes of Group. A Go program gets it as
 // os.Interrupt.
 func Stop(p *os.Process) error {
-	return os.NewSyscallError("GenerateConsoleCtrlEvent", windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, uint32(p.Pid)))
+	return os.NewSyscallError("GenerateConsoleCtrlEvent",
+		windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, uint32(p.Pid)))
 }
 
 var errPause = errors.New("a process cannot be suspended on Windows")

@@ -7,11 +7,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// waitStopped waits until all threads of a child process have stopped, or it has ended. It leaves the exit status to p.Wait.
+// waitStopped waits until all threads of a child process have stopped, or it has ended. It leaves the exit status to
+// p.Wait.
 func waitStopped(p *os.Process) {
 	var info unix.Siginfo
 	for {
-		if err := unix.Waitid(unix.P_PID, p.Pid, &info, unix.WSTOPPED|unix.WEXITED|unix.WNOWAIT, nil); !errors.Is(err, unix.EINTR) {
+		if err := unix.Waitid(unix.P_PID, p.Pid, &info, unix.WSTOPPED|unix.WEXITED|unix.WNOWAIT, nil); !errors.Is(err,
+			unix.EINTR) {
 			return
 		}
 	}

@@ -11,21 +11,22 @@ import (
 const (
 	slots = 8_192 // 204 s of deadlines per round at a tick of 25 ms; later ones go around
 	batch = 128   // timers that are fired in a row under the lock
-	// maxSleep is how many ticks the wheel sleeps at most while their slots are empty. Waking an idle process costs far more than
-	// a tick's work, but only a wheel that wakes notices a stall.
+	// maxSleep is how many ticks the wheel sleeps at most while their slots are empty. Waking an idle process costs far
+	// more than a tick's work, but only a wheel that wakes notices a stall.
 	maxSleep = 4
 )
 
-// Wheel is a hashed timing wheel (Varghese and Lauck, 1987, scheme 6). A timer is embedded in its owner, so arming, moving and
-// canceling one costs O(1) and no memory.
+// Wheel is a hashed timing wheel (Varghese and Lauck, 1987, scheme 6). A timer is embedded in its owner, so arming,
+// moving and canceling one costs O(1) and no memory.
 //
-// Time is cut into ticks, from the clock's zero. A timer fires at the first tick at or after its deadline: never early, and late by less than
-// a tick plus what the machine is behind. A deadline beyond one round stays in its slot for as many rounds as it takes. While no timer is
-// armed nothing runs. After a stall, of the process or of the machine, every timer that came due meanwhile fires at once.
+// Time is cut into ticks, from the clock's zero. A timer fires at the first tick at or after its deadline: never early,
+// and late by less than a tick plus what the machine is behind. A deadline beyond one round stays in its slot for as
+// many rounds as it takes. While no timer is armed nothing runs. After a stall, of the process or of the machine, every
+// timer that came due meanwhile fires at once.
 //
-// There is one lock: it is held for some 50 ns, and sixteen wheels side by side, each with a lock of its own, were no faster on two cores (0.5
-// to 1.0 times, for the slots no longer fit the cache). Only timers that are due at the same tick hold it longer: 10 to 20 ms for a
-// million.
+// There is one lock: it is held for some 50 ns, and sixteen wheels side by side, each with a lock of its own, were no
+// faster on two cores (0.5 to 1.0 times, for the slots no longer fit the cache). Only timers that are due at the same
+// tick hold it longer: 10 to 20 ms for a million.
 type Wheel[T any] struct {
 	config Config[T]
 
@@ -45,19 +46,20 @@ type Wheel[T any] struct {
 type Config[T any] struct {
 	Now  func() invitation.Time
 	Tick time.Duration
-	// Expire is called with the owner of a timer whose deadline has come, under the wheel's lock: it may not block or arm a timer. Once Disarm
-	// has returned, it is not called any more.
+	// Expire is called with the owner of a timer whose deadline has come, under the wheel's lock: it may not block or arm
+	// a timer. Once Disarm has returned, it is not called any more.
 	Expire func(owner *T)
-	// Between is called without the lock after each batch of timers that have fired, never twice at a time. While it returns true, the wheel
-	// waits, so that the owners can catch up.
+	// Between is called without the lock after each batch of timers that have fired, never twice at a time. While it
+	// returns true, the wheel waits, so that the owners can catch up.
 	Between func() bool
-	// Stall is called when the process stood still for StallAfter or longer, before the timers that came due meanwhile fire. A stall
-	// that is up to four ticks shorter may cause a call, too. nil: no call.
+	// Stall is called when the process stood still for StallAfter or longer, before the timers that came due meanwhile
+	// fire. A stall that is up to four ticks shorter may cause a call, too. nil: no call.
 	Stall      func(time.Duration)
 	StallAfter time.Duration
 }
 
-// Timer is one deadline of its owner. It may not be copied once it was armed. All but Owner is guarded by the wheel's lock.
+// Timer is one deadline of its owner. It may not be copied once it was armed. All but Owner is guarded by the wheel's
+// lock.
 type Timer[T any] struct {
 	Owner *T // set before it is first armed
 

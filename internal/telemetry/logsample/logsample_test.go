@@ -92,7 +92,8 @@ func TestSampled(t *testing.T) {
 		for i := range 1000 {
 			part.Warn("hot", "i", i)
 		}
-		if got := lines(&out); len(got) != logsample.Burst+1 || got[logsample.Burst] != `WARN msg=hot part=1 g.i=999 g.repeated=899` {
+		if got := lines(&out); len(got) != logsample.Burst+1 ||
+			got[logsample.Burst] != `WARN msg=hot part=1 g.i=999 g.repeated=899` {
 			t.Errorf("%d lines: %q", len(got), got[max(0, len(got)-2):])
 		}
 		logger.Warn("hot") // counted together, whichever logger it is from

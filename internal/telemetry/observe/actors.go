@@ -17,14 +17,18 @@ func NewActors(stats func() homes.Stats) *Actors { return &Actors{stats} }
 var actorDescs = struct {
 	live, activated, refused, queued, overflow, timers, panics *prometheus.Desc
 }{
-	live:      prometheus.NewDesc("ringfleet_actors", "Live actors by kind: session, a device's home; arbiter, an invitation that a device has sent.", []string{"kind"}, nil),
+	live: prometheus.NewDesc("ringfleet_actors",
+		"Live actors by kind: session, a device's home; arbiter, an invitation that a device has sent.", []string{"kind"},
+		nil),
 	activated: prometheus.NewDesc("ringfleet_actors_activated_total", "Created actors, by kind.", []string{"kind"}, nil),
 	refused: prometheus.NewDesc("ringfleet_actor_messages_refused_total",
 		"Messages refused because the actor's mailbox, or the node, was full, by kind.", []string{"kind"}, nil),
-	queued:   prometheus.NewDesc("ringfleet_actors_queued", "Actors that wait for a worker.", nil, nil),
-	overflow: prometheus.NewDesc("ringfleet_worker_overflow_total", "Times an actor waited behind 16,384 others.", nil, nil),
-	timers:   prometheus.NewDesc("ringfleet_timers", "Pending deadlines.", nil, nil),
-	panics:   prometheus.NewDesc("ringfleet_actor_panics_total", "Panics of actors; each ended at most one invitation.", nil, nil),
+	queued: prometheus.NewDesc("ringfleet_actors_queued", "Actors that wait for a worker.", nil, nil),
+	overflow: prometheus.NewDesc("ringfleet_worker_overflow_total", "Times an actor waited behind 16,384 others.", nil,
+		nil),
+	timers: prometheus.NewDesc("ringfleet_timers", "Pending deadlines.", nil, nil),
+	panics: prometheus.NewDesc("ringfleet_actor_panics_total", "Panics of actors; each ended at most one invitation.",
+		nil, nil),
 }
 
 // Describe implements [prometheus.Collector].

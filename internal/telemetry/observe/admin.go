@@ -78,7 +78,9 @@ func (a Admin) Handler() http.Handler {
 		metrics = a.require(ScopeMetrics, metrics.ServeHTTP)
 	}
 	mux.Handle("GET /metrics", metrics)
-	mux.Handle("GET /status", a.require(ScopeStatus, func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, a.Status()) }))
+	mux.Handle("GET /status", a.require(ScopeStatus, func(w http.ResponseWriter, _ *http.Request) {
+		writeJSON(w, a.Status())
+	}))
 	mux.Handle("GET /status/nodes", a.require(ScopeStatus, func(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, a.StatusOfAll(r.Context()))
 	}))

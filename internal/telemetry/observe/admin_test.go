@@ -100,11 +100,13 @@ func TestAdminTokens(t *testing.T) {
 	}
 }
 
-// TestAdminWithoutTokens: without tokens everything but the profiles is open, except to cross-origin requests of web pages.
+// TestAdminWithoutTokens: without tokens everything but the profiles is open, except to cross-origin requests of web
+// pages.
 func TestAdminWithoutTokens(t *testing.T) {
 	open := admin(nil, false)
 	for path, want := range map[string]int{
-		"/metrics": http.StatusOK, "/status": http.StatusOK, "/debug/pprof/": http.StatusForbidden, "/debug/pprof/heap": http.StatusForbidden,
+		"/metrics": http.StatusOK, "/status": http.StatusOK, "/debug/pprof/": http.StatusForbidden,
+		"/debug/pprof/heap": http.StatusForbidden,
 	} {
 		if w := ask(open, http.MethodGet, path, ""); w.Code != want {
 			t.Errorf("%s: %d, want %d", path, w.Code, want)
@@ -113,7 +115,8 @@ func TestAdminWithoutTokens(t *testing.T) {
 	if w := ask(open, http.MethodPost, "/cluster/agree", ""); w.Code != http.StatusOK {
 		t.Errorf("agree: %d", w.Code)
 	}
-	if w := ask(open, http.MethodPost, "/cluster/agree", "", "Origin", "https://evil.example"); w.Code != http.StatusForbidden {
+	if w := ask(open, http.MethodPost, "/cluster/agree", "", "Origin",
+		"https://evil.example"); w.Code != http.StatusForbidden {
 		t.Errorf("agree, asked by a page of a stranger: %d", w.Code)
 	}
 }

@@ -74,12 +74,15 @@ func (c *Cluster) Collect(ch chan<- prometheus.Metric) {
 }
 
 var (
-	membersDesc = prometheus.NewDesc("ringfleet_cluster_members", "Members of this node's view, by lifecycle.", []string{"lifecycle"}, nil)
-	epochDesc   = prometheus.NewDesc("ringfleet_cluster_view_epoch", "Epoch of this node's view: the number of views since its start.", nil, nil)
-	shardsDesc  = prometheus.NewDesc("ringfleet_shards",
+	membersDesc = prometheus.NewDesc("ringfleet_cluster_members", "Members of this node's view, by lifecycle.",
+		[]string{"lifecycle"}, nil)
+	epochDesc = prometheus.NewDesc("ringfleet_cluster_view_epoch",
+		"Epoch of this node's view: the number of views since its start.", nil, nil)
+	shardsDesc = prometheus.NewDesc("ringfleet_shards",
 		"Shards whose users are in this node's part of the directory.", []string{"place"}, nil)
 	routedDesc = prometheus.NewDesc("ringfleet_router_messages_total",
-		"Messages between nodes by result: local, remote (passed to the link), received (from the link), or why they were dropped.",
+		"Messages between nodes by result: local, remote (passed to the link), received (from the link), or why they "+
+			"were dropped.",
 		[]string{"result"}, nil)
 )
 
@@ -131,9 +134,11 @@ func gaugeOf[S any](name, help string, value func(*S) int) metric[S] {
 }
 
 var routerMetrics = []metric[cluster.Stats]{
-	counterOf("router_forwarded_messages_total", "Messages of other members that were forwarded because the views differed.",
+	counterOf("router_forwarded_messages_total",
+		"Messages of other members that were forwarded because the views differed.",
 		func(s *cluster.Stats) uint64 { return s.Forwarded }),
-	counterOf("router_relayed_messages_total", "Messages that were sent through another member because there was no direct connection.",
+	counterOf("router_relayed_messages_total",
+		"Messages that were sent through another member because there was no direct connection.",
 		func(s *cluster.Stats) uint64 { return s.Relayed }),
 	counterOf("router_sent_bytes_total", "Bytes of the messages that were passed to the link.",
 		func(s *cluster.Stats) uint64 { return s.Bytes }),
@@ -141,12 +146,22 @@ var routerMetrics = []metric[cluster.Stats]{
 
 var linkMetrics = []metric[link.StreamStats]{
 	gaugeOf("peers", "Members that this node should be connected to.", func(s *link.StreamStats) int { return s.Peers }),
-	gaugeOf("peer_connections", "Members that this node is connected to.", func(s *link.StreamStats) int { return s.Connected }),
-	gaugeOf("peer_inbound_connections", "Connections from other members.", func(s *link.StreamStats) int { return s.Inbound }),
+	gaugeOf("peer_connections", "Members that this node is connected to.", func(s *link.StreamStats) int {
+		return s.Connected
+	}),
+	gaugeOf("peer_inbound_connections", "Connections from other members.", func(s *link.StreamStats) int {
+		return s.Inbound
+	}),
 	gaugeOf("peer_queued_bytes", "Bytes queued for other members.", func(s *link.StreamStats) int { return s.Queued }),
-	counterOf("peer_sent_bytes_total", "Bytes sent to other members.", func(s *link.StreamStats) uint64 { return s.Bytes }),
-	counterOf("peer_sent_messages_total", "Messages sent to other members.", func(s *link.StreamStats) uint64 { return s.Sent }),
-	counterOf("peer_writes_total", "System calls to write to other members.", func(s *link.StreamStats) uint64 { return s.Writes }),
+	counterOf("peer_sent_bytes_total", "Bytes sent to other members.", func(s *link.StreamStats) uint64 {
+		return s.Bytes
+	}),
+	counterOf("peer_sent_messages_total", "Messages sent to other members.", func(s *link.StreamStats) uint64 {
+		return s.Sent
+	}),
+	counterOf("peer_writes_total", "System calls to write to other members.", func(s *link.StreamStats) uint64 {
+		return s.Writes
+	}),
 	counterOf("peer_received_messages_total", "Messages received from other members.",
 		func(s *link.StreamStats) uint64 { return s.Received }),
 	counterOf("peer_dropped_messages_total", "Queued messages that were lost because a connection broke or a member left.",
@@ -162,11 +177,16 @@ var linkMetrics = []metric[link.StreamStats]{
 }
 
 var gossipMetrics = []metric[membership.Stats]{
-	counterOf("membership_views_total", "Changes of the view of the members.", func(s *membership.Stats) uint64 { return s.Views }),
-	counterOf("membership_probes_total", "Probes of members, after evidence of a failure, to confirm one, or for another node.",
+	counterOf("membership_views_total", "Changes of the view of the members.", func(s *membership.Stats) uint64 {
+		return s.Views
+	}),
+	counterOf("membership_probes_total",
+		"Probes of members, after evidence of a failure, to confirm one, or for another node.",
 		func(s *membership.Stats) uint64 { return s.Probes }),
-	counterOf("membership_verdicts_total", "Members that were declared dead after a probe.", func(s *membership.Stats) uint64 { return s.Verdicts }),
+	counterOf("membership_verdicts_total", "Members that were declared dead after a probe.",
+		func(s *membership.Stats) uint64 { return s.Verdicts }),
 	counterOf("membership_revivals_total", "Members that answered after they were declared dead.",
 		func(s *membership.Stats) uint64 { return s.Revivals }),
-	counterOf("membership_refusals_total", "Gossip messages about nodes that were not admitted.", func(s *membership.Stats) uint64 { return s.Refusals }),
+	counterOf("membership_refusals_total", "Gossip messages about nodes that were not admitted.",
+		func(s *membership.Stats) uint64 { return s.Refusals }),
 }

@@ -1,5 +1,5 @@
-// Package observe has the metrics of invitations, actors and the cluster, and the handler of the admin address. No label of a
-// metric has a value that a client chooses.
+// Package observe has the metrics of invitations, actors and the cluster, and the handler of the admin address. No
+// label of a metric has a value that a client chooses.
 package observe
 
 import (
@@ -39,7 +39,8 @@ func NewInvitations() *Invitations {
 			Name: "ringfleet_invitations_sent_total", Help: "Invitations that this node accepted from callers.",
 		}),
 		resumed: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "ringfleet_invitations_recovered_total", Help: "Invitations that moved to this node because the caller's device connected here from another one.",
+			Name: "ringfleet_invitations_recovered_total",
+			Help: "Invitations that moved to this node because the caller's device connected here from another one.",
 		}),
 		ended: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "ringfleet_invitations_ended_total", Help: "Invitations that ended on this node, by outcome and reason.",

@@ -19,8 +19,8 @@ const (
 	profileWrite   = time.Minute // for sending it
 )
 
-// profiles serves the same as net/http/pprof. That package would also register its handlers on the http.DefaultServeMux of
-// programs that embed a node, without authentication.
+// profiles serves the same as net/http/pprof. That package would also register its handlers on the http.DefaultServeMux
+// of programs that embed a node, without authentication.
 func profiles() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) {
@@ -29,7 +29,8 @@ func profiles() http.Handler {
 			return
 		}
 		var list strings.Builder
-		list.WriteString("go tool pprof understands these, with seconds=N or debug=1 where it makes sense:\n\nprofile\ntrace\n")
+		list.WriteString("go tool pprof understands these, with seconds=N or debug=1 where it makes " +
+			"sense:\n\nprofile\ntrace\n")
 		for _, p := range pprof.Profiles() {
 			fmt.Fprintf(&list, "%s\t%d\n", p.Name(), p.Count())
 		}
@@ -55,7 +56,8 @@ func record(start func(io.Writer) error, stop func()) http.HandlerFunc {
 			n, err := strconv.ParseFloat(text, 64)
 			length = time.Duration(n * float64(time.Second))
 			if err != nil || length <= 0 || length > maxProfileTime {
-				writeText(w, http.StatusBadRequest, fmt.Sprintf("seconds=%s: want more than 0, at most %v", text, maxProfileTime.Seconds()))
+				writeText(w, http.StatusBadRequest,
+					fmt.Sprintf("seconds=%s: want more than 0, at most %v", text, maxProfileTime.Seconds()))
 				return
 			}
 		}

@@ -31,8 +31,8 @@ type Failure struct {
 	Seconds    float64   `json:"seconds"` // from the send to the end
 }
 
-// Recent has statistics of the invitations on this node in the last ten minutes, for the operators' page. Its methods are safe
-// for concurrent use.
+// Recent has statistics of the invitations on this node in the last ten minutes, for the operators' page. Its methods
+// are safe for concurrent use.
 type Recent struct {
 	now func() time.Time
 

@@ -36,7 +36,8 @@ func TestRecent(t *testing.T) {
 		t.Errorf("periods %+v", periods)
 	}
 	failures := r.Failures()
-	if len(failures) != 1 || failures[0].Reason != "CALLEE_OFFLINE" || failures[0].Outcome != "undelivered" || failures[0].Seconds != 2 ||
+	if len(failures) != 1 || failures[0].Reason != "CALLEE_OFFLINE" || failures[0].Outcome != "undelivered" ||
+		failures[0].Seconds != 2 ||
 		failures[0].Time != now.Add(-time.Minute) {
 		t.Errorf("failures %+v", failures)
 	}

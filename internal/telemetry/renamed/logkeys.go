@@ -18,8 +18,8 @@ var oldLogKeys = map[string]string{
 	"kind":             "what",
 }
 
-// WithOldKeys returns attrs, followed by the renamed ones under their old keys. It is only for log lines that had an old
-// key; other lines use the new key alone.
+// WithOldKeys returns attrs, followed by the renamed ones under their old keys. It is only for log lines that had an
+// old key; other lines use the new key alone.
 func WithOldKeys(attrs ...slog.Attr) []slog.Attr {
 	all := slices.Clip(attrs)
 	for _, a := range attrs {

@@ -1,13 +1,13 @@
 // Package tracing creates the OpenTelemetry spans of a call, on each of the nodes that take part in it.
 //
 // Nodes exchange no messages for this. The id of a trace is that of the invitation, sixteen bytes that every message
-// has anyhow; whether it is sampled follows from the same bytes, so that all nodes decide alike; and so does the id of the
-// root span, which is the parent of the others, whoever makes it. So a trace is whole, whichever nodes a call meets, and
-// one that is lost leaves out its own spans only.
+// has anyhow; whether it is sampled follows from the same bytes, so that all nodes decide alike; and so does the id of
+// the root span, which is the parent of the others, whoever makes it. So a trace is whole, whichever nodes a call
+// meets, and one that is lost leaves out its own spans only.
 //
-// A span is what one party of a call has to do with it, on one node: the invitation (the root), or a device's connection. What the
-// device received and sent are the events of the connection's span. It begins with the first event, and ends with the
-// last; it is sent some time after that.
+// A span is what one party of a call has to do with it, on one node: the invitation (the root), or a device's
+// connection. What the device received and sent are the events of the connection's span. It begins with the first
+// event, and ends with the last; it is sent some time after that.
 //
 // No span has a user's name, a device's, or content.
 package tracing
@@ -116,7 +116,8 @@ func New(c Config) (*Tracer, error) {
 		return nil, err
 	}
 	t := &Tracer{
-		threshold: uint64(c.Ratio * (1 << 63)), log: logsample.New(c.Logger), wallClock: c.WallClock, stop: make(chan struct{}), open: map[part]*span{},
+		threshold: uint64(c.Ratio * (1 << 63)), log: logsample.New(c.Logger), wallClock: c.WallClock,
+		stop: make(chan struct{}), open: map[part]*span{},
 	}
 	if t.wallClock == nil {
 		t.wallClock = time.Now
@@ -152,7 +153,9 @@ func root(id invitation.ID) (s trace.SpanID) {
 
 // Note records that a party of a traced invitation received or sent something; over: it knows the end now. conn
 // distinguishes connections of one party.
-func (t *Tracer) Note(id invitation.ID, party Party, conn uint64, now time.Time, event string, over bool, more ...attribute.KeyValue) {
+func (t *Tracer) Note(
+	id invitation.ID, party Party, conn uint64, now time.Time, event string, over bool, more ...attribute.KeyValue,
+) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	key := part{id, party, conn}

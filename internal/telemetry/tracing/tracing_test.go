@@ -63,7 +63,9 @@ func open(t *testing.T, c tracing.Config) *tracing.Tracer {
 // TestTraces: all tracers of a ratio choose the same invitations, that many of them, and none without an exporter.
 func TestTraces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, b := open(t, tracing.Config{Exporter: new(kept), Ratio: .2}), open(t, tracing.Config{Exporter: new(kept), Ratio: .2})
+		a, b := open(t, tracing.Config{Exporter: new(kept), Ratio: .2}), open(t, tracing.Config{
+			Exporter: new(kept), Ratio: .2,
+		})
 		none, every := open(t, tracing.Config{}), open(t, tracing.Config{Exporter: new(kept), Ratio: 1})
 		traced := 0
 		for i := range 10_000 {
@@ -89,13 +91,17 @@ func TestTraces(t *testing.T) {
 func TestSpans(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one, other := new(kept), new(kept)
-		a, b := open(t, tracing.Config{Exporter: one, Ratio: 1, Node: "a"}), open(t, tracing.Config{Exporter: other, Ratio: 1, Node: "b"})
+		a, b := open(t, tracing.Config{Exporter: one, Ratio: 1, Node: "a"}), open(t, tracing.Config{
+			Exporter: other, Ratio: 1, Node: "b",
+		})
 		begin := time.Now()
 		a.Note(id(1), tracing.CalleeConnection, 7, begin, "told", false)
 		a.Note(id(1), tracing.CalleeConnection, 8, begin, "told", false)
 		time.Sleep(time.Second)
 		a.Note(id(1), tracing.CalleeConnection, 7, time.Now(), "said", true)
-		b.Invitation(id(1), begin, begin.Add(time.Minute), []tracing.Stage{{Name: "ringing", From: begin, To: begin.Add(time.Second)}})
+		b.Invitation(id(1), begin, begin.Add(time.Minute), []tracing.Stage{
+			{Name: "ringing", From: begin, To: begin.Add(time.Second)},
+		})
 		time.Sleep(10 * time.Second) // what is over is ended and sent meanwhile
 		if names := one.names(); len(names) != 1 {
 			t.Errorf("exported %v, want the connection that knows the end", names)
@@ -107,7 +113,8 @@ func TestSpans(t *testing.T) {
 			t.Fatalf("exported %v and %v", one.names(), other.names())
 		}
 		root := other.spans[1]
-		if root.SpanContext().TraceID().String() != id(1).TraceID() || id(1).TraceID() != hex.EncodeToString(id1()) || root.Parent().IsValid() {
+		if root.SpanContext().TraceID().String() != id(1).TraceID() || id(1).TraceID() != hex.EncodeToString(id1()) ||
+			root.Parent().IsValid() {
 			t.Errorf("the root is %v below %v", root.SpanContext(), root.Parent())
 		}
 		for _, s := range append(one.spans, other.spans[0]) {
@@ -144,7 +151,8 @@ func TestBounds(t *testing.T) {
 			t.Error(err)
 		}
 		time.Sleep(invitation.MaxTimer + 2*time.Minute)
-		if err := testutil.CollectAndCompare(tracer, strings.NewReader(strings.Replace(want, "16384", "0", 1)), "ringfleet_trace_spans_open"); err != nil {
+		if err := testutil.CollectAndCompare(tracer, strings.NewReader(strings.Replace(want, "16384", "0", 1)),
+			"ringfleet_trace_spans_open"); err != nil {
 			t.Error(err)
 		}
 		if err := tracer.Shutdown(t.Context()); err != nil {

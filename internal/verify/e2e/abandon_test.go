@@ -129,7 +129,8 @@ func TestAbandonedConnections(t *testing.T) {
 	w.patience = 2 * time.Minute
 	before := healthOf(w)
 	process := exec.CommandContext(t.Context(), os.Args[0]) //nolint:gosec // this test
-	process.Env = append(os.Environ(), fmt.Sprintf("%s=ws://%v%s %d", abandonVariable, w.node.ClientAddress(), gateway.Path, n))
+	process.Env = append(os.Environ(),
+		fmt.Sprintf("%s=ws://%v%s %d", abandonVariable, w.node.ClientAddress(), gateway.Path, n))
 	in, err := process.StdinPipe()
 	w.must(err)
 	out, err := process.StdoutPipe()
@@ -168,7 +169,8 @@ func TestReaderThatStops(t *testing.T) {
 	if tcp, ok := conn.(*net.TCPConn); ok {
 		w.must(tcp.SetReadBuffer(256 << 10))
 	}
-	_, err := conn.Write(compile(ws.NewBinaryFrame(encode(t, wire.Binary, loginFrame(invitation.Login{User: "bob", Device: "stuck"}, "")))))
+	_, err := conn.Write(compile(ws.NewBinaryFrame(encode(t, wire.Binary,
+		loginFrame(invitation.Login{User: "bob", Device: "stuck"}, "")))))
 	w.must(err)
 	alice := w.online("alice", "phone")
 	w.eventually("bob's session is there", func() bool { return w.node.Status().Sessions == 2 })

@@ -96,7 +96,9 @@ func (w *world) badRequests(t *testing.T) {
 	id := alice.send("bob")
 	bob.rings()
 	unknown := invitation.NewID("alice", "phone", "never sent")
-	for _, request := range []invitation.Request{invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query} {
+	for _, request := range []invitation.Request{
+		invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query,
+	} {
 		if a := alice.request(invitation.Call{Request: request, ID: unknown}); a.Error != invitation.NotFound {
 			t.Errorf("%v of an unknown id: %+v, want NOT_FOUND", request, a)
 		}
@@ -114,7 +116,8 @@ func (w *world) badRequests(t *testing.T) {
 	eve.word(invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "tablet"})
 	eve.word(invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled})
 	eve.word(invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteRefused})
-	if a := alice.request(invitation.Call{Request: invitation.Query, ID: id}); a.Notice == nil || a.Notice.Local != invitation.LocalSentToRemote {
+	if a := alice.request(invitation.Call{Request: invitation.Query, ID: id}); a.Notice == nil ||
+		a.Notice.Local != invitation.LocalSentToRemote {
 		t.Errorf("after a stranger's words the invitation is at %+v", a)
 	}
 }
@@ -156,12 +159,20 @@ func (w *world) badFrames(t *testing.T) {
 		{name: "not JSON", codec: wire.JSON, data: []byte(`{"send":`), want: bad},
 		{name: "truncated frame", data: whole[:len(whole)-3], want: bad},
 		{name: "request without an id", codec: wire.JSON, data: []byte(`{"send":{"key":"k","callee":"bob"}}`), want: bad},
-		{name: "word of no kind", codec: wire.JSON, data: []byte(`{"word":{"invitationId":"13q2g10vbs2no0l5kf2r32d3uk"}}`), want: bad},
-		{name: "second login", codec: wire.JSON, data: []byte(`{"login":{"minVersion":1,"maxVersion":1,"user":"alice","device":"x"}}`), want: bad},
+		{
+			name: "word of no kind", codec: wire.JSON, data: []byte(`{"word":{"invitationId":"13q2g10vbs2no0l5kf2r32d3uk"}}`),
+			want: bad,
+		},
+		{
+			name: "second login", codec: wire.JSON,
+			data: []byte(`{"login":{"minVersion":1,"maxVersion":1,"user":"alice","device":"x"}}`), want: bad,
+		},
 		{name: "text where binary was agreed on", raw: compile(ws.NewTextFrame([]byte("{}"))), want: bad},
 		{name: "binary where text was agreed on", codec: wire.JSON, raw: compile(ws.NewBinaryFrame(whole)), want: bad},
 		{name: "frame without a mask", raw: ws.MustCompileFrame(ws.NewBinaryFrame(whole)), want: bad},
-		{name: "frame over the limit that names no request", raw: append(header(128<<10+1), make([]byte, 32)...), want: large},
+		{
+			name: "frame over the limit that names no request", raw: append(header(128<<10+1), make([]byte, 32)...), want: large,
+		},
 		{name: "frame of 2^63-1 bytes", raw: header(1<<63 - 1), want: large},
 		{name: "fragments over the limit", raw: append(
 			compile(ws.NewFrame(ws.OpBinary, false, make([]byte, 100<<10))),

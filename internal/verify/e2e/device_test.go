@@ -212,7 +212,9 @@ func (d *device) until(what string, match func(wire.ServerFrame) bool) wire.Serv
 // notice drops frames until a view matches.
 func (d *device) notice(match func(*invitation.Notice) bool) *invitation.Notice {
 	d.w.t.Helper()
-	return d.until("a view", func(f wire.ServerFrame) bool { return f.Down.Notice != nil && match(f.Down.Notice) }).Down.Notice
+	return d.until("a view", func(f wire.ServerFrame) bool {
+		return f.Down.Notice != nil && match(f.Down.Notice)
+	}).Down.Notice
 }
 
 // rings waits until the device is offered an invitation.

@@ -28,7 +28,8 @@ func TestDoNotDisturbInJSON(t *testing.T) {
 		bob := w.connect(wire.JSON)
 		bob.login(invitation.Login{User: "bob", Device: "tab"})
 		withResponse := func(text string) string { return `,"set":{"remainingMs":1000,"response":"` + text + `"}` }
-		on, invalid := wire.DoNotDisturbState{State: invitation.Busy{For: time.Second, Response: "later"}}, invitation.InvalidArgument
+		on, invalid := wire.DoNotDisturbState{State: invitation.Busy{For: time.Second, Response: "later"}},
+			invitation.InvalidArgument
 		for i, step := range []struct {
 			fields string
 			want   wire.DoNotDisturbState

@@ -81,7 +81,8 @@ func (w *world) eventually(what string, is func() bool) {
 		select {
 		case <-again.C:
 		case <-deadline.C:
-			w.t.Fatalf("not in %v: %s; the node is at %+v with %d goroutines", w.patience, what, w.node.Status(), runtime.NumGoroutine())
+			w.t.Fatalf("not in %v: %s; the node is at %+v with %d goroutines", w.patience, what, w.node.Status(),
+				runtime.NumGoroutine())
 		}
 	}
 }

@@ -34,7 +34,8 @@ func receive(w http.ResponseWriter, r *http.Request) {
 
 func Example_eventsPage() {
 	post := func(signWith []events.Secret, body string) int {
-		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(context.Background(), http.MethodPost, "/", strings.NewReader(body))
+		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(context.Background(), http.MethodPost, "/",
+			strings.NewReader(body))
 		events.Sign(r.Header, signWith, "batch-1", time.Now(), []byte(body))
 		receive(w, r)
 		return w.Code

@@ -23,9 +23,11 @@ func Example_recipesPage() {
 	alice, err := client.Dial(ctx, node, client.Options{User: "alice"})
 	must(err)
 	defer alice.Close()
-	carol, err := client.Dial(ctx, node, client.Options{User: "carol", OnRemoteInvitation: func(call *client.RemoteInvitation) {
-		_ = call.Accept(ctx, "") // the output shows a failure
-	}})
+	carol, err := client.Dial(ctx, node, client.Options{
+		User: "carol", OnRemoteInvitation: func(call *client.RemoteInvitation) {
+			_ = call.Accept(ctx, "") // the output shows a failure
+		},
+	})
 	must(err)
 	defer carol.Close()
 

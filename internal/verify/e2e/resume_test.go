@@ -121,7 +121,8 @@ func TestLiveInvitationSurvives(t *testing.T) {
 		if !alice.Connected() || !bob.Connected() {
 			t.Fatal("the clients did not come back")
 		}
-		if l.State() != invitation.LocalReceivedByRemote || r.State() != invitation.RemoteInvitationReceived || len(bob.rings) != 0 {
+		if l.State() != invitation.LocalReceivedByRemote || r.State() != invitation.RemoteInvitationReceived ||
+			len(bob.rings) != 0 {
 			t.Errorf("after the drop: %v, %v, and %d more rings", l.State(), r.State(), len(bob.rings))
 		}
 		left := 60*time.Second - time.Since(start)
@@ -291,7 +292,9 @@ func TestTwoNodesShareNothing(t *testing.T) {
 		here, there := one.phone("alice", "phone"), two.phone("alice", "desk")
 		bob := two.phone("bob", "tablet")
 		l := one.send(here, "bob") // who is connected to the other node
-		one.wantLocal(localOf(one, l), localEnd{invitation.LocalFailure, invitation.LocalRemoteOffline, invitation.CalleeOffline})
+		one.wantLocal(localOf(one, l), localEnd{
+			invitation.LocalFailure, invitation.LocalRemoteOffline, invitation.CalleeOffline,
+		})
 		if !here.Connected() || !there.Connected() || len(bob.rings) != 0 {
 			t.Error("a node minded the other's clients")
 		}

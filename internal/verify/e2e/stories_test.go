@@ -31,7 +31,9 @@ var (
 
 // both makes the ends of a cancel.
 func canceled(reason invitation.Reason) (localEnd, remoteEnd) {
-	return localEnd{State: invitation.LocalCanceled, Reason: reason}, remoteEnd{State: invitation.RemoteCanceled, Reason: reason}
+	return localEnd{State: invitation.LocalCanceled, Reason: reason}, remoteEnd{
+		State: invitation.RemoteCanceled, Reason: reason,
+	}
 }
 
 var multi = ringfleet.Config{Session: session.Config{Policy: session.Multi}}
@@ -47,7 +49,12 @@ var outcomes = []story{
 	{"no response", ringfleet.Config{}, []any{
 		invitation.LocalRemoteNoResponse, invitation.RemoteExpire, invitation.NoResponse,
 	}, noResponse},
-	{"unanswered", ringfleet.Config{}, []any{invitation.LocalExpire, invitation.RemoteExpire, invitation.Expired}, unanswered},
+	{
+		"unanswered",
+		ringfleet.Config{},
+		[]any{invitation.LocalExpire, invitation.RemoteExpire, invitation.Expired},
+		unanswered,
+	},
 	{"caller offline at the accept", ringfleet.Config{}, []any{
 		invitation.LocalExpire, invitation.RemoteLocalOffline, invitation.CallerOffline,
 	}, callerOffline},
@@ -173,7 +180,9 @@ func callerOffline(w *world) {
 	synctest.Wait()
 	accept := time.Now() // the answer waits a little for the caller's device
 	w.must(r.Accept(w.t.Context(), ""))
-	w.wantRemote(remoteOf(w, r), remoteEnd{invitation.RemoteFailure, invitation.RemoteLocalOffline, invitation.CallerOffline})
+	w.wantRemote(remoteOf(w, r), remoteEnd{
+		invitation.RemoteFailure, invitation.RemoteLocalOffline, invitation.CallerOffline,
+	})
 	w.after(accept, 15*time.Second)
 	alice.line.up()
 	w.wantLocal(localOf(w, l), localEnd{invitation.LocalFailure, invitation.LocalExpire, invitation.CallerOffline})
@@ -186,7 +195,9 @@ func acceptNotConfirmed(w *world) {
 	r := w.ring(bob)
 	accept := time.Now() // the answer waits a little for the caller's device
 	w.must(r.Accept(w.t.Context(), ""))
-	w.wantRemote(remoteOf(w, r), remoteEnd{invitation.RemoteFailure, invitation.RemoteAcceptFailure, invitation.AcceptNotConfirmed})
+	w.wantRemote(remoteOf(w, r), remoteEnd{
+		invitation.RemoteFailure, invitation.RemoteAcceptFailure, invitation.AcceptNotConfirmed,
+	})
 	w.after(accept, 15*time.Second)
 	w.wantLocal(localTold(alice), localEnd{invitation.LocalFailure, invitation.LocalExpire, invitation.AcceptNotConfirmed})
 }
@@ -249,7 +260,9 @@ func notLoggedIn(w *world) {
 		w.t.Fatalf("the answer is %+v, without a view", a)
 	}
 	n := a.Notice
-	w.wantLocal(localEnd{n.Local, invitation.LocalError(n.Code), n.Reason}, localEnd{State: invitation.LocalFailure, Code: invitation.LocalNotLoggedIn})
+	w.wantLocal(localEnd{n.Local, invitation.LocalError(n.Code), n.Reason}, localEnd{
+		State: invitation.LocalFailure, Code: invitation.LocalNotLoggedIn,
+	})
 	alice.login(invitation.Login{User: "alice", Device: "phone"}) // no harm was done
 	alice.send("bob")
 }
@@ -268,9 +281,24 @@ var callErrors = []story{
 		w.wantCall(callErrorOf(l.Send(w.t.Context())), invitation.AlreadySent)
 		w.must(l.Cancel(w.t.Context())) // it went on
 	}},
-	{"limit of sends", ringfleet.Config{Session: session.Config{MaxPerCaller: 64}}, []any{invitation.LimitExceeded}, limitOfSends},
-	{"limit of outgoing", ringfleet.Config{Session: session.Config{MaxOutgoing: 1}}, []any{invitation.LimitExceeded}, limitOfOutgoing},
-	{"limit of incoming", ringfleet.Config{Session: session.Config{MaxIncoming: 1}}, []any{invitation.LimitExceeded}, limitOfIncoming},
+	{
+		"limit of sends",
+		ringfleet.Config{Session: session.Config{MaxPerCaller: 64}},
+		[]any{invitation.LimitExceeded},
+		limitOfSends,
+	},
+	{
+		"limit of outgoing",
+		ringfleet.Config{Session: session.Config{MaxOutgoing: 1}},
+		[]any{invitation.LimitExceeded},
+		limitOfOutgoing,
+	},
+	{
+		"limit of incoming",
+		ringfleet.Config{Session: session.Config{MaxIncoming: 1}},
+		[]any{invitation.LimitExceeded},
+		limitOfIncoming,
+	},
 	{"not found", ringfleet.Config{}, []any{invitation.NotFound}, notFound},
 	{"forbidden", hooked(false, nil), []any{invitation.Forbidden}, func(w *world) {
 		alice, bob := w.phone("alice", "phone"), w.phone("bob", "tablet")
@@ -280,19 +308,28 @@ var callErrors = []story{
 			w.t.Error("it rang all the same")
 		}
 	}},
-	{"unavailable: the hook cannot decide", hooked(true, errors.New("no answer")), []any{invitation.Unavailable}, func(w *world) {
-		alice := w.online("alice", "phone")
-		a := alice.request(alice.invite("bob"))
-		w.wantCall(a.Error, invitation.Unavailable)
-		if a.RetryAfter <= 0 {
-			w.t.Error("it is not told when to retry")
-		}
-	}},
-	{"unavailable: too many invitations", ringfleet.Config{MaxInvitations: 1}, []any{invitation.Unavailable}, func(w *world) {
-		alice := w.online("alice", "phone")
-		alice.send("bob")
-		w.wantCall(alice.request(alice.invite("bob")).Error, invitation.Unavailable)
-	}},
+	{
+		"unavailable: the hook cannot decide", hooked(true, errors.New("no answer")),
+		[]any{invitation.Unavailable},
+		func(w *world) {
+			alice := w.online("alice", "phone")
+			a := alice.request(alice.invite("bob"))
+			w.wantCall(a.Error, invitation.Unavailable)
+			if a.RetryAfter <= 0 {
+				w.t.Error("it is not told when to retry")
+			}
+		},
+	},
+	{
+		"unavailable: too many invitations",
+		ringfleet.Config{MaxInvitations: 1},
+		[]any{invitation.Unavailable},
+		func(w *world) {
+			alice := w.online("alice", "phone")
+			alice.send("bob")
+			w.wantCall(alice.request(alice.invite("bob")).Error, invitation.Unavailable)
+		},
+	},
 }
 
 // hooked is a deployment whose MayInvite always says the same.
@@ -328,8 +365,10 @@ func invalidArgument(w *world) {
 	alice.send("bob")
 	id := bob.rings()
 	long := strings.Repeat("x", invitation.MaxResponse+1)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Accept, ID: id, Response: long}).Error, invitation.InvalidArgument)
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Refuse, ID: id, Response: long}).Error, invitation.InvalidArgument)
+	w.wantCall(bob.request(invitation.Call{Request: invitation.Accept, ID: id, Response: long}).Error,
+		invitation.InvalidArgument)
+	w.wantCall(bob.request(invitation.Call{Request: invitation.Refuse, ID: id, Response: long}).Error,
+		invitation.InvalidArgument)
 	w.wantCall(bob.request(invitation.Call{Request: invitation.Refuse, ID: id, Response: long[1:]}).Error, invitation.OK)
 }
 
@@ -343,8 +382,12 @@ func alreadyEnd(w *world) {
 	w.wantCall(alice.request(invitation.Call{Request: invitation.Cancel, ID: id}).Error, invitation.AlreadyEnd)
 	w.wantCall(bob.request(invitation.Call{Request: invitation.Accept, ID: id}).Error, invitation.AlreadyEnd)
 	w.wantCall(bob.request(invitation.Call{Request: invitation.Refuse, ID: id}).Error, invitation.AlreadyEnd)
-	alice.word(invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled})
-	bob.word(invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteCanceled})
+	alice.word(invitation.Word{
+		ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled,
+	})
+	bob.word(invitation.Word{
+		ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteCanceled,
+	})
 	time.Sleep(time.Minute) // both have concluded: only the id is kept, once the new node counts on having heard everybody
 	w.wantCall(alice.request(first).Error, invitation.AlreadyEnd)
 	w.wantCall(alice.request(invitation.Call{Request: invitation.Query, ID: id}).Error, invitation.AlreadyEnd)
@@ -406,11 +449,15 @@ func notFound(w *world) {
 	id := alice.send("bob")
 	bob.rings()
 	unknown := invitation.NewID("alice", "phone", "never sent")
-	for _, request := range []invitation.Request{invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query} {
+	for _, request := range []invitation.Request{
+		invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query,
+	} {
 		w.wantCall(alice.request(invitation.Call{Request: request, ID: unknown}).Error, invitation.NotFound)
 		w.wantCall(eve.request(invitation.Call{Request: request, ID: id}).Error, invitation.NotFound)
 	}
-	w.wantCall(alice.request(invitation.Call{Request: invitation.Accept, ID: id}).Error, invitation.NotFound) // hers, but not to accept
-	w.wantCall(bob.request(invitation.Call{Request: invitation.Cancel, ID: id}).Error, invitation.NotFound)   // his, but not to cancel
+	// hers, but not to accept
+	w.wantCall(alice.request(invitation.Call{Request: invitation.Accept, ID: id}).Error, invitation.NotFound)
+	// his, but not to cancel
+	w.wantCall(bob.request(invitation.Call{Request: invitation.Cancel, ID: id}).Error, invitation.NotFound)
 	w.wantCall(bob.request(invitation.Call{Request: invitation.Refuse, ID: id}).Error, invitation.OK)
 }

@@ -132,7 +132,9 @@ func TestDoorsClose(t *testing.T) {
 	if n, _, ok := b.hear(quiet); ok {
 		t.Errorf("heard %d through a closed door", n)
 	}
-	_, err := w.proxy.Open(faultproxy.Door{Node: "b", Listen: b.door, Target: b.conn.LocalAddr().String(), Datagrams: true})
+	_, err := w.proxy.Open(faultproxy.Door{
+		Node: "b", Listen: b.door, Target: b.conn.LocalAddr().String(), Datagrams: true,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -211,7 +211,8 @@ func TestFrames(t *testing.T) {
 	for _, times := range came {
 		twice += times - 1
 	}
-	if lost := count - len(came); firm != count/10 || lost < 300 || lost > 500 || twice < 150 || twice > 450 || back < 100 {
+	if lost := count - len(came); firm != count/10 || lost < 300 || lost > 500 || twice < 150 || twice > 450 ||
+		back < 100 {
 		t.Errorf("%d firm frames; of %d loose ones were %d lost, %d doubled, %d out of order", firm, count, lost, twice, back)
 	}
 }

@@ -33,8 +33,8 @@ func (n *Node) newAddresses() (a addresses, release func(), err error) {
 	return addresses{client: at(8080), admin: at(9090), gossip: at(7946), peer: at(7947)}, func() {}, nil
 }
 
-// newAddresses returns free ports on an IP address for one node. They stay taken until release is called, so that the proxy's
-// listeners on that address get other ones.
+// newAddresses returns free ports on an IP address for one node. They stay taken until release is called, so that the
+// proxy's listeners on that address get other ones.
 func newAddresses() (a addresses, release func(), err error) {
 	for range attempts {
 		if a, release, err = portsOn(loopback()); err == nil {

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestPortsStayTaken: nobody else gets a node's ports while the proxy opens its listeners, and the node gets them afterwards.
+// TestPortsStayTaken: nobody else gets a node's ports while the proxy opens its listeners, and the node gets them
+// afterwards.
 func TestPortsStayTaken(t *testing.T) {
 	a, release, err := newAddresses()
 	if err != nil {

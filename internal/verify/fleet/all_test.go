@@ -41,7 +41,8 @@ func TestAllAtOnce(t *testing.T) {
 	})
 	ready := time.Since(began)
 	b.settled()
-	t.Logf("killed at once and started at new addresses: ready after %v, one cluster after %v", ready.Round(time.Millisecond),
+	t.Logf("killed at once and started at new addresses: ready after %v, one cluster after %v",
+		ready.Round(time.Millisecond),
 		time.Since(began).Round(time.Millisecond))
 	b.each(func(n *fleet.Node) error {
 		exit, err := n.Term(within(t, time.Minute))

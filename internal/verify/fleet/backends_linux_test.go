@@ -132,7 +132,8 @@ func keepsUsersFree(t *testing.T, way string) {
 	if afterPause+afterRestart > 0 {
 		t.Error("users are still busy")
 	}
-	s.finish(l, "of %d users, %d are busy after the pause, and %d after the restarts", len(users), afterPause, afterRestart)
+	s.finish(l, "of %d users, %d are busy after the pause, and %d after the restarts", len(users), afterPause,
+		afterRestart)
 }
 
 // dispatcher is a back end that calls drivers through the API, five times a second, as the user "dispatch".
@@ -158,7 +159,9 @@ func (d *dispatcher) during(fault func()) []string {
 	running.Go(func() {
 		for ; ctx.Err() == nil; d.wait(200 * time.Millisecond) {
 			d.sent++
-			request := &apipb.SendInvitationRequest{Caller: "dispatch", Key: fmt.Sprint("job-", d.sent), Callee: d.drivers[d.sent%len(d.drivers)]}
+			request := &apipb.SendInvitationRequest{
+				Caller: "dispatch", Key: fmt.Sprint("job-", d.sent), Callee: d.drivers[d.sent%len(d.drivers)],
+			}
 			first := d.sent
 			running.Go(func() { d.send(request, first) })
 		}

@@ -105,7 +105,9 @@ func badPeers(t *testing.T, full bool, args []string, key secret, causes [][]str
 	}
 	l.flawless(l.stop())
 	b.quiet()
-	for _, cause := range append(causes, []string{"it is of cluster", "another"}, []string{fmt.Sprintf("it speaks versions %d to %d", cluster.ProtocolVersion+1, cluster.ProtocolVersion+2)},
+	for _, cause := range append(causes, []string{"it is of cluster", "another"}, []string{
+		fmt.Sprintf("it speaks versions %d to %d", cluster.ProtocolVersion+1, cluster.ProtocolVersion+2),
+	},
 		[]string{"claims a name that is in use"}) {
 		b.loggedOnce(cause)
 	}
@@ -187,7 +189,9 @@ func (b *testCluster) knockWith(a authority) {
 	for _, n := range b.Nodes() {
 		_, peer := n.Advertised()
 		conn, err := tls.Dial("tcp", peer, &tls.Config{
-			MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true, //nolint:gosec // the stranger trusts anybody
+			MinVersion:         tls.VersionTLS13,
+			Certificates:       []tls.Certificate{cert},
+			InsecureSkipVerify: true, //nolint:gosec // the stranger trusts anybody
 		})
 		if err != nil {
 			continue // refused, as it should be

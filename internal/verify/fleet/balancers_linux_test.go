@@ -194,5 +194,6 @@ func relievesFullNode(t *testing.T, way string) {
 	if err != nil {
 		t.Error(err)
 	}
-	s.finish(l, "the nodes have %s phones after %v", strings.Trim(fmt.Sprint(counts), "[]"), time.Since(began).Round(time.Second))
+	s.finish(l, "the nodes have %s phones after %v", strings.Trim(fmt.Sprint(counts), "[]"),
+		time.Since(began).Round(time.Second))
 }

@@ -79,7 +79,8 @@ func TestBuild(t *testing.T) {
 		t.Error("a commit has what no commit has")
 	}
 	program("\"")
-	if _, err := fleet.Build(t.Context(), fleet.BuildOptions{Module: dir}); err == nil || !strings.Contains(err.Error(), "main.go") {
+	if _, err := fleet.Build(t.Context(), fleet.BuildOptions{Module: dir}); err == nil ||
+		!strings.Contains(err.Error(), "main.go") {
 		t.Errorf("of a program that cannot be built: %v", err)
 	}
 }

@@ -121,7 +121,10 @@ func (s *supply) next(on string) invitation.User {
 }
 
 // call makes a call, and checks its outcome.
-func (b *testCluster) call(caller invitation.User, callerGate *fleet.Node, callee invitation.User, calleeGate *fleet.Node, want invitation.Outcome) error {
+func (b *testCluster) call(
+	caller invitation.User, callerGate *fleet.Node, callee invitation.User, calleeGate *fleet.Node,
+	want invitation.Outcome,
+) error {
 	ctx, cancel := context.WithTimeout(b.Context(), limit)
 	defer cancel()
 	from, err := phone(ctx, callerGate, caller)

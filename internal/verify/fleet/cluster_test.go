@@ -17,7 +17,8 @@ import (
 // The tests of real nodes take long. They run only with -fleet.size: see make cluster-test.
 var (
 	size = flag.String("fleet.size", "", "test real nodes: short, full or cost")
-	old  = flag.String("fleet.old", "", "the commit of the older nodes in the test of upgrades; default: the first that has a cluster")
+	old  = flag.String("fleet.old", "",
+		"the commit of the older nodes in the test of upgrades; default: the first that has a cluster")
 	logs = flag.String("fleet.logs", "", "folder for the nodes' logs; default: none are kept")
 	rate = flag.Int("fleet.rate", 300, "calls per second of the cost")
 	race = flag.Bool("fleet.race", false, "build the nodes with the race detector")
@@ -87,7 +88,8 @@ func startCluster(t *testing.T, config fleet.Config, names ...string) *testClust
 	t.Helper()
 	config.Binary, config.Seed = built(t).Path("node"), *seed
 	if *size == "short" {
-		config.Args = append([]string{"--reconnect-spread", "1s"}, config.Args...) // nodes of older commits lack --drain-spread
+		// nodes of older commits lack --drain-spread
+		config.Args = append([]string{"--reconnect-spread", "1s"}, config.Args...)
 	}
 	if *logs != "" {
 		config.Dir = filepath.Join(*logs, t.Name())

@@ -23,7 +23,8 @@ func TestCost(t *testing.T) {
 	if *size != "cost" {
 		t.Skip("make cluster-cost runs this")
 	}
-	t.Logf("%5s %8s %14s %15s %10s %15s %18s %10s %10s %10s", "nodes", "calls/s", "CPU when idle", "per accepted", "against 1",
+	t.Logf("%5s %8s %14s %15s %10s %15s %18s %10s %10s %10s", "nodes", "calls/s", "CPU when idle", "per accepted",
+		"against 1",
 		"bytes to peers", "messages to peers", "set-up p50", "p99", "load")
 	costs, ratios := map[int][]float64{}, map[int][]float64{}
 	for range costRuns {
@@ -49,7 +50,8 @@ func costOf(t *testing.T, nodes int, alone float64) float64 {
 	before := b.cpu()
 	<-time.After(idle)
 	quiet := b.cpu() - before
-	l := startLoad(t, b.Nodes(), "--users", "1000", "--rate", strconv.Itoa(*rate), "--duration", "20s", "--mix", "accept=1")
+	l := startLoad(t, b.Nodes(), "--users", "1000", "--rate", strconv.Itoa(*rate), "--duration", "20s", "--mix",
+		"accept=1")
 	l.running()
 	l.phase("calls")
 	r := l.wait()

@@ -1,5 +1,5 @@
-// Package fleet runs nodes as separate processes, and kills, pauses and partitions them. Tests and internal/verify/chaostest
-// use it to run the command cmd/node as operators do.
+// Package fleet runs nodes as separate processes, and kills, pauses and partitions them. Tests and
+// internal/verify/chaostest use it to run the command cmd/node as operators do.
 //
 // # Usage
 //

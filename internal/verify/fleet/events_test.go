@@ -85,7 +85,9 @@ func TestEventsSurviveAKill(t *testing.T) {
 	if err := os.WriteFile(secret, []byte("whsec_"+base64.StdEncoding.EncodeToString(key)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b := startCluster(t, fleet.Config{Args: []string{"--webhook-url", server.URL, "--webhook-secret-file", secret}}, numbered("node-", 3)...)
+	b := startCluster(t, fleet.Config{
+		Args: []string{"--webhook-url", server.URL, "--webhook-secret-file", secret},
+	}, numbered("node-", 3)...)
 	victim, gate, other := b.Node("node-1"), b.Node("node-2"), b.Node("node-3")
 	if victim == nil || gate == nil || other == nil {
 		t.Fatalf("the nodes are %v", names(b.Nodes()))

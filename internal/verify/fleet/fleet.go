@@ -194,7 +194,8 @@ func checkSettled(ctx context.Context, n *Node, live []*Node) error {
 		return fmt.Errorf("fleet: %s sees %v, not %v", n.name, sees, want)
 	}
 	if h := s.Cluster.Handoffs; s.Cluster.Shards.Awaited+h.Taking+h.Giving > 0 {
-		return fmt.Errorf("fleet: %s waits for %d shards, takes from %d and gives to %d members", n.name, s.Cluster.Shards.Awaited, h.Taking, h.Giving)
+		return fmt.Errorf("fleet: %s waits for %d shards, takes from %d and gives to %d members", n.name,
+			s.Cluster.Shards.Awaited, h.Taking, h.Giving)
 	}
 	return nil
 }
@@ -211,11 +212,15 @@ func (f *Fleet) open(n *Node, at addresses) (gossip, peer string, err error) {
 	for _, door := range old {
 		f.proxy.Shut(door)
 	}
-	gossip, err = f.proxy.Open(faultproxy.Door{Node: n.name, Kind: Gossip, Listen: sameHost(at.gossip), Target: at.gossip, Datagrams: true})
+	gossip, err = f.proxy.Open(faultproxy.Door{
+		Node: n.name, Kind: Gossip, Listen: sameHost(at.gossip), Target: at.gossip, Datagrams: true,
+	})
 	if err != nil {
 		return "", "", err
 	}
-	peer, err = f.proxy.Open(faultproxy.Door{Node: n.name, Kind: Peers, Listen: sameHost(at.peer), Target: at.peer, Framing: f.config.Framing})
+	peer, err = f.proxy.Open(faultproxy.Door{
+		Node: n.name, Kind: Peers, Listen: sameHost(at.peer), Target: at.peer, Framing: f.config.Framing,
+	})
 	if err != nil {
 		f.proxy.Shut(gossip)
 		return "", "", err

@@ -58,7 +58,8 @@ func TestStartAndStop(t *testing.T) {
 	f := newFleet(t, config)
 	ctx := within(t, limit)
 	n := add(t, f, "a")
-	if said, err := n.Log().Lines("a pretends", "after"); err != nil || len(said) != 1 || !strings.HasSuffix(said[0], "after a word") {
+	if said, err := n.Log().Lines("a pretends", "after"); err != nil || len(said) != 1 ||
+		!strings.HasSuffix(said[0], "after a word") {
 		t.Errorf("it said %q, %v", said, err)
 	}
 	if err := n.Start(ctx, fleet.StartOptions{}); err == nil {
@@ -83,7 +84,8 @@ func TestStartAndStop(t *testing.T) {
 	default:
 		t.Error("killed, and not gone")
 	}
-	if err := n.Start(ctx, fleet.StartOptions{NewAddress: true}); err != nil || n.GossipAddress() == first || n.AdminURL() != admin {
+	if err := n.Start(ctx, fleet.StartOptions{NewAddress: true}); err != nil || n.GossipAddress() == first ||
+		n.AdminURL() != admin {
 		t.Errorf("at a new address: %v, at %s and %s, was %s and %s", err, n.GossipAddress(), n.AdminURL(), first, admin)
 	}
 	if err := f.Settled(ctx); err != nil {

@@ -161,11 +161,17 @@ func (l *load) flawless(r *report) {
 // String returns a summary in one line, and one line for each phase.
 func (r *report) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d calls in %.1f s, %d completed, %d violations, %d errors, %d failed, %d excused; %d connections lost %v, %d requests repeated; generator lag %.0f ms; seed %d",
-		r.Calls, r.Seconds, r.Completed, r.Violations, r.Errors, r.Failed, r.Excused, r.Reconnects, r.Losses, r.Repeats, r.LagMs, r.Seed)
+	fmt.Fprintf(&b,
+		"%d calls in %.1f s, %d completed, %d violations, %d errors, %d failed, %d excused; %d connections lost %v, %d "+
+			"requests repeated; generator lag %.0f ms; seed %d",
+		r.Calls, r.Seconds, r.Completed, r.Violations, r.Errors, r.Failed, r.Excused, r.Reconnects, r.Losses, r.Repeats,
+		r.LagMs, r.Seed)
 	for _, p := range r.Phases {
-		fmt.Fprintf(&b, "\n%-34s %5.1f s %6d calls  set-up p50 %7.1f p99 %7.1f max %7.1f ms, of the connected p99 %7.1f ms, accept p99 %7.1f ms  %3d lost %d failed %d errors",
-			p.Phase, p.Seconds, p.Begun, p.Setup.P50, p.Setup.P99, p.Setup.Max, p.Connected.P99, p.Accept.P99, p.Reconnects, p.Failed, p.Errors)
+		fmt.Fprintf(&b,
+			"\n%-34s %5.1f s %6d calls  set-up p50 %7.1f p99 %7.1f max %7.1f ms, of the connected p99 %7.1f ms, accept p99 "+
+				"%7.1f ms  %3d lost %d failed %d errors",
+			p.Phase, p.Seconds, p.Begun, p.Setup.P50, p.Setup.P99, p.Setup.Max, p.Connected.P99, p.Accept.P99, p.Reconnects,
+			p.Failed, p.Errors)
 	}
 	return b.String()
 }

@@ -105,7 +105,9 @@ const newsDelay = 1200 * time.Millisecond
 
 // delayNews delays the gossip to one node.
 func (b *testCluster) delayNews(to *fleet.Node) {
-	b.Proxy().Set(faultproxy.Any, to.Name(), faultproxy.Rule{Only: fleet.Gossip, Delay: newsDelay, Jitter: 300 * time.Millisecond})
+	b.Proxy().Set(faultproxy.Any, to.Name(), faultproxy.Rule{
+		Only: fleet.Gossip, Delay: newsDelay, Jitter: 300 * time.Millisecond,
+	})
 }
 
 // watch compares the nodes' views until the returned function is called, which returns how long they differed.
@@ -163,7 +165,8 @@ func TestUpgrade(t *testing.T) {
 	if commit == "" {
 		var err error
 		// The first commit with this protocol between nodes. Older nodes form clusters of their own.
-		if commit, err = fleet.FirstWith(t.Context(), fmt.Sprint("ProtocolVersion = ", cluster.ProtocolVersion), "cluster/view.go"); err != nil {
+		if commit, err = fleet.FirstWith(t.Context(), fmt.Sprint("ProtocolVersion = ", cluster.ProtocolVersion),
+			"cluster/view.go"); err != nil {
 			t.Skipf("an older commit cannot be had: %v", err)
 		}
 	}

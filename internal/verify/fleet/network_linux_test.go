@@ -19,7 +19,8 @@ import (
 
 var (
 	network = flag.Bool("fleet.network", false, "test real nodes in network namespaces, behind load balancers")
-	commit  = flag.String("fleet.commit", "", "the commit of the nodes and the load generator for -fleet.network; default: the working tree")
+	commit  = flag.String("fleet.commit", "",
+		"the commit of the nodes and the load generator for -fleet.network; default: the working tree")
 )
 
 // programsEnv has the directory of the programs, in a process that runs one scenario in namespaces.
@@ -91,7 +92,8 @@ func requireNamespaces(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("skipped: only root can create the network namespaces; run it with sudo")
 	}
-	if out, err := exec.Command(isolate[0], append(isolate[1:], "test", "-c", "/dev/net/tun")...).CombinedOutput(); err != nil {
+	if out, err := exec.Command(isolate[0],
+		append(isolate[1:], "test", "-c", "/dev/net/tun")...).CombinedOutput(); err != nil {
 		t.Skipf("skipped: this machine or container does not allow namespaces, or has no /dev/net/tun: %v: %s", err, out)
 	}
 	for _, name := range []string{"ip", "nsenter", "nft", "nginx", "haproxy"} {
@@ -104,7 +106,9 @@ func requireNamespaces(t *testing.T) {
 // buildForNetwork builds the node and the load generator, and returns their directory.
 func buildForNetwork(t *testing.T) string {
 	t.Helper()
-	binaries, err := fleet.Build(within(t, 10*time.Minute), fleet.BuildOptions{Commit: *commit, Packages: []string{"./cmd/node", "./loadtest"}})
+	binaries, err := fleet.Build(within(t, 10*time.Minute), fleet.BuildOptions{
+		Commit: *commit, Packages: []string{"./cmd/node", "./loadtest"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -69,8 +69,8 @@ func newOffer(t *testing.T, url string, users int) *offer {
 	carrier := &client.WebSocket{URLs: []string{url}, PingAfter: time.Hour}
 	for i := range users {
 		u := &subscriber{
-			o: o, name: invitation.User(fmt.Sprintf("user-%d", i)), sends: map[uint64]*offered{}, placed: map[invitation.ID]*offered{},
-			rung: map[invitation.ID]*device.Remote{}, accepts: map[uint64]invitation.ID{},
+			o: o, name: invitation.User(fmt.Sprintf("user-%d", i)), sends: map[uint64]*offered{},
+			placed: map[invitation.ID]*offered{}, rung: map[invitation.ID]*device.Remote{}, accepts: map[uint64]invitation.ID{},
 		}
 		u.mu.Lock() // nothing may be received before link is set
 		link, err := carrier.Dial(within(t, limit), invitation.Login{User: u.name, Device: offeringDevice}, u)
@@ -279,7 +279,8 @@ func (o *offer) drained(t *testing.T) time.Duration {
 	select {
 	case <-done:
 	case <-time.After(limit):
-		t.Fatalf("after %v, of %d calls %d were completed, %d refused and %d failed; %d connections were lost", limit, o.sent.Load(), o.completed.Load(),
+		t.Fatalf("after %v, of %d calls %d were completed, %d refused and %d failed; %d connections were lost", limit,
+			o.sent.Load(), o.completed.Load(),
 			o.refused.Load(), o.failed.Load(), o.lost.Load())
 	}
 	return time.Since(begin)

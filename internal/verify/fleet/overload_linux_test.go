@@ -18,8 +18,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestBurst sends a node more calls at once than it takes. It refuses some with a retryable error, completes all others for
-// both sides, and then takes calls again. The node is paused while they are sent, so the speed of the clients does not matter.
+// TestBurst sends a node more calls at once than it takes. It refuses some with a retryable error, completes all others
+// for both sides, and then takes calls again. The node is paused while they are sent, so the speed of the clients does
+// not matter.
 func TestBurst(t *testing.T) {
 	if *size != "overload-short" {
 		t.Skip("make overload-smoke runs this")
@@ -98,14 +99,16 @@ func TestOverload(t *testing.T) {
 	bounded.want(got, most)
 	took := bounded.recovered(got, most)
 	if got.refusals[1] > soon || took > recoverTime {
-		t.Errorf("99 of 100 refusals came within %v, want %v; refused until %v after the end of the load, want %v", got.refusals[1], soon, took, recoverTime)
+		t.Errorf("99 of 100 refusals came within %v, want %v; refused until %v after the end of the load, want %v",
+			got.refusals[1], soon, took, recoverTime)
 	}
 	bounded.wantNothingLost()
 	bounded.Close()
 	without := unbounded.overload(most, 20*time.Second)
 	t.Logf("with --max-queue-delay -1s: %v; %.0f %% of the most", without, 100*without.share(most))
 	if without.share(most) >= leastShare && without.setUps[0] < 5*got.setUps[0] {
-		t.Errorf("without a bound it completes %.0f %%, half of them within %v: this shows nothing", 100*without.share(most), without.setUps[0])
+		t.Errorf("without a bound it completes %.0f %%, half of them within %v: this shows nothing", 100*without.share(most),
+			without.setUps[0])
 	}
 }
 
@@ -125,7 +128,9 @@ type strain struct {
 // newStrain starts a node without limits per user, on the first processor.
 func newStrain(t *testing.T, args ...string) *strain {
 	t.Helper()
-	for _, limit := range []string{"send-rate", "send-burst", "frame-rate", "frame-burst", "max-outgoing", "max-incoming", "max-incoming-per-caller"} {
+	for _, limit := range []string{
+		"send-rate", "send-burst", "frame-rate", "frame-burst", "max-outgoing", "max-incoming", "max-incoming-per-caller",
+	} {
 		args = append(args, "--"+limit, "1000000")
 	}
 	b := startCluster(t, fleet.Config{Env: []string{"GOMAXPROCS=1"}, Args: args})
@@ -160,13 +165,16 @@ func (w *work) share(most *work) float64 {
 // String returns a summary in one line.
 func (w *work) String() string {
 	took := w.end.Sub(w.begin).Seconds()
-	s := fmt.Sprintf("%.0f calls/s completed of %.0f, in %.1f s of which the node could run for %.1f s and did for %.1f s: %.0f for each second that it ran",
+	s := fmt.Sprintf("%.0f calls/s completed of %.0f, in %.1f s of which the node could run for %.1f s and did for "+
+		"%.1f s: %.0f for each second that it ran",
 		float64(w.completed)/took, float64(w.sent)/took, took, w.could().Seconds(), w.ran.Seconds(), w.capacity())
 	if w.refused > 0 {
-		s += fmt.Sprintf("; %.0f/s refused, within p50 %v p99 %v, as %v", float64(w.refused)/took, round(w.refusals[0]), round(w.refusals[1]),
+		s += fmt.Sprintf("; %.0f/s refused, within p50 %v p99 %v, as %v", float64(w.refused)/took, round(w.refusals[0]),
+			round(w.refusals[1]),
 			codeNames(w.codes))
 	}
-	return s + fmt.Sprintf("; set up in p50 %v p99 %v; clients late by %v", round(w.setUps[0]), round(w.setUps[1]), round(w.late))
+	return s + fmt.Sprintf("; set up in p50 %v p99 %v; clients late by %v", round(w.setUps[0]), round(w.setUps[1]),
+		round(w.late))
 }
 
 func codeNames(codes map[invitation.CallError]int) (names []string) {
@@ -271,11 +279,14 @@ func (s *strain) want(got, most *work) {
 // wantNothingLost checks that each call was completed for both sides, or refused and may be sent again.
 func (s *strain) wantNothingLost() {
 	s.Helper()
-	err := fleet.Until(within(s.T, limit), func(context.Context) error { // a callee may receive the outcome after its caller
-		if s.failed.Load()+s.lost.Load() == 0 && s.completed.Load()+s.refused.Load() == s.sent.Load() && s.told.Load() == s.completed.Load() {
+	// a callee may receive the outcome after its caller
+	err := fleet.Until(within(s.T, limit), func(context.Context) error {
+		if s.failed.Load()+s.lost.Load() == 0 && s.completed.Load()+s.refused.Load() == s.sent.Load() &&
+			s.told.Load() == s.completed.Load() {
 			return nil
 		}
-		return fmt.Errorf("of %d calls %d were refused, %d were completed for their caller and %d for their callee, %d failed; %d connections were lost",
+		return fmt.Errorf("of %d calls %d were refused, %d were completed for their caller and %d for their callee, %d "+
+			"failed; %d connections were lost",
 			s.sent.Load(), s.refused.Load(), s.completed.Load(), s.told.Load(), s.failed.Load(), s.lost.Load())
 	})
 	if err != nil {

@@ -90,7 +90,8 @@ func newPushes(ctx context.Context, t *testing.T, args ...string) *pushes {
 	random := make([]byte, 32)
 	_, _ = rand.Read(random) // never fails
 	text := base64.StdEncoding.EncodeToString(random)
-	if err := errors.Join(os.WriteFile(secret, []byte("whsec_"+text), 0o600), os.WriteFile(key, []byte(text), 0o600)); err != nil {
+	if err := errors.Join(os.WriteFile(secret, []byte("whsec_"+text), 0o600),
+		os.WriteFile(key, []byte(text), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	p := &pushes{back: runProgram(t, built(t).Path("push"), "--listen", "127.0.0.1:0", "--secret-file", secret)}
@@ -124,9 +125,9 @@ func (p *program) signal(send func(*os.Process) error) {
 	}
 }
 
-// TestPhoneThatReadsNothing suspends the phone of a callee, then that of a caller. The back end is told to wake each; and
-// awake, the first rings and answers, and the second learns that its call was accepted. How soon the back end is told, the tests
-// of package ringfleet say, on a clock of their own.
+// TestPhoneThatReadsNothing suspends the phone of a callee, then that of a caller. The back end is told to wake each;
+// and awake, the first rings and answers, and the second learns that its call was accepted. How soon the back end is
+// told, the tests of package ringfleet say, on a clock of their own.
 func TestPhoneThatReadsNothing(t *testing.T) {
 	requireSize(t)
 	ctx := within(t, 3*time.Minute)
@@ -162,7 +163,8 @@ func TestPhoneThatReadsNothing(t *testing.T) {
 	p.back.until(ctx, "accepted")
 }
 
-// TestPhoneBesideAPage: bob's page is connected, the app on the phone is closed. The back end wakes the phone, too, and it answers.
+// TestPhoneBesideAPage: bob's page is connected, the app on the phone is closed. The back end wakes the phone, too, and
+// it answers.
 func TestPhoneBesideAPage(t *testing.T) {
 	requireSize(t)
 	ctx := within(t, 3*time.Minute)

@@ -35,7 +35,8 @@ func TestMain(m *testing.M) {
 func pretend() int {
 	values := map[string]*string{}
 	for _, name := range []string{
-		"name", "client-address", "admin-address", "gossip-address", "gossip-advertise", "peer-address", "peer-advertise", "join", "mood",
+		"name", "client-address", "admin-address", "gossip-address", "gossip-advertise", "peer-address", "peer-advertise",
+		"join", "mood",
 	} {
 		values[name] = flag.String(name, "", "")
 	}
@@ -60,8 +61,13 @@ func pretend() int {
 	})
 	mux.HandleFunc("/status", func(w http.ResponseWriter, _ *http.Request) {
 		seeds, _ := os.ReadFile(strings.TrimPrefix(*values["join"], "file:")) // a missing file is an empty one
-		_, _ = fmt.Fprintf(w, `{"node": %q, "cluster": {"members": [{"name": %q, "lifecycle": "serving", "build": %q}], "shards": {"held": 4096}}}`,
-			*values["name"], *values["name"], strings.Join(strings.Fields(string(seeds)), " "))
+		_, _ = fmt.Fprintf(
+			w,
+			`{"node": %q, "cluster": {"members": [{"name": %q, "lifecycle": "serving", "build": %q}], "shards": {"held": 4096}}}`,
+			*values["name"],
+			*values["name"],
+			strings.Join(strings.Fields(string(seeds)), " "),
+		)
 	})
 	mux.HandleFunc("/say", func(w http.ResponseWriter, r *http.Request) {
 		if err := say(gossip, r.FormValue("to")); err != nil {

@@ -98,9 +98,12 @@ func TestReplaceCluster(t *testing.T) {
 	}
 
 	b := newBalancer(t, before.Nodes()[:3])
-	l := startLoad(t, nil, "--target", "ws://"+b.Addr().String(), "--users", pick(full, "600", "150"), "--rate", pick(full, "200", "60"),
-		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s", // the new cluster does not know callees who are still connected to the old one
-		"--mix", "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2,offline=3") // older nodes that all end tell some that run out just then twice
+	l := startLoad(t, nil, "--target", "ws://"+b.Addr().String(), "--users", pick(full, "600", "150"), "--rate",
+		pick(full, "200", "60"),
+		// the new cluster does not know callees who are still connected to the old one
+		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s",
+		// older nodes that all end tell some that run out just then twice
+		"--mix", "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2,offline=3")
 	l.running()
 	l.phase("older cluster")
 	l.lasts(5 * time.Second)

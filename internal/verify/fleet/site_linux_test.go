@@ -178,7 +178,9 @@ func (s *site) certificate() string {
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	s.must(err)
 	path := s.file(s.T, "clients.pem", string(slices.Concat(
-		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}),
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), pem.EncodeToMemory(&pem.Block{
+			Type: "PRIVATE KEY", Bytes: private,
+		}),
 	)))
 	s.Setenv("SSL_CERT_FILE", path)
 	return path
@@ -245,7 +247,8 @@ func (s *site) finish(l *load, format string, args ...any) {
 		r.Failed, r.Violations = r.Failed-woken, r.Violations-woken
 		details += fmt.Sprintf("; %d calls to idle phones got only a callee_offline", woken)
 	}
-	s.Logf("%s%d calls, %d lost, %d violations, %d errors; %s", resultMark, r.Calls, r.Failed+r.Excused, r.Violations, r.Errors, details)
+	s.Logf("%s%d calls, %d lost, %d violations, %d errors; %s", resultMark, r.Calls, r.Failed+r.Excused, r.Violations,
+		r.Errors, details)
 	l.flawless(r)
 }
 

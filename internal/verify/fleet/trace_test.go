@@ -80,9 +80,12 @@ func attributeOf(all []*common.KeyValue, key string) string {
 func (s *spans) of(id invitation.ID) []nodeSpan {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	found := slices.DeleteFunc(slices.Clone(s.all), func(span nodeSpan) bool { return string(span.GetTraceId()) != string(id[:]) })
+	found := slices.DeleteFunc(slices.Clone(s.all), func(span nodeSpan) bool {
+		return string(span.GetTraceId()) != string(id[:])
+	})
 	slices.SortStableFunc(found, func(a, b nodeSpan) int {
-		return cmp.Or(slices.Index(stageSpans, b.GetName())-slices.Index(stageSpans, a.GetName()), cmp.Compare(a.GetStartTimeUnixNano(), b.GetStartTimeUnixNano()))
+		return cmp.Or(slices.Index(stageSpans, b.GetName())-slices.Index(stageSpans, a.GetName()),
+			cmp.Compare(a.GetStartTimeUnixNano(), b.GetStartTimeUnixNano()))
 	})
 	return found
 }
@@ -94,7 +97,8 @@ var stageSpans = []string{"committing", "ringing", "offering", "invitation"}
 func TestTrace(t *testing.T) {
 	requireSize(t)
 	s := newSpans(t)
-	b := startCluster(t, fleet.Config{Args: []string{"--trace-endpoint", s.server.URL, "--trace-ratio", "1"}}, "node-1", "node-2")
+	b := startCluster(t, fleet.Config{Args: []string{"--trace-endpoint", s.server.URL, "--trace-ratio", "1"}}, "node-1",
+		"node-2")
 	const caller, callee = "alice", "bob"
 	if err := b.call(caller, b.Node("node-1"), callee, b.Node("node-2"), invitation.Accepted); err != nil {
 		t.Fatal(err)
@@ -120,8 +124,8 @@ func TestTrace(t *testing.T) {
 		trace := s.of(id)
 		t.Logf("a call between two nodes:\n\n%s", drawTrace(trace))
 		want := map[string]string{
-			"invitation": "node-1", "offering": "node-1", "ringing": "node-1", "committing": "node-1", "caller's connection": "node-1",
-			"callee's connection": "node-2",
+			"invitation": "node-1", "offering": "node-1", "ringing": "node-1", "committing": "node-1",
+			"caller's connection": "node-1", "callee's connection": "node-2",
 		}
 		root := slices.IndexFunc(trace, func(span nodeSpan) bool { return span.GetName() == "invitation" })
 		for _, span := range trace {
@@ -144,13 +148,16 @@ func drawTrace(trace []nodeSpan) string {
 	if len(trace) == 0 {
 		return ""
 	}
-	begin := slices.MinFunc(trace, func(a, b nodeSpan) int { return cmp.Compare(a.GetStartTimeUnixNano(), b.GetStartTimeUnixNano()) }).GetStartTimeUnixNano()
+	begin := slices.MinFunc(trace, func(a, b nodeSpan) int {
+		return cmp.Compare(a.GetStartTimeUnixNano(), b.GetStartTimeUnixNano())
+	}).GetStartTimeUnixNano()
 	ms := func(at uint64) float64 { return float64(int64(at-begin)) / 1e6 }
 	var out strings.Builder
 	fmt.Fprintf(&out, "trace %s\n", hex.EncodeToString(trace[0].GetTraceId()))
 	fmt.Fprintf(&out, "%9s  %9s  %-8s %s\n", "from, ms", "to, ms", "node", "span")
 	for _, span := range trace {
-		fmt.Fprintf(&out, "%9.2f  %9.2f  %-8s %s", ms(span.GetStartTimeUnixNano()), ms(span.GetEndTimeUnixNano()), span.node, span.GetName())
+		fmt.Fprintf(&out, "%9.2f  %9.2f  %-8s %s", ms(span.GetStartTimeUnixNano()), ms(span.GetEndTimeUnixNano()), span.node,
+			span.GetName())
 		if outcome := attributeOf(span.GetAttributes(), "ringfleet.outcome"); outcome != "" {
 			fmt.Fprintf(&out, ": %s", outcome)
 		}

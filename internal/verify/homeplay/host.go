@@ -15,8 +15,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// Host is a small cluster. Each user has a node, on which the homes of the user's devices and the invitations that they send
-// live. One more node has the directory. Make it with [New].
+// Host is a small cluster. Each user has a node, on which the homes of the user's devices and the invitations that they
+// send live. One more node has the directory. Make it with [New].
 type Host struct {
 	Now invitation.Time
 
@@ -55,9 +55,11 @@ var directoryNode = facts.NewMember("/", 1)
 // New returns a host without users. The cluster has been there for a while.
 func New(now invitation.Time, config session.Config, carrier Carrier) *Host {
 	h := &Host{
-		Now: now, config: config, carrier: carrier, nodes: map[invitation.User]*home.View{}, senders: map[invitation.User]*home.Senders{},
+		Now: now, config: config, carrier: carrier, nodes: map[invitation.User]*home.View{},
+		senders: map[invitation.User]*home.Senders{},
 		directory: directory.New(now.Add(-time.Minute), directory.Config{
-			Single: config.Policy == session.Single, MaxDevices: config.MaxDevices, MaxCallers: config.MaxIncoming, MaxPerCaller: config.MaxPerCaller,
+			Single: config.Policy == session.Single, MaxDevices: config.MaxDevices, MaxCallers: config.MaxIncoming,
+			MaxPerCaller: config.MaxPerCaller,
 		}),
 	}
 	h.membersChanged()
@@ -269,7 +271,8 @@ func (h *Host) send(node *home.View, m *facts.Message) {
 func (h *Host) receive(m *facts.Message) {
 	target := home.TargetOf(m)
 	if target == home.ForDirectory {
-		for _, out := range slices.Clone(h.directory.Receive(h.Now, h.atDirectory.Members, h.atDirectory.Owner, m)) { // send may call it
+		// send may call it
+		for _, out := range slices.Clone(h.directory.Receive(h.Now, h.atDirectory.Members, h.atDirectory.Owner, m)) {
 			h.send(h.atDirectory, out)
 		}
 		return

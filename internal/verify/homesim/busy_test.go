@@ -71,7 +71,8 @@ func TestBusy(t *testing.T) {
 				refused := part.End == device.Refused && part.Reason == invitation.CalleeBusy
 				told := slices.Equal(bob.missed, []invitation.ID{call.id})
 				if refused != c.refused || rang == refused || connected && told != refused {
-					t.Fatalf("seed %d: alice was told %+v; bob's phones have rung: %v; bob was told: %v; %+v", seed, part, rang, bob.missed, w.failure)
+					t.Fatalf("seed %d: alice was told %+v; bob's phones have rung: %v; bob was told: %v; %+v", seed, part, rang,
+						bob.missed, w.failure)
 				}
 				if took := call.endedAt[alice].Sub(call.sentAt); w.faults == 0 && c.refused && took > 200*time.Millisecond {
 					t.Errorf("seed %d: refused after %v", seed, took)
@@ -85,8 +86,8 @@ func TestBusy(t *testing.T) {
 	}
 }
 
-// TestBusyAtOnce: bob says on one phone that he wants no calls while an invitation is on its way. Both of his phones ring, or neither does
-// for long.
+// TestBusyAtOnce: bob says on one phone that he wants no calls while an invitation is on its way. Both of his phones
+// ring, or neither does for long.
 func TestBusyAtOnce(t *testing.T) {
 	refused := 0
 	for seed := range uint64(500) {

@@ -1,18 +1,20 @@
 package homesim
 
-// Cause is a known way in which faults and lost messages break a promise. docs/verification.md has how often each occurs.
+// Cause is a known way in which faults and lost messages break a promise. docs/verification.md has how often each
+// occurs.
 type Cause string
 
 // The known causes.
 const (
-	EarlierHome      Cause = "an earlier home of the caller has not learned of the later one"
-	EndNotTold       Cause = "the caller's phone left its node before it was told the end"
-	OfferUnderWay    Cause = "the offer was on its way at the end, and the end did not arrive"
-	Silence          Cause = "a phone reconnected, and no message with the other side's end arrived in time"
-	CalleeLeft       Cause = "the caller's phone came back after the callee's had been told the end and logged out"
-	LogoutAtConfirm  Cause = "the caller logged out while it confirmed the accept of another device"
-	TwoDecisions     Cause = "the caller's phone changed nodes, a message was lost, and the two nodes decided differently"
-	SecondGrace      Cause = "the caller's phone changed nodes after its confirm, so that the grace for a lost callee began again"
+	EarlierHome     Cause = "an earlier home of the caller has not learned of the later one"
+	EndNotTold      Cause = "the caller's phone left its node before it was told the end"
+	OfferUnderWay   Cause = "the offer was on its way at the end, and the end did not arrive"
+	Silence         Cause = "a phone reconnected, and no message with the other side's end arrived in time"
+	CalleeLeft      Cause = "the caller's phone came back after the callee's had been told the end and logged out"
+	LogoutAtConfirm Cause = "the caller logged out while it confirmed the accept of another device"
+	TwoDecisions    Cause = "the caller's phone changed nodes, a message was lost, and the two nodes decided differently"
+	SecondGrace     Cause = "the caller's phone changed nodes after its confirm, so that the grace for a lost callee " +
+		"began again"
 	LoginTimeLost    Cause = "the time of a login had not reached the directory, so wall clocks decided"
 	NeverArrived     Cause = "every message that could have prevented it was lost"
 	OutcomeLost      Cause = "the caller's phone has reconnected since the end, and its new home does not know the outcome"
@@ -20,8 +22,8 @@ const (
 	CalleeHomeAlone  Cause = "a home of the callee did not reach the caller's node, and ended the call by itself"
 )
 
-// causes lists which cause can explain which kind of failure. The checks are in evidence.go; the first one that finds its
-// evidence counts. A new cause must hide no wrong machine (TestMutants).
+// causes lists which cause can explain which kind of failure. The checks are in evidence.go; the first one that finds
+// its evidence counts. A new cause must hide no wrong machine (TestMutants).
 var causes = []struct {
 	kind  Kind
 	cause Cause

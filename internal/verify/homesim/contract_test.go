@@ -26,7 +26,10 @@ type scripted struct {
 // open connects a device to a node.
 func (w *World) open(n int, user invitation.User, name invitation.Device, login invitation.Login) *scripted {
 	w.connections++
-	d := &scripted{w: w, n: w.nodes[n], device: facts.Device{User: user, Name: name}, conn: w.connections, answers: map[uint64]*invitation.Answer{}}
+	d := &scripted{
+		w: w, n: w.nodes[n], device: facts.Device{User: user, Name: name}, conn: w.connections,
+		answers: map[uint64]*invitation.Answer{},
+	}
 	w.scripted[d.conn] = func(down *invitation.Down) {
 		switch {
 		case down.Welcome != nil:
@@ -106,7 +109,9 @@ func TestRequests(t *testing.T) {
 		{"send without a key", func() invitation.Answer { return alice.send("", "bob") }, invitation.InvalidArgument},
 		{"send", func() invitation.Answer { return alice.send("k", "bob") }, invitation.OK},
 		{"send again", func() invitation.Answer { return alice.send("k", "bob") }, invitation.OK},
-		{"send another one with the same key", func() invitation.Answer { return alice.send("k", "carol") }, invitation.AlreadySent},
+		{"send another one with the same key", func() invitation.Answer {
+			return alice.send("k", "carol")
+		}, invitation.AlreadySent},
 		{"query as the caller", answer(alice, invitation.Query), invitation.OK},
 		{"query as the callee", answer(bob, invitation.Query), invitation.OK},
 		{"cancel as the callee", answer(bob, invitation.Cancel), invitation.NotFound},
@@ -150,18 +155,24 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-// TestQueryAfterLoss: devices that ask for a call as soon as they are back from a lost node are answered as soon as the caller's one has sent it again.
+// TestQueryAfterLoss: devices that ask for a call as soon as they are back from a lost node are answered as soon as the
+// caller's one has sent it again.
 func TestQueryAfterLoss(t *testing.T) {
 	w := quietWorld()
 	alice, bob := w.open(0, "alice", "a", invitation.Login{}), w.open(0, "bob", "b", invitation.Login{})
 	alice.send("k", "bob")
 	w.kill(0, time.Hour)
 	w.run(5 * time.Second)
-	word := invitation.Word{ID: invitation.NewID("alice", "a", "k"), Side: invitation.Caller, Kind: invitation.WordSent, Remaining: invitation.MaxTimer}
+	word := invitation.Word{
+		ID: invitation.NewID("alice", "a", "k"), Side: invitation.Caller, Kind: invitation.WordSent,
+		Remaining: invitation.MaxTimer,
+	}
 	seen := word
 	seen.Side, seen.Kind = invitation.Callee, invitation.WordSeen
 	bob = w.open(1, "bob", "b", invitation.Login{Resume: true, Stamp: bob.welcome.Stamp, Words: []invitation.Word{seen}})
-	alice = w.open(2, "alice", "a", invitation.Login{Resume: true, Stamp: alice.welcome.Stamp, Words: []invitation.Word{word}})
+	alice = w.open(2, "alice", "a", invitation.Login{
+		Resume: true, Stamp: alice.welcome.Stamp, Words: []invitation.Word{word},
+	})
 	for _, d := range []*scripted{alice, bob} {
 		d.say(invitation.Up{Call: &invitation.Call{Request: invitation.Query, RequestID: 7, ID: word.ID}})
 	}
@@ -178,30 +189,39 @@ func TestQueryAfterLoss(t *testing.T) {
 	}
 }
 
-// TestRequestAfterForgottenEnd: a device that repeats its requests at a node that does not know the invitation is answered ALREADY_END, as after
-// any end: at once if it has reported the end, and after the grace if it does not send the invitation again.
+// TestRequestAfterForgottenEnd: a device that repeats its requests at a node that does not know the invitation is
+// answered ALREADY_END, as after any end: at once if it has reported the end, and after the grace if it does not send
+// the invitation again.
 func TestRequestAfterForgottenEnd(t *testing.T) {
 	id := invitation.NewID("alice", "a", "k")
 	for _, c := range []struct {
 		word  invitation.Word
 		after time.Duration
 	}{
-		{invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalRefusedByRemote}, 0},
-		{invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordSent, Remaining: invitation.MaxTimer}, invitation.DefaultTimers.Grace},
+		{
+			invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalRefusedByRemote},
+			0,
+		},
+		{
+			invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordSent, Remaining: invitation.MaxTimer},
+			invitation.DefaultTimers.Grace,
+		},
 	} {
 		for _, r := range []invitation.Request{invitation.Cancel, invitation.Query} {
 			w := quietWorld()
 			alice := w.open(0, "alice", "a", invitation.Login{Resume: true, Words: []invitation.Word{c.word}})
 			alice.say(invitation.Up{Call: &invitation.Call{Request: r, RequestID: 7, ID: id}})
 			w.run(c.after + 10*time.Millisecond)
-			if a := alice.answers[7]; a == nil || a.Error != invitation.AlreadyEnd || a.Notice == nil || a.Notice.Reason != invitation.OutcomeForgotten {
+			if a := alice.answers[7]; a == nil || a.Error != invitation.AlreadyEnd || a.Notice == nil ||
+				a.Notice.Reason != invitation.OutcomeForgotten {
 				t.Errorf("%v after the report %v: answered %+v", r, c.word.Kind, a)
 			}
 		}
 	}
 }
 
-// TestKeyIsUsedAgain: a send with the key of a call that is over rings nobody, though the caller's node was lost: the callee's remembers the call.
+// TestKeyIsUsedAgain: a send with the key of a call that is over rings nobody, though the caller's node was lost: the
+// callee's remembers the call.
 func TestKeyIsUsedAgain(t *testing.T) {
 	for _, refused := range []bool{false, true} {
 		w := quietWorld()
@@ -210,7 +230,10 @@ func TestKeyIsUsedAgain(t *testing.T) {
 			t.Fatalf("the first send: %v, bob was shown %v", a.Error, bob.notices)
 		}
 		id := invitation.NewID("alice", "a", "k")
-		end := invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled, Remote: invitation.RemoteCanceled}
+		end := invitation.Word{
+			ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled,
+			Remote: invitation.RemoteCanceled,
+		}
 		if refused {
 			bob.request(invitation.Call{Request: invitation.Refuse, ID: id})
 			end.Local, end.Remote = invitation.LocalRefusedByRemote, invitation.RemoteRefused
@@ -245,7 +268,8 @@ func TestBounds(t *testing.T) {
 	alice, busy := w.open(0, "alice", "a", invitation.Login{}), w.open(1, "busy", "b", invitation.Login{})
 	want := func(what string, a invitation.Answer, cause invitation.Cause) {
 		t.Helper()
-		if got := a.Refusal; cause == "" && a.Error != invitation.OK || cause != "" && (a.Error != invitation.LimitExceeded || got == nil || got.Cause != cause) {
+		if got := a.Refusal; cause == "" && a.Error != invitation.OK ||
+			cause != "" && (a.Error != invitation.LimitExceeded || got == nil || got.Cause != cause) {
 			t.Errorf("%s: %v %v, want %q", what, a.Error, got, cause)
 		}
 	}
@@ -270,7 +294,8 @@ func TestBounds(t *testing.T) {
 	erin := w.open(2, "erin", "e", invitation.Login{})
 	for i := range config.SendBurst + 1 {
 		erin.say(invitation.Up{Call: &invitation.Call{
-			Request: invitation.Send, RequestID: uint64(i + 1), Key: fmt.Sprint("k", i), Callee: invitation.User(fmt.Sprint("u", i)),
+			Request: invitation.Send, RequestID: uint64(i + 1), Key: fmt.Sprint("k", i),
+			Callee: invitation.User(fmt.Sprint("u", i)),
 		}})
 	}
 	w.run(time.Second)
@@ -281,7 +306,8 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestBoundsOfDevices: a node counts what all devices of a user send, however they log in. Live calls that come from a lost node go on.
+// TestBoundsOfDevices: a node counts what all devices of a user send, however they log in. Live calls that come from a
+// lost node go on.
 func TestBoundsOfDevices(t *testing.T) {
 	w := quietWorld()
 	phone, tablet := w.open(0, "alice", "phone", invitation.Login{}), w.open(0, "alice", "tablet", invitation.Login{})
@@ -303,8 +329,11 @@ func TestBoundsOfDevices(t *testing.T) {
 	}
 	limited("one more of the phone", phone.send("more", "bob"), invitation.OutgoingLimit)
 	limited("one more of the tablet", tablet.send("more", "bob"), invitation.OutgoingLimit)
-	limited("one of a new device", w.open(0, "alice", "watch", invitation.Login{}).send("more", "bob"), invitation.OutgoingLimit)
-	accepted("cancel", phone.request(invitation.Call{Request: invitation.Cancel, ID: invitation.NewID("alice", "phone", "k0")}))
+	limited("one of a new device", w.open(0, "alice", "watch", invitation.Login{}).send("more", "bob"),
+		invitation.OutgoingLimit)
+	accepted("cancel", phone.request(invitation.Call{
+		Request: invitation.Cancel, ID: invitation.NewID("alice", "phone", "k0"),
+	}))
 	accepted("one more after the cancel", tablet.send("more", "bob"))
 
 	far := w.open(1, "alice", "desk", invitation.Login{})
@@ -315,7 +344,8 @@ func TestBoundsOfDevices(t *testing.T) {
 		d := w.open(1, "alice", lost.device.Name, invitation.Login{Resume: true, Stamp: lost.welcome.Stamp})
 		for i := 2 + i; i < config.MaxOutgoing; i += 2 {
 			accepted("a call from the lost node", d.request(invitation.Call{
-				Request: invitation.Send, Key: fmt.Sprint("k", i), Callee: callee(i), Timers: invitation.Timers{NoResponse: invitation.MaxTimer},
+				Request: invitation.Send, Key: fmt.Sprint("k", i), Callee: callee(i),
+				Timers:  invitation.Timers{NoResponse: invitation.MaxTimer},
 				Resumed: &invitation.Resumed{Local: invitation.LocalSentToRemote, Remaining: invitation.MaxTimer},
 			}))
 		}
@@ -325,14 +355,19 @@ func TestBoundsOfDevices(t *testing.T) {
 
 	two := []*scripted{w.open(2, "bob", "phone", invitation.Login{}), w.open(2, "bob", "tablet", invitation.Login{})}
 	for i := range config.SendBurst + 1 {
-		two[i%2].say(invitation.Up{Call: &invitation.Call{Request: invitation.Send, RequestID: uint64(i + 1), Key: fmt.Sprint("k", i), Callee: callee(i)}})
+		two[i%2].say(invitation.Up{
+			Call: &invitation.Call{
+				Request: invitation.Send, RequestID: uint64(i + 1), Key: fmt.Sprint("k", i), Callee: callee(i),
+			},
+		})
 	}
 	w.run(time.Second)
-	limited("sends of two devices at once", *two[config.SendBurst%2].answers[uint64(config.SendBurst+1)], invitation.SendRate)
+	limited("sends of two devices at once", *two[config.SendBurst%2].answers[uint64(config.SendBurst+1)],
+		invitation.SendRate)
 }
 
-// TestRepeatedSendEndsInTime: a call that has not rung ends at its deadline (P2), also when its device repeats the send while
-// the directory cannot say yet that the callee is offline.
+// TestRepeatedSendEndsInTime: a call that has not rung ends at its deadline (P2), also when its device repeats the send
+// while the directory cannot say yet that the callee is offline.
 func TestRepeatedSendEndsInTime(t *testing.T) {
 	const noResponse = 2 * time.Second
 	for name, resumed := range map[string]invitation.Resumed{
@@ -347,7 +382,8 @@ func TestRepeatedSendEndsInTime(t *testing.T) {
 				n.directory.MembersChanged(n.now())
 			}
 			d.say(invitation.Up{Call: &invitation.Call{
-				Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob", Timers: invitation.Timers{NoResponse: noResponse}, Resumed: &resumed,
+				Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob", Timers: invitation.Timers{NoResponse: noResponse},
+				Resumed: &resumed,
 			}})
 			w.run(noResponse - time.Millisecond)
 			if got := d.last().Local; got.Terminal() {
@@ -361,8 +397,8 @@ func TestRepeatedSendEndsInTime(t *testing.T) {
 	}
 }
 
-// TestSearchForCallerEndsInTime: if no node knows the caller, the callee's new home ends the call 5 s after the deadline that
-// the device reports. Otherwise each further loss of a node would restart the grace.
+// TestSearchForCallerEndsInTime: if no node knows the caller, the callee's new home ends the call 5 s after the
+// deadline that the device reports. Otherwise each further loss of a node would restart the grace.
 func TestSearchForCallerEndsInTime(t *testing.T) {
 	const remaining, margin = 8 * time.Second, 5 * time.Second
 	for name, tt := range map[string]struct {
@@ -422,7 +458,9 @@ func TestStranger(t *testing.T) {
 	bob := w.open(0, "bob", "b", invitation.Login{})
 	id := invitation.NewID("alice", "a", "k")
 	meddle := func() {
-		eve.say(invitation.Up{Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled}})
+		eve.say(invitation.Up{
+			Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled},
+		})
 		eve.say(invitation.Up{Call: &invitation.Call{Request: invitation.Cancel, RequestID: 9, ID: id}})
 		w.run(time.Second)
 	}
@@ -431,7 +469,8 @@ func TestStranger(t *testing.T) {
 		t.Errorf("the send was answered with %v, and the callee shown %v", a.Error, bob.notices)
 	}
 	meddle()
-	if a := alice.request(invitation.Call{Request: invitation.Query, ID: id}); a.Notice == nil || a.Notice.Local != invitation.LocalSentToRemote {
+	if a := alice.request(invitation.Call{Request: invitation.Query, ID: id}); a.Notice == nil ||
+		a.Notice.Local != invitation.LocalSentToRemote {
 		t.Errorf("after a stranger's words the invitation is at %+v", a.Notice)
 	}
 	if n := eve.n.home(eve.device).machine.Invitations(); n != 0 {
@@ -448,20 +487,25 @@ func TestAgent(t *testing.T) {
 		t.Fatalf("the send was answered with %v, and the agent shown %v", a.Error, agent.notices)
 	}
 	id := invitation.NewID("alice", "a", "k")
-	if a := agent.request(invitation.Call{Request: invitation.Accept, ID: id, Response: "by phone"}); a.Error != invitation.OK {
+	if a := agent.request(
+		invitation.Call{Request: invitation.Accept, ID: id, Response: "by phone"},
+	); a.Error != invitation.OK {
 		t.Fatalf("the agent's accept was answered with %v", a.Error)
 	}
 	if n := alice.last(); n.Confirm != invitation.Agent || n.Response != "by phone" {
 		t.Fatalf("the caller was shown %+v", n)
 	}
-	alice.say(invitation.Up{Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: invitation.Agent}})
+	alice.say(invitation.Up{
+		Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: invitation.Agent},
+	})
 	w.run(time.Second)
 	if got := agent.last().Remote; got != invitation.RemoteAccepted {
 		t.Errorf("the agent was told %v", got)
 	}
 
 	bob := w.open(2, "bob", "b", invitation.Login{})
-	if caller := w.open(1, "carol", invitation.Agent, invitation.Login{}); caller.send("k", "bob").Error != invitation.OK || bob.last().Peer != "carol" {
+	if caller := w.open(1, "carol", invitation.Agent,
+		invitation.Login{}); caller.send("k", "bob").Error != invitation.OK || bob.last().Peer != "carol" {
 		t.Errorf("the agent's call was not shown: %+v", bob.last())
 	}
 	directory := w.nodes[0].view.Owner("carol")
@@ -472,7 +516,8 @@ func TestAgent(t *testing.T) {
 	}
 }
 
-// TestGarbledMessages: whatever is missing in what another node sends, no machine panics. What comes of the calls is another matter.
+// TestGarbledMessages: whatever is missing in what another node sends, no machine panics. What comes of the calls is
+// another matter.
 func TestGarbledMessages(*testing.T) {
 	for seed := range uint64(300) {
 		Run(seed, Mutant{Message: func(n *node, m *facts.Message) bool {
@@ -506,20 +551,25 @@ func TestGarbledMessages(*testing.T) {
 	}
 }
 
-// TestInventedReports: a device may report invitations that nobody knows, as its node was lost. Of those that it makes up the node keeps
-// few, and for the grace at most.
+// TestInventedReports: a device may report invitations that nobody knows, as its node was lost. Of those that it makes
+// up the node keeps few, and for the grace at most.
 func TestInventedReports(t *testing.T) {
 	w := quietWorld()
 	liar := w.open(0, "liar", "l", invitation.Login{})
 	for i := range 5_000 {
 		for _, side := range []invitation.Side{invitation.Caller, invitation.Callee} {
-			kind := map[invitation.Side]invitation.WordKind{invitation.Caller: invitation.WordSent, invitation.Callee: invitation.WordSeen}[side]
-			liar.say(invitation.Up{Word: &invitation.Word{ID: invitation.NewID("somebody", "d", fmt.Sprint(i, side)), Side: side, Kind: kind}})
+			kind := map[invitation.Side]invitation.WordKind{
+				invitation.Caller: invitation.WordSent, invitation.Callee: invitation.WordSeen,
+			}[side]
+			liar.say(invitation.Up{
+				Word: &invitation.Word{ID: invitation.NewID("somebody", "d", fmt.Sprint(i, side)), Side: side, Kind: kind},
+			})
 		}
 	}
 	w.run(time.Second)
 	n := liar.n
-	if got, most := n.home(liar.device).machine.Invitations(), 4*(config.MaxIncoming+config.MaxOutgoing); got > most || len(n.invitations) > most {
+	if got, most := n.home(liar.device).machine.Invitations(), 4*(config.MaxIncoming+config.MaxOutgoing); got > most ||
+		len(n.invitations) > most {
 		t.Errorf("the home knows %d invitations, and there are %d; want %d at most", got, len(n.invitations), most)
 	}
 	w.run(config.Timers.Grace + 5*time.Second)
@@ -528,8 +578,8 @@ func TestInventedReports(t *testing.T) {
 	}
 }
 
-// TestNonsense: requests of no kind are refused, reports of no kind change nothing, and what comes over a connection that is not the
-// device's present one counts for nothing.
+// TestNonsense: requests of no kind are refused, reports of no kind change nothing, and what comes over a connection
+// that is not the device's present one counts for nothing.
 func TestNonsense(t *testing.T) {
 	w := quietWorld()
 	alice, bob := w.open(0, "alice", "a", invitation.Login{}), w.open(1, "bob", "b", invitation.Login{})
@@ -543,7 +593,11 @@ func TestNonsense(t *testing.T) {
 		}
 		side := map[*scripted]invitation.Side{alice: invitation.Caller, bob: invitation.Callee}[d]
 		for _, kind := range []invitation.WordKind{invitation.NoWord, 6, 255} {
-			d.say(invitation.Up{Word: &invitation.Word{ID: id, Side: side, Kind: kind, Local: invitation.LocalCanceled, Remote: invitation.RemoteCanceled}})
+			d.say(invitation.Up{
+				Word: &invitation.Word{
+					ID: id, Side: side, Kind: kind, Local: invitation.LocalCanceled, Remote: invitation.RemoteCanceled,
+				},
+			})
 		}
 		again := *d
 		again.conn += 1000
@@ -554,7 +608,8 @@ func TestNonsense(t *testing.T) {
 		again.say(invitation.Up{Call: &invitation.Call{Request: invitation.Refuse, RequestID: 78, ID: id}})
 		again.say(invitation.Up{Logout: true})
 		w.run(time.Second)
-		if a := d.request(invitation.Call{Request: invitation.Query, ID: id}); a.Notice == nil || a.Notice.Local.Terminal() || a.Notice.Remote.Terminal() {
+		if a := d.request(invitation.Call{Request: invitation.Query, ID: id}); a.Notice == nil || a.Notice.Local.Terminal() ||
+			a.Notice.Remote.Terminal() {
 			t.Errorf("after %s's nonsense the invitation stands as %+v", d.device.User, a.Notice)
 		}
 	}

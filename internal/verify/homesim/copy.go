@@ -36,7 +36,8 @@ type field struct {
 var (
 	// immutable types have values that never change once something refers to them.
 	immutable = []reflect.Type{
-		reflect.TypeFor[facts.Facts](), reflect.TypeFor[*facts.Message](), reflect.TypeFor[*home.View](), reflect.TypeFor[*invitation.Terms](),
+		reflect.TypeFor[facts.Facts](), reflect.TypeFor[*facts.Message](), reflect.TypeFor[*home.View](),
+		reflect.TypeFor[*invitation.Terms](),
 		reflect.TypeFor[*invitation.Notice](), reflect.TypeFor[*invitation.Resumed](), reflect.TypeFor[facts.Member](),
 	}
 	// constant types have one value per world, or a value that means nothing between two steps.

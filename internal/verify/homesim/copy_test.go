@@ -9,7 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// TestCopied shows that what happens to a copy leaves the original as it was, and that the explorer tells the two apart.
+// TestCopied shows that what happens to a copy leaves the original as it was, and that the explorer tells the two
+// apart.
 func TestCopied(t *testing.T) {
 	small := one
 	x, first := newExplorer(&small)

@@ -60,7 +60,8 @@ func (w *World) judgeCrossings() {
 		p, o := x.ends.from, x.goes.from
 		undisturbed := p.Conn != 0 && o.Conn != 0 && !p.Over && !o.Over && p.since < x.ends.sentAt && o.since < x.goes.sentAt
 		if undisturbed && !(accepted(x.goes.parts[o]) && accepted(x.goes.parts[p])) {
-			w.fail(Crossed, "%s/%s was told %+v, %s/%s %+v", o.User, o.Device, x.goes.parts[o], p.User, p.Device, x.goes.parts[p])
+			w.fail(Crossed, "%s/%s was told %+v, %s/%s %+v", o.User, o.Device, x.goes.parts[o], p.User, p.Device,
+				x.goes.parts[p])
 		}
 	}
 }

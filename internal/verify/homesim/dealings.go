@@ -83,7 +83,8 @@ func (l *liar) judgeCaller(d *dealing, e *phone.Event) {
 	line := d.caller.Line(e.ID, invitation.Caller)
 	switch {
 	case !e.Event.Event.Terminal() || !d.undisturbed(w):
-	case e.Event.Event == device.Canceled && e.Reason != invitation.CallerLoggedOut: // only the caller's own home gives that reason
+	case e.Event.Event == device.Canceled && e.Reason != invitation.CallerLoggedOut:
+		// only the caller's own home gives that reason
 		w.fail(Deceived, "the liar's caller was told %v %v", e.Event.Event, e.Reason)
 	case w.now.Sub(d.sentAt) > limit && line != nil && line.Local.Confirmed() == "":
 		w.fail(Late, "the liar's caller was told after %v", w.now.Sub(d.sentAt))
@@ -94,7 +95,8 @@ func (l *liar) judgeCaller(d *dealing, e *phone.Event) {
 func (l *liar) judgeBusy(d *dealing, p *handset) {
 	w := l.world
 	const before = begin + Time(500*time.Millisecond)
-	if w.loss == 0 && w.faults == 0 && p.busyAt != 0 && max(p.busyAt, p.since) < before && w.now < p.busy.Until && len(d.shown) == 1 {
+	if w.loss == 0 && w.faults == 0 && p.busyAt != 0 && max(p.busyAt, p.since) < before && w.now < p.busy.Until &&
+		len(d.shown) == 1 {
 		w.fail(Disturbed, "%s/%s, for the liar", p.User, p.Device)
 	}
 }
@@ -147,7 +149,9 @@ func (l *liar) judgeAll() {
 
 // steadyCallee reports whether all phones of the honest callee have kept their first connection.
 func (d *dealing) steadyCallee(w *World) bool {
-	return !slices.ContainsFunc(w.phones, func(p *handset) bool { return p.User == d.callee && (p.Over || p.since > begin) })
+	return !slices.ContainsFunc(w.phones, func(p *handset) bool {
+		return p.User == d.callee && (p.Over || p.since > begin)
+	})
 }
 
 // supports reports whether the honest side did what an outcome says of it.

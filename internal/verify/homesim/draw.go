@@ -19,11 +19,13 @@ type Mutant struct {
 	View         func(*home.View)                              // called for each new view
 	Phone        func(*handset, *invitation.Down) phone.Output // replaces how a phone handles a message
 	Login        func(*invitation.Login)                       // called for each login of a phone
-	KeepWaiting  bool                                          // a node continues with logins that waited while it was suspended
-	HangUp       bool                                          // a node closes the connection of a device that logs out
-	TrustsAtOnce bool                                          // a new directory assumes at once that all devices have registered
-	TrustsClock  bool                                          // a phone does not compare its clocks after a sleep
-	OneByOne     bool                                          // phones send the invitations of a group as separate ones
+	// a node continues with logins that waited while it was suspended
+	KeepWaiting bool
+	HangUp      bool // a node closes the connection of a device that logs out
+	// a new directory assumes at once that all devices have registered
+	TrustsAtOnce bool
+	TrustsClock  bool // a phone does not compare its clocks after a sleep
+	OneByOne     bool // phones send the invitations of a group as separate ones
 }
 
 // Result is the result of a world.
@@ -48,7 +50,10 @@ func Run(seed uint64, m Mutant, trace io.Writer) Result {
 func (w *World) finish(d time.Duration) Result {
 	w.run(d)
 	w.judgeAll()
-	r := Result{Failure: w.failure, Findings: w.history.findings, Calls: len(w.calls), Ends: map[string]int{}, Loss: w.loss, Faults: w.faults}
+	r := Result{
+		Failure: w.failure, Findings: w.history.findings, Calls: len(w.calls), Ends: map[string]int{}, Loss: w.loss,
+		Faults: w.faults,
+	}
 	for _, c := range w.calls {
 		part := c.parts[c.from]
 		r.Ends[fmt.Sprint(part.End, " ", part.Reason)]++

@@ -138,8 +138,8 @@ func callWith(way *way, happen []happening, trace io.Writer) (messages int, f Fa
 	return messages, w.failure
 }
 
-// TestEverywhere has each mishap happen at each message of a call, and each pair of them with -homes.mishaps 2. So it does not depend on luck
-// whether a rare moment is tried.
+// TestEverywhere has each mishap happen at each message of a call, and each pair of them with -homes.mishaps 2. So it
+// does not depend on luck whether a rare moment is tried.
 func TestEverywhere(t *testing.T) {
 	start, calls := time.Now(), 0
 	for i := range everyWay {

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The checks of causes.go. Each is called at the moment of a failure, with its call and its phone, and reports whether the history
-// shows what its comment says.
+// The checks of causes.go. Each is called at the moment of a failure, with its call and its phone, and reports whether
+// the history shows what its comment says.
 
 // endNotTold: the call ended, and the caller's phone sent it to another node before it was told so. The new invitation
 // asked first, as it must.
@@ -43,7 +43,8 @@ func (h *history) offerUnderWay(c *call, p *handset) bool {
 	return found && offer.sentAt <= c.overAt && offer.at.Sub(offer.sentAt) < 3*time.Second && !h.endArrived(c, p)
 }
 
-// endLost: the end was sent to the phone's home and lost, and the home reached its own deadline before the end was sent again.
+// endLost: the end was sent to the phone's home and lost, and the home reached its own deadline before the end was sent
+// again.
 func (h *history) endLost(c *call, p *handset) bool {
 	return p != c.from && h.world.now.Sub(c.overAt) < time.Second && !h.endArrived(c, p) &&
 		h.lost(func(r record) bool { return r.about(c) && r.reaches(p) && r.hasEnd() })
@@ -52,7 +53,8 @@ func (h *history) endLost(c *call, p *handset) bool {
 // logoutAtConfirm: the invitation decided "canceled" for a logout, and the confirm made it "accepted".
 func (h *history) logoutAtConfirm(c *call, _ *handset) bool {
 	return accepted(c.parts[c.from]) && !c.unknown && slices.ContainsFunc(h.sent, func(r record) bool {
-		return r.about(c) && r.Sync.Facts.Decision.Reason == invitation.CallerLoggedOut && r.Sync.Facts.Decision.Answerer == "" &&
+		return r.about(c) && r.Sync.Facts.Decision.Reason == invitation.CallerLoggedOut &&
+			r.Sync.Facts.Decision.Answerer == "" &&
 			r.Sync.Facts.CallerEnd == invitation.LocalIdle
 	})
 }
@@ -91,10 +93,13 @@ func (h *history) twoDecisions(c *call, _ *handset) bool {
 			decisions[r.From.Node] = r.Sync.Facts.Decision.Outcome
 		}
 	}
-	return len(slices.Compact(slices.Sorted(maps.Values(decisions)))) > 1 && h.lost(func(r record) bool { return r.about(c) })
+	return len(slices.Compact(slices.Sorted(maps.Values(decisions)))) > 1 && h.lost(func(r record) bool {
+		return r.about(c)
+	})
 }
 
-// outcomeLost: a home of the caller has answered without an outcome, and the caller's phone had connected to it after the end.
+// outcomeLost: a home of the caller has answered without an outcome, and the caller's phone had connected to it after
+// the end.
 func (h *history) outcomeLost(c *call, p *handset) bool {
 	return c.overAt != 0 && slices.ContainsFunc(h.received, func(r record) bool {
 		if !r.about(c) || !r.reaches(p) || !r.Sync.Settled || r.Sync.Facts.State().Stage == invitation.Ended {
@@ -107,15 +112,17 @@ func (h *history) outcomeLost(c *call, p *handset) bool {
 
 // secondGrace: the caller's phone reconnected after its confirm, and was told within the grace from then.
 func (h *history) secondGrace(c *call, p *handset) bool {
-	return p == c.from && c.endedAt[p] <= p.since.Add(config.Timers.Grace+time.Second) && slices.ContainsFunc(h.sent, func(r record) bool {
-		return r.about(c) && r.Sync.Facts.Confirmed != "" && r.at < p.since
-	})
+	return p == c.from && c.endedAt[p] <= p.since.Add(config.Timers.Grace+time.Second) &&
+		slices.ContainsFunc(h.sent, func(r record) bool {
+			return r.about(c) && r.Sync.Facts.Confirmed != "" && r.at < p.since
+		})
 }
 
 // loginTimeLost: a device of the user has resumed a login whose time the directory had not received.
 func (h *history) loginTimeLost(_ *call, p *handset) bool {
 	i := slices.IndexFunc(h.received, func(r record) bool {
-		return r.Registered != nil && r.Registered.End == invitation.EndRemoteLogin && !r.Registered.Raise && r.reaches(p) && r.at > p.loggedInAt
+		return r.Registered != nil && r.Registered.End == invitation.EndRemoteLogin && !r.Registered.Raise && r.reaches(p) &&
+			r.at > p.loggedInAt
 	})
 	if i < 0 {
 		return false
@@ -131,7 +138,8 @@ func (h *history) loginTimeLost(_ *call, p *handset) bool {
 	})
 }
 
-// raised reports whether the directory had asked a home of a phone to raise a login. It does not store the time of such a login.
+// raised reports whether the directory had asked a home of a phone to raise a login. It does not store the time of such
+// a login.
 func (h *history) raised(p *handset, login uint64, before Time) bool {
 	return slices.ContainsFunc(h.sent, func(r record) bool {
 		m := r.Registered
@@ -147,7 +155,8 @@ func (h *history) registrationsLost(_ *call, p *handset) bool {
 		return r.Sync == nil && r.sentAt > p.since && (r.From.Device == p.device() || r.To.Device == p.device())
 	}
 	return h.lost(exchange) && !slices.ContainsFunc(h.sent, func(r record) bool {
-		return exchange(r) && r.node == directory && r.Registered != nil && !r.Registered.Raise && r.Registered.Place.Node == p.node.view.Self &&
+		return exchange(r) && r.node == directory && r.Registered != nil && !r.Registered.Raise &&
+			r.Registered.Place.Node == p.node.view.Self &&
 			!r.Registered.Place.Lost
 	})
 }
@@ -170,7 +179,9 @@ func (h *history) earlierCallerOutranks(c *call, _ *handset) bool {
 // offersLost: no offer has reached the phone's home in time.
 func (h *history) offersLost(c *call, p *handset) bool {
 	offers := func(r record) bool { return r.about(c) && r.Sync.Ring && r.sentAt > p.since }
-	answered := slices.ContainsFunc(h.received, func(r record) bool { return r.Registered != nil && r.reaches(p) && r.at > p.since })
+	answered := slices.ContainsFunc(h.received, func(r record) bool {
+		return r.Registered != nil && r.reaches(p) && r.at > p.since
+	})
 	asked := slices.ContainsFunc(h.sent, func(r record) bool {
 		return r.Register != nil && r.Register.FindCallers && r.From.Device == p.device() && r.at > p.since
 	})
@@ -193,7 +204,9 @@ func (h *history) refusalOvertaken(c *call, p *handset) bool {
 	offer, found := h.offer(c, p)
 	return found && slices.ContainsFunc(h.received, func(r record) bool {
 		return r.about(c) && r.From.Device.Name == "" && r.sentAt < offer.sentAt && r.at >= offer.sentAt &&
-			slices.ContainsFunc(r.Sync.Facts.Recipients, func(d facts.Recipient) bool { return d.HomeReason == invitation.CalleeBusy })
+			slices.ContainsFunc(r.Sync.Facts.Recipients, func(d facts.Recipient) bool {
+				return d.HomeReason == invitation.CalleeBusy
+			})
 	})
 }
 
@@ -256,14 +269,16 @@ func (h *history) left(c *call, m record) bool {
 	return leftAt != 0 && !slices.ContainsFunc(h.received, func(r record) bool {
 		news := r.Registered
 		moved := news != nil && !news.Raise && news.Place.Node != home.Node && news.Place.Number >= news.Number
-		return moved && r.To == home && r.at > leftAt && r.at.Add(reaction) < m.sentAt && news.Number == h.numberAt(home, r.at)
+		return moved && r.To == home && r.at > leftAt && r.at.Add(reaction) < m.sentAt &&
+			news.Number == h.numberAt(home, r.at)
 	})
 }
 
-// endArrived reports whether a message with the end of a call has reached the home of a phone's connection, in time for the
-// phone to be told.
+// endArrived reports whether a message with the end of a call has reached the home of a phone's connection, in time for
+// the phone to be told.
 func (h *history) endArrived(c *call, p *handset) bool {
 	return slices.ContainsFunc(h.received, func(r record) bool {
-		return r.about(c) && r.reaches(p) && r.node == p.node && r.at > p.since && r.at.Add(reaction) < h.world.now && r.hasEnd()
+		return r.about(c) && r.reaches(p) && r.node == p.node && r.at > p.since && r.at.Add(reaction) < h.world.now &&
+			r.hasEnd()
 	})
 }

@@ -46,7 +46,8 @@ type SmallCall struct {
 
 // smallTimers are short, so that little else happens meanwhile.
 var smallTimers = invitation.Timers{
-	NoResponse: 3 * time.Second, Expire: 8 * time.Second, AcceptWindow: 4 * time.Second, Grace: 6 * time.Second, Linger: 20 * time.Second,
+	NoResponse: 3 * time.Second, Expire: 8 * time.Second, AcceptWindow: 4 * time.Second, Grace: 6 * time.Second,
+	Linger: 20 * time.Second,
 }
 
 // farAhead is when the explorer ignores deadlines, as homes register again every 10 minutes.
@@ -463,7 +464,8 @@ func (x *explorer) userMoves(s *state) (all []move) {
 		for j := range now.phones {
 			p := &now.phones[j]
 			l := p.Line(id, invitation.Callee)
-			if l == nil || l.Remote.State() != invitation.RemoteInvitationReceived || p.Awaits(invitation.Accept, id) || p.Awaits(invitation.Refuse, id) {
+			if l == nil || l.Remote.State() != invitation.RemoteInvitationReceived || p.Awaits(invitation.Accept, id) ||
+				p.Awaits(invitation.Refuse, id) {
 				continue
 			}
 			if c.Accept {

@@ -24,7 +24,8 @@ var (
 	carol     = SmallPhone{User: "carol", Name: "c", Node: 2}
 )
 
-// fault is what happens in a small world, at any moment, and once if it does not say more. Alice calls from node 0, bob is connected to node 1.
+// fault is what happens in a small world, at any moment, and once if it does not say more. Alice calls from node 0, bob
+// is connected to node 1.
 type fault struct {
 	name string
 	set  func(*Small)
@@ -66,8 +67,12 @@ var (
 	one        = calls([]SmallPhone{alice, bob}, anything)
 	devices    = calls([]SmallPhone{alice, bob, bobsOther}, anything)
 	loginLate  = calls([]SmallPhone{alice, bobLater}, anything)
-	lateDevice = calls([]SmallPhone{alice, bob, {User: "bob", Name: "other", Node: 2, Late: true}}, SmallCall{From: 0, To: "bob", Refuse: true})
-	oneNode    = Small{Nodes: 2, Phones: []SmallPhone{alice, {User: "bob", Name: "b", Node: 0}}, Calls: []SmallCall{anything}}
+	lateDevice = calls([]SmallPhone{alice, bob, {User: "bob", Name: "other", Node: 2, Late: true}}, SmallCall{
+		From: 0, To: "bob", Refuse: true,
+	})
+	oneNode = Small{
+		Nodes: 2, Phones: []SmallPhone{alice, {User: "bob", Name: "b", Node: 0}}, Calls: []SmallCall{anything},
+	}
 )
 
 // inGroup returns the call of a group to one of its users, who may accept.
@@ -77,7 +82,10 @@ func inGroup(to invitation.User) SmallCall {
 
 // answers returns a world in which alice calls bob and carol, who accept at the same moment.
 func answers(nodes int, carol SmallPhone) Small {
-	return Small{Nodes: nodes, Phones: []SmallPhone{alice, bob, carol}, Calls: []SmallCall{inGroup("bob"), inGroup("carol")}, AtOnce: true}
+	return Small{
+		Nodes: nodes, Phones: []SmallPhone{alice, bob, carol}, Calls: []SmallCall{inGroup("bob"), inGroup("carol")},
+		AtOnce: true,
+	}
 }
 
 // secondPhone is a world in which bob may be logged in on one device only, and logs in on another one.
@@ -93,7 +101,11 @@ var smallWorlds = []struct {
 	always, large []fault
 }{
 	{"one", one, []fault{nothing, loss, double, thirdLost}, []fault{three, callerLost, calleeLost}},
-	{"accepted", calls([]SmallPhone{alice, bob}, acceptOnly), []fault{loss, double, calleeLost}, []fault{callerLost, callerMoves}},
+	{
+		"accepted", calls([]SmallPhone{alice, bob}, acceptOnly),
+		[]fault{loss, double, calleeLost},
+		[]fault{callerLost, callerMoves},
+	},
 	{"late", loginLate, []fault{nothing, loss, double}, nil},
 	{"late device", lateDevice, []fault{nothing}, nil},
 	{"both on one node", oneNode, []fault{callerLost}, nil},
@@ -105,10 +117,22 @@ var smallWorlds = []struct {
 		[]fault{loss, double},
 	},
 	{"second login", secondPhone, []fault{loss, double, calleeLost}, nil},
-	{"group", calls([]SmallPhone{alice, bob, carol}, inGroup("bob"), inGroup("carol")), []fault{nothing}, []fault{loss, double}},
+	{
+		"group", calls([]SmallPhone{alice, bob, carol}, inGroup("bob"), inGroup("carol")),
+		[]fault{nothing},
+		[]fault{loss, double},
+	},
 	{"two of a group answer at once", answers(3, carol), []fault{loss, double}, []fault{callerLost, thirdLost}},
-	{"two of a group answer at once, on one node", answers(2, SmallPhone{User: "carol", Name: "c", Node: 1}), []fault{loss, callerLost, calleeLost}, nil},
-	{"crossing", calls([]SmallPhone{alice, bob}, acceptOnly, SmallCall{From: 1, To: "alice", Accept: true}), []fault{nothing}, []fault{loss, double}},
+	{
+		"two of a group answer at once, on one node", answers(2, SmallPhone{User: "carol", Name: "c", Node: 1}),
+		[]fault{loss, callerLost, calleeLost},
+		nil,
+	},
+	{
+		"crossing", calls([]SmallPhone{alice, bob}, acceptOnly, SmallCall{From: 1, To: "alice", Accept: true}),
+		[]fault{nothing},
+		[]fault{loss, double},
+	},
 }
 
 // TestExplore visits every state of small worlds (make explore-smoke explores the larger ones, too).
@@ -116,7 +140,8 @@ func TestExplore(t *testing.T) {
 	for _, w := range smallWorlds {
 		for _, f := range []fault{nothing, loss, double, three, callerLost, calleeLost, thirdLost, callerMoves, calleeMoves} {
 			is := func(o fault) bool { return o.name == f.name }
-			if name := w.name + "/" + f.name; *small != name && (*small != "" || !slices.ContainsFunc(w.always, is) && !(*large && slices.ContainsFunc(w.large, is))) {
+			if name := w.name + "/" + f.name; *small != name &&
+				(*small != "" || !slices.ContainsFunc(w.always, is) && !(*large && slices.ContainsFunc(w.large, is))) {
 				continue
 			}
 			t.Run(w.name+"/"+f.name, func(t *testing.T) {

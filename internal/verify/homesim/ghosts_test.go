@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// lateOffer: bob changes networks while alice calls him. She cancels, and all that knew of the call forget it, while an offer is on
-// its way to his new home.
+// lateOffer: bob changes networks while alice calls him. She cancels, and all that knew of the call forget it, while an
+// offer is on its way to his new home.
 func lateOffer(seed uint64, delay time.Duration) (w *World, bob *handset, c *call) {
 	var late *facts.Message
 	moved := false
@@ -40,7 +40,8 @@ func lateOffer(seed uint64, delay time.Duration) (w *World, bob *handset, c *cal
 	return w, bob, c
 }
 
-// TestLateOffer: after an offer that is a little late the phone rings for a moment only. After a later one it does not ring.
+// TestLateOffer: after an offer that is a little late the phone rings for a moment only. After a later one it does not
+// ring.
 func TestLateOffer(t *testing.T) {
 	for seed := range uint64(50) {
 		w, bob, c := lateOffer(seed, 400*time.Millisecond)
@@ -84,15 +85,16 @@ func (w *World) userOf(node int) invitation.User {
 	}
 }
 
-// TestSendThatWaitedInASuspendedNode: alice's send reaches a node that is suspended. She repeats it on another node, and cancels.
-// When the first node continues, it makes no phone ring.
+// TestSendThatWaitedInASuspendedNode: alice's send reaches a node that is suspended. She repeats it on another node,
+// and cancels. When the first node continues, it makes no phone ring.
 func TestSendThatWaitedInASuspendedNode(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
 		alice, bob := w.phone(w.userOf(1), "a"), w.phone(w.userOf(0), "b")
 		alice.connectTo(w.nodes[0])
 		w.run(10 * time.Second)
-		w.mutant.Message = func(_ *node, m *facts.Message) bool { // the news that she has left does not wait in the first node
+		// the news that she has left does not wait in the first node
+		w.mutant.Message = func(_ *node, m *facts.Message) bool {
 			return m.To.Node != w.nodes[0].view.Self || !w.nodes[0].suspended
 		}
 		w.suspend(0, 12*time.Second)
@@ -111,8 +113,8 @@ func TestSendThatWaitedInASuspendedNode(t *testing.T) {
 	}
 }
 
-// TestCancelWhileOneDeviceIsGone: the first answer to alice's offer is that one of bob's phones is gone. She cancels before the
-// answer of the other one arrives. That phone stops ringing, and is told why.
+// TestCancelWhileOneDeviceIsGone: the first answer to alice's offer is that one of bob's phones is gone. She cancels
+// before the answer of the other one arrives. That phone stops ringing, and is told why.
 func TestCancelWhileOneDeviceIsGone(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)

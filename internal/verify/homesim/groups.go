@@ -76,7 +76,8 @@ const quiet = 200 * time.Millisecond
 // judgeQuiet finds phones that ring on after another user of the group has accepted, although nothing prevents them
 // from learning it.
 func (w *World) judgeQuiet(c *call) {
-	if w.faults > 0 || w.loss > 0 || w.explorer != nil && w.explorer.Faults > 0 || !accepted(c.parts[c.from]) || c.from.since > c.sentAt {
+	if w.faults > 0 || w.loss > 0 || w.explorer != nil && w.explorer.Faults > 0 || !accepted(c.parts[c.from]) ||
+		c.from.since > c.sentAt {
 		return
 	}
 	for _, o := range w.others(c) {

@@ -8,7 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// twoAnswerAtOnce: alice calls bob, carol and dave, of whom the first two accept at the same moment. Any node may be lost just then.
+// twoAnswerAtOnce: alice calls bob, carol and dave, of whom the first two accept at the same moment. Any node may be
+// lost just then.
 func twoAnswerAtOnce(w *World) {
 	alice := w.phone("alice", "a")
 	alice.connect()
@@ -71,7 +72,8 @@ func TestGroupAfterRefusal(t *testing.T) {
 		w.run(time.Minute)
 		w.judgeAll()
 		b, c, d := calls[0].parts[alice], calls[1].parts[alice], calls[2].parts[alice]
-		if w.failure.Kind != "" || b.End != device.Refused || c.End != device.Accepted || d.Reason != invitation.AnsweredElsewhere {
+		if w.failure.Kind != "" || b.End != device.Refused || c.End != device.Accepted ||
+			d.Reason != invitation.AnsweredElsewhere {
 			t.Fatalf("seed %d: alice was told %+v, %+v and %+v; %+v", seed, b, c, d, w.failure)
 		}
 	}

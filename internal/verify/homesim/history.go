@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// history records the messages and connections of a world, so that the causes of its failures can be checked. All its times
-// are those of the world's clock. A nil *history records nothing.
+// history records the messages and connections of a world, so that the causes of its failures can be checked. All its
+// times are those of the world's clock. A nil *history records nothing.
 type history struct {
 	world          *World
 	sent, received []record

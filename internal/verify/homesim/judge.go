@@ -94,8 +94,9 @@ func (w *World) send(p *handset, to invitation.User, timers invitation.Timers) *
 func (w *World) sendIn(group string, p *handset, to invitation.User, timers invitation.Timers) *call {
 	key, t := fmt.Sprint("k", len(w.calls)), timers.Or(invitation.DefaultTimers)
 	c := &call{
-		id: invitation.NewID(p.User, p.Device, key), group: group, from: p, to: to, sentAt: w.now, limit: t.NoResponse + t.Expire + t.AcceptWindow + time.Second,
-		parts: map[*handset]*judge.Record{p: {}}, shownAt: map[*handset]Time{}, endedAt: map[*handset]Time{}, won: map[*handset]bool{},
+		id: invitation.NewID(p.User, p.Device, key), group: group, from: p, to: to, sentAt: w.now,
+		limit: t.NoResponse + t.Expire + t.AcceptWindow + time.Second, parts: map[*handset]*judge.Record{p: {}},
+		shownAt: map[*handset]Time{}, endedAt: map[*handset]Time{}, won: map[*handset]bool{},
 	}
 	if p.Conn == 0 {
 		c.limit += 8 * time.Second // time to connect
@@ -145,7 +146,8 @@ func (w *World) noteEnded(n *node, id invitation.ID) {
 func (w *World) answered(p *handset, r phone.Result) {
 	p.answered = r.Error
 	unknown := slices.ContainsFunc(w.calls, func(c *call) bool { return c.id == r.ID && (c.unknown || c.endedAt[p] != 0) })
-	if !unknown && r.Error != invitation.OK && r.Error != invitation.AlreadyEnd && r.Error != invitation.Unavailable && w.faults == 0 && w.loss == 0 {
+	if !unknown && r.Error != invitation.OK && r.Error != invitation.AlreadyEnd && r.Error != invitation.Unavailable &&
+		w.faults == 0 && w.loss == 0 {
 		w.fail(Rejected, "%s/%s: %v was answered with %v", p.User, p.Device, r.Request, r.Error)
 	}
 }
@@ -161,7 +163,8 @@ func (w *World) judgeWon(p *handset, r phone.Result) {
 	if r.Request == invitation.Accept {
 		c.won[p] = true
 	}
-	if r.Request == invitation.Cancel && part.End != device.Canceled || r.Request == invitation.Refuse && part.End != device.Refused {
+	if r.Request == invitation.Cancel && part.End != device.Canceled ||
+		r.Request == invitation.Refuse && part.End != device.Refused {
 		w.failFor(c, p, Unfair, "%s/%s: %v, but it has ended as %v %v", p.User, p.Device, r.Request, part.End, part.Reason)
 	}
 }
@@ -206,17 +209,20 @@ func (w *World) judge(p *handset, e *phone.Event) {
 		}
 	case e.Event.Event.Terminal():
 		c.endedAt[p] = w.now
-		if shown := c.shownAt[p]; shown != 0 && c.overAt != 0 && shown > c.overAt.Add(500*time.Millisecond) && w.now.Sub(shown) > 2*time.Second {
+		if shown := c.shownAt[p]; shown != 0 && c.overAt != 0 && shown > c.overAt.Add(500*time.Millisecond) &&
+			w.now.Sub(shown) > 2*time.Second {
 			w.failFor(c, p, Ghost, "%s/%s rang for %v after the end", p.User, p.Device, w.now.Sub(shown))
 		}
 		w.judgeRang(c, p, e)
 		if e.Reason == invitation.OutcomeForgotten && !p.Over && p.slept < config.Timers.Linger {
 			w.failFor(c, p, Forgotten, "%s/%s", p.User, p.Device)
 		}
-		if c.won[p] && (e.Reason == invitation.AnsweredElsewhere || e.Reason == invitation.RejectedElsewhere) && !c.chosenAgain() {
+		if c.won[p] && (e.Reason == invitation.AnsweredElsewhere || e.Reason == invitation.RejectedElsewhere) &&
+			!c.chosenAgain() {
 			w.fail(Unfair, "%s/%s had accepted first, and is told %v", p.User, p.Device, e.Reason)
 		}
-		if e.Reason == invitation.CallerGone && (p == c.from || c.overAt == 0) && c.from.Conn != 0 && !c.from.Over && w.now.Sub(c.from.since) >= steady {
+		if e.Reason == invitation.CallerGone && (p == c.from || c.overAt == 0) && c.from.Conn != 0 && !c.from.Over &&
+			w.now.Sub(c.from.since) >= steady {
 			w.failFor(c, p, Abandoned, "%s/%s was told so", p.User, p.Device)
 		}
 	}
@@ -230,7 +236,8 @@ func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 	if n != nil && n.Side == invitation.Callee && n.Reason == invitation.CalleeBusy {
 		p.missed = append(p.missed, n.ID)
 	}
-	if n == nil || n.Side != invitation.Callee || n.Remote.Terminal() || p.smallLogin { // a home cannot know an end that was not reported yet
+	// a home cannot know an end that was not reported yet
+	if n == nil || n.Side != invitation.Callee || n.Remote.Terminal() || p.smallLogin {
 		return
 	}
 	for _, c := range w.calls {
@@ -265,7 +272,8 @@ const steady = 12 * time.Second
 
 // judgeRang finds calls that ended as undelivered although a phone of the callee was connected.
 func (w *World) judgeRang(c *call, p *handset, e *phone.Event) {
-	if p != c.from || e.Reason != invitation.CalleeOffline && e.Reason != invitation.NoResponse || p.Conn == 0 || w.now.Sub(p.since) < steady {
+	if p != c.from || e.Reason != invitation.CalleeOffline && e.Reason != invitation.NoResponse || p.Conn == 0 ||
+		w.now.Sub(p.since) < steady {
 		return
 	}
 	if slices.ContainsFunc(w.phones, func(o *handset) bool { return o != p && c.parts[o] != nil }) {

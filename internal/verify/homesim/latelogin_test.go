@@ -51,7 +51,8 @@ func everyLateLogin() (all []lateLogin) {
 	return all
 }
 
-// TestLateLoginAtAnyMoment: at each message of a call, the caller or the callee gives up a login, which arrives after the next one.
+// TestLateLoginAtAnyMoment: at each message of a call, the caller or the callee gives up a login, which arrives after
+// the next one.
 func TestLateLoginAtAnyMoment(t *testing.T) {
 	for _, way := range everyWay {
 		messages, _ := callWith(&way, nil, nil)

@@ -84,7 +84,9 @@ func (l *liar) connect() {
 	w.connections++
 	conn := w.connections
 	l.node, l.conn = n, conn
-	login := &invitation.Login{User: liarDevice.User, Device: liarDevice.Name, Resume: w.IntN(8) > 0, Stamp: l.stamp, MoreWords: w.IntN(4) == 0}
+	login := &invitation.Login{
+		User: liarDevice.User, Device: liarDevice.Name, Resume: w.IntN(8) > 0, Stamp: l.stamp, MoreWords: w.IntN(4) == 0,
+	}
 	if w.IntN(4) == 0 {
 		login.Stamp, login.MissedWelcomes = w.Uint64()>>w.IntN(64), w.Uint32()>>w.IntN(32)
 	}
@@ -104,8 +106,12 @@ func (l *liar) connect() {
 func (l *liar) flood() {
 	l.floodAt = l.world.now
 	for i := range 3 * config.SendBurst {
-		send := invitation.Call{Request: invitation.Send, Key: fmt.Sprint("flood", i), Callee: invitation.User(fmt.Sprint("u", i))}
-		send.Timers = invitation.Timers{NoResponse: time.Second, Expire: time.Second, Grace: time.Second, Linger: 10 * time.Second}
+		send := invitation.Call{
+			Request: invitation.Send, Key: fmt.Sprint("flood", i), Callee: invitation.User(fmt.Sprint("u", i)),
+		}
+		send.Timers = invitation.Timers{
+			NoResponse: time.Second, Expire: time.Second, Grace: time.Second, Linger: 10 * time.Second,
+		}
 		if i%2 == 0 {
 			l.say(&invitation.Up{Word: &invitation.Word{ID: l.id(&send), Side: invitation.Caller, Kind: invitation.WordSent}})
 		}
@@ -116,7 +122,8 @@ func (l *liar) flood() {
 func (l *liar) request(call invitation.Call) {
 	l.requests++
 	call.RequestID = l.requests
-	l.world.log("the liar requests %v of %s %s %+v", call.Request, shortID(call.About(liarDevice.User, liarDevice.Name)), call.Callee, call.Resumed)
+	l.world.log("the liar requests %v of %s %s %+v", call.Request, shortID(call.About(liarDevice.User, liarDevice.Name)),
+		call.Callee, call.Resumed)
 	l.say(&invitation.Up{Call: &call})
 }
 

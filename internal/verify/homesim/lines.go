@@ -59,7 +59,9 @@ func (p *handset) limitLogin(login *invitation.Login) {
 	report(w.ms(100, 20_000), rest)
 	// Nobody else may know of a call that has not rung. Clients query such a call after two seconds, and are then asked
 	// for it.
-	report(2*time.Second, slices.DeleteFunc(slices.Clone(rest), func(w invitation.Word) bool { return w.Kind != invitation.WordSent }))
+	report(2*time.Second, slices.DeleteFunc(slices.Clone(rest), func(w invitation.Word) bool {
+		return w.Kind != invitation.WordSent
+	}))
 }
 
 // callAfter lets the phone make a call after a time, or later if it has not received its first Welcome by then. Clients

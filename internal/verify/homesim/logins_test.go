@@ -23,7 +23,8 @@ func loseOnce(is func(*facts.Message) bool) Mutant {
 	}}
 }
 
-// TestNewsOfLoginIsLost: bob connects while alice calls him, and the message is lost that tells her invitation so. His phone rings all the same.
+// TestNewsOfLoginIsLost: bob connects while alice calls him, and the message is lost that tells her invitation so. His
+// phone rings all the same.
 func TestNewsOfLoginIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, loseOnce(func(m *facts.Message) bool {
@@ -42,8 +43,9 @@ func TestNewsOfLoginIsLost(t *testing.T) {
 	}
 }
 
-// TestAcceptedIsLost: bob's phone was away while it rang, so that alice's invitation was told that he is offline. It is not told that he is back, on
-// the same node, and then it is lost that he has accepted. Alice is told so soon all the same.
+// TestAcceptedIsLost: bob's phone was away while it rang, so that alice's invitation was told that he is offline. It is
+// not told that he is back, on the same node, and then it is lost that he has accepted. Alice is told so soon all the
+// same.
 func TestAcceptedIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		back, accepted := false, false
@@ -71,8 +73,9 @@ func TestAcceptedIsLost(t *testing.T) {
 	}
 }
 
-// TestAnswerOfAwayHomeIsLost: a call has expired while alice's phone was away. She cancels it as the phone comes back, on another node, and
-// only the home of bob's phone, which is away by then, knows the end. Its first answer is lost. Alice is told what bob was.
+// TestAnswerOfAwayHomeIsLost: a call has expired while alice's phone was away. She cancels it as the phone comes back,
+// on another node, and only the home of bob's phone, which is away by then, knows the end. Its first answer is lost.
+// Alice is told what bob was.
 func TestAnswerOfAwayHomeIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		back := false
@@ -100,8 +103,8 @@ func TestAnswerOfAwayHomeIsLost(t *testing.T) {
 	}
 }
 
-// TestNewsOfMoveIsLost: alice changes networks, which her first node does not notice, and the message is lost that tells it so. Her home there
-// ends all the same.
+// TestNewsOfMoveIsLost: alice changes networks, which her first node does not notice, and the message is lost that
+// tells it so. Her home there ends all the same.
 func TestNewsOfMoveIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, loseOnce(func(m *facts.Message) bool {
@@ -121,7 +124,8 @@ func TestNewsOfMoveIsLost(t *testing.T) {
 	}
 }
 
-// oneDevice returns a world of three nodes in which a user may be logged in on one device. The wall clock of the first node is ahead.
+// oneDevice returns a world of three nodes in which a user may be logged in on one device. The wall clock of the first
+// node is ahead.
 func oneDevice(seed uint64, ahead time.Duration) *World {
 	w := newWorld(seed, 3, Mutant{}, nil)
 	w.single = true
@@ -133,8 +137,8 @@ func oneDevice(seed uint64, ahead time.Duration) *World {
 	return w
 }
 
-// TestClockAhead: a user may be logged in on one device, the wall clock of one node is ahead, and the user logs in on a second
-// device. The later login stays.
+// TestClockAhead: a user may be logged in on one device, the wall clock of one node is ahead, and the user logs in on a
+// second device. The later login stays.
 func TestClockAhead(t *testing.T) {
 	for _, ahead := range []time.Duration{0, 500 * time.Millisecond, time.Minute, time.Hour} {
 		for seed := range uint64(50) {
@@ -149,14 +153,16 @@ func TestClockAhead(t *testing.T) {
 			second.connectTo(w.nodes[1])
 			w.run(20 * time.Second)
 			if second.Over || !first.Over || w.failure.Kind != "" {
-				t.Fatalf("clock ahead by %v, seed %d: first ended: %v, second ended: %v; %+v", ahead, seed, first.Over, second.Over, w.failure)
+				t.Fatalf("clock ahead by %v, seed %d: first ended: %v, second ended: %v; %+v", ahead, seed, first.Over, second.Over,
+					w.failure)
 			}
 		}
 	}
 }
 
-// TestRaisedNumberIsLost: bob logs in on a second device while the clock of the first one's node is ahead, so that his login gets a higher
-// number. He changes networks before he has received it, and comes back to the same node. He stays logged in.
+// TestRaisedNumberIsLost: bob logs in on a second device while the clock of the first one's node is ahead, so that his
+// login gets a higher number. He changes networks before he has received it, and comes back to the same node. He stays
+// logged in.
 func TestRaisedNumberIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := oneDevice(seed, time.Minute)
@@ -177,9 +183,9 @@ func TestRaisedNumberIsLost(t *testing.T) {
 	}
 }
 
-// TestOlderNumber: bob starts his app again, and it connects to a node whose wall clock is behind. It loses that connection before it has
-// received a number above that of its first login, and comes back to the first node, which has not noticed that the first connection is gone. It
-// gets in.
+// TestOlderNumber: bob starts his app again, and it connects to a node whose wall clock is behind. It loses that
+// connection before it has received a number above that of its first login, and comes back to the first node, which has
+// not noticed that the first connection is gone. It gets in.
 func TestOlderNumber(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -205,8 +211,9 @@ func TestOlderNumber(t *testing.T) {
 	}
 }
 
-// TestLoginAfterLoss: a user may be logged in on one device. The login on the first one got its number from a clock that was ahead, and all nodes
-// were lost since, so that nobody knows when it was. The first device is away, or not, when the user logs in on a second one. That one stays.
+// TestLoginAfterLoss: a user may be logged in on one device. The login on the first one got its number from a clock
+// that was ahead, and all nodes were lost since, so that nobody knows when it was. The first device is away, or not,
+// when the user logs in on a second one. That one stays.
 func TestLoginAfterLoss(t *testing.T) {
 	for seed := range uint64(50) {
 		w := oneDevice(seed, time.Hour)
@@ -229,8 +236,8 @@ func TestLoginAfterLoss(t *testing.T) {
 	}
 }
 
-// TestBothMoveAtAccept: bob accepts on one of two devices. When the other one has been told so, alice's phone and his change networks at once, so
-// that for a moment only the other one knows of the call. It is accepted all the same.
+// TestBothMoveAtAccept: bob accepts on one of two devices. When the other one has been told so, alice's phone and his
+// change networks at once, so that for a moment only the other one knows of the call. It is accepted all the same.
 func TestBothMoveAtAccept(t *testing.T) {
 	for seed := range uint64(200) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -256,8 +263,9 @@ func TestBothMoveAtAccept(t *testing.T) {
 	}
 }
 
-// TestWelcomeIsLost: while it rings, alice's phone changes networks, to the node that has her part of the directory. That is lost before the phone
-// has received the number of its connection, so the next one has the same. Bob accepts, and both are told so.
+// TestWelcomeIsLost: while it rings, alice's phone changes networks, to the node that has her part of the directory.
+// That is lost before the phone has received the number of its connection, so the next one has the same. Bob accepts,
+// and both are told so.
 func TestWelcomeIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -283,8 +291,8 @@ func TestWelcomeIsLost(t *testing.T) {
 	}
 }
 
-// TestLateAnswer: while alice calls bob, his part of the directory is lost. An answer of the lost one comes late, when the next one does not
-// know yet who calls. Bob's phone connects elsewhere, and he can accept.
+// TestLateAnswer: while alice calls bob, his part of the directory is lost. An answer of the lost one comes late, when
+// the next one does not know yet who calls. Bob's phone connects elsewhere, and he can accept.
 func TestLateAnswer(t *testing.T) {
 	for seed := range uint64(50) {
 		apart := false
@@ -328,8 +336,8 @@ func TestLateAnswer(t *testing.T) {
 	}
 }
 
-// TestSameNumber: a phone loses its connection before it has received the connection's number, and names an earlier one when it is
-// back, on the same node or on one that was started again under its name. It rings.
+// TestSameNumber: a phone loses its connection before it has received the connection's number, and names an earlier one
+// when it is back, on the same node or on one that was started again under its name. It rings.
 func TestSameNumber(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -361,8 +369,9 @@ func TestSameNumber(t *testing.T) {
 	}
 }
 
-// TestNodeDiesBeforeItsWelcome: a phone connects to a node while it rings, and the node dies when the other side has heard of that
-// connection and the phone has not. The phone's next connection gets the same number. The call goes on, and is accepted.
+// TestNodeDiesBeforeItsWelcome: a phone connects to a node while it rings, and the node dies when the other side has
+// heard of that connection and the phone has not. The phone's next connection gets the same number. The call goes on,
+// and is accepted.
 func TestNodeDiesBeforeItsWelcome(t *testing.T) {
 	for _, side := range []invitation.Side{invitation.Caller, invitation.Callee} {
 		for seed := range uint64(20) {
@@ -394,8 +403,8 @@ func TestNodeDiesBeforeItsWelcome(t *testing.T) {
 	}
 }
 
-// TestLoginWhileTheCallersNodeIsSuspended: bob connects while alice's node is suspended, and the directory cannot tell it so. His
-// phone rings soon after the node continues.
+// TestLoginWhileTheCallersNodeIsSuspended: bob connects while alice's node is suspended, and the directory cannot tell
+// it so. His phone rings soon after the node continues.
 func TestLoginWhileTheCallersNodeIsSuspended(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)

@@ -64,7 +64,9 @@ func (w *World) start(name string, start uint64) *node {
 		n.clock, n.wallClock = w.ms(0, 3600_000), w.ms(0, int(maxClockError/time.Millisecond))
 	}
 	self := facts.NewMember(name, start)
-	n.setView(home.View{Self: self, Members: facts.Members{self}, Owner: func(invitation.User) facts.Member { return self }})
+	n.setView(home.View{Self: self, Members: facts.Members{self}, Owner: func(invitation.User) facts.Member {
+		return self
+	}})
 	n.newDirectory()
 	if w.explorer == nil {
 		w.after(expireEvery, n.expire)
@@ -88,7 +90,8 @@ func (n *node) newDirectory() {
 		now = now.Add(-time.Minute)
 	}
 	n.directory = directory.New(now, directory.Config{
-		Single: n.world.single, MaxDevices: config.MaxDevices, MaxCallers: config.MaxIncoming, MaxPerCaller: config.MaxPerCaller,
+		Single: n.world.single, MaxDevices: config.MaxDevices, MaxCallers: config.MaxIncoming,
+		MaxPerCaller: config.MaxPerCaller,
 	})
 }
 
@@ -176,7 +179,9 @@ func (n *node) atInvitation(v *actor[*home.Invitation, invitation.ID], input fun
 		n.world.noteEnded(n, v.key)
 	}
 	if v.machine.Done() {
-		n.invitations = slices.DeleteFunc(n.invitations, func(o *actor[*home.Invitation, invitation.ID]) bool { return o == v })
+		n.invitations = slices.DeleteFunc(n.invitations, func(o *actor[*home.Invitation, invitation.ID]) bool {
+			return o == v
+		})
 		v.done = true
 		return
 	}
@@ -225,7 +230,8 @@ func (n *node) receive(m *facts.Message) {
 	target := home.TargetOf(m)
 	if target == home.ForDirectory {
 		for _, out := range n.directory.Receive(n.now(), n.view.Members, n.view.Owner, m) {
-			if out.Sync != nil && out.Sync.CalleeOffline && out.Route == facts.Direct && m.Sync.Facts.State().Stage < invitation.Ended {
+			if out.Sync != nil && out.Sync.CalleeOffline && out.Route == facts.Direct &&
+				m.Sync.Facts.State().Stage < invitation.Ended {
 				n.world.judgeNobody(n, out.From.Device.User)
 			}
 			n.send(out)

@@ -9,9 +9,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// A device of the callee may report a call when the invitation has been removed, or was lost. It still gets the outcome.
+// A device of the callee may report a call when the invitation has been removed, or was lost. It still gets the
+// outcome.
 
-// TestDeviceThatWasNotAwaited: bob's tablet rings, and the invitation hears nothing of it until the call is over and removed.
+// TestDeviceThatWasNotAwaited: bob's tablet rings, and the invitation hears nothing of it until the call is over and
+// removed.
 func TestDeviceThatWasNotAwaited(t *testing.T) {
 	for _, c := range []struct {
 		what   string
@@ -41,7 +43,8 @@ func TestDeviceThatWasNotAwaited(t *testing.T) {
 			c.act(call, phone)
 			w.run(2500 * time.Millisecond)
 			if len(w.nodes[0].invitations) > 0 || !call.parts[tablet].Open() {
-				t.Fatalf("%d invitations, and the tablet has %+v; want none, and that it rings", len(w.nodes[0].invitations), call.parts[tablet])
+				t.Fatalf("%d invitations, and the tablet has %+v; want none, and that it rings", len(w.nodes[0].invitations),
+					call.parts[tablet])
 			}
 			hidden = false
 			tablet.answer(call, false)
@@ -79,8 +82,8 @@ func TestCallOfAnEarlierLogin(t *testing.T) {
 	}
 }
 
-// TestOutcomeFromTheCallersReport: alice cancels while bob's phone is away, and her node is lost. Only her phone's report is left
-// when his is back.
+// TestOutcomeFromTheCallersReport: alice cancels while bob's phone is away, and her node is lost. Only her phone's
+// report is left when his is back.
 func TestOutcomeFromTheCallersReport(t *testing.T) {
 	for seed := range uint64(20) {
 		w := newWorld(seed, 4, Mutant{}, nil)

@@ -10,9 +10,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// TestWorkAfterLoss: a node is lost that 60 callers are connected to, and the callees may be, too. Where one side's phone is back at once and the other
-// one's after 20 s, as the nodes that are left have much to do, what is repeated meanwhile is little, or they would have ever more to do. Each call can
-// be accepted then.
+// TestWorkAfterLoss: a node is lost that 60 callers are connected to, and the callees may be, too. Where one side's
+// phone is back at once and the other one's after 20 s, as the nodes that are left have much to do, what is repeated
+// meanwhile is little, or they would have ever more to do. Each call can be accepted then.
 func TestWorkAfterLoss(t *testing.T) {
 	for _, test := range []struct {
 		what        string
@@ -81,7 +81,9 @@ func TestResumedSendsDuringOverload(t *testing.T) {
 		w, overloaded := quietWorld(), true
 		w.nodes[0].senders.Overloaded = func() bool { return overloaded }
 		eve, bob := w.open(0, "eve", "e", invitation.Login{}), w.open(1, "bob", "b", invitation.Login{})
-		eve.request(invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob", Resumed: &invitation.Resumed{Local: state}})
+		eve.request(invitation.Call{
+			Request: invitation.Send, Key: "k", Callee: "bob", Resumed: &invitation.Resumed{Local: state},
+		})
 		w.run(10 * time.Second)
 		during := len(bob.notices)
 		overloaded = false

@@ -29,8 +29,8 @@ func (w *World) heal() {
 	w.after(3*time.Second, func() { w.cuts-- })
 }
 
-// TestLoginsInAPartition: bob is logged in on one half of the nodes, and logs in on the other one. Each half has a directory. When they reach
-// each other again it is as if they always had.
+// TestLoginsInAPartition: bob is logged in on one half of the nodes, and logs in on the other one. Each half has a
+// directory. When they reach each other again it is as if they always had.
 func TestLoginsInAPartition(t *testing.T) {
 	for _, single := range []bool{false, true} { // whether a user may be logged in on one device
 		for seed := range uint64(50) {
@@ -51,14 +51,15 @@ func TestLoginsInAPartition(t *testing.T) {
 			w.heal()
 			w.run(5 * time.Second)
 			if (first.Conn == 0) != single || second.Conn == 0 || w.failure.Kind != "" {
-				t.Fatalf("single: %v, seed %d: the first login is connected: %v, the second: %v; %+v", single, seed, first.Conn != 0, second.Conn != 0, w.failure)
+				t.Fatalf("single: %v, seed %d: the first login is connected: %v, the second: %v; %+v", single, seed,
+					first.Conn != 0, second.Conn != 0, w.failure)
 			}
 		}
 	}
 }
 
-// TestMoveInAPartition: bob's phone changes networks, to the other half of the nodes, which its first node does not notice. His home there ends
-// when the halves reach each other again, and he stays connected.
+// TestMoveInAPartition: bob's phone changes networks, to the other half of the nodes, which its first node does not
+// notice. His home there ends when the halves reach each other again, and he stays connected.
 func TestMoveInAPartition(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -73,17 +74,20 @@ func TestMoveInAPartition(t *testing.T) {
 		w.heal()
 		w.run(5 * time.Second)
 		if after := w.nodes[0].home(bob.device()); before == nil || after != nil || bob.Conn == 0 || w.failure.Kind != "" {
-			t.Fatalf("seed %d: bob had a home on the first node: %v, and has: %v; %+v", seed, before != nil, after != nil, w.failure)
+			t.Fatalf("seed %d: bob had a home on the first node: %v, and has: %v; %+v", seed, before != nil, after != nil,
+				w.failure)
 		}
 	}
 }
 
-// TestAnsweredInAPartition: two devices of bob ring, one on each half of the nodes, and he answers on that which reaches alice. The other one is
-// told when the halves reach each other again. A third one, which was away, is shown nothing.
+// TestAnsweredInAPartition: two devices of bob ring, one on each half of the nodes, and he answers on that which
+// reaches alice. The other one is told when the halves reach each other again. A third one, which was away, is shown
+// nothing.
 func TestAnsweredInAPartition(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)
-		alice, here, there, away := w.phone("alice", "a"), w.phone("bob", "here"), w.phone("bob", "there"), w.phone("bob", "away")
+		alice, here, there, away := w.phone("alice", "a"), w.phone("bob", "here"), w.phone("bob", "there"), w.phone("bob",
+			"away")
 		alice.connectTo(w.nodes[0])
 		here.connectTo(w.nodes[1])
 		there.connectTo(w.nodes[2])
@@ -99,7 +103,8 @@ func TestAnsweredInAPartition(t *testing.T) {
 		away.connectTo(w.nodes[3])
 		w.heal()
 		w.run(5 * time.Second)
-		if p := c.parts[there]; p.End != device.Canceled || p.Reason != invitation.AnsweredElsewhere || c.parts[away] != nil || w.failure.Kind != "" {
+		if p := c.parts[there]; p.End != device.Canceled || p.Reason != invitation.AnsweredElsewhere ||
+			c.parts[away] != nil || w.failure.Kind != "" {
 			t.Fatalf("seed %d: bob's devices were told %+v and %+v; %+v", seed, p, c.parts[away], w.failure)
 		}
 	}

@@ -31,16 +31,19 @@ func TestManyDevicesRing(t *testing.T) {
 	w.loss = 1 // the end is repeated to the directory, with all recipients
 	c.cancel()
 	w.run(5 * time.Second)
-	if most > (4+2)*config.MaxDevices || w.failure.Kind != "" { // those of the invitation, and those that the directory adds
+	// those of the invitation, and those that the directory adds
+	if most > (4+2)*config.MaxDevices || w.failure.Kind != "" {
 		t.Errorf("a message has %d recipients; %+v", most, w.failure)
 	}
 }
 
-// TestExpiryIsRepeated: a device that has missed the end of a call without a caller gets the same reason on its next connection.
+// TestExpiryIsRepeated: a device that has missed the end of a call without a caller gets the same reason on its next
+// connection.
 func TestExpiryIsRepeated(t *testing.T) {
 	w := quietWorld()
 	login := invitation.Login{Resume: true, Words: []invitation.Word{{
-		ID: invitation.NewID("alice", "a", "k"), Side: invitation.Callee, Kind: invitation.WordSeen, Remaining: time.Millisecond,
+		ID: invitation.NewID("alice", "a", "k"), Side: invitation.Callee, Kind: invitation.WordSeen,
+		Remaining: time.Millisecond,
 	}}}
 	for i := range 2 {
 		bob := w.open(0, "bob", "b", login)
@@ -52,8 +55,8 @@ func TestExpiryIsRepeated(t *testing.T) {
 	}
 }
 
-// TestEarlierHomeIsAsked: bob's phone leaves a home that has not shown it the call, and accepts at another one. The earlier home has not
-// noticed that, and does not take the accept for that of a program which is gone.
+// TestEarlierHomeIsAsked: bob's phone leaves a home that has not shown it the call, and accepts at another one. The
+// earlier home has not noticed that, and does not take the accept for that of a program which is gone.
 func TestEarlierHomeIsAsked(t *testing.T) {
 	for _, knowsPlace := range []bool{false, true} {
 		w := quietWorld()
@@ -65,7 +68,9 @@ func TestEarlierHomeIsAsked(t *testing.T) {
 			Caller: facts.Place{Number: 1, Node: w.nodes[1].view.Self}, Confirmed: "b",
 		}
 		if knowsPlace { // and another device has tried to accept long before
-			f.Set(facts.Recipient{Name: "b", Place: facts.Place{Number: stamp + 1, Node: w.nodes[2].view.Self}, Seen: true, Reply: invitation.Accept})
+			f.Set(facts.Recipient{
+				Name: "b", Place: facts.Place{Number: stamp + 1, Node: w.nodes[2].view.Self}, Seen: true, Reply: invitation.Accept,
+			})
 			f.Deadlines[invitation.Accepting] = n.now().Add(time.Second)
 		}
 		w.mutant.Message = func(_ *node, m *facts.Message) bool {
@@ -81,7 +86,8 @@ func TestEarlierHomeIsAsked(t *testing.T) {
 	}
 }
 
-// TestLoggedOutDeviceIsNotAwaited: while one device of bob rings, the offer is not repeated for another one that has logged out.
+// TestLoggedOutDeviceIsNotAwaited: while one device of bob rings, the offer is not repeated for another one that has
+// logged out.
 func TestLoggedOutDeviceIsNotAwaited(t *testing.T) {
 	w := quietWorld()
 	old := w.phone("bob", "old")
@@ -97,8 +103,8 @@ func TestLoggedOutDeviceIsNotAwaited(t *testing.T) {
 	}
 }
 
-// TestEndedLoginFindsCallers: a device comes back with an accept to report after another login has ended its own. The caller learns
-// where it is.
+// TestEndedLoginFindsCallers: a device comes back with an accept to report after another login has ended its own. The
+// caller learns where it is.
 func TestEndedLoginFindsCallers(t *testing.T) {
 	w := quietWorld()
 	w.single = true

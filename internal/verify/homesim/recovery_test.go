@@ -32,15 +32,17 @@ func TestFinal(t *testing.T) {
 	if s := v.Summary(); s.View.Stage != invitation.Ended || s.Final {
 		t.Errorf("after the accept window: stage %v, final %v", s.View.Stage, s.Final)
 	}
-	alice.say(invitation.Up{Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalFailure}})
+	alice.say(invitation.Up{
+		Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalFailure},
+	})
 	w.run(time.Second)
 	if !v.Summary().Final {
 		t.Error("the outcome is not final after the caller's device has reported its end")
 	}
 }
 
-// TestConfirmOfAnother: the caller's device confirms another accept than the invitation has chosen, as a lost node asked it first.
-// The device that it names gets the call.
+// TestConfirmOfAnother: the caller's device confirms another accept than the invitation has chosen, as a lost node
+// asked it first. The device that it names gets the call.
 func TestConfirmOfAnother(t *testing.T) {
 	w := quietWorld()
 	alice := w.open(0, "alice", "a", invitation.Login{})
@@ -54,7 +56,9 @@ func TestConfirmOfAnother(t *testing.T) {
 	if got := alice.last().Confirm; got != "desk" {
 		t.Fatalf("alice is asked to confirm %q", got)
 	}
-	alice.say(invitation.Up{Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "tablet"}})
+	alice.say(invitation.Up{
+		Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "tablet"},
+	})
 	w.run(time.Second)
 	w.mutant.Message = nil
 	w.run(3 * time.Second)
@@ -63,9 +67,12 @@ func TestConfirmOfAnother(t *testing.T) {
 	}
 }
 
-// TestLoginThatWasHeldBack: the directory receives a login after a later one. The later login stays, although its node's clock is behind.
+// TestLoginThatWasHeldBack: the directory receives a login after a later one. The later login stays, although its
+// node's clock is behind.
 func TestLoginThatWasHeldBack(t *testing.T) {
-	for name, want := range map[invitation.Device]invitation.End{"phone": invitation.EndReplaced, "tablet": invitation.EndRemoteLogin} {
+	for name, want := range map[invitation.Device]invitation.End{
+		"phone": invitation.EndReplaced, "tablet": invitation.EndRemoteLogin,
+	} {
 		w := oneDevice(1, time.Minute)
 		w.run(10 * time.Second)
 		w.mutant.Message = func(n *node, m *facts.Message) bool { return m.Register == nil || n != w.nodes[0] }
@@ -74,13 +81,14 @@ func TestLoginThatWasHeldBack(t *testing.T) {
 		w.mutant.Message = nil
 		w.run(10 * time.Second)
 		if earlier.end != want || later.end != 0 {
-			t.Errorf("the earlier login on the %s was ended with %v, want %v; the later one with %v", name, earlier.end, want, later.end)
+			t.Errorf("the earlier login on the %s was ended with %v, want %v; the later one with %v", name, earlier.end, want,
+				later.end)
 		}
 	}
 }
 
-// TestOfflineIsDoubted: the directory loses its record of a call to an offline user, while the members stay the same. The callee
-// connects, and the phone rings.
+// TestOfflineIsDoubted: the directory loses its record of a call to an offline user, while the members stay the same.
+// The callee connects, and the phone rings.
 func TestOfflineIsDoubted(t *testing.T) {
 	w := quietWorld()
 	_, bob, c := w.callOffline()
@@ -94,12 +102,13 @@ func TestOfflineIsDoubted(t *testing.T) {
 	}
 }
 
-// TestExpiresWithoutCaller: only the callee's device knows of a call. The call expires 5 s after the deadline that the device has
-// reported first, however often the device reconnects.
+// TestExpiresWithoutCaller: only the callee's device knows of a call. The call expires 5 s after the deadline that the
+// device has reported first, however often the device reconnects.
 func TestExpiresWithoutCaller(t *testing.T) {
 	w := quietWorld()
 	login := invitation.Login{Resume: true, Words: []invitation.Word{{
-		ID: invitation.NewID("alice", "a", "k"), Side: invitation.Callee, Kind: invitation.WordSeen, Remaining: 3 * time.Second,
+		ID: invitation.NewID("alice", "a", "k"), Side: invitation.Callee, Kind: invitation.WordSeen,
+		Remaining: 3 * time.Second,
 	}}}
 	end := w.now.Add(8 * time.Second)
 	var bob *scripted
@@ -117,23 +126,27 @@ func TestExpiresWithoutCaller(t *testing.T) {
 	}
 }
 
-// TestExpiresBeforeCallerKnowsOfRing: the caller's node is lost before her phone has learned that it rings. The call expires for
-// bob while she is away, and she gets the same reason.
+// TestExpiresBeforeCallerKnowsOfRing: the caller's node is lost before her phone has learned that it rings. The call
+// expires for bob while she is away, and she gets the same reason.
 func TestExpiresBeforeCallerKnowsOfRing(t *testing.T) {
 	for seed := range uint64(50) {
-		w := newWorld(seed, 3, Mutant{Message: func(_ *node, m *facts.Message) bool { return m.Sync == nil || m.Sync.Side != invitation.Caller }}, nil)
+		w := newWorld(seed, 3, Mutant{Message: func(_ *node, m *facts.Message) bool {
+			return m.Sync == nil || m.Sync.Side != invitation.Caller
+		}}, nil)
 		alice, bob, c := w.ringing(invitation.Timers{Expire: 5 * time.Second})
 		alice.disconnect(0, 12*time.Second)
 		w.kill(0, time.Hour)
 		w.mutant.Message = nil
 		w.run(20 * time.Second)
-		if a, b := c.parts[alice], c.parts[bob]; a.Reason != invitation.Expired || b.Reason != invitation.Expired || w.failure.Kind != "" {
+		if a, b := c.parts[alice], c.parts[bob]; a.Reason != invitation.Expired || b.Reason != invitation.Expired ||
+			w.failure.Kind != "" {
 			t.Fatalf("seed %d: alice was told %+v, bob %+v; %+v", seed, a, b, w.failure)
 		}
 	}
 }
 
-// TestLogoutInAPartition: alice logs out while her node does not reach bob's. His phone stops ringing when the partition heals.
+// TestLogoutInAPartition: alice logs out while her node does not reach bob's. His phone stops ringing when the
+// partition heals.
 func TestLogoutInAPartition(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -163,7 +176,9 @@ func TestLastEndsAreRemembered(t *testing.T) {
 	for i := range config.Remember + forgotten {
 		id := alice.send(fmt.Sprint("k", i), "bob").ID
 		alice.request(invitation.Call{Request: invitation.Cancel, ID: id})
-		alice.say(invitation.Up{Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled}})
+		alice.say(invitation.Up{
+			Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled},
+		})
 		w.run(time.Second)
 		ids = append(ids, id)
 	}

@@ -29,7 +29,8 @@ func loginWhileCalled(w *World) {
 	bob.connect()
 }
 
-// callerMovesWhileItRings: alice changes networks, which her first node notices late, and bob answers after a long time.
+// callerMovesWhileItRings: alice changes networks, which her first node notices late, and bob answers after a long
+// time.
 func callerMovesWhileItRings(w *World) {
 	alice, bob := w.phone("alice"+w.anyUser(), "a"), w.phone(w.anyUser(), "b")
 	alice.connectTo(w.nodes[0])
@@ -43,8 +44,8 @@ func callerMovesWhileItRings(w *World) {
 	bob.answer(c, false)
 }
 
-// callerMovesFromSuspended: alice changes networks while her node is suspended, and cancels. That is forgotten with the directory of
-// bob, who connects then.
+// callerMovesFromSuspended: alice changes networks while her node is suspended, and cancels. That is forgotten with the
+// directory of bob, who connects then.
 func callerMovesFromSuspended(w *World) {
 	alice, bob, c := w.callOffline()
 	w.suspend(0, w.ms(4000, 6000))
@@ -76,8 +77,8 @@ func callerLostAtRefuse(w *World) {
 	w.phone(bob, "second").connectTo(w.nodes[2])
 }
 
-// callerMovesFromCutOff: alice's node is cut off from all others. She connects elsewhere, which it does not notice, and cancels.
-// Bob connects to the first node, which sends him to another one a second later.
+// callerMovesFromCutOff: alice's node is cut off from all others. She connects elsewhere, which it does not notice, and
+// cancels. Bob connects to the first node, which sends him to another one a second later.
 func callerMovesFromCutOff(w *World) {
 	alice, bob, c := w.callOffline()
 	w.faults++
@@ -186,7 +187,9 @@ func callerBackAtTheLast(w *World) {
 	alice.connectTo(w.nodes[0])
 	bob.connectTo(w.nodes[1])
 	w.run(time.Second)
-	w.send(alice, bob.User, invitation.Timers{NoResponse: time.Second, Expire: 10 * time.Second, AcceptWindow: time.Second})
+	w.send(alice, bob.User, invitation.Timers{
+		NoResponse: time.Second, Expire: 10 * time.Second, AcceptWindow: time.Second,
+	})
 	w.run(w.ms(8000, 9500))
 	alice.disconnect(0, time.Hour)
 	alice.connectTo(w.nodes[2])
@@ -202,7 +205,8 @@ func callerStaysAway(w *World) {
 	}
 }
 
-// loginAfterRefuse: bob refuses while alice's phone is silent, so that the invitation lingers. Then he logs in on another device.
+// loginAfterRefuse: bob refuses while alice's phone is silent, so that the invitation lingers. Then he logs in on
+// another device.
 func loginAfterRefuse(w *World) {
 	alice, bob, c := w.ringing(invitation.Timers{})
 	alice.Lose()
@@ -222,7 +226,8 @@ func longConnected(w *World) {
 	w.send(alice, bob.User, invitation.Timers{})
 }
 
-// secondLogin: a user may be logged in on one device, and bob logs in on a second one. The clock of the first one's node is ahead.
+// secondLogin: a user may be logged in on one device, and bob logs in on a second one. The clock of the first one's
+// node is ahead.
 func secondLogin(w *World) {
 	w.single = true
 	for _, n := range w.nodes {

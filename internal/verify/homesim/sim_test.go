@@ -36,8 +36,8 @@ func maxFailures(worlds, worldsPerFailure uint64) uint64 {
 	return uint64(expected + 5*math.Sqrt(expected) + 4)
 }
 
-// TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails for each failure without a known
-// cause, and if too many worlds fail.
+// TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails for each failure without
+// a known cause, and if too many worlds fail.
 func TestWorlds(t *testing.T) {
 	testWorlds(t, Run, *worlds, limits{perFailure: worldsPerPhoneFailure, perOverwritten: worldsPerOverwritten})
 }
@@ -96,7 +96,8 @@ func testWorlds(t *testing.T, run func(uint64, Mutant, io.Writer) Result, worlds
 			report = t.Errorf
 		}
 		slices.Sort(r.seeds)
-		report("%s; %s: %d worlds, %d of them without lost messages, %d of these with at most one fault (-homes.trace -homes.from %v)",
+		report("%s; %s: %d worlds, %d of them without lost messages, %d of these with at most one fault (-homes.trace "+
+			"-homes.from %v)",
 			e.kind, cmp.Or(e.cause, "NO KNOWN CAUSE"), len(r.seeds), r.lossless, r.mild, r.seeds[:min(len(r.seeds), 10)])
 	}
 	if limit := maxFailures(worlds, allowed.perFailure); all.failed > limit {
@@ -178,7 +179,8 @@ func TestConfirmedDeviceIsAskedAgain(t *testing.T) {
 	}
 }
 
-// TestAnsweredElsewhereWhileAway: the caller's phone changes networks while it cancels the calls of a group that it does not need any longer.
+// TestAnsweredElsewhereWhileAway: the caller's phone changes networks while it cancels the calls of a group that it
+// does not need any longer.
 func TestAnsweredElsewhereWhileAway(t *testing.T) {
 	if f := Run(400002696, Mutant{}, nil).Failure; f.Kind != "" {
 		t.Errorf("%s: %s", f.Kind, f.What)

@@ -30,7 +30,8 @@ func told(change func(p *handset, n *invitation.Notice)) Mutant {
 	}}
 }
 
-// phones returns a mutant in which phones do something else. n is what they were sent of an invitation, and l what they knew before.
+// phones returns a mutant in which phones do something else. n is what they were sent of an invitation, and l what they
+// knew before.
 func phones(change func(p *handset, n *invitation.Notice, l phone.Line, out *phone.Output)) Mutant {
 	return Mutant{Phone: func(p *handset, d *invitation.Down) phone.Output {
 		n, before := d.Notice, phone.Line{}
@@ -86,35 +87,47 @@ var smallMutants = []struct {
 	world  Small
 	mutant Mutant
 }{
-	{"the caller's phone takes its own confirm for the end", OneSided, one, phones(func(p *handset, n *invitation.Notice, _ phone.Line, out *phone.Output) {
-		if n.Confirm != "" {
-			end := *n
-			end.Local, end.Verdict = invitation.LocalAcceptedByRemote, true
-			more := p.Take(&invitation.Down{Notice: &end})
-			out.Events, out.Ups = append(out.Events, more.Events...), append(out.Ups, more.Ups...)
-		}
-	})},
-	{"the caller's phone takes itself for canceled after its confirm", OneSided, one, phones(func(p *handset, n *invitation.Notice, _ phone.Line, out *phone.Output) {
-		if n.Confirm != "" {
-			end := *n
-			end.Local, end.Reason, end.Verdict = invitation.LocalCanceled, invitation.CallerCanceled, true
-			out.Events = append(out.Events, p.Take(&invitation.Down{Notice: &end}).Events...)
-		}
-	})},
-	{"the callee's phone denies that it was told accepted", OneSided, one, phones(func(_ *handset, _ *invitation.Notice, _ phone.Line, out *phone.Output) {
-		for i := range out.Ups {
-			if w := out.Ups[i].Word; w != nil && w.Remote == invitation.RemoteAccepted {
-				w.Remote = invitation.RemoteFailure
+	{
+		"the caller's phone takes its own confirm for the end", OneSided, one,
+		phones(func(p *handset, n *invitation.Notice, _ phone.Line, out *phone.Output) {
+			if n.Confirm != "" {
+				end := *n
+				end.Local, end.Verdict = invitation.LocalAcceptedByRemote, true
+				more := p.Take(&invitation.Down{Notice: &end})
+				out.Events, out.Ups = append(out.Events, more.Events...), append(out.Ups, more.Ups...)
 			}
-		}
-	})},
-	{"nobody takes notice that the callee's phone was told accepted", OneSided, one, phones(func(_ *handset, _ *invitation.Notice, _ phone.Line, out *phone.Output) {
-		for i := range out.Ups {
-			if w := out.Ups[i].Word; w != nil && w.Remote == invitation.RemoteAccepted {
-				w.Kind, w.Remote = invitation.WordSeen, invitation.RemoteIdle
+		}),
+	},
+	{
+		"the caller's phone takes itself for canceled after its confirm", OneSided, one,
+		phones(func(p *handset, n *invitation.Notice, _ phone.Line, out *phone.Output) {
+			if n.Confirm != "" {
+				end := *n
+				end.Local, end.Reason, end.Verdict = invitation.LocalCanceled, invitation.CallerCanceled, true
+				out.Events = append(out.Events, p.Take(&invitation.Down{Notice: &end}).Events...)
 			}
-		}
-	})},
+		}),
+	},
+	{
+		"the callee's phone denies that it was told accepted", OneSided, one,
+		phones(func(_ *handset, _ *invitation.Notice, _ phone.Line, out *phone.Output) {
+			for i := range out.Ups {
+				if w := out.Ups[i].Word; w != nil && w.Remote == invitation.RemoteAccepted {
+					w.Remote = invitation.RemoteFailure
+				}
+			}
+		}),
+	},
+	{
+		"nobody takes notice that the callee's phone was told accepted", OneSided, one,
+		phones(func(_ *handset, _ *invitation.Notice, _ phone.Line, out *phone.Output) {
+			for i := range out.Ups {
+				if w := out.Ups[i].Word; w != nil && w.Remote == invitation.RemoteAccepted {
+					w.Kind, w.Remote = invitation.WordSeen, invitation.RemoteIdle
+				}
+			}
+		}),
+	},
 	{"the time to ring is not kept", Late, one, Mutant{ToInvitation: func(_ *node, m *home.ToInvitation) {
 		if up := m.FromDevice; up != nil && up.Call != nil && up.Call.Request == invitation.Send {
 			call := *up.Call
@@ -122,93 +135,134 @@ var smallMutants = []struct {
 			m.FromDevice = &invitation.Up{Call: &call}
 		}
 	}}},
-	{"what is not answered is not sent again", NotRung, one.with(loss), Mutant{Message: func(_ *node, m *facts.Message) bool {
-		return m.Sync == nil || !m.Sync.WantReply
-	}}},
+	{
+		"what is not answered is not sent again", NotRung, one.with(loss),
+		Mutant{Message: func(_ *node, m *facts.Message) bool {
+			return m.Sync == nil || !m.Sync.WantReply
+		}},
+	},
 	{"an end is not passed on to the phones", Late, one, told(func(_ *handset, n *invitation.Notice) {
 		if n.Reason == invitation.Expired {
 			*n = invitation.Notice{ID: invitation.ID{1}}
 		}
 	})},
 	{"no end is final", Late, one, told(func(_ *handset, n *invitation.Notice) { n.Verdict = false })},
-	{"an end that is sent again is told again", Order, one.with(double), phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
-		if l.Local != nil && l.Local.State().Terminal() {
-			out.Events = append(out.Events, toldEvent(n, device.Failed))
-		}
-	})},
-	{"a phone takes a second end", Order, one.with(double), phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
-		if l.Remote != nil && l.Remote.State().Terminal() {
-			out.Events = append(out.Events, toldEvent(n, device.Canceled))
-		}
-	})},
-	{"ReceivedByPeer comes after the end", Order, one, phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
-		if l.Local != nil && l.Local.State() < invitation.LocalReceivedByRemote && n.Local.Terminal() {
-			out.Events = append(out.Events, toldEvent(n, device.ReceivedByPeer))
-		}
-	})},
-	{"a phone rings for each notice that an invitation lives", Order, one, phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
-		if l.Remote != nil && !n.Remote.Terminal() {
-			out.Events = append(out.Events, toldEvent(n, device.Received))
-		}
-	})},
-	{"a phone shows the end of an invitation that it was not shown", Ghost, loginLate, Mutant{Message: func(n *node, m *facts.Message) bool {
-		if m.Sync != nil {
-			if r, callee := sender(m, &m.Sync.Facts); callee && r.Skipped {
-				for _, p := range n.world.phones {
-					if p.device().Name == r.Name && p.node == n {
-						p.handle(phone.Output{Events: []phone.Event{toldEvent(&invitation.Notice{ID: m.Sync.ID, Side: invitation.Callee, Remote: invitation.RemoteFailure}, device.Failed)}})
+	{
+		"an end that is sent again is told again", Order, one.with(double),
+		phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
+			if l.Local != nil && l.Local.State().Terminal() {
+				out.Events = append(out.Events, toldEvent(n, device.Failed))
+			}
+		}),
+	},
+	{
+		"a phone takes a second end", Order, one.with(double),
+		phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
+			if l.Remote != nil && l.Remote.State().Terminal() {
+				out.Events = append(out.Events, toldEvent(n, device.Canceled))
+			}
+		}),
+	},
+	{
+		"ReceivedByPeer comes after the end", Order, one,
+		phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
+			if l.Local != nil && l.Local.State() < invitation.LocalReceivedByRemote && n.Local.Terminal() {
+				out.Events = append(out.Events, toldEvent(n, device.ReceivedByPeer))
+			}
+		}),
+	},
+	{
+		"a phone rings for each notice that an invitation lives", Order, one,
+		phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
+			if l.Remote != nil && !n.Remote.Terminal() {
+				out.Events = append(out.Events, toldEvent(n, device.Received))
+			}
+		}),
+	},
+	{
+		"a phone shows the end of an invitation that it was not shown", Ghost, loginLate,
+		Mutant{Message: func(n *node, m *facts.Message) bool {
+			if m.Sync != nil {
+				if r, callee := sender(m, &m.Sync.Facts); callee && r.Skipped {
+					for _, p := range n.world.phones {
+						if p.device().Name == r.Name && p.node == n {
+							p.handle(phone.Output{
+								Events: []phone.Event{
+									toldEvent(&invitation.Notice{
+										ID: m.Sync.ID, Side: invitation.Callee, Remote: invitation.RemoteFailure,
+									}, device.Failed),
+								},
+							})
+						}
 					}
 				}
 			}
-		}
-		return true
-	}}},
+			return true
+		}},
+	},
 	{"a cancel is answered and forgotten", Unfair, one, Mutant{ToInvitation: func(n *node, m *home.ToInvitation) {
 		if up := m.FromDevice; up != nil && up.Call != nil && up.Call.Request == invitation.Cancel {
-			n.world.toDevice(m.Caller.Conn, &invitation.Down{Answer: &invitation.Answer{Request: invitation.Cancel, RequestID: up.Call.RequestID, ID: m.ID}})
+			n.world.toDevice(m.Caller.Conn, &invitation.Down{
+				Answer: &invitation.Answer{Request: invitation.Cancel, RequestID: up.Call.RequestID, ID: m.ID},
+			})
 			m.FromDevice = nil
 		}
 	}}},
-	{"who comes too late is told that the request counts", Unfair, one, Mutant{Phone: func(p *handset, d *invitation.Down) phone.Output {
-		if d.Answer != nil && d.Answer.Error == invitation.AlreadyEnd {
-			a := *d.Answer
-			a.Error = invitation.OK
-			d = &invitation.Down{Answer: &a}
-		}
-		return p.Take(d)
-	}}},
+	{
+		"who comes too late is told that the request counts", Unfair, one,
+		Mutant{Phone: func(p *handset, d *invitation.Down) phone.Output {
+			if d.Answer != nil && d.Answer.Error == invitation.AlreadyEnd {
+				a := *d.Answer
+				a.Error = invitation.OK
+				d = &invitation.Down{Answer: &a}
+			}
+			return p.Take(d)
+		}},
+	},
 	{"a refuse does not count", Late, one, synced(func(_ *node, m *facts.Message, f *facts.Facts) {
 		if r, callee := sender(m, f); callee && r.Reply == invitation.Refuse {
 			r.Reply = invitation.NoRequest
 			f.Set(r)
 		}
 	})},
-	{"that the caller's phone has confirmed is taken for the end", OneSided, one.with(callerLost), resumed(func(m *home.ToInvitation, r *invitation.Resumed) {
-		if r.Confirmed != "" {
-			m.Facts = &facts.Facts{Recipients: []facts.Recipient{{Name: r.Confirmed, End: invitation.RemoteAccepted}}}
-		}
-	})},
-	{"an accept is taken for one that was confirmed", OneSided, one, synced(func(_ *node, m *facts.Message, f *facts.Facts) {
-		if r, callee := sender(m, f); callee && r.Reply == invitation.Accept {
-			f.Confirmed = r.Name
-		}
-	})},
-	{"a home says that its phone has failed, which has not reported anything", OneSided, one.with(calleeMoves), synced(func(_ *node, m *facts.Message, f *facts.Facts) {
-		if r, callee := sender(m, f); callee && r.Place.Lost && r.End == invitation.RemoteIdle {
-			r.End = invitation.RemoteFailure
-			f.Set(r)
-		}
-	})},
+	{
+		"that the caller's phone has confirmed is taken for the end", OneSided, one.with(callerLost),
+		resumed(func(m *home.ToInvitation, r *invitation.Resumed) {
+			if r.Confirmed != "" {
+				m.Facts = &facts.Facts{Recipients: []facts.Recipient{{Name: r.Confirmed, End: invitation.RemoteAccepted}}}
+			}
+		}),
+	},
+	{
+		"an accept is taken for one that was confirmed", OneSided, one,
+		synced(func(_ *node, m *facts.Message, f *facts.Facts) {
+			if r, callee := sender(m, f); callee && r.Reply == invitation.Accept {
+				f.Confirmed = r.Name
+			}
+		}),
+	},
+	{
+		"a home says that its phone has failed, which has not reported anything", OneSided, one.with(calleeMoves),
+		synced(func(_ *node, m *facts.Message, f *facts.Facts) {
+			if r, callee := sender(m, f); callee && r.Place.Lost && r.End == invitation.RemoteIdle {
+				r.End = invitation.RemoteFailure
+				f.Set(r)
+			}
+		}),
+	},
 	{"an accept wins over an earlier cancel", OneSided, one, synced(func(_ *node, m *facts.Message, f *facts.Facts) {
 		if r := f.Recipient(m.To.Device.Name); f.Decision.Outcome == invitation.Canceled && r.Reply == invitation.Accept {
 			f.Confirmed = r.Name
 		}
 	})},
-	{"an invitation that is made again ends without asking", OneSided, calls(one.Phones, acceptOnly).with(callerLost), resumed(func(m *home.ToInvitation, r *invitation.Resumed) {
-		if r.Confirmed != "" {
-			m.Facts = &facts.Facts{Decision: facts.Decision{Number: m.Caller.Place.Number, Answerer: r.Confirmed, GaveUp: true}}
-		}
-	})},
+	{
+		"an invitation that is made again ends without asking", OneSided, calls(one.Phones, acceptOnly).with(callerLost),
+		resumed(func(m *home.ToInvitation, r *invitation.Resumed) {
+			if r.Confirmed != "" {
+				m.Facts = &facts.Facts{Decision: facts.Decision{Number: m.Caller.Place.Number, Answerer: r.Confirmed, GaveUp: true}}
+			}
+		}),
+	},
 	{"each invitation of a group has a register of its own", TwoAccept, answers(3, carol), Mutant{OneByOne: true}},
 	{"who has lost in a group is not told", Late, answers(3, carol), loserNotTold},
 }

@@ -32,7 +32,10 @@ func (w *World) killNode(p *handset) {
 }
 
 var stories = []story{
-	{"nobody answers", func(*World, *handset, *handset, *call) {}, device.Failed, invitation.Expired, time.Minute, time.Second},
+	{
+		"nobody answers", func(*World, *handset, *handset, *call) {}, device.Failed, invitation.Expired, time.Minute,
+		time.Second,
+	},
 	{"the caller's node is lost while it rings", func(w *World, alice, bob *handset, c *call) {
 		w.killNode(alice)
 		w.run(5 * time.Second)
@@ -114,19 +117,22 @@ var stories = []story{
 		alice.Over = false
 		alice.connect()
 	}, device.Canceled, invitation.CallerGone, 30 * time.Second, 15 * time.Second},
-	{"the caller's node is lost, then the callee accepts, and the caller's phone does not come back", func(w *World, alice, bob *handset, c *call) {
-		for bob.node == alice.node {
-			bob.disconnect(0, 0)
-			w.run(time.Second)
-		}
-		w.killNode(alice)
-		alice.Over = true
-		w.run(5 * time.Second)
-		bob.answer(c, false)
-		w.run(35 * time.Second)
-		alice.Over = false
-		alice.connect()
-	}, device.Failed, invitation.CallerOffline, 20 * time.Second, 40 * time.Second},
+	{
+		"the caller's node is lost, then the callee accepts, and the caller's phone does not come back",
+		func(w *World, alice, bob *handset, c *call) {
+			for bob.node == alice.node {
+				bob.disconnect(0, 0)
+				w.run(time.Second)
+			}
+			w.killNode(alice)
+			alice.Over = true
+			w.run(5 * time.Second)
+			bob.answer(c, false)
+			w.run(35 * time.Second)
+			alice.Over = false
+			alice.connect()
+		}, device.Failed, invitation.CallerOffline, 20 * time.Second, 40 * time.Second,
+	},
 }
 
 // aliceAndBob returns two phones that are connected.
@@ -151,7 +157,8 @@ func TestStories(t *testing.T) {
 				w.judgeAll()
 				for _, p := range []*handset{alice, bob} {
 					part, took := c.parts[p], c.endedAt[p].Sub(c.sentAt)
-					if w.failure.Kind != "" || part == nil || part.End != s.end || part.Reason != s.reason || s.at != 0 && (took < s.at || took > s.at+s.late) {
+					if w.failure.Kind != "" || part == nil || part.End != s.end || part.Reason != s.reason ||
+						s.at != 0 && (took < s.at || took > s.at+s.late) {
 						t.Fatalf("seed %d: %s was told %+v after %v; %+v", seed, p.User, part, took, w.failure)
 					}
 				}
@@ -160,8 +167,8 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// TestSuspendedUntilAfterTheEnd: the node of the caller's phone stands still, the phone connects elsewhere, and bob accepts. When the node
-// continues, the time to answer is over, and it finds no other end.
+// TestSuspendedUntilAfterTheEnd: the node of the caller's phone stands still, the phone connects elsewhere, and bob
+// accepts. When the node continues, the time to answer is over, and it finds no other end.
 func TestSuspendedUntilAfterTheEnd(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -183,15 +190,16 @@ func TestSuspendedUntilAfterTheEnd(t *testing.T) {
 			w.run(100 * time.Millisecond)
 			for _, v := range node.invitations {
 				if s := v.machine.State(); s.Stage == invitation.Ended && s.Outcome != invitation.Accepted {
-					t.Fatalf("seed %d: the earlier node has it end as %v, %v; alice was told %+v", seed, s.Outcome, s.Reason, c.parts[alice])
+					t.Fatalf("seed %d: the earlier node has it end as %v, %v; alice was told %+v", seed, s.Outcome, s.Reason,
+						c.parts[alice])
 				}
 			}
 		}
 	}
 }
 
-// TestRestart: the caller's app is started again while it rings, and has forgotten the call, on the same node or on another. The
-// phone stops ringing as soon as the app has logged in.
+// TestRestart: the caller's app is started again while it rings, and has forgotten the call, on the same node or on
+// another. The phone stops ringing as soon as the app has logged in.
 func TestRestart(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -206,8 +214,9 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestOtherDeviceWhileAway: a user may be logged in on one device. Alice calls from the first one, which is away while she logs in on a second
-// one. When it comes back, on another node, its login is over: bob's phone stops ringing, and the first device is told the same.
+// TestOtherDeviceWhileAway: a user may be logged in on one device. Alice calls from the first one, which is away while
+// she logs in on a second one. When it comes back, on another node, its login is over: bob's phone stops ringing, and
+// the first device is told the same.
 func TestOtherDeviceWhileAway(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -227,14 +236,16 @@ func TestOtherDeviceWhileAway(t *testing.T) {
 		w.run(time.Second)
 		first.connectTo(w.nodes[1])
 		w.run(2 * time.Second)
-		if a, b := c.parts[first], c.parts[bob]; !first.Over || a.Reason != invitation.CallerLoggedOut || b.Reason != invitation.CallerLoggedOut {
+		if a, b := c.parts[first], c.parts[bob]; !first.Over || a.Reason != invitation.CallerLoggedOut ||
+			b.Reason != invitation.CallerLoggedOut {
 			t.Fatalf("seed %d: alice was told %+v, bob %+v; %+v", seed, a, b, w.failure)
 		}
 	}
 }
 
-// TestBackAfterUnheardEnd: a user may be logged in on one device. Bob's first device is away while he logs in on a second one, and his part of the
-// directory is lost. The first device has not heard that its login is over, comes back to its node and accepts. Both sides agree on that.
+// TestBackAfterUnheardEnd: a user may be logged in on one device. Bob's first device is away while he logs in on a
+// second one, and his part of the directory is lost. The first device has not heard that its login is over, comes back
+// to its node and accepts. Both sides agree on that.
 func TestBackAfterUnheardEnd(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -268,8 +279,8 @@ func TestBackAfterUnheardEnd(t *testing.T) {
 	}
 }
 
-// TestBackAfterTheEnd: nobody has answered when the caller's phone comes back, and the callee's app was started again and was not shown the
-// call. The caller is told so at once.
+// TestBackAfterTheEnd: nobody has answered when the caller's phone comes back, and the callee's app was started again
+// and was not shown the call. The caller is told so at once.
 func TestBackAfterTheEnd(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -286,8 +297,8 @@ func TestBackAfterTheEnd(t *testing.T) {
 	}
 }
 
-// TestBackBeforeDeadline: a node goes, and alice, who calls a user who is offline, changes networks shortly before the call is over. She is
-// told in time that it is.
+// TestBackBeforeDeadline: a node goes, and alice, who calls a user who is offline, changes networks shortly before the
+// call is over. She is told in time that it is.
 func TestBackBeforeDeadline(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -306,8 +317,8 @@ func TestBackBeforeDeadline(t *testing.T) {
 	}
 }
 
-// TestColdStart: the only node is killed while it rings, and is started again. Alice is back first, who has canceled, or to whom the call
-// is over. Bob is told the same.
+// TestColdStart: the only node is killed while it rings, and is started again. Alice is back first, who has canceled,
+// or to whom the call is over. Bob is told the same.
 func TestColdStart(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 1, Mutant{}, nil)
@@ -326,14 +337,15 @@ func TestColdStart(t *testing.T) {
 		w.run(11 * time.Millisecond)
 		w.nodes[0].directory.ClusterStarted() // as it is alone
 		w.run(15 * time.Second)
-		if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || !b.Ended() || a.End != b.End || a.Reason != b.Reason {
+		if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || !b.Ended() || a.End != b.End ||
+			a.Reason != b.Reason {
 			t.Fatalf("seed %d: alice was told %+v, bob %+v; %+v", seed, a, b, w.failure)
 		}
 	}
 }
 
-// TestCanceledAndLost: alice has canceled as bob accepts, and all nodes are lost before he is told. Her phone has nothing more to say, so he
-// is told that she is gone, which is no error.
+// TestCanceledAndLost: alice has canceled as bob accepts, and all nodes are lost before he is told. Her phone has
+// nothing more to say, so he is told that she is gone, which is no error.
 func TestCanceledAndLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -357,8 +369,8 @@ func TestCanceledAndLost(t *testing.T) {
 	}
 }
 
-// TestEndedAndLost: a call expires while the phone of one side is away, and then all nodes are lost. When that phone is back nobody knows of
-// the call, and both users are shown the same: that it has expired.
+// TestEndedAndLost: a call expires while the phone of one side is away, and then all nodes are lost. When that phone is
+// back nobody knows of the call, and both users are shown the same: that it has expired.
 func TestEndedAndLost(t *testing.T) {
 	for _, away := range []string{"alice", "bob"} {
 		for seed := range uint64(50) {
@@ -375,15 +387,16 @@ func TestEndedAndLost(t *testing.T) {
 				w.kill(i, 10*time.Millisecond)
 			}
 			w.run(10 * time.Second)
-			if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || a.Reason != invitation.Expired || b.Reason != invitation.Expired {
+			if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || a.Reason != invitation.Expired ||
+				b.Reason != invitation.Expired {
 				t.Fatalf("%s is away, seed %d: alice was told %+v, bob %+v; %+v", away, seed, a, b, w.failure)
 			}
 		}
 	}
 }
 
-// TestEndsWhileBothMove: nobody answers, and both phones leave a node that drains about when alice is told so. Bob is told it as soon as he is
-// back.
+// TestEndsWhileBothMove: nobody answers, and both phones leave a node that drains about when alice is told so. Bob is
+// told it as soon as he is back.
 func TestEndsWhileBothMove(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -401,14 +414,15 @@ func TestEndsWhileBothMove(t *testing.T) {
 		w.run(w.ms(0, 20))
 		alice.disconnect(0, 550*time.Millisecond)
 		w.run(2 * time.Second)
-		if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || a.Reason != invitation.Expired || b.Reason != invitation.Expired {
+		if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || a.Reason != invitation.Expired ||
+			b.Reason != invitation.Expired {
 			t.Fatalf("seed %d: alice was told %+v, bob %+v; %+v", seed, a, b, w.failure)
 		}
 	}
 }
 
-// TestRefusedAndLost: bob has refused, and all nodes are lost before alice's send is answered, so that her phone sends again. He is not
-// shown the call again, and she is told that he has refused.
+// TestRefusedAndLost: bob has refused, and all nodes are lost before alice's send is answered, so that her phone sends
+// again. He is not shown the call again, and she is told that he has refused.
 func TestRefusedAndLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -432,8 +446,8 @@ func TestRefusedAndLost(t *testing.T) {
 	}
 }
 
-// TestCalleeGoneForGood: all nodes are lost while alice confirms bob's accept, and so is bob's phone. His other device is there, which knows
-// nothing of that. Alice is told how it ended.
+// TestCalleeGoneForGood: all nodes are lost while alice confirms bob's accept, and so is bob's phone. His other device
+// is there, which knows nothing of that. Alice is told how it ended.
 func TestCalleeGoneForGood(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -457,11 +471,13 @@ func TestCalleeGoneForGood(t *testing.T) {
 	}
 }
 
-// TestBackAtEarlierHome: bob's app is started again as alice calls, so that the home of its first login has a copy of the call. The node at
-// which the app is told "accepted" is lost with the report of that, and the app connects to the first home again.
+// TestBackAtEarlierHome: bob's app is started again as alice calls, so that the home of its first login has a copy of
+// the call. The node at which the app is told "accepted" is lost with the report of that, and the app connects to the
+// first home again.
 func TestBackAtEarlierHome(t *testing.T) {
 	for seed := range uint64(100) {
-		w := newWorld(seed, 3, Mutant{Message: func(_ *node, m *facts.Message) bool { // the first home is not told that it is over
+		// the first home is not told that it is over
+		w := newWorld(seed, 3, Mutant{Message: func(_ *node, m *facts.Message) bool {
 			return m.Registered == nil || m.Registered.Place.Node == m.To.Node
 		}}, nil)
 		alice, first, bob := w.phone("alice", "a"), w.phone("bob", "b"), w.phone("bob", "b")
@@ -480,14 +496,15 @@ func TestBackAtEarlierHome(t *testing.T) {
 		}
 		w.kill(0, time.Minute)
 		w.run(2 * time.Minute)
-		if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || a.End != device.Accepted || b.End != device.Accepted {
+		if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || a.End != device.Accepted ||
+			b.End != device.Accepted {
 			t.Fatalf("seed %d: alice was told %+v, bob %+v; %+v", seed, a, b, w.failure)
 		}
 	}
 }
 
-// TestBackAfterUnheardCancel: bob's phone changes networks while it rings, which its first node does not learn, nor that alice cancels. When the
-// phone is back there, nothing is shown that it has ended.
+// TestBackAfterUnheardCancel: bob's phone changes networks while it rings, which its first node does not learn, nor
+// that alice cancels. When the phone is back there, nothing is shown that it has ended.
 func TestBackAfterUnheardCancel(t *testing.T) {
 	for seed := range uint64(50) {
 		moved := false
@@ -516,8 +533,8 @@ func TestBackAfterUnheardCancel(t *testing.T) {
 	}
 }
 
-// TestToldOneSide: the node of both phones is lost when bob has been told "accepted" and alice has not. Bob has another device
-// elsewhere, or logs out at once.
+// TestToldOneSide: the node of both phones is lost when bob has been told "accepted" and alice has not. Bob has another
+// device elsewhere, or logs out at once.
 func TestToldOneSide(t *testing.T) {
 	for seed := range uint64(200) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -538,14 +555,15 @@ func TestToldOneSide(t *testing.T) {
 		w.kill(0, w.ms(1, 5000))
 		w.run(3 * time.Minute)
 		w.judgeAll()
-		if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || a.End != device.Accepted || b.End != device.Accepted {
+		if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || a.End != device.Accepted ||
+			b.End != device.Accepted {
 			t.Fatalf("seed %d: alice was told %+v, bob %+v; %+v", seed, a, b, w.failure)
 		}
 	}
 }
 
-// TestAcceptAfterTheEnd: bob accepts as alice cancels, and loses his connection before that is answered. When he is back nobody knows of the call any
-// more. He is told that he was late, not that there was none.
+// TestAcceptAfterTheEnd: bob accepts as alice cancels, and loses his connection before that is answered. When he is
+// back nobody knows of the call any more. He is told that he was late, not that there was none.
 func TestAcceptAfterTheEnd(t *testing.T) {
 	for seed := range uint64(200) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -566,7 +584,8 @@ func TestAcceptAfterTheEnd(t *testing.T) {
 	}
 }
 
-// saysWhatPhoneSaid reports whether a message brings on that a device shows the invitation, or that the caller's has confirmed the accept.
+// saysWhatPhoneSaid reports whether a message brings on that a device shows the invitation, or that the caller's has
+// confirmed the accept.
 func saysWhatPhoneSaid(sync *facts.Sync) bool {
 	r := sync.Facts.Recipient("b0")
 	if sync.Side == invitation.Caller {
@@ -614,7 +633,8 @@ func TestCost(t *testing.T) {
 			between += w.peerMessages - before
 		}
 		if got := float64(between) / calls; got > c.most {
-			t.Errorf("%d nodes, %d devices ring: %.1f messages between nodes for an accepted call, want %.1f at most", c.nodes, c.devices, got, c.most)
+			t.Errorf("%d nodes, %d devices ring: %.1f messages between nodes for an accepted call, want %.1f at most", c.nodes,
+				c.devices, got, c.most)
 		} else {
 			t.Logf("%d nodes, %d devices ring: %.1f messages between nodes for an accepted call", c.nodes, c.devices, got)
 		}

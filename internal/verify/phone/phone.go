@@ -120,7 +120,9 @@ func (p *Phone) Keyed(key string) *Line {
 // Repeat.
 func (p *Phone) Login(conn uint64) *invitation.Login {
 	p.Conn = conn
-	login := &invitation.Login{User: p.User, Device: p.Device, Resume: p.Stamp != 0, Stamp: p.Stamp, MissedWelcomes: p.logins}
+	login := &invitation.Login{
+		User: p.User, Device: p.Device, Resume: p.Stamp != 0, Stamp: p.Stamp, MissedWelcomes: p.logins,
+	}
 	p.logins++
 	for _, l := range p.lines {
 		if w := l.report(p.Now); w.Kind != invitation.NoWord && !w.ID.IsZero() {
@@ -369,8 +371,8 @@ func (p *Phone) applyOutput(l *Line, m device.Output, out *Output) {
 	}
 }
 
-// cancelOthers cancels the invitations of a group of which one was confirmed. As a phone confirms none that it has canceled, it
-// confirms one at most.
+// cancelOthers cancels the invitations of a group of which one was confirmed. As a phone confirms none that it has
+// canceled, it confirms one at most.
 func (p *Phone) cancelOthers(l *Line, out *Output) {
 	for _, o := range slices.Clone(p.lines) {
 		if o.Local == nil || o == l || o.Send.Group != l.Send.Group || o.Lost {
@@ -400,10 +402,12 @@ func (l *Line) word() invitation.Word {
 func (l *Line) judgeEvent(e device.Event) judge.Event {
 	if l.Local != nil {
 		return judge.Event{
-			Side: invitation.Caller, Event: e, State: uint8(l.Local.State()), Code: uint8(l.Local.Code()), Reason: l.Local.Reason(),
+			Side: invitation.Caller, Event: e, State: uint8(l.Local.State()), Code: uint8(l.Local.Code()),
+			Reason: l.Local.Reason(),
 		}
 	}
 	return judge.Event{
-		Side: invitation.Callee, Event: e, State: uint8(l.Remote.State()), Code: uint8(l.Remote.Code()), Reason: l.Remote.Reason(),
+		Side: invitation.Callee, Event: e, State: uint8(l.Remote.State()), Code: uint8(l.Remote.Code()),
+		Reason: l.Remote.Reason(),
 	}
 }

@@ -10,9 +10,9 @@ import (
 // auditAfter is how long after a welcome a phone queries the live invitations without a notice.
 const auditAfter = 2 * time.Second
 
-// Scripted is a [Phone] for scripts. It can make requests that break the rules, and has three duties of a client that the
-// explorer and the simulator leave out: it queries invitations that get no notice after a resume, forgets ended ones after the
-// linger, and acknowledges the end of those that an earlier process sent.
+// Scripted is a [Phone] for scripts. It can make requests that break the rules, and has three duties of a client that
+// the explorer and the simulator leave out: it queries invitations that get no notice after a resume, forgets ended
+// ones after the linger, and acknowledges the end of those that an earlier process sent.
 //
 // The host sets Now before each input, and calls Tick at the Deadline.
 type Scripted struct {
@@ -28,15 +28,16 @@ func NewScripted(user invitation.User, name invitation.Device) *Scripted {
 	return &Scripted{Phone: New(user, name), forgetAt: map[*Line]invitation.Time{}}
 }
 
-// Restarted returns a new process on the same device. Its request ids continue, so that they are unique in a transcript.
+// Restarted returns a new process on the same device. Its request ids continue, so that they are unique in a
+// transcript.
 func (p *Scripted) Restarted() *Scripted {
 	next := NewScripted(p.User, p.Device)
 	next.requests, next.Now = p.requests, p.Now
 	return next
 }
 
-// SendLine sends an outgoing invitation in any state. Without a session the invitation fails as NOT_LOGGED_IN. If another line
-// has its key, only the request is sent, and the answer goes to that line.
+// SendLine sends an outgoing invitation in any state. Without a session the invitation fails as NOT_LOGGED_IN. If
+// another line has its key, only the request is sent, and the answer goes to that line.
 func (p *Scripted) SendLine(l *Line) (Output, invitation.CallError) {
 	if p.Conn == 0 && (p.Stamp == 0 || p.Over) {
 		var out Output
@@ -51,8 +52,8 @@ func (p *Scripted) SendLine(l *Line) (Output, invitation.CallError) {
 	return p.send(l)
 }
 
-// Request makes a request without asking the invitation's machine. A call with a request id repeats that request, even after
-// its answer.
+// Request makes a request without asking the invitation's machine. A call with a request id repeats that request, even
+// after its answer.
 func (p *Scripted) Request(call invitation.Call) Output {
 	if call.RequestID == 0 {
 		p.requests++
@@ -82,7 +83,9 @@ func (p *Scripted) Take(d *invitation.Down) Output {
 	case d.Answer != nil && d.Answer.Request == invitation.Query:
 		p.receiveQueryAnswer(d.Answer, &out)
 	case n != nil && p.endsUnknownSend(n):
-		out.Ups = []invitation.Up{{Word: &invitation.Word{ID: n.ID, Side: invitation.Caller, Kind: invitation.WordDone, Local: n.Local}}}
+		out.Ups = []invitation.Up{
+			{Word: &invitation.Word{ID: n.ID, Side: invitation.Caller, Kind: invitation.WordDone, Local: n.Local}},
+		}
 	default:
 		out = p.Phone.Take(d)
 	}

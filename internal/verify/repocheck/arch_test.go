@@ -33,7 +33,8 @@ const (
 
 // serverSide is what no client may know.
 var serverSide = []string{
-	".", "./internal/node/...", "./actors/...", "./cluster/...", "./gateway/...", "./invitation/session", "./invitation/home", "./invitation/facts",
+	".", "./internal/node/...", "./actors/...", "./cluster/...", "./gateway/...", "./invitation/session",
+	"./invitation/home", "./invitation/facts",
 	"./messages/peerpb", protoactor, memberlist,
 }
 
@@ -63,15 +64,21 @@ var rules = []rule{
 		bites: sample{"invitation/home/home.go", "github.com/ringfleet/ringfleet/invitation/device"},
 	},
 	{
-		in:    []string{"./actors/homes"},
-		never: []string{memberlist, "./gateway/...", "./cluster", "./cluster/membership", "./cluster/link", "./client/...", "./messages/clientpb", "net", "net/http", "."},
-		reason: "of the cluster it runs the node's part of the directory, which is as pure as the homes, and sees the members that it is " +
+		in: []string{"./actors/homes"},
+		never: []string{
+			memberlist, "./gateway/...", "./cluster", "./cluster/membership", "./cluster/link", "./client/...",
+			"./messages/clientpb", "net", "net/http", ".",
+		},
+		reason: "of the cluster it runs the node's part of the directory, which is as pure as the homes, and sees the " +
+			"members that it is " +
 			"given",
 		bites: sample{"actors/homes/host.go", "github.com/ringfleet/ringfleet/cluster/membership"},
 	},
 	{
-		in:     []string{"./actors/engine"},
-		never:  []string{memberlist, "./gateway/...", "./cluster/...", "./client/...", "./messages/clientpb", "net", "net/http", "."},
+		in: []string{"./actors/engine"},
+		never: []string{
+			memberlist, "./gateway/...", "./cluster/...", "./client/...", "./messages/clientpb", "net", "net/http", ".",
+		},
 		reason: "the engine gives any machine its mailbox and its timer, and knows of none",
 		bites:  sample{"actors/engine/system.go", "github.com/hashicorp/memberlist"},
 	},
@@ -98,19 +105,22 @@ var rules = []rule{
 			protoactor, memberlist, "./actors/...", "./cluster/...", "./client/...", "./messages/peerpb", "./invitation/home",
 			"./invitation/facts", "./invitation/session", "./invitation/device", ".",
 		},
-		reason: "the gateway turns sockets into calls of its Backend port; it can be tested without an actor, and in-process " +
+		reason: "the gateway turns sockets into calls of its Backend port; it can be tested without an actor, and " +
+			"in-process " +
 			"sessions can do without it",
 		bites: sample{"gateway/conn.go", "github.com/asynkron/protoactor-go/actor"},
 	},
 	{
 		in: []string{"./events/..."},
 		only: []string{
-			"std", "./events/...", "./internal/web/hook", "./internal/telemetry/renamed", "./internal/files/textfile", "./invitation",
+			"std", "./events/...", "./internal/web/hook", "./internal/telemetry/renamed", "./internal/files/textfile",
+			"./invitation",
 			"./internal/replica/outcomes", "./internal/replica",
 			"github.com/prometheus/client_golang/prometheus", "github.com/nats-io/nats.go/...",
 		},
-		reason: "a receiver in Go links this package to verify what it gets; the node gives it what happens, and the cluster, through ports",
-		bites:  sample{"events/stream.go", "github.com/ringfleet/ringfleet/actors/homes"},
+		reason: "a receiver in Go links this package to verify what it gets; the node gives it what happens, and the " +
+			"cluster, through ports",
+		bites: sample{"events/stream.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{
 		in: []string{"./client/..."},
@@ -127,8 +137,11 @@ var rules = []rule{
 		bites:  sample{"client/client.go", "github.com/ringfleet/ringfleet/gateway"},
 	},
 	{
-		in:     []string{"./internal/wire", "./internal/wire/protoread", "./internal/wire/protowrite"},
-		only:   []string{"std", "google.golang.org/protobuf/...", "./invitation", "./internal/wire/protoread", "./internal/wire/protowrite", "./messages/clientpb"},
+		in: []string{"./internal/wire", "./internal/wire/protoread", "./internal/wire/protowrite"},
+		only: []string{
+			"std", "google.golang.org/protobuf/...", "./invitation", "./internal/wire/protoread", "./internal/wire/protowrite",
+			"./messages/clientpb",
+		},
 		reason: "the codec is shared by both ends and may not drag one end into the other",
 		bites:  sample{"internal/wire/codec.go", "github.com/ringfleet/ringfleet/invitation/device"},
 	},
@@ -141,8 +154,12 @@ var rules = []rule{
 		bites: sample{"loadtest/generator/run.go", "github.com/ringfleet/ringfleet"},
 	},
 	{
-		in:    []string{"./internal/verify/homesim", "./internal/verify/homeplay", "./internal/judge", "./internal/verify/phone"},
-		never: []string{"./actors/...", "./gateway/...", "./client/...", "net", "net/http", "os/exec", protoactor, memberlist, "."},
+		in: []string{
+			"./internal/verify/homesim", "./internal/verify/homeplay", "./internal/judge", "./internal/verify/phone",
+		},
+		never: []string{
+			"./actors/...", "./gateway/...", "./client/...", "net", "net/http", "os/exec", protoactor, memberlist, ".",
+		},
 		reason: "the explorer and the simulator decide everything that happens in their worlds, so that a run can be " +
 			"repeated; no goroutine or socket may decide with them",
 		bites: sample{"internal/verify/homesim/world.go", "github.com/ringfleet/ringfleet/actors/homes"},
@@ -161,8 +178,10 @@ var rules = []rule{
 		bites:  sample{"internal/apiserver/server.go", "github.com/ringfleet/ringfleet"},
 	},
 	{
-		in:     []string{"./examples/..."},
-		only:   []string{"std", "others", ".", "./client/...", "./events", "./gateway/auth", "./invitation", "./examples/..."},
+		in: []string{"./examples/..."},
+		only: []string{
+			"std", "others", ".", "./client/...", "./events", "./gateway/auth", "./invitation", "./examples/...",
+		},
 		reason: "an example shows an embedder what an embedder can import",
 		bites:  sample{"examples/embed/main.go", "github.com/ringfleet/ringfleet/gateway"},
 	},

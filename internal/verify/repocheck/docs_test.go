@@ -236,7 +236,8 @@ var (
 	testPackage  = regexp.MustCompile(`(?: |^)\./([\w/]+)`)
 )
 
-// TestNamedTests compares the tests that documents name, and those that their commands select, with those that there are.
+// TestNamedTests compares the tests that documents name, and those that their commands select, with those that there
+// are.
 func TestNamedTests(t *testing.T) {
 	tests := map[string][]string{} // of each package
 	all := map[string]bool{}

@@ -54,8 +54,10 @@ func TestReceivers(t *testing.T) {
 }
 
 var (
-	namedPath = regexp.MustCompile("(?m)(?:^|[ `])(?:\\./)?((?:actors|client|cluster|cmd|deploy|docs|events|examples|gateway|internal|invitation|" +
-		`js|loadtest|messages|scripts|tools)/[\w/.-]*\w)`)
+	namedPath = regexp.MustCompile(
+		"(?m)(?:^|[ `])(?:\\./)?((?:actors|client|cluster|cmd|deploy|docs|events|examples|gateway|internal|invitation|" +
+			`js|loadtest|messages|scripts|tools)/[\w/.-]*\w)`,
+	)
 	madeByReader = regexp.MustCompile(`/(mine|secrets)\b`)
 )
 

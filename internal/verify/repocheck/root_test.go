@@ -1,4 +1,5 @@
-// Package repocheck checks the repository itself: who imports whom, the links and names in documents, and habits of the code.
+// Package repocheck checks the repository itself: who imports whom, the links and names in documents, and habits of the
+// code.
 package repocheck
 
 import (
@@ -6,7 +7,8 @@ import (
 	"testing"
 )
 
-// atRoot has a test run in the root of the repository. TestMain cannot do that: Go's test cache would not see which files the tests read.
+// atRoot has a test run in the root of the repository. TestMain cannot do that: Go's test cache would not see which
+// files the tests read.
 func atRoot(t *testing.T) {
 	t.Helper()
 	t.Chdir(root)

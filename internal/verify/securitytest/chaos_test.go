@@ -103,7 +103,8 @@ func (b *book) observe(who string, o client.Observation) {
 	case client.StepWord:
 		s += fmt.Sprintf(" %v named %s local %v remote %v", o.Word.Kind, o.Word.Named, o.Word.Local, o.Word.Remote)
 	case client.StepNoticed:
-		s += fmt.Sprintf(" local %v remote %v confirm %v verdict %v settled %v %v", o.Notice.Local, o.Notice.Remote, o.Notice.Confirm, o.Notice.Verdict, o.Notice.Settled, o.Notice.Reason)
+		s += fmt.Sprintf(" local %v remote %v confirm %v verdict %v settled %v %v", o.Notice.Local, o.Notice.Remote,
+			o.Notice.Confirm, o.Notice.Verdict, o.Notice.Settled, o.Notice.Reason)
 	case client.StepAnswered:
 		s += fmt.Sprintf(" %v %v", o.Request, o.Err)
 		if o.Notice != nil {
@@ -171,7 +172,10 @@ func chaos(t *testing.T, seed uint64, policy session.Policy) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &book{t: t, byID: map[invitation.ID]*record{}, open: map[any]*part{}, hist: map[invitation.ID][]string{}, sessions: map[string][]string{}}
+	b := &book{
+		t: t, byID: map[invitation.ID]*record{}, open: map[any]*part{}, hist: map[invitation.ID][]string{},
+		sessions: map[string][]string{},
+	}
 	ctx := context.Background()
 	var phones []*phone
 	for u := range 4 {
@@ -271,12 +275,14 @@ func (b *book) judge() {
 			bad("callee accepted alone, caller %v %v", c.end(), c.reason)
 		}
 		for _, p := range r.callees {
-			if p.end() == client.NoEvent || p.reason == invitation.AnsweredElsewhere || p.reason == invitation.RejectedElsewhere {
+			if p.end() == client.NoEvent || p.reason == invitation.AnsweredElsewhere ||
+				p.reason == invitation.RejectedElsewhere {
 				continue
 			}
 			if p.end()-client.RemoteInvitationAccepted != c.end()-client.LocalInvitationAccepted {
 				kinds[fmt.Sprintf("KIND caller %v(%v) callee %v(%v)", c.end(), c.reason, p.end(), p.reason)]++
-				own := c.reason == invitation.CallerLoggedOut || c.reason == invitation.OutcomeForgotten // the device may have decided this alone, while disconnected
+				// the device may have decided this alone, while disconnected
+				own := c.reason == invitation.CallerLoggedOut || c.reason == invitation.OutcomeForgotten
 				// The caller's logout overtook its confirm, and the callee's report was lost: see TestLogoutOvertakesConfirm.
 				unreported := c.reason == invitation.CalleeLost && p.reason == invitation.CallerLoggedOut
 				if p.reason != invitation.OutcomeForgotten && !own && !mute && !unreported {

@@ -191,7 +191,8 @@ func liars(t *testing.T, seed uint64, policy session.Policy) {
 		_ = c.Close()
 	}
 	time.Sleep(25 * time.Minute)
-	if s := node.Status(); s.Sessions != 0 || s.Invitations["RINGING"]+s.Invitations["ENDED"]+s.Invitations["OFFERING"] != 0 {
+	if s := node.Status(); s.Sessions != 0 ||
+		s.Invitations["RINGING"]+s.Invitations["ENDED"]+s.Invitations["OFFERING"] != 0 {
 		t.Errorf("left over: %+v", s)
 	}
 	if err := node.Shutdown(ctx); err != nil {

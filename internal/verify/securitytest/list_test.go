@@ -41,7 +41,8 @@ func TestForgedLogins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	none := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none"}`)) + "." + base64.RawURLEncoding.EncodeToString(text) + "."
+	none := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none"}`)) + "." +
+		base64.RawURLEncoding.EncodeToString(text) + "."
 	for name, token := range map[string]string{
 		"none":                     "",
 		"garbage":                  "garbage",
@@ -70,7 +71,8 @@ func TestForgedLogins(t *testing.T) {
 // denied reports whether an answer reveals nothing about an invitation: an error, without the users. For an invitation
 // that the device has reported itself, the answer is that nobody knows it.
 func denied(a *invitation.Answer) bool {
-	return a.Error != invitation.OK && (a.Notice == nil || a.Notice.Reason == invitation.OutcomeForgotten && a.Notice.Peer == "")
+	return a.Error != invitation.OK &&
+		(a.Notice == nil || a.Notice.Reason == invitation.OutcomeForgotten && a.Notice.Peer == "")
 }
 
 // ring makes alice call bob, whose device has reported that it rings.
@@ -95,7 +97,9 @@ func TestOthersInvitation(t *testing.T) {
 	a := newTarget(t, shortGrace)
 	alice, bob, eve := a.online("alice"), a.online("bob"), a.online("eve")
 	id := a.ring(alice, bob)
-	for i, request := range []invitation.Request{invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query} {
+	for i, request := range []invitation.Request{
+		invitation.Cancel, invitation.Accept, invitation.Refuse, invitation.Query,
+	} {
 		eve.call(invitation.Call{Request: request, RequestID: uint64(i + 1), ID: id})
 		if answer := eve.answer(uint64(i + 1)); !denied(answer) {
 			t.Errorf("%s is answered with %+v", request, answer)
@@ -150,7 +154,9 @@ func TestInventedResume(t *testing.T) {
 	var words []invitation.Word
 	for _, id := range []invitation.ID{rings, invented, invitation.NewID("bob", "d", "never sent")} {
 		words = append(words,
-			invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordAccepting, Response: "mine", Remaining: time.Minute},
+			invitation.Word{
+				ID: id, Side: invitation.Callee, Kind: invitation.WordAccepting, Response: "mine", Remaining: time.Minute,
+			},
 			invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted},
 			invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordSent, Remaining: time.Minute},
 			invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "d"},
@@ -243,7 +249,9 @@ func TestSendFlood(t *testing.T) {
 	a := newTarget(t, func(c *ringfleet.Config) { c.Session.SendRate, c.Session.SendBurst = 0.001, 3 })
 	eve := a.online("eve")
 	for i := range uint64(6) {
-		eve.call(invitation.Call{Request: invitation.Send, RequestID: i + 1, Key: fmt.Sprint(i), Callee: invitation.User(fmt.Sprint("u", i))})
+		eve.call(invitation.Call{
+			Request: invitation.Send, RequestID: i + 1, Key: fmt.Sprint(i), Callee: invitation.User(fmt.Sprint("u", i)),
+		})
 		answer := eve.answer(i + 1)
 		if limited := answer.Refusal != nil && answer.Refusal.Cause == invitation.SendRate; limited != (i >= 3) {
 			t.Errorf("send %d is answered with %v %v", i+1, answer.Error, answer.Refusal)
@@ -308,7 +316,8 @@ func TestSlowLoris(t *testing.T) {
 	}
 	silent, _ := a.upgrade()
 	half := a.online("alice")
-	if _, err := half.conn.Write([]byte{0x82, 0xfe, 0x10, 0x00, 1, 2, 3, 4, 5}); err != nil { // the first bytes of a frame with 4,096
+	// the first bytes of a frame with 4,096
+	if _, err := half.conn.Write([]byte{0x82, 0xfe, 0x10, 0x00, 1, 2, 3, 4, 5}); err != nil {
 		t.Fatal(err)
 	}
 	began := time.Now()
@@ -335,12 +344,14 @@ func write(t *testing.T, w io.Writer, format string, values ...any) {
 func TestBombs(t *testing.T) {
 	a := newTarget(t, nil)
 	request := a.raw()
-	write(t, request, "GET %s HTTP/1.1\r\nHost: node\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"+
-		"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: %s\r\n"+
-		"Sec-WebSocket-Extensions: permessage-deflate; client_max_window_bits\r\n\r\n", gateway.Path, wire.SubprotocolBinary)
+	write(t, request,
+		"GET %s HTTP/1.1\r\nHost: node\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"+
+			"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: %s\r\n"+
+			"Sec-WebSocket-Extensions: permessage-deflate; client_max_window_bits\r\n\r\n", gateway.Path, wire.SubprotocolBinary)
 	answer := make([]byte, 4096)
 	n, err := request.Read(answer)
-	if err != nil || !bytes.HasPrefix(answer, []byte("HTTP/1.1 101")) || bytes.Contains(bytes.ToLower(answer[:n]), []byte("extensions")) {
+	if err != nil || !bytes.HasPrefix(answer, []byte("HTTP/1.1 101")) ||
+		bytes.Contains(bytes.ToLower(answer[:n]), []byte("extensions")) {
 		t.Errorf("an offer to compress is answered with %q, %v", answer[:n], err)
 	}
 	for name, tt := range map[string]struct {
@@ -348,10 +359,14 @@ func TestBombs(t *testing.T) {
 		want  invitation.End
 	}{
 		"a compressed frame nobody agreed on": {[]byte{0xc2, 0x80, 0, 0, 0, 0}, invitation.EndBadFrame},
-		"a frame of 4 GB":                     {[]byte{0x82, 0xff, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0}, invitation.EndFrameTooLarge},
-		"a frame of 8 EB":                     {[]byte{0x82, 0xff, 0x7f, 255, 255, 255, 255, 255, 255, 255, 0, 0, 0, 0}, invitation.EndFrameTooLarge},
-		"many words in a login":               {nil, invitation.EndBadFrame},
-		"parts that add up":                   {nil, invitation.EndFrameTooLarge},
+		"a frame of 4 GB": {
+			[]byte{0x82, 0xff, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0}, invitation.EndFrameTooLarge,
+		},
+		"a frame of 8 EB": {
+			[]byte{0x82, 0xff, 0x7f, 255, 255, 255, 255, 255, 255, 255, 0, 0, 0, 0}, invitation.EndFrameTooLarge,
+		},
+		"many words in a login": {nil, invitation.EndBadFrame},
+		"parts that add up":     {nil, invitation.EndFrameTooLarge},
 	} {
 		s, _ := a.upgrade()
 		switch name {

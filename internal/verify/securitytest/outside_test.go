@@ -43,7 +43,8 @@ func newTarget(t *testing.T, configure func(*ringfleet.Config)) *target {
 		t.Fatal(err)
 	}
 	config := ringfleet.Config{
-		ClientAddress: "127.0.0.1:0", Gateway: gateway.Config{Authenticator: authenticator}, Session: session.Config{Policy: session.Multi},
+		ClientAddress: "127.0.0.1:0", Gateway: gateway.Config{Authenticator: authenticator},
+		Session: session.Config{Policy: session.Multi},
 	}
 	if configure != nil {
 		configure(&config)
@@ -182,7 +183,9 @@ func (s *socket) until(want func(wire.ServerFrame) bool) wire.ServerFrame {
 
 func (s *socket) answer(id uint64) *invitation.Answer {
 	s.t.Helper()
-	return s.until(func(f wire.ServerFrame) bool { return f.Down.Answer != nil && f.Down.Answer.RequestID == id }).Down.Answer
+	return s.until(func(f wire.ServerFrame) bool {
+		return f.Down.Answer != nil && f.Down.Answer.RequestID == id
+	}).Down.Answer
 }
 
 // query queries an invitation, and returns the answer.

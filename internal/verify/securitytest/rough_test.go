@@ -34,7 +34,10 @@ func (r *rough) pause() time.Duration {
 // Dial implements client.Carrier.
 func (r *rough) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	time.Sleep(r.pause())
-	l := &roughLink{receiver: receiver, gone: make(chan struct{}), ups: make(chan invitation.Up, 10_000), downs: make(chan invitation.Down, 10_000)}
+	l := &roughLink{
+		receiver: receiver, gone: make(chan struct{}), ups: make(chan invitation.Up, 10_000),
+		downs: make(chan invitation.Down, 10_000),
+	}
 	inner, err := r.node.Dial(ctx, login, l)
 	if err != nil {
 		return nil, err

@@ -29,7 +29,9 @@ func TestForgedStamp(t *testing.T) {
 	login := func(device invitation.Device, resume bool, stamp uint64) heard {
 		t.Helper()
 		h := make(heard, 10)
-		if _, err := node.Dial(t.Context(), invitation.Login{User: "ann", Device: device, Resume: resume, Stamp: stamp}, h); err != nil {
+		if _, err := node.Dial(t.Context(), invitation.Login{
+			User: "ann", Device: device, Resume: resume, Stamp: stamp,
+		}, h); err != nil {
 			t.Fatal(err)
 		}
 		return h

@@ -38,7 +38,8 @@ func newHost(addr netip.Addr, ownNamespace bool) (*Host, error) {
 		return err
 	})
 	if err == nil {
-		err = h.run(fmt.Sprintf("link set lo up\naddress add %s/24 dev %s\nlink set %[2]s up\n", addr, device), "ip", "-batch", "-")
+		err = h.run(fmt.Sprintf("link set lo up\naddress add %s/24 dev %s\nlink set %[2]s up\n", addr, device), "ip",
+			"-batch", "-")
 	}
 	if err != nil {
 		h.close()
@@ -100,7 +101,8 @@ func (h *Host) RejectTCP(ports ...string) error {
 	if len(ports) > 0 {
 		rules += "add chain ip testnet input { type filter hook input priority 0; }\n"
 		for _, end := range []string{"sport", "dport"} {
-			rules += fmt.Sprintf("add rule ip testnet input tcp %s { %s } reject with tcp reset\n", end, strings.Join(ports, ", "))
+			rules += fmt.Sprintf("add rule ip testnet input tcp %s { %s } reject with tcp reset\n", end,
+				strings.Join(ports, ", "))
 		}
 	}
 	return h.run(rules, "nft", "-f", "-")

@@ -1,7 +1,7 @@
 // Command vectors writes sdk/js/testdata/machines.json: every step that the device machines of package
 // [github.com/ringfleet/ringfleet/invitation/device] can take, from every state that they can reach. The tests of the
-// TypeScript client replay them, so that both languages behave the same. Run it by `go generate ./internal/verify/vectors`; a test
-// fails while the file is not what it would write.
+// TypeScript client replay them, so that both languages behave the same. Run it by `go generate
+// ./internal/verify/vectors`; a test fails while the file is not what it would write.
 package main
 
 //go:generate go run . ../../../sdk/js/testdata/machines.json

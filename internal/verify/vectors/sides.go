@@ -63,7 +63,8 @@ func withdraw(m *device.Local) device.Output {
 		return device.Output{}
 	}
 	return m.Notice(&invitation.Notice{
-		Side: invitation.Caller, Peer: "bob", Local: invitation.LocalCanceled, Reason: invitation.CallerCanceled, Settled: true,
+		Side: invitation.Caller, Peer: "bob", Local: invitation.LocalCanceled, Reason: invitation.CallerCanceled,
+		Settled: true,
 	})
 }
 
@@ -120,7 +121,8 @@ func walkRemote() (walk, error) {
 	}
 	return explore(steps, func(m *machine) (state, error) {
 		s := state{
-			State: m.State().String(), Code: codeName(m.Code(), invitation.RemoteOK), Reason: m.Reason().String(), Settled: m.Settled(),
+			State: m.State().String(), Code: codeName(m.Code(), invitation.RemoteOK), Reason: m.Reason().String(),
+			Settled: m.Settled(),
 		}
 		var err error
 		if s.Word, err = encodeWord(m.Word()); err != nil {
@@ -144,7 +146,10 @@ func remoteNotices() []*invitation.Notice {
 			{Remote: invitation.RemoteAccepted},
 			{Remote: invitation.RemoteCanceled, Reason: invitation.CallerCanceled},
 			{Remote: invitation.RemoteCanceled, Reason: invitation.AnsweredElsewhere},
-			{Remote: invitation.RemoteFailure, Code: uint8(invitation.RemoteAcceptFailure), Reason: invitation.AcceptNotConfirmed},
+			{
+				Remote: invitation.RemoteFailure, Code: uint8(invitation.RemoteAcceptFailure),
+				Reason: invitation.AcceptNotConfirmed,
+			},
 		} {
 			n.Settled = settled
 			notices = append(notices, &n)

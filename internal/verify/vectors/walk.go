@@ -51,8 +51,8 @@ type step[M any] struct {
 	do    func(*M) (device.Output, invitation.CallError)
 }
 
-// explore takes every step from every state that can be reached from the zero value of M. Machines are values, so two are
-// in the same state if they are equal.
+// explore takes every step from every state that can be reached from the zero value of M. Machines are values, so two
+// are in the same state if they are equal.
 func explore[M comparable](steps []step[M], describe func(*M) (state, error)) (walk, error) {
 	var w walk
 	var zero M
@@ -114,8 +114,8 @@ func encodeOutput(out device.Output, callError invitation.CallError) ([]byte, er
 	return json.Marshal(o)
 }
 
-// encodeWord returns the word as it travels; nil for none, and for one on an invitation that has no id yet: the client sends
-// no such word.
+// encodeWord returns the word as it travels; nil for none, and for one on an invitation that has no id yet: the client
+// sends no such word.
 func encodeWord(w invitation.Word) (json.RawMessage, error) {
 	if w.Kind == invitation.NoWord || w.ID.IsZero() {
 		return nil, nil

@@ -37,7 +37,9 @@ func TestPagesAreComplete(t *testing.T) {
 				t.Errorf("%s: %s gives %s with %v", name, reference[1], r.Status, r.Header)
 			}
 		}
-		for _, missing := range []string{"/page/", "/page/index.html", "/page/none.js", "/page/../pages.go", "/page/a/operator.js", "/operator.js"} {
+		for _, missing := range []string{
+			"/page/", "/page/index.html", "/page/none.js", "/page/../pages.go", "/page/a/operator.js", "/operator.js",
+		} {
 			if r := get(t, h, missing); r.StatusCode != http.StatusNotFound {
 				t.Errorf("%s: %s gives %s", name, missing, r.Status)
 			}
@@ -47,7 +49,9 @@ func TestPagesAreComplete(t *testing.T) {
 
 // TestPagesShowText: scripts insert data as text only, and store nothing in the browser.
 func TestPagesShowText(t *testing.T) {
-	forbidden := regexp.MustCompile(`innerHTML|outerHTML|insertAdjacentHTML|document\.write|\beval\(|new Function|localStorage|sessionStorage|document\.cookie|https?://(?:[^w]|w[^w])`)
+	forbidden := regexp.MustCompile(
+		`innerHTML|outerHTML|insertAdjacentHTML|document\.write|\beval\(|new Function|localStorage|sessionStorage|document\.cookie|https?://(?:[^w]|w[^w])`,
+	)
 	err := fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || path.Ext(name) == ".svg" {
 			return err

@@ -25,7 +25,8 @@ func request(data []byte) (*ask.Request, error) {
 		return nil, malformed("a request that cannot be answered")
 	}
 	return &ask.Request{
-		ID: m.GetId(), Node: m.GetNode(), Method: m.GetMethod(), Remaining: duration(int64(min(m.GetRemainingUs(), math.MaxInt64))), Body: m.GetBody(),
+		ID: m.GetId(), Node: m.GetNode(), Method: m.GetMethod(),
+		Remaining: duration(int64(min(m.GetRemainingUs(), math.MaxInt64))), Body: m.GetBody(),
 	}, nil
 }
 

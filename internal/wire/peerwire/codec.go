@@ -26,7 +26,8 @@ const (
 // ErrMalformed is wrapped by the errors of messages that no version can have sent.
 var ErrMalformed = errors.New("peerwire: malformed message")
 
-// malformed returns an error that wraps ErrMalformed. The error is logged, so its arguments must not contain bytes of the peer.
+// malformed returns an error that wraps ErrMalformed. The error is logged, so its arguments must not contain bytes of
+// the peer.
 func malformed(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrMalformed, fmt.Sprintf(format, args...))
 }
@@ -46,8 +47,8 @@ var _ cluster.AgedDecoder = Codec{}
 
 var unmarshal = proto.UnmarshalOptions{DiscardUnknown: true, RecursionLimit: 8}
 
-// Append appends the encoded payload to buf. An error is a bug of the caller: a type that the kind does not carry, or invalid
-// UTF-8.
+// Append appends the encoded payload to buf. An error is a bug of the caller: a type that the kind does not carry, or
+// invalid UTF-8.
 func (c Codec) Append(buf []byte, kind cluster.Kind, payload any) ([]byte, error) {
 	if m, ok := payload.(*facts.Message); ok && kind == KindHome {
 		w := writer{now: c.Now()}
@@ -156,8 +157,8 @@ func (c Codec) DecodeAged(kind cluster.Kind, data []byte, age time.Duration) (an
 	return payload, nil
 }
 
-// maxDuration is the largest encoded duration, so that adding it to a time cannot overflow. Longer ones, like the time since a
-// device connected, are reduced to it.
+// maxDuration is the largest encoded duration, so that adding it to a time cannot overflow. Longer ones, like the time
+// since a device connected, are reduced to it.
 const maxDuration = 1_000 * time.Hour
 
 func microseconds(d time.Duration) int64 { return int64(d / time.Microsecond) }
@@ -167,8 +168,8 @@ func duration(us int64) time.Duration {
 	return time.Duration(min(max(us, -most), most)) * time.Microsecond
 }
 
-// remaining returns the time until a deadline in µs, nil for never. It is rounded down, so that decoding and encoding again gives
-// the same.
+// remaining returns the time until a deadline in µs, nil for never. It is rounded down, so that decoding and encoding
+// again gives the same.
 func remaining(deadline, now invitation.Time) *int64 {
 	if deadline == 0 {
 		return nil

@@ -19,8 +19,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// TestTimes: the receiver's clock has another origin, and what remains, or has passed, is the same on it, less what the message was held
-// back for.
+// TestTimes: the receiver's clock has another origin, and what remains, or has passed, is the same on it, less what the
+// message was held back for.
 func TestTimes(t *testing.T) {
 	const theirs, age, long = invitation.Time(10_000 * time.Hour), 3 * time.Second, 1_000 * time.Hour
 	for _, c := range []struct{ ours, want invitation.Time }{
@@ -121,22 +121,30 @@ func TestMalformed(t *testing.T) {
 		kind cluster.Kind
 		data []byte
 	}{
-		"random home":        {peerwire.KindHome, random},
-		"random events":      {peerwire.KindEvents, random},
-		"from nobody":        {peerwire.KindEvents, encoded(t, &peerpb.Events{Message: &peerpb.Events_Held{Held: &peerpb.InvitationIds{Ids: [][]byte{id}}}})},
+		"random home":   {peerwire.KindHome, random},
+		"random events": {peerwire.KindEvents, random},
+		"from nobody": {
+			peerwire.KindEvents,
+			encoded(t, &peerpb.Events{Message: &peerpb.Events_Held{Held: &peerpb.InvitationIds{Ids: [][]byte{id}}}}),
+		},
 		"replicas of nobody": {peerwire.KindReplicas, encoded(t, &peerpb.Replicas{Table: "busy"})},
-		"the last version":   {peerwire.KindReplicas, encoded(t, &peerpb.Replicas{From: "a", Entries: []*peerpb.ReplicaEntry{{Version: 1 << 63}}})},
-		"no ids":             {peerwire.KindEvents, held()},
-		"short id":           {peerwire.KindEvents, held(id[:15])},
-		"no such shard":      {peerwire.KindEvents, held(append([]byte{0xff}, id[1:]...))},
-		"zero id":            {peerwire.KindEvents, held(make([]byte, 16))},
-		"many ids":           {peerwire.KindEvents, held(make([][]byte, peerwire.MaxEventIDs+1)...)},
-		"no event":           {peerwire.KindEvents, event(&peerpb.Event{InvitationId: id})},
-		"of the future":      {peerwire.KindEvents, event(&peerpb.Event{Kind: 1, InvitationId: id, AgeUs: -1})},
-		"many sinks":         {peerwire.KindEvents, event(&peerpb.Event{Kind: 1, InvitationId: id, Sinks: make([]string, 65)})},
-		"a reason of 256":    {peerwire.KindEvents, event(&peerpb.Event{Kind: 1, InvitationId: id, Reason: 256})},
+		"the last version": {
+			peerwire.KindReplicas, encoded(t, &peerpb.Replicas{From: "a", Entries: []*peerpb.ReplicaEntry{{Version: 1 << 63}}}),
+		},
+		"no ids":        {peerwire.KindEvents, held()},
+		"short id":      {peerwire.KindEvents, held(id[:15])},
+		"no such shard": {peerwire.KindEvents, held(append([]byte{0xff}, id[1:]...))},
+		"zero id":       {peerwire.KindEvents, held(make([]byte, 16))},
+		"many ids":      {peerwire.KindEvents, held(make([][]byte, peerwire.MaxEventIDs+1)...)},
+		"no event":      {peerwire.KindEvents, event(&peerpb.Event{InvitationId: id})},
+		"of the future": {peerwire.KindEvents, event(&peerpb.Event{Kind: 1, InvitationId: id, AgeUs: -1})},
+		"many sinks": {
+			peerwire.KindEvents, event(&peerpb.Event{Kind: 1, InvitationId: id, Sinks: make([]string, 65)}),
+		},
+		"a reason of 256": {peerwire.KindEvents, event(&peerpb.Event{Kind: 1, InvitationId: id, Reason: 256})},
 	} {
-		if got, err := codecAt(now).Decode(c.kind, c.data); !errors.Is(err, peerwire.ErrMalformed) || got != nil && !reflect.ValueOf(got).IsNil() {
+		if got, err := codecAt(now).Decode(c.kind, c.data); !errors.Is(err, peerwire.ErrMalformed) ||
+			got != nil && !reflect.ValueOf(got).IsNil() {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
 	}
@@ -149,11 +157,13 @@ func TestOutcomesRefuse(t *testing.T) {
 	}
 	newer, wrong, nobodys := ok(), ok(), ok()
 	newer.Outcome, wrong.Side, nobodys.Callee = 99, 0, ""
-	if got, err := peerwire.Outcomes(&peerpb.Outcomes{Outcomes: []*peerpb.RememberedOutcome{newer, ok()}}); err != nil || len(got) != 1 {
+	if got, err := peerwire.Outcomes(&peerpb.Outcomes{Outcomes: []*peerpb.RememberedOutcome{newer, ok()}}); err != nil ||
+		len(got) != 1 {
 		t.Errorf("with a newer one: %+v, %v", got, err)
 	}
 	for name, list := range map[string][]*peerpb.RememberedOutcome{
-		"none": nil, "too many": make([]*peerpb.RememberedOutcome, outcomes.MaxPerMessage+1), "no side": {wrong}, "nobody's": {nobodys}, "no id": {{Side: 1}},
+		"none": nil, "too many": make([]*peerpb.RememberedOutcome, outcomes.MaxPerMessage+1), "no side": {wrong},
+		"nobody's": {nobodys}, "no id": {{Side: 1}},
 	} {
 		if got, err := peerwire.Outcomes(&peerpb.Outcomes{Outcomes: list}); !errors.Is(err, peerwire.ErrMalformed) {
 			t.Errorf("%s: got %+v, %v", name, got, err)
@@ -167,11 +177,14 @@ func TestBodiesAreComplete(t *testing.T) {
 	event := events.Undelivered{Event: invitation.Event{ID: sampleID}, Sinks: []string{""}}
 	fill(reflect.ValueOf(&outcome).Elem())
 	fill(reflect.ValueOf(&event).Elem())
-	event.Remaining, event.SetUp, event.Ring, event.Total, event.Age = time.Second, time.Minute, time.Hour, 2*time.Hour, 3*time.Hour
-	if got, err := peerwire.Outcomes(peerwire.OutcomesMessage([]outcomes.Outcome{outcome})); err != nil || !reflect.DeepEqual(got, []outcomes.Outcome{outcome}) {
+	event.Remaining, event.SetUp, event.Ring, event.Total, event.Age =
+		time.Second, time.Minute, time.Hour, 2*time.Hour, 3*time.Hour
+	if got, err := peerwire.Outcomes(peerwire.OutcomesMessage([]outcomes.Outcome{outcome})); err != nil ||
+		!reflect.DeepEqual(got, []outcomes.Outcome{outcome}) {
 		t.Errorf("%+v arrives as %+v, %v", outcome, got, err)
 	}
-	if got, err := peerwire.MovedEvents(peerwire.TakeEventsRequest([]*events.Undelivered{&event})); err != nil || !reflect.DeepEqual(got, []*events.Undelivered{&event}) {
+	if got, err := peerwire.MovedEvents(peerwire.TakeEventsRequest([]*events.Undelivered{&event})); err != nil ||
+		!reflect.DeepEqual(got, []*events.Undelivered{&event}) {
 		t.Errorf("%+v arrives as %+v, %v", event, got, err)
 	}
 	if _, err := peerwire.MovedEvents(peerwire.TakeEventsRequest(make([]*events.Undelivered, 0, 1))); err != nil {

@@ -1,4 +1,5 @@
-// Package peerwire encodes the messages between nodes, by the schema messages/peerpb. It is the codec of a cluster.Router:
+// Package peerwire encodes the messages between nodes, by the schema messages/peerpb. It is the codec of a
+// cluster.Router:
 //
 //	router, err := cluster.NewRouter(cluster.Config{Codec: peerwire.Codec{Now: clock.Now}, …})
 //	err = router.SendNode("node-1", peerwire.KindHome, &facts.Message{…})
@@ -15,14 +16,14 @@
 //
 // # Guarantees
 //
-// Decoding returns what was encoded. A point in time is encoded as the time until or since then, in whole microseconds, so clocks
-// need not agree.
+// Decoding returns what was encoded. A point in time is encoded as the time until or since then, in whole microseconds,
+// so clocks need not agree.
 //
-// Decoding is safe for arbitrary data: it returns a message with ids and enumerations in range, or an error. The error wraps
-// cluster.ErrUnknown for messages that only a newer version can have sent.
+// Decoding is safe for arbitrary data: it returns a message with ids and enumerations in range, or an error. The error
+// wraps cluster.ErrUnknown for messages that only a newer version can have sent.
 //
-// The messages of a normal call are encoded and decoded by hand-written code, all others by the generated code; both give the
-// same result (docs/adr/0012-peer-codec.md).
+// The messages of a normal call are encoded and decoded by hand-written code, all others by the generated code; both
+// give the same result (docs/adr/0012-peer-codec.md).
 //
 // All functions are safe for concurrent use, and keep no reference to their arguments.
 package peerwire

@@ -144,7 +144,8 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Caller, e.CallerDevice = invitation.User(p.GetCaller()), invitation.Device(p.GetCallerDevice())
 	e.Callee, e.CalleeDevice = invitation.User(p.GetCallee()), invitation.Device(p.GetCalleeDevice())
 	e.ChannelID, e.Group, e.Content, e.Response = p.GetChannelId(), p.GetGroup(), p.GetContent(), p.GetResponse()
-	e.Remaining, e.SetUp, e.Ring, e.Total = duration(p.GetRemainingUs()), duration(p.GetSetUpUs()), duration(p.GetRingUs()), duration(p.GetTotalUs())
+	e.Remaining, e.SetUp, e.Ring, e.Total = duration(p.GetRemainingUs()), duration(p.GetSetUpUs()),
+		duration(p.GetRingUs()), duration(p.GetTotalUs())
 	e.Age = duration(p.GetAgeUs())
 	var errs [7]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")

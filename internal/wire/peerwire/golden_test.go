@@ -97,12 +97,16 @@ func checkSame(t *testing.T, name string, data, again []byte, one, other proto.M
 
 var sampleOutcomes = []outcomes.Outcome{{
 	ID: sampleID, Side: invitation.Caller, Caller: "alice", CallerDevice: "phone", Callee: "bob", CalleeDevice: "tablet",
-	ChannelID: "房间-7", Group: "team", Outcome: invitation.Canceled, Local: invitation.LocalCanceled, Code: invitation.LocalExpire,
-	Reason: invitation.CallerLoggedOut, Sent: 1_763_884_800_000_001, Ended: 1_763_884_860_000_002,
+	ChannelID: "房间-7", Group: "team", Outcome: invitation.Canceled, Local: invitation.LocalCanceled,
+	Code: invitation.LocalExpire, Reason: invitation.CallerLoggedOut, Sent: 1_763_884_800_000_001,
+	Ended: 1_763_884_860_000_002,
 }, {ID: otherID, Side: invitation.Callee, Caller: "bob", Callee: "alice", Outcome: invitation.Refused, Ended: 1}}
 
 var repliedOutcomes = []outcomes.Outcome{
-	{ID: otherID, Side: invitation.Caller, Caller: "bob", Callee: "alice", Outcome: invitation.Canceled, Ended: 1, Replied: true},
+	{
+		ID: otherID, Side: invitation.Caller, Caller: "bob", Callee: "alice", Outcome: invitation.Canceled, Ended: 1,
+		Replied: true,
+	},
 }
 
 // body is what a question or an answer between nodes consists of.
@@ -123,9 +127,13 @@ func bodies() map[string]body {
 		"outcomes": {peerwire.OutcomesMessage(sampleOutcomes), sampleOutcomes, func(m proto.Message) (any, error) {
 			return peerwire.Outcomes(m.(*peerpb.Outcomes))
 		}},
-		"take_events": {peerwire.TakeEventsRequest([]*events.Undelivered{sampleEvent}), []*events.Undelivered{sampleEvent}, func(m proto.Message) (any, error) {
-			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
-		}},
+		"take_events": {
+			peerwire.TakeEventsRequest([]*events.Undelivered{sampleEvent}),
+			[]*events.Undelivered{sampleEvent},
+			func(m proto.Message) (any, error) {
+				return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
+			},
+		},
 	}
 }
 
@@ -207,7 +215,8 @@ func unseen(t *testing.T, m protoreflect.MessageDescriptor, seen map[protoreflec
 	for i := range m.Fields().Len() {
 		field := m.Fields().Get(i)
 		if !seen[field.FullName()] {
-			t.Errorf("no golden file sets %s: add a sample that does, then go test ./internal/wire/peerwire -run Golden -write-golden", field.FullName())
+			t.Errorf("no golden file sets %s: add a sample that does, then go test ./internal/wire/peerwire -run Golden "+
+				"-write-golden", field.FullName())
 			seen[field.FullName()] = true
 		}
 		if field.Message() != nil {

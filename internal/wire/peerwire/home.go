@@ -9,20 +9,22 @@ import (
 )
 
 func homeMessage(m *facts.Message, now invitation.Time) (*peerpb.HomeMessage, error) {
-	p := &peerpb.HomeMessage{From: addressMessage(m.From), To: addressMessage(m.To), Route: peerpb.HomeRoute(m.Route), SentUs: left(m.SentAt, now)}
+	p := &peerpb.HomeMessage{
+		From: addressMessage(m.From), To: addressMessage(m.To), Route: peerpb.HomeRoute(m.Route), SentUs: left(m.SentAt, now),
+	}
 	switch {
 	case m.Register != nil:
 		r := m.Register
 		p.Message = &peerpb.HomeMessage_Register{Register: &peerpb.Register{
-			Place: placeMessage(r.Place), Round: r.Round, ConnectedUs: remaining(r.ConnectedAt, now), LoginUs: remaining(r.LoginAt, now),
-			FindCallers: r.FindCallers, BusyUs: remaining(r.Busy.Until, now), BusyResponse: []byte(r.Busy.Response),
-			RaisedFrom: r.RaisedFrom, ReleaseBusy: r.ReleaseBusy,
+			Place: placeMessage(r.Place), Round: r.Round, ConnectedUs: remaining(r.ConnectedAt, now),
+			LoginUs: remaining(r.LoginAt, now), FindCallers: r.FindCallers, BusyUs: remaining(r.Busy.Until, now),
+			BusyResponse: []byte(r.Busy.Response), RaisedFrom: r.RaisedFrom, ReleaseBusy: r.ReleaseBusy,
 		}}
 	case m.Registered != nil:
 		r := m.Registered
 		b := &peerpb.Registered{
-			Number: r.Number, Place: placeMessage(r.Place), Round: r.Round, LoginUs: remaining(r.LoginAt, now), Raise: r.Raise, End: uint32(r.End),
-			RaisedFrom: r.RaisedFrom, NoCallers: r.NoCallers,
+			Number: r.Number, Place: placeMessage(r.Place), Round: r.Round, LoginUs: remaining(r.LoginAt, now), Raise: r.Raise,
+			End: uint32(r.End), RaisedFrom: r.RaisedFrom, NoCallers: r.NoCallers,
 		}
 		for _, id := range r.Callers {
 			b.Callers = append(b.Callers, idBytes(id))
@@ -70,21 +72,23 @@ func placeMessage(p facts.Place) *peerpb.Place {
 
 func factsMessage(f *facts.Facts, now invitation.Time) *peerpb.Facts {
 	p := &peerpb.Facts{
-		Invite: termsMessage(f.Invite), Caller: placeMessage(f.Caller), Cancel: uint32(f.Cancel), Confirmed: string(f.Confirmed),
-		CallerEnd:   peerpb.LocalState(f.CallerEnd),
+		Invite: termsMessage(f.Invite), Caller: placeMessage(f.Caller), Cancel: uint32(f.Cancel),
+		Confirmed: string(f.Confirmed), CallerEnd: peerpb.LocalState(f.CallerEnd),
 		OfferingUs:  remaining(f.Deadlines[invitation.Offering], now),
 		RingingUs:   remaining(f.Deadlines[invitation.Ringing], now),
 		AcceptingUs: remaining(f.Deadlines[invitation.Accepting], now),
 	}
 	for _, r := range f.Recipients {
 		p.Recipients = append(p.Recipients, &peerpb.Recipient{
-			Name: string(r.Name), Place: placeMessage(r.Place), Seen: r.Seen, Reply: peerpb.Request(r.Reply), Response: []byte(r.Response),
-			End: peerpb.RemoteState(r.End), Skipped: r.Skipped, Full: r.Full, Expired: uint32(r.HomeReason),
+			Name: string(r.Name), Place: placeMessage(r.Place), Seen: r.Seen, Reply: peerpb.Request(r.Reply),
+			Response: []byte(r.Response), End: peerpb.RemoteState(r.End), Skipped: r.Skipped, Full: r.Full,
+			Expired: uint32(r.HomeReason),
 		})
 	}
 	if d := f.Decision; d != (facts.Decision{}) {
 		p.Decision = &peerpb.Decision{
-			Number: d.Number, Answerer: string(d.Answerer), Outcome: peerpb.Outcome(d.Outcome), Reason: uint32(d.Reason), GaveUp: d.GaveUp,
+			Number: d.Number, Answerer: string(d.Answerer), Outcome: peerpb.Outcome(d.Outcome), Reason: uint32(d.Reason),
+			GaveUp: d.GaveUp,
 		}
 	}
 	return p
@@ -132,16 +136,17 @@ func place(p *peerpb.Place) facts.Place {
 
 func register(p *peerpb.Register, now invitation.Time) *facts.Register {
 	return &facts.Register{
-		Place: place(p.GetPlace()), Round: p.GetRound(), ConnectedAt: deadline(p.ConnectedUs, now), LoginAt: deadline(p.LoginUs, now),
-		FindCallers: p.GetFindCallers(), Busy: facts.Busy{Until: deadline(p.BusyUs, now), Response: string(p.GetBusyResponse())},
+		Place: place(p.GetPlace()), Round: p.GetRound(), ConnectedAt: deadline(p.ConnectedUs, now),
+		LoginAt: deadline(p.LoginUs, now), FindCallers: p.GetFindCallers(),
+		Busy:       facts.Busy{Until: deadline(p.BusyUs, now), Response: string(p.GetBusyResponse())},
 		RaisedFrom: p.GetRaisedFrom(), ReleaseBusy: p.GetReleaseBusy(),
 	}
 }
 
 func registered(p *peerpb.Registered, now invitation.Time) (*facts.Registered, error) {
 	r := &facts.Registered{
-		Number: p.GetNumber(), Place: place(p.GetPlace()), Round: p.GetRound(), LoginAt: deadline(p.LoginUs, now), Raise: p.GetRaise(),
-		RaisedFrom: p.GetRaisedFrom(), NoCallers: p.GetNoCallers(),
+		Number: p.GetNumber(), Place: place(p.GetPlace()), Round: p.GetRound(), LoginAt: deadline(p.LoginUs, now),
+		Raise: p.GetRaise(), RaisedFrom: p.GetRaisedFrom(), NoCallers: p.GetNoCallers(),
 	}
 	var err error
 	if r.End, err = code[invitation.End](p.GetEnd(), "end"); err != nil {
@@ -158,7 +163,10 @@ func registered(p *peerpb.Registered, now invitation.Time) (*facts.Registered, e
 }
 
 func syncOf(p *peerpb.Sync, now invitation.Time) (*facts.Sync, error) {
-	s := &facts.Sync{WantReply: p.GetWant(), Ring: p.GetRing(), Settled: p.GetSettled(), CalleeOffline: p.GetNobody(), CalleeFull: p.GetFull()}
+	s := &facts.Sync{
+		WantReply: p.GetWant(), Ring: p.GetRing(), Settled: p.GetSettled(), CalleeOffline: p.GetNobody(),
+		CalleeFull: p.GetFull(),
+	}
 	var errs [3]error
 	s.ID, errs[0] = parseID(p.GetInvitationId())
 	s.Side, errs[1] = enum[invitation.Side](p.GetSide(), int(invitation.Callee)+1, "side")
@@ -189,7 +197,8 @@ func factsOf(p *peerpb.Facts, f *facts.Facts, now invitation.Time) error {
 		f.Set(known)
 	}
 	d := p.GetDecision()
-	f.Decision.Number, f.Decision.Answerer, f.Decision.GaveUp = d.GetNumber(), invitation.Device(d.GetAnswerer()), d.GetGaveUp()
+	f.Decision.Number, f.Decision.Answerer, f.Decision.GaveUp =
+		d.GetNumber(), invitation.Device(d.GetAnswerer()), d.GetGaveUp()
 	f.Decision.Outcome, errs[4] = enum[invitation.Outcome](d.GetOutcome(), invitation.Outcomes, "outcome")
 	f.Decision.Reason, errs[5] = code[invitation.Reason](d.GetReason(), "reason")
 	return errors.Join(errs[:]...)
@@ -197,8 +206,8 @@ func factsOf(p *peerpb.Facts, f *facts.Facts, now invitation.Time) error {
 
 func recipient(p *peerpb.Recipient) (facts.Recipient, error) {
 	r := facts.Recipient{
-		Name: invitation.Device(p.GetName()), Place: place(p.GetPlace()), Seen: p.GetSeen(), Response: string(p.GetResponse()),
-		Skipped: p.GetSkipped(), Full: p.GetFull(),
+		Name: invitation.Device(p.GetName()), Place: place(p.GetPlace()), Seen: p.GetSeen(),
+		Response: string(p.GetResponse()), Skipped: p.GetSkipped(), Full: p.GetFull(),
 	}
 	var errs [3]error
 	r.Reply, errs[0] = enum[invitation.Request](p.GetReply(), invitation.Requests, "request")

@@ -93,8 +93,8 @@ func difference(path string, got, want reflect.Value) string {
 	return ""
 }
 
-// TestHomeMessages finds fields that are lost on the way. A field of a Sync is written in four places: peer.proto, home.go, and the
-// writer and the reader in sync.go.
+// TestHomeMessages finds fields that are lost on the way. A field of a Sync is written in four places: peer.proto,
+// home.go, and the writer and the reader in sync.go.
 func TestHomeMessages(t *testing.T) {
 	for name, want := range homeMessages() {
 		data, err := codecAt(now).Append(nil, peerwire.KindHome, want)
@@ -108,7 +108,8 @@ func TestHomeMessages(t *testing.T) {
 		// The receiver's clock is an hour ahead, and the message was under way for a second.
 		got, err = codecAt(now.Add(time.Hour)).DecodeAged(peerwire.KindHome, data, time.Second)
 		if shifted := want.Shift(time.Hour - time.Second); err != nil || !reflect.DeepEqual(got, shifted) {
-			t.Errorf("%s, an hour later: %v %s", name, err, difference("Message", reflect.ValueOf(got), reflect.ValueOf(shifted)))
+			t.Errorf("%s, an hour later: %v %s", name, err,
+				difference("Message", reflect.ValueOf(got), reflect.ValueOf(shifted)))
 		}
 	}
 }
@@ -123,14 +124,25 @@ func TestWrongHomeMessages(t *testing.T) {
 		message *peerpb.HomeMessage
 		want    error
 	}{
-		"nobody":        {&peerpb.HomeMessage{Message: &peerpb.HomeMessage_Register{Register: &peerpb.Register{}}}, peerwire.ErrMalformed},
-		"nothing":       {&peerpb.HomeMessage{From: to, To: to}, cluster.ErrUnknown},
-		"another route": {&peerpb.HomeMessage{From: to, To: to, Route: 9, Message: &peerpb.HomeMessage_Register{Register: &peerpb.Register{}}}, cluster.ErrUnknown},
-		"no id":         {&peerpb.HomeMessage{From: to, To: to, Message: &peerpb.HomeMessage_Sync{Sync: &peerpb.Sync{Side: 1}}}, peerwire.ErrMalformed},
+		"nobody": {
+			&peerpb.HomeMessage{Message: &peerpb.HomeMessage_Register{Register: &peerpb.Register{}}}, peerwire.ErrMalformed,
+		},
+		"nothing": {&peerpb.HomeMessage{From: to, To: to}, cluster.ErrUnknown},
+		"another route": {
+			&peerpb.HomeMessage{From: to, To: to, Route: 9, Message: &peerpb.HomeMessage_Register{Register: &peerpb.Register{}}},
+			cluster.ErrUnknown,
+		},
+		"no id": {
+			&peerpb.HomeMessage{From: to, To: to, Message: &peerpb.HomeMessage_Sync{Sync: &peerpb.Sync{Side: 1}}},
+			peerwire.ErrMalformed,
+		},
 		"a caller without an id": {&peerpb.HomeMessage{From: to, To: to, Message: &peerpb.HomeMessage_Registered{
 			Registered: &peerpb.Registered{Callers: [][]byte{nil}},
 		}}, peerwire.ErrMalformed},
-		"no side": {&peerpb.HomeMessage{From: to, To: to, Message: &peerpb.HomeMessage_Sync{Sync: &peerpb.Sync{InvitationId: id}}}, peerwire.ErrMalformed},
+		"no side": {
+			&peerpb.HomeMessage{From: to, To: to, Message: &peerpb.HomeMessage_Sync{Sync: &peerpb.Sync{InvitationId: id}}},
+			peerwire.ErrMalformed,
+		},
 		"a later outcome": {&peerpb.HomeMessage{From: to, To: to, Message: &peerpb.HomeMessage_Sync{Sync: &peerpb.Sync{
 			InvitationId: id, Side: 1, Facts: &peerpb.Facts{Decision: &peerpb.Decision{Outcome: 99}},
 		}}}, cluster.ErrUnknown},
@@ -148,16 +160,20 @@ func TestWrongHomeMessages(t *testing.T) {
 var (
 	texts     = rapid.StringN(0, 40, 64)
 	rawTexts  = rapid.Map(rapid.SliceOfN(rapid.Byte(), 0, 40), func(b []byte) string { return string(b) })
-	durations = rapid.Map(rapid.Int64Range(-1e12, 1e12), func(us int64) time.Duration { return time.Duration(us) * time.Microsecond })
+	durations = rapid.Map(rapid.Int64Range(-1e12, 1e12), func(us int64) time.Duration {
+		return time.Duration(us) * time.Microsecond
+	})
 )
 
 func termsGen(t *rapid.T, id invitation.ID) *invitation.Terms {
 	text := func() string { return texts.Draw(t, "text") }
 	duration := func() time.Duration { return durations.Draw(t, "timer") }
 	return &invitation.Terms{
-		ID: id, Caller: invitation.User(text()), Device: invitation.Device(text()), Callee: invitation.User(text()), Content: text(), ChannelID: text(),
-		Group:  text(),
-		Timers: invitation.Timers{NoResponse: duration(), Expire: duration(), AcceptWindow: duration(), Grace: duration(), Linger: duration()},
+		ID: id, Caller: invitation.User(text()), Device: invitation.Device(text()), Callee: invitation.User(text()),
+		Content: text(), ChannelID: text(), Group: text(),
+		Timers: invitation.Timers{
+			NoResponse: duration(), Expire: duration(), AcceptWindow: duration(), Grace: duration(), Linger: duration(),
+		},
 	}
 }
 
@@ -186,19 +202,24 @@ func homeGen(t *rapid.T) *facts.Message {
 		From: facts.Address{Node: member(), Device: device()}, To: facts.Address{Node: member(), Device: device()},
 		Route: facts.Route(below(3)), SentAt: momentGen(t),
 	}
-	s := &facts.Sync{ID: invitation.NewID("alice", "d", texts.Draw(t, "key")), Side: invitation.Side(below(3)), WantReply: flag(), Ring: flag(), Settled: flag(), CalleeOffline: flag(), CalleeFull: flag()}
+	s := &facts.Sync{
+		ID: invitation.NewID("alice", "d", texts.Draw(t, "key")), Side: invitation.Side(below(3)), WantReply: flag(),
+		Ring: flag(), Settled: flag(), CalleeOffline: flag(), CalleeFull: flag(),
+	}
 	f := &s.Facts
 	if flag() {
 		f.Invite = termsGen(t, s.ID)
 	}
 	for range below(3) {
 		r := facts.Recipient{
-			Name: name(), Place: place(), Seen: flag(), Reply: invitation.Request(below(invitation.Requests)), Response: rawTexts.Draw(t, "response"),
-			End: invitation.RemoteState(below(invitation.RemoteStates)), Skipped: flag(), Full: flag(), HomeReason: invitation.Reason(below(256)),
+			Name: name(), Place: place(), Seen: flag(), Reply: invitation.Request(below(invitation.Requests)),
+			Response: rawTexts.Draw(t, "response"), End: invitation.RemoteState(below(invitation.RemoteStates)), Skipped: flag(),
+			Full: flag(), HomeReason: invitation.Reason(below(256)),
 		}
 		f.Set(r)
 	}
-	f.Caller, f.Cancel, f.CallerEnd = place(), invitation.Reason(below(256)), invitation.LocalState(below(invitation.LocalStates))
+	f.Caller, f.Cancel, f.CallerEnd = place(), invitation.Reason(below(256)),
+		invitation.LocalState(below(invitation.LocalStates))
 	if flag() {
 		f.Confirmed = name()
 		f.Decision = facts.Decision{

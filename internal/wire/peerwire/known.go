@@ -67,13 +67,14 @@ func KnownMessage(k *Known, now invitation.Time) *peerpb.HomeLookResponse {
 	return m
 }
 
-// KnownOf decodes the result of [KnownMessage]; now is the time of this node's clock. The error wraps [ErrMalformed], or
-// [cluster.ErrUnknown] for messages that only a newer version can have written.
+// KnownOf decodes the result of [KnownMessage]; now is the time of this node's clock. The error wraps [ErrMalformed],
+// or [cluster.ErrUnknown] for messages that only a newer version can have written.
 func KnownOf(m *peerpb.HomeLookResponse, now invitation.Time) (*Known, error) {
 	k := new(Known)
 	for _, p := range m.GetDevices() {
 		d := KnownDevice{
-			Name: invitation.Device(p.GetName()), Node: p.GetNode(), Conn: p.GetConn(), Connected: p.GetConnected(), LoggedOut: p.GetLoggedOut(),
+			Name: invitation.Device(p.GetName()), Node: p.GetNode(), Conn: p.GetConn(), Connected: p.GetConnected(),
+			LoggedOut: p.GetLoggedOut(),
 		}
 		if !d.Name.Valid() || d.Node == "" {
 			return nil, malformed("a device without a name or a node")
@@ -96,8 +97,8 @@ func KnownOf(m *peerpb.HomeLookResponse, now invitation.Time) (*Known, error) {
 func knownInvitation(p *peerpb.KnownInvitation, now invitation.Time) (KnownInvitation, error) {
 	o := KnownInvitation{
 		View: invitation.View{
-			Chosen: invitation.Device(p.GetAnswerer()), Response: p.GetResponse(), Settled: p.GetSettled(), CalleeOffline: p.GetCalleeOffline(),
-			Deadline: deadline(p.DeadlineUs, now),
+			Chosen: invitation.Device(p.GetAnswerer()), Response: p.GetResponse(), Settled: p.GetSettled(),
+			CalleeOffline: p.GetCalleeOffline(), Deadline: deadline(p.DeadlineUs, now),
 		},
 		Sent: deadline(p.SentUs, now), Reached: deadline(p.ReachedUs, now),
 	}

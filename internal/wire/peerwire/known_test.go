@@ -16,11 +16,13 @@ import (
 func known() *peerwire.Known {
 	return &peerwire.Known{
 		Devices: []peerwire.KnownDevice{
-			{Name: "phone", Node: "node-2", Conn: 1<<63 + 7, Connected: true}, {Name: "tablet", Node: "node-3", Conn: 1, LoggedOut: true},
+			{Name: "phone", Node: "node-2", Conn: 1<<63 + 7, Connected: true},
+			{Name: "tablet", Node: "node-3", Conn: 1, LoggedOut: true},
 		},
 		Invitations: []peerwire.KnownInvitation{{
 			View: invitation.View{
-				Terms: &invitation.Terms{ID: invitation.ID{1: 1}, Caller: "carol", Device: "web", Callee: "alice"}, CalleeOffline: true,
+				Terms:         &invitation.Terms{ID: invitation.ID{1: 1}, Caller: "carol", Device: "web", Callee: "alice"},
+				CalleeOffline: true,
 			},
 		}, {
 			View: invitation.View{
@@ -45,8 +47,10 @@ func TestKnown(t *testing.T) {
 		t.Fatal(err)
 	}
 	ended := got.Invitations[1]
-	if ended.Sent != theirs.Add(-time.Minute) || ended.Reached != theirs.Add(-time.Second) || ended.View.Deadline != theirs.Add(15*time.Second) {
-		t.Errorf("on another clock it was sent at %d and ended at %d, until %d", ended.Sent, ended.Reached, ended.View.Deadline)
+	if ended.Sent != theirs.Add(-time.Minute) || ended.Reached != theirs.Add(-time.Second) ||
+		ended.View.Deadline != theirs.Add(15*time.Second) {
+		t.Errorf("on another clock it was sent at %d and ended at %d, until %d", ended.Sent, ended.Reached,
+			ended.View.Deadline)
 	}
 }
 
@@ -69,12 +73,25 @@ func TestKnownRefuses(t *testing.T) {
 		message *peerpb.HomeLookResponse
 		want    error
 	}{
-		"a device without a name": {&peerpb.HomeLookResponse{Devices: []*peerpb.KnownDevice{{Node: "n"}}}, peerwire.ErrMalformed},
-		"a device on no node":     {&peerpb.HomeLookResponse{Devices: []*peerpb.KnownDevice{{Name: "d"}}}, peerwire.ErrMalformed},
-		"no terms":                {&peerpb.HomeLookResponse{Invitations: []*peerpb.KnownInvitation{{}}}, peerwire.ErrMalformed},
-		"no id":                   {&peerpb.HomeLookResponse{Invitations: []*peerpb.KnownInvitation{{Terms: &peerpb.Terms{}}}}, peerwire.ErrMalformed},
-		"one twice":               {&peerpb.HomeLookResponse{Invitations: []*peerpb.KnownInvitation{{Terms: terms}, {Terms: terms}}}, peerwire.ErrMalformed},
-		"a later stage":           {&peerpb.HomeLookResponse{Invitations: []*peerpb.KnownInvitation{{Terms: terms, Stage: 99}}}, cluster.ErrUnknown},
+		"a device without a name": {
+			&peerpb.HomeLookResponse{Devices: []*peerpb.KnownDevice{{Node: "n"}}}, peerwire.ErrMalformed,
+		},
+		"a device on no node": {
+			&peerpb.HomeLookResponse{Devices: []*peerpb.KnownDevice{{Name: "d"}}}, peerwire.ErrMalformed,
+		},
+		"no terms": {
+			&peerpb.HomeLookResponse{Invitations: []*peerpb.KnownInvitation{{}}}, peerwire.ErrMalformed,
+		},
+		"no id": {
+			&peerpb.HomeLookResponse{Invitations: []*peerpb.KnownInvitation{{Terms: &peerpb.Terms{}}}}, peerwire.ErrMalformed,
+		},
+		"one twice": {
+			&peerpb.HomeLookResponse{Invitations: []*peerpb.KnownInvitation{{Terms: terms}, {Terms: terms}}},
+			peerwire.ErrMalformed,
+		},
+		"a later stage": {
+			&peerpb.HomeLookResponse{Invitations: []*peerpb.KnownInvitation{{Terms: terms, Stage: 99}}}, cluster.ErrUnknown,
+		},
 	} {
 		if got, err := peerwire.KnownOf(c.message, now); !errors.Is(err, c.want) || got != nil {
 			t.Errorf("%s: got %+v, %v", name, got, err)

@@ -8,7 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// Each message names a member four times. Looking up an encoding here takes a fraction of the time of encoding or decoding it.
+// Each message names a member four times. Looking up an encoding here takes a fraction of the time of encoding or
+// decoding it.
 var (
 	decodedMembers cache[string, facts.Member]
 	encodedMembers cache[facts.Member, string]

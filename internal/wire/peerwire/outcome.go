@@ -19,10 +19,10 @@ func OutcomesMessage(list []outcomes.Outcome) *peerpb.Outcomes {
 
 func outcomeMessage(o *outcomes.Outcome) *peerpb.RememberedOutcome {
 	m := &peerpb.RememberedOutcome{
-		InvitationId: idBytes(o.ID), Side: peerpb.Side(o.Side), Caller: string(o.Caller), CallerDevice: string(o.CallerDevice),
-		Callee: string(o.Callee), CalleeDevice: string(o.CalleeDevice), ChannelId: o.ChannelID, Outcome: peerpb.Outcome(o.Outcome),
-		Local: peerpb.LocalState(o.Local), Code: uint32(o.Code), Reason: uint32(o.Reason), EndedUs: o.Ended, Group: o.Group,
-		Replied: o.Replied,
+		InvitationId: idBytes(o.ID), Side: peerpb.Side(o.Side), Caller: string(o.Caller),
+		CallerDevice: string(o.CallerDevice), Callee: string(o.Callee), CalleeDevice: string(o.CalleeDevice),
+		ChannelId: o.ChannelID, Outcome: peerpb.Outcome(o.Outcome), Local: peerpb.LocalState(o.Local), Code: uint32(o.Code),
+		Reason: uint32(o.Reason), EndedUs: o.Ended, Group: o.Group, Replied: o.Replied,
 	}
 	if o.Sent != 0 {
 		m.SentUs = new(o.Sent)
@@ -30,8 +30,8 @@ func outcomeMessage(o *outcomes.Outcome) *peerpb.RememberedOutcome {
 	return m
 }
 
-// Outcomes decodes the result of [OutcomesMessage]. Outcomes that only a newer version can have written are skipped. The error
-// wraps [ErrMalformed].
+// Outcomes decodes the result of [OutcomesMessage]. Outcomes that only a newer version can have written are skipped.
+// The error wraps [ErrMalformed].
 func Outcomes(m *peerpb.Outcomes) ([]outcomes.Outcome, error) {
 	if n := len(m.GetOutcomes()); n == 0 || n > outcomes.MaxPerMessage {
 		return nil, malformed("a list of %d outcomes", n)

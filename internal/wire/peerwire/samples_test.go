@@ -31,7 +31,8 @@ var (
 	otherID  = invitation.NewID("carol", "web", "k")
 
 	sampleTerms = &invitation.Terms{
-		ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Content: "dinner?\n\"晚饭\"", ChannelID: "房间-7", Group: "team",
+		ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Content: "dinner?\n\"晚饭\"", ChannelID: "房间-7",
+		Group: "team",
 		Timers: invitation.Timers{
 			NoResponse: 30 * time.Second, Expire: time.Minute, AcceptWindow: 15 * time.Second, Grace: 1_500 * time.Millisecond,
 			Linger: 5 * time.Minute,
@@ -39,11 +40,12 @@ var (
 	}
 	sampleEvent = &events.Undelivered{
 		Event: invitation.Event{
-			Kind: invitation.EventEnded, ID: sampleID, At: 1_763_884_800_000_001, Caller: "alice", CallerDevice: "phone", Callee: "bob",
-			CalleeDevice: "tablet", ChannelID: "房间-7", Group: "team", Content: "dinner?", Response: "好", Remaining: 29 * time.Second,
-			Remote: invitation.RemoteCanceled, Outcome: invitation.Canceled, Local: invitation.LocalCanceled, Code: invitation.LocalExpire,
-			Reason: invitation.CallerLoggedOut, SetUp: 40 * time.Millisecond, Ring: 3 * time.Second, Total: 3_050 * time.Millisecond,
-			Recovered: true, SentOnly: true,
+			Kind: invitation.EventEnded, ID: sampleID, At: 1_763_884_800_000_001, Caller: "alice", CallerDevice: "phone",
+			Callee: "bob", CalleeDevice: "tablet", ChannelID: "房间-7", Group: "team", Content: "dinner?", Response: "好",
+			Remaining: 29 * time.Second, Remote: invitation.RemoteCanceled, Outcome: invitation.Canceled,
+			Local: invitation.LocalCanceled, Code: invitation.LocalExpire, Reason: invitation.CallerLoggedOut,
+			SetUp: 40 * time.Millisecond, Ring: 3 * time.Second, Total: 3_050 * time.Millisecond, Recovered: true,
+			SentOnly: true,
 		},
 		Age: 90 * time.Second, Sinks: []string{"crm", "history"},
 	}
@@ -57,28 +59,38 @@ var (
 	bobPlace   = facts.Place{Number: 1<<61 + 5, Node: bobHome.Node}
 )
 
-// homes are what homes, invitations and the directory send each other: each kind, each field set at least once, and an accepted call.
+// homes are what homes, invitations and the directory send each other: each kind, each field set at least once, and an
+// accepted call.
 var homes = map[string]*facts.Message{
 	"register": {From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{
-		Place: facts.Place{Number: 1 << 61, Node: bobHome.Node, Lost: true, Empty: true}, Round: 3, ConnectedAt: now.Add(-time.Hour),
-		LoginAt: now.Add(-2 * time.Hour), FindCallers: true,
+		Place: facts.Place{Number: 1 << 61, Node: bobHome.Node, Lost: true, Empty: true}, Round: 3,
+		ConnectedAt: now.Add(-time.Hour), LoginAt: now.Add(-2 * time.Hour), FindCallers: true,
 	}},
-	"register_raised": {From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, Round: 2, RaisedFrom: 1 << 40}},
+	"register_raised": {
+		From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, Round: 2, RaisedFrom: 1 << 40},
+	},
 	"registered_raised": {From: bobEntry, To: bobHome, SentAt: now, Registered: &facts.Registered{
 		Number: 1 << 60, Place: bobPlace, Raise: true, RaisedFrom: 1 << 40,
 	}},
-	"release_busy": {From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, ReleaseBusy: true}},
-	"no_callers":   {From: bobEntry, To: bobHome, SentAt: now, Registered: &facts.Registered{Place: bobPlace, NoCallers: true}},
+	"release_busy": {
+		From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{Place: bobPlace, ReleaseBusy: true},
+	},
+	"no_callers": {
+		From: bobEntry, To: bobHome, SentAt: now, Registered: &facts.Registered{Place: bobPlace, NoCallers: true},
+	},
 	"busy": {From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{
 		Place: bobPlace, Round: 4, ConnectedAt: now.Add(-time.Hour), LoginAt: now.Add(-2 * time.Hour),
 		Busy: facts.Busy{Until: now.Add(time.Hour), Response: "会议"},
 	}},
-	"important": {From: aliceHome, To: bobEntry, SentAt: now, Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Ring: true, Facts: facts.Facts{
-		Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Important: true},
-	}}},
+	"important": {
+		From: aliceHome, To: bobEntry, SentAt: now,
+		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Ring: true, Facts: facts.Facts{
+			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Important: true},
+		}},
+	},
 	"registered": {From: bobEntry, To: bobHome, SentAt: now, Registered: &facts.Registered{
-		Number: 1 << 61, Place: bobPlace, Round: 3, LoginAt: now.Add(-time.Second), Raise: true, End: invitation.EndRemoteLogin,
-		Callers: []invitation.ID{sampleID, otherID},
+		Number: 1 << 61, Place: bobPlace, Round: 3, LoginAt: now.Add(-time.Second), Raise: true,
+		End: invitation.EndRemoteLogin, Callers: []invitation.ID{sampleID, otherID},
 	}},
 	"offer": {From: aliceHome, To: bobEntry, SentAt: now, Sync: &facts.Sync{
 		ID: sampleID, Side: invitation.Callee, WantReply: true, Ring: true, Facts: facts.Facts{
@@ -88,7 +100,8 @@ var homes = map[string]*facts.Message{
 	}},
 	"seen": {From: bobHome, To: aliceHome, Route: facts.Forwarded, SentAt: now.Add(-time.Second), Sync: &facts.Sync{
 		ID: sampleID, Side: invitation.Caller, Facts: facts.Facts{
-			Recipients: []facts.Recipient{{Name: "tablet", Place: bobPlace, Seen: true}}, Deadlines: [3]invitation.Time{1: now.Add(time.Minute)},
+			Recipients: []facts.Recipient{{Name: "tablet", Place: bobPlace, Seen: true}},
+			Deadlines:  [3]invitation.Time{1: now.Add(time.Minute)},
 		},
 	}},
 	"accept": {From: bobHome, To: aliceHome, SentAt: now, Sync: &facts.Sync{
@@ -102,16 +115,27 @@ var homes = map[string]*facts.Message{
 			Deadlines: [3]invitation.Time{2: now.Add(15 * time.Second)},
 		},
 	}},
-	"accepted": {From: bobHome, To: aliceHome, SentAt: now, Sync: &facts.Sync{ID: sampleID, Side: invitation.Caller, Facts: facts.Facts{
-		Recipients: []facts.Recipient{{Name: "tablet", Place: bobPlace, End: invitation.RemoteAccepted}},
-	}}},
-	"settled": {From: aliceHome, To: bobHome, SentAt: now, Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Settled: true}},
-	"nobody":  {From: bobEntry, To: aliceHome, SentAt: now, Sync: &facts.Sync{ID: sampleID, Side: invitation.Caller, CalleeOffline: true, CalleeFull: true}},
-	"canceled": {From: aliceHome, To: bobHome, SentAt: now, Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
-		Cancel: invitation.CallerCanceled, CallerEnd: invitation.LocalCanceled,
-		Recipients: []facts.Recipient{{Name: "tablet", Skipped: true, Full: true, HomeReason: invitation.CallerGone}},
-		Decision:   facts.Decision{Number: 1, Outcome: invitation.Canceled, Reason: invitation.CallerCanceled, GaveUp: true},
-	}}},
+	"accepted": {
+		From: bobHome, To: aliceHome, SentAt: now,
+		Sync: &facts.Sync{ID: sampleID, Side: invitation.Caller, Facts: facts.Facts{
+			Recipients: []facts.Recipient{{Name: "tablet", Place: bobPlace, End: invitation.RemoteAccepted}},
+		}},
+	},
+	"settled": {
+		From: aliceHome, To: bobHome, SentAt: now, Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Settled: true},
+	},
+	"nobody": {
+		From: bobEntry, To: aliceHome, SentAt: now,
+		Sync: &facts.Sync{ID: sampleID, Side: invitation.Caller, CalleeOffline: true, CalleeFull: true},
+	},
+	"canceled": {
+		From: aliceHome, To: bobHome, SentAt: now,
+		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
+			Cancel: invitation.CallerCanceled, CallerEnd: invitation.LocalCanceled,
+			Recipients: []facts.Recipient{{Name: "tablet", Skipped: true, Full: true, HomeReason: invitation.CallerGone}},
+			Decision:   facts.Decision{Number: 1, Outcome: invitation.Canceled, Reason: invitation.CallerCanceled, GaveUp: true},
+		}},
+	},
 }
 
 // samples has each kind of message at least once, and each field set at least once.
@@ -120,10 +144,12 @@ var samples = map[string]sample{
 	"events_held":      {peerwire.KindEvents, &peerwire.Events{From: "node-1", Held: []invitation.ID{sampleID, otherID}}},
 	"events_delivered": {peerwire.KindEvents, &peerwire.Events{From: "node-1", Delivered: []invitation.ID{sampleID}}},
 
-	"replicas_entries": {peerwire.KindReplicas, &peerwire.Replicas{From: "node-1", Table: "busy", Entries: []peerwire.Replica{
-		{Key: "alice", Version: 1 << 60, Value: []byte("later"), Remaining: 49 * 24 * time.Hour, Keep: 50 * 24 * time.Hour},
-		{Key: "\xff", Version: 7, Deleted: true, Keep: time.Minute},
-	}}},
+	"replicas_entries": {
+		peerwire.KindReplicas, &peerwire.Replicas{From: "node-1", Table: "busy", Entries: []peerwire.Replica{
+			{Key: "alice", Version: 1 << 60, Value: []byte("later"), Remaining: 49 * 24 * time.Hour, Keep: 50 * 24 * time.Hour},
+			{Key: "\xff", Version: 7, Deleted: true, Keep: time.Minute},
+		}},
+	},
 	"replicas_acks": {peerwire.KindReplicas, &peerwire.Replicas{
 		From: "node-2", Table: "busy", Acks: []replica.Ack{{Key: "alice", Version: 1 << 60}},
 	}},
@@ -131,8 +157,10 @@ var samples = map[string]sample{
 	"node_request": {peerwire.KindRequest, &ask.Request{
 		ID: 1 << 61, Node: "node-2", Method: "GetUser", Remaining: 2_500 * time.Millisecond, Body: []byte("\x0a\x05alice"),
 	}},
-	"node_response":       {peerwire.KindResponse, &ask.Response{ID: 1 << 61, Body: []byte("\x00\xff")}},
-	"node_response_error": {peerwire.KindResponse, &ask.Response{ID: 7, Code: 14, Message: "try again", Detail: []byte("\x10\x01")}},
+	"node_response": {peerwire.KindResponse, &ask.Response{ID: 1 << 61, Body: []byte("\x00\xff")}},
+	"node_response_error": {
+		peerwire.KindResponse, &ask.Response{ID: 7, Code: 14, Message: "try again", Detail: []byte("\x10\x01")},
+	},
 }
 
 func init() {

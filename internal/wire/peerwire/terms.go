@@ -65,8 +65,8 @@ func timersMessage(t invitation.Timers) *peerpb.Timers {
 
 func parseTimers(p *peerpb.Timers) invitation.Timers {
 	return invitation.Timers{
-		NoResponse: duration(p.GetNoResponseUs()), Expire: duration(p.GetExpireUs()), AcceptWindow: duration(p.GetAcceptWindowUs()),
-		Grace: duration(p.GetGraceUs()), Linger: duration(p.GetLingerUs()),
+		NoResponse: duration(p.GetNoResponseUs()), Expire: duration(p.GetExpireUs()),
+		AcceptWindow: duration(p.GetAcceptWindowUs()), Grace: duration(p.GetGraceUs()), Linger: duration(p.GetLingerUs()),
 	}
 }
 

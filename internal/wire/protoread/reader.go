@@ -1,4 +1,5 @@
-// Package protoread decodes the most frequent protobuf messages without generated code, which takes three times as long.
+// Package protoread decodes the most frequent protobuf messages without generated code, which takes three times as
+// long.
 package protoread
 
 import (
@@ -9,8 +10,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Reader reads the fields of a message. Its user leaves the whole message to the generated code if Fallback is set, and sets it for
-// everything unusual: unknown or repeated fields, numbers out of range. So both decoders give the same result.
+// Reader reads the fields of a message. Its user leaves the whole message to the generated code if Fallback is set, and
+// sets it for everything unusual: unknown or repeated fields, numbers out of range. So both decoders give the same
+// result.
 type Reader struct {
 	Fallback bool
 	Now      invitation.Time // for the times in the message, which are relative; not used here
@@ -31,7 +33,8 @@ const (
 // Rest returns the part of the message that was not read yet.
 func (r *Reader) Rest() []byte { return r.data[r.at:] }
 
-// Next returns the tag of the next field; 0: the end of the message, or Fallback is set. The caller must read the field's value.
+// Next returns the tag of the next field; 0: the end of the message, or Fallback is set. The caller must read the
+// field's value.
 func (r *Reader) Next() uint64 {
 	if r.Fallback || r.at == len(r.data) {
 		return 0
@@ -101,8 +104,8 @@ func (r *Reader) Text() string {
 	return s
 }
 
-// Enter limits the reader to a nested message. Pass the result to Leave. before reports whether the field was present before: the two
-// would have to be merged.
+// Enter limits the reader to a nested message. Pass the result to Leave. before reports whether the field was present
+// before: the two would have to be merged.
 func (r *Reader) Enter(before bool) (outerEnd int) {
 	outerEnd = len(r.data)
 	begin, end := r.span()

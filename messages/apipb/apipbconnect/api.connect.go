@@ -245,8 +245,8 @@ type AnswerServiceClient interface {
 	// AcceptInvitation accepts on behalf of the callee, from a device of the server named "api", and returns when the
 	// caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended otherwise. Scope call.
 	AcceptInvitation(context.Context, *connect.Request[apipb.AcceptInvitationRequest]) (*connect.Response[apipb.AcceptInvitationResponse], error)
-	// RefuseInvitation refuses on behalf of the callee: nothing rings any more. FAILED_PRECONDITION with ALREADY_END: it has
-	// ended otherwise. Scope call.
+	// RefuseInvitation refuses on behalf of the callee: nothing rings any more. FAILED_PRECONDITION with ALREADY_END: it
+	// has ended otherwise. Scope call.
 	RefuseInvitation(context.Context, *connect.Request[apipb.RefuseInvitationRequest]) (*connect.Response[apipb.RefuseInvitationResponse], error)
 }
 
@@ -299,8 +299,8 @@ type AnswerServiceHandler interface {
 	// AcceptInvitation accepts on behalf of the callee, from a device of the server named "api", and returns when the
 	// caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended otherwise. Scope call.
 	AcceptInvitation(context.Context, *connect.Request[apipb.AcceptInvitationRequest]) (*connect.Response[apipb.AcceptInvitationResponse], error)
-	// RefuseInvitation refuses on behalf of the callee: nothing rings any more. FAILED_PRECONDITION with ALREADY_END: it has
-	// ended otherwise. Scope call.
+	// RefuseInvitation refuses on behalf of the callee: nothing rings any more. FAILED_PRECONDITION with ALREADY_END: it
+	// has ended otherwise. Scope call.
 	RefuseInvitation(context.Context, *connect.Request[apipb.RefuseInvitationRequest]) (*connect.Response[apipb.RefuseInvitationResponse], error)
 }
 
@@ -350,16 +350,17 @@ func (UnimplementedAnswerServiceHandler) RefuseInvitation(context.Context, *conn
 
 // GroupServiceClient is a client for the ringfleet.api.v1.GroupService service.
 type GroupServiceClient interface {
-	// SendGroup calls several users, from a device of the server named "api". The first to answer takes the call, and the others
-	// stop ringing. Repeated with the same key it is the same call. Scope call.
+	// SendGroup calls several users, from a device of the server named "api". The first to answer takes the call, and the
+	// others stop ringing. Repeated with the same key it is the same call. Scope call.
 	SendGroup(context.Context, *connect.Request[apipb.SendGroupRequest]) (*connect.Response[apipb.SendGroupResponse], error)
-	// GetGroup returns how a call to several users stands, with each of them and as a whole, also of one that a phone made. NOT_FOUND:
-	// there is none, or nobody remembers. Scope read.
+	// GetGroup returns how a call to several users stands, with each of them and as a whole, also of one that a phone
+	// made. NOT_FOUND: there is none, or nobody remembers. Scope read.
 	GetGroup(context.Context, *connect.Request[apipb.GetGroupRequest]) (*connect.Response[apipb.GetGroupResponse], error)
-	// ChangeGroup calls more users, and withdraws the call for others, while a call of SendGroup lasts. FAILED_PRECONDITION with ALREADY_END:
-	// it is over, or a callee has taken it. Scope call.
+	// ChangeGroup calls more users, and withdraws the call for others, while a call of SendGroup lasts.
+	// FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken it. Scope call.
 	ChangeGroup(context.Context, *connect.Request[apipb.ChangeGroupRequest]) (*connect.Response[apipb.ChangeGroupResponse], error)
-	// CancelGroup withdraws a call of SendGroup. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken it. Scope call.
+	// CancelGroup withdraws a call of SendGroup. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken
+	// it. Scope call.
 	CancelGroup(context.Context, *connect.Request[apipb.CancelGroupRequest]) (*connect.Response[apipb.CancelGroupResponse], error)
 }
 
@@ -435,16 +436,17 @@ func (c *groupServiceClient) CancelGroup(ctx context.Context, req *connect.Reque
 
 // GroupServiceHandler is an implementation of the ringfleet.api.v1.GroupService service.
 type GroupServiceHandler interface {
-	// SendGroup calls several users, from a device of the server named "api". The first to answer takes the call, and the others
-	// stop ringing. Repeated with the same key it is the same call. Scope call.
+	// SendGroup calls several users, from a device of the server named "api". The first to answer takes the call, and the
+	// others stop ringing. Repeated with the same key it is the same call. Scope call.
 	SendGroup(context.Context, *connect.Request[apipb.SendGroupRequest]) (*connect.Response[apipb.SendGroupResponse], error)
-	// GetGroup returns how a call to several users stands, with each of them and as a whole, also of one that a phone made. NOT_FOUND:
-	// there is none, or nobody remembers. Scope read.
+	// GetGroup returns how a call to several users stands, with each of them and as a whole, also of one that a phone
+	// made. NOT_FOUND: there is none, or nobody remembers. Scope read.
 	GetGroup(context.Context, *connect.Request[apipb.GetGroupRequest]) (*connect.Response[apipb.GetGroupResponse], error)
-	// ChangeGroup calls more users, and withdraws the call for others, while a call of SendGroup lasts. FAILED_PRECONDITION with ALREADY_END:
-	// it is over, or a callee has taken it. Scope call.
+	// ChangeGroup calls more users, and withdraws the call for others, while a call of SendGroup lasts.
+	// FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken it. Scope call.
 	ChangeGroup(context.Context, *connect.Request[apipb.ChangeGroupRequest]) (*connect.Response[apipb.ChangeGroupResponse], error)
-	// CancelGroup withdraws a call of SendGroup. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken it. Scope call.
+	// CancelGroup withdraws a call of SendGroup. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken
+	// it. Scope call.
 	CancelGroup(context.Context, *connect.Request[apipb.CancelGroupRequest]) (*connect.Response[apipb.CancelGroupResponse], error)
 }
 
@@ -520,9 +522,9 @@ func (UnimplementedGroupServiceHandler) CancelGroup(context.Context, *connect.Re
 
 // BusyServiceClient is a client for the ringfleet.api.v1.BusyService service.
 type BusyServiceClient interface {
-	// SetUserBusy has new invitations to a user refused at once for a time, with the reason CALLEE_BUSY, or has the user take calls again.
-	// This is the user's do-not-disturb, which the user's devices can read and change, too. GetUser shows it.
-	// UNAVAILABLE: no second node has the change yet; try again. Scope call.
+	// SetUserBusy has new invitations to a user refused at once for a time, with the reason CALLEE_BUSY, or has the user
+	// take calls again. This is the user's do-not-disturb, which the user's devices can read and change, too. GetUser
+	// shows it. UNAVAILABLE: no second node has the change yet; try again. Scope call.
 	SetUserBusy(context.Context, *connect.Request[apipb.SetUserBusyRequest]) (*connect.Response[apipb.SetUserBusyResponse], error)
 }
 
@@ -559,9 +561,9 @@ func (c *busyServiceClient) SetUserBusy(ctx context.Context, req *connect.Reques
 
 // BusyServiceHandler is an implementation of the ringfleet.api.v1.BusyService service.
 type BusyServiceHandler interface {
-	// SetUserBusy has new invitations to a user refused at once for a time, with the reason CALLEE_BUSY, or has the user take calls again.
-	// This is the user's do-not-disturb, which the user's devices can read and change, too. GetUser shows it.
-	// UNAVAILABLE: no second node has the change yet; try again. Scope call.
+	// SetUserBusy has new invitations to a user refused at once for a time, with the reason CALLEE_BUSY, or has the user
+	// take calls again. This is the user's do-not-disturb, which the user's devices can read and change, too. GetUser
+	// shows it. UNAVAILABLE: no second node has the change yet; try again. Scope call.
 	SetUserBusy(context.Context, *connect.Request[apipb.SetUserBusyRequest]) (*connect.Response[apipb.SetUserBusyResponse], error)
 }
 

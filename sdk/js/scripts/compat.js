@@ -1,5 +1,6 @@
 /**
- * Checks that programs which were written for an earlier version of the package work with this one. `make compat` runs it:
+ * Checks that programs which were written for an earlier version of the package work with this one. `make compat` runs
+ * it:
  *
  *   node scripts/compat.js types OLD_SOURCE           entries, files, exported names and their types
  *   node scripts/compat.js program OLD_SOURCE NODE    test/earlier with the earlier package and with this one
@@ -8,7 +9,16 @@
  */
 
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -28,24 +38,35 @@ const fail = (text) => {
 /** Copies a package without what was built or installed, and returns the copy's folder. */
 const copy = (from, name) => {
   const to = join(folder, name);
-  cpSync(from, to, { recursive: true, filter: (file) => !/^\/?(node_modules|dist|build)\b/.test(file.slice(from.length)) });
+  cpSync(from, to, {
+    recursive: true,
+    filter: (file) => !/^\/?(node_modules|dist|build)\b/.test(file.slice(from.length)),
+  });
   symlinkSync(join(root, "node_modules"), join(to, "node_modules"));
   return to;
 };
 
 /** The files that a package.json names, by the path of their keys. */
 const targets = (value, path = "") =>
-  typeof value === "string" ? [[path, value]] : Object.entries(value ?? {}).flatMap(([k, v]) => targets(v, `${path} ${k}`));
+  typeof value === "string"
+    ? [[path, value]]
+    : Object.entries(value ?? {}).flatMap(([k, v]) => targets(v, `${path} ${k}`));
 
 const options = { strict: true, module: ts.ModuleKind.NodeNext, types: [], skipLibCheck: true };
 
-/** Interfaces whose values only the package makes, and which may gain members as a class may; with their earlier members. */
+/**
+ * Interfaces whose values only the package makes, and which may gain members as a class may; with their earlier
+ * members.
+ */
 const growing = new Map(["Client", "ClientEvents", "InvitationBase"].map((name) => [name, undefined]));
 
-/** A transformer that notes the members of these interfaces in the first package, and removes all others in the second. */
+/**
+ * A transformer that notes the members of these interfaces in the first package, and removes all others in the second.
+ */
 const withoutNewMembers = (context) => {
   const visit = (node) => {
-    if (!ts.isInterfaceDeclaration(node) || !growing.has(node.name.text)) return ts.visitEachChild(node, visit, context);
+    if (!ts.isInterfaceDeclaration(node) || !growing.has(node.name.text))
+      return ts.visitEachChild(node, visit, context);
     const earlier = growing.get(node.name.text) ?? node.members.map((m) => m.name.text);
     growing.set(node.name.text, earlier);
     const members = node.members.filter((m) => earlier.includes(m.name.text));
@@ -68,14 +89,17 @@ const declared = (from, name) => {
     true,
     { afterDeclarations: [withoutNewMembers] },
   );
-  const { exports, main, module, types, unpkg, jsdelivr, files } = JSON.parse(readFileSync(join(dir, "package.json"), "utf8"));
+  const { exports, main, module, types, unpkg, jsdelivr, files } = JSON.parse(
+    readFileSync(join(dir, "package.json"), "utf8"),
+  );
   return { dir, files, targets: new Map(targets({ exports, main, module, types, unpkg, jsdelivr })) };
 };
 
 const checkTypes = () => {
   const [before, now] = [declared(oldRoot, "before"), declared(root, "now")];
   // `npm run package` checks that these files exist. Script tags name some of them, so they keep their paths.
-  for (const [key, file] of before.targets) if (now.targets.get(key) !== file) fail(`package.json has lost${key}: ${file}`);
+  for (const [key, file] of before.targets)
+    if (now.targets.get(key) !== file) fail(`package.json has lost${key}: ${file}`);
   for (const name of before.files) if (!now.files.includes(name)) fail(`the package has lost the folder ${name}`);
   if (process.exitCode) return;
 
@@ -106,7 +130,8 @@ const checkTypes = () => {
 /** Returns why an exported symbol cannot replace its earlier version; undefined if it can. */
 const compare = (checker, was, is) => {
   const { Value, Type, Class } = ts.SymbolFlags;
-  if (!is || (was.flags & Value && !(is.flags & Value)) || (was.flags & Type && !(is.flags & Type))) return "it is gone";
+  if (!is || (was.flags & Value && !(is.flags & Value)) || (was.flags & Type && !(is.flags & Type)))
+    return "it is gone";
   if (was.flags & Value && !checker.isTypeAssignableTo(checker.getTypeOfSymbol(is), checker.getTypeOfSymbol(was)))
     return "its type has changed";
   if (!(was.flags & Type)) return undefined;
@@ -128,7 +153,11 @@ const corrected = {
   ],
   node: [
     // Missed calls do not depend on the API.
-    ["missed", "await assert.rejects(missed.calls(), /keeps no calls/);", "assert.deepEqual(await missed.calls(), []);"],
+    [
+      "missed",
+      "await assert.rejects(missed.calls(), /keeps no calls/);",
+      "assert.deepEqual(await missed.calls(), []);",
+    ],
   ],
 };
 

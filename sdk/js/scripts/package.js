@@ -1,6 +1,6 @@
 /**
- * Packs the package as npm would publish it, installs it in an empty folder, and uses it there: from TypeScript under strict
- * with both module systems, and from pages that esbuild and webpack 4 bundle.
+ * Packs the package as npm would publish it, installs it in an empty folder, and uses it there: from TypeScript under
+ * strict with both module systems, and from pages that esbuild and webpack 4 bundle.
  */
 
 import { execFileSync } from "node:child_process";

@@ -1,6 +1,6 @@
 /**
- * Writes the client for the page that a node in development mode serves. It is committed, so that Go users need no Node.js.
- * With --check it writes nothing, and fails if the file is not current.
+ * Writes the client for the page that a node in development mode serves. It is committed, so that Go users need no
+ * Node.js. With --check it writes nothing, and fails if the file is not current.
  */
 
 import { readFileSync, writeFileSync } from "node:fs";
@@ -25,6 +25,8 @@ const [{ text }] = outputFiles;
 if (!process.argv.includes("--check")) {
   writeFileSync(file, text);
 } else if (readFileSync(file, "utf8") !== text) {
-  console.error("internal/web/pages/phones/ringfleet.js is not current: run `npm run page` in sdk/js/, and commit what it changes");
+  console.error(
+    "internal/web/pages/phones/ringfleet.js is not current: run `npm run page` in sdk/js/, and commit what it changes",
+  );
   process.exitCode = 1;
 }

@@ -1,5 +1,6 @@
 /**
- * The two ways to refuse calls for a time: busy, which belongs to a login, and do not disturb, which belongs to the user.
+ * The two ways to refuse calls for a time: busy, which belongs to a login, and do not disturb, which belongs to the
+ * user.
  *
  * @module
  */
@@ -51,7 +52,10 @@ export function newBusyState(welcome: () => Welcome | undefined, send: (frame: C
   let remaining: (() => BusyFrame) | undefined;
   let sent = true;
 
-  /** Sends the setting if no node has got it. A Login is not enough: only the frame frees the user from an earlier program's. */
+  /**
+   * Sends the setting if no node has got it. A Login is not enough: only the frame frees the user from an earlier
+   * program's.
+   */
   const flush = () => {
     if (!sent && remaining && welcome()?.busy) sent = send({ busy: remaining() });
   };
@@ -71,8 +75,8 @@ export function newBusyState(welcome: () => Welcome | undefined, send: (frame: C
 }
 
 /**
- * Returns a function that reads the user's do not disturb, after it has set it if there is a setting. Requests go out one
- * after the other, so that a repeated request cannot undo a newer setting.
+ * Returns a function that reads the user's do not disturb, after it has set it if there is a setting. Requests go out
+ * one after the other, so that a repeated request cannot undo a newer setting.
  */
 export function doNotDisturbRequests(ask: (query: Query) => Promise<DoNotDisturbState>) {
   let last: Promise<unknown> = Promise.resolve();

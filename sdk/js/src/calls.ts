@@ -1,6 +1,6 @@
 /**
- * All invitations of one device: it sends, repeats, reports and keeps what docs/protocol.md demands. It does the same as
- * the Go package client, and like it leaves every decision about one invitation to its machine.
+ * All invitations of one device: it sends, repeats, reports and keeps what docs/protocol.md demands. It does the same
+ * as the Go package client, and like it leaves every decision about one invitation to its machine.
  *
  * Nothing here reads a clock or a socket: both are in {@link Host}, so that a conversation can be replayed.
  *
@@ -68,9 +68,14 @@ export interface Call extends Machine {
   slept: number;
   /** A view should come; if not, the client queries the invitation. */
   awaited?: boolean;
-  /** When the node asked for the invitation, having lost it; absent: never. For some time after that NOT_FOUND is not final. */
+  /**
+   * When the node asked for the invitation, having lost it; absent: never. For some time after that NOT_FOUND is not
+   * final.
+   */
   askedAt?: number;
-  /** When to query the invitation, or to repeat the report of a refusal; 0 or absent: never. `checks` counts how often. */
+  /**
+   * When to query the invitation, or to repeat the report of a refusal; 0 or absent: never. `checks` counts how often.
+   */
   checkAt?: number;
   checks: number;
   /** Caller: another callee of the group has answered. */
@@ -126,7 +131,8 @@ const maxSettled = 256;
 const maxLoginWords = 1_000;
 
 /** Whether the other side's outcome may depend on the report about an invitation. */
-const urgent = (c: Call) => (c.caller ? !!c.confirmed : c.state === State.Accepting || c.state === State.CalleeAccepted);
+const urgent = (c: Call) =>
+  c.caller ? !!c.confirmed : c.state === State.Accepting || c.state === State.CalleeAccepted;
 
 const stateOf = (c: Call): CallState => {
   if (c.outcome) return c.outcome.outcome;
@@ -218,7 +224,8 @@ export function newCalls(host: Host) {
   const maybeReceived = (p: Pending) => !!p.body.resumed || (p.sent && !p.busy);
 
   /** A node gives a Send without a state its whole time again. So an overdue one says that its time is over. */
-  const resumed = (c: Call) => (c.overdue && !c.state ? resumedOf({ ...c, state: State.Sent }, 1) : resumedOf(c, remaining(c)));
+  const resumed = (c: Call) =>
+    c.overdue && !c.state ? resumedOf({ ...c, state: State.Sent }, 1) : resumedOf(c, remaining(c));
 
   const resend = (p: Pending, soon = false) => {
     if (soon) p.wait = Time.MinRetry;
@@ -501,18 +508,22 @@ export function newCalls(host: Host) {
     remaining: (c: Call) => (ended(c) || !c.deadline ? 0 : Math.max(c.deadline - now(), 0)),
 
     /** Whether a call is live, or has ended within the grace and the node may still lack its final report. */
-    active: () => live.size > 0 || Array.from(known.values()).some((c) => !c.settled && now() < c.endedAt! + Time.Grace),
+    active: () =>
+      live.size > 0 || Array.from(known.values()).some((c) => !c.settled && now() < c.endedAt! + Time.Grace),
 
     /** Whether this device has confirmed an accept, so that a logout has to wait for the outcome. */
     undecided: () => Array.from(live).some((c) => c.confirmed),
 
     /** Whether an accepted invitation is not settled yet: the node may have lost the report. */
-    unsettled: () => Array.from(known.values()).some((c) => !c.caller && c.state === State.CalleeAccepted && !c.settled),
+    unsettled: () =>
+      Array.from(known.values()).some((c) => !c.caller && c.state === State.CalleeAccepted && !c.settled),
 
     /** The reports for a Login that has room for so many bytes. The others follow the Welcome. */
     words(linger: number, room: number) {
       const words: Report[] = [];
-      const unsettled = Array.from(known.values()).filter((c) => !c.settled && !(ended(c) && now() - c.endedAt! > linger));
+      const unsettled = Array.from(known.values()).filter(
+        (c) => !c.settled && !(ended(c) && now() - c.endedAt! > linger),
+      );
       unreported = [];
       // Nodes of earlier versions do not ask for the rest, so the reports that decide an outcome come first.
       [...unsettled.filter(urgent), ...unsettled.filter((c) => !urgent(c))].forEach((c) => {
@@ -549,8 +560,8 @@ export function newCalls(host: Host) {
     },
 
     /**
-     * There is no connection, and the last frame came at heardAt. Counts the sleep that was marked, and ends what is over
-     * because of it, so that nothing rings here or is sent again to ring elsewhere.
+     * There is no connection, and the last frame came at heardAt. Counts the sleep that was marked, and ends what is
+     * over because of it, so that nothing rings here or is sent again to ring elsewhere.
      */
     disconnected(heardAt: number, linger: number) {
       kept.clear(); // the node offers again what still rings
@@ -623,8 +634,8 @@ export function newCalls(host: Host) {
     },
 
     /**
-     * Ends all live invitations on this side, as the node cannot any more. reason is why those are canceled that this device
-     * sent; without one the session may go on, and nothing is known of any.
+     * Ends all live invitations on this side, as the node cannot any more. reason is why those are canceled that this
+     * device sent; without one the session may go on, and nothing is known of any.
      */
     endAll(reason?: string) {
       live.forEach((c) => {
@@ -633,7 +644,10 @@ export function newCalls(host: Host) {
         applyOutput(
           c,
           canceled
-            ? update(c, readView({ invitationId: c.id, state: localStates[State.Canceled], reason, settled: true }, true))
+            ? update(
+                c,
+                readView({ invitationId: c.id, state: localStates[State.Canceled], reason, settled: true }, true),
+              )
             : forget(c),
         );
         if (reason && offered) known.delete(c.id); // it may ring again after another login

@@ -17,7 +17,9 @@ const describe = (value: unknown) => {
   if (typeof value === "string") return `the string ${JSON.stringify(value)}`;
   if (typeof value === "number") return `the number ${value}`;
   if (Array.isArray(value)) return "an array";
-  return value === null || value === undefined ? String(value) : `${typeof value === "object" ? "an" : "a"} ${typeof value}`;
+  return value === null || value === undefined
+    ? String(value)
+    : `${typeof value === "object" ? "an" : "a"} ${typeof value}`;
 };
 
 /** Whether a character is half of a surrogate pair, which UTF-8 cannot express. */
@@ -37,7 +39,9 @@ export const checkText = (name: string, text: unknown, max: number): void => {
   }
 };
 
-/** Returns as much of a text as {@link checkText} takes, with U+FFFD for what it does not. Other values become empty. */
+/**
+ * Returns as much of a text as {@link checkText} takes, with U+FFFD for what it does not. Other values become empty.
+ */
 export const repairText = (text: unknown, max: number): string => {
   let repaired = "";
   let bytes = 0;

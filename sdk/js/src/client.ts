@@ -26,8 +26,8 @@ export type Step =
 
 export interface ClientOptions {
   /**
-   * The token that your server signed for the user, or a function that fetches one. A function is called for each login,
-   * when a token expires soon, and when a node has refused one. Leave it out for a node in development mode.
+   * The token that your server signed for the user, or a function that fetches one. A function is called for each
+   * login, when a token expires soon, and when a node has refused one. Leave it out for a node in development mode.
    */
   token?: string | (() => string | Promise<string>);
   /** The user who logs in. Needed without a token; with one it must be the token's subject. */
@@ -62,41 +62,42 @@ export interface Client {
   /** The invitations that have not ended. The array is a new one after each change. */
   readonly invitations: readonly Invitation[];
   /**
-   * Logs in. Rejects with a {@link RingfleetError} if the first connection fails or the node refuses; `signal` gives up.
-   * After it has resolved the client reconnects by itself. During a session it does the same as {@link Client.reconnect}.
+   * Logs in. Rejects with a {@link RingfleetError} if the first connection fails or the node refuses; `signal` gives
+   * up. After it has resolved the client reconnects by itself. During a session it does the same as {@link
+   * Client.reconnect}.
    */
   login(options?: { signal?: AbortSignal }): Promise<void>;
   /** Ends the session. What this client has sent is canceled. */
   logout(): Promise<void>;
   /**
-   * Checks the connection now, and replaces it if it is dead. Call it when a push has come, the app is in the foreground
-   * again, or the network has changed. It ends no call, and does nothing without a session.
+   * Checks the connection now, and replaces it if it is dead. Call it when a push has come, the app is in the
+   * foreground again, or the network has changed. It ends no call, and does nothing without a session.
    */
   reconnect(): void;
   /**
-   * Calls a user. Returns at once; the invitation's `ended` resolves to the outcome. Throws only for invalid arguments: a
-   * malformed id, a text that is too long, the client's own user.
+   * Calls a user. Returns at once; the invitation's `ended` resolves to the outcome. Throws only for invalid arguments:
+   * a malformed id, a text that is too long, the client's own user.
    */
   invite(callee: string, options?: InviteOptions): OutgoingInvitation;
   /**
-   * Calls several users, all with the same options. At most one accept counts; the other invitations end as canceled, with
-   * the reason `ANSWERED_ELSEWHERE`. With `open` all may join. Duplicates and the client's own user are left out.
+   * Calls several users, all with the same options. At most one accept counts; the other invitations end as canceled,
+   * with the reason `ANSWERED_ELSEWHERE`. With `open` all may join. Duplicates and the client's own user are left out.
    */
   inviteGroup(callees: readonly string[], options?: GroupOptions): GroupInvitation;
   /**
-   * Makes one accepted call of two when this user and another call each other. The call of the user whose id sorts first
-   * goes on. The other user's client cancels its own, accepts that one, and calls `joined`. Returns a function that turns it
-   * off.
+   * Makes one accepted call of two when this user and another call each other. The call of the user whose id sorts
+   * first goes on. The other user's client cancels its own, accepts that one, and calls `joined`. Returns a function
+   * that turns it off.
    */
   joinCrossing(joined: (call: IncomingInvitation, own: OutgoingInvitation) => void): () => void;
   /**
-   * Refuses new calls to the user for a time or until this session ends, whichever is first; 0 ends it. Use it while the
-   * user is in a call. Callers get the response and the reason `CALLEE_BUSY`.
+   * Refuses new calls to the user for a time or until this session ends, whichever is first; 0 ends it. Use it while
+   * the user is in a call. Callers get the response and the reason `CALLEE_BUSY`.
    */
   setBusy(ms: number, response?: string): void;
   /**
-   * Refuses new calls to the user for a time, 49 days at most; 0 ends it. The setting belongs to the user: it outlasts the
-   * session, and any device or the back end may read and change it. Resolves when the node has it.
+   * Refuses new calls to the user for a time, 49 days at most; 0 ends it. The setting belongs to the user: it outlasts
+   * the session, and any device or the back end may read and change it. Resolves when the node has it.
    */
   setDoNotDisturb(ms: number, response?: string): Promise<void>;
   /** Returns the user's do not disturb; undefined if it is off. */
@@ -104,13 +105,13 @@ export interface Client {
   /** Returns the last calls that the user has not answered on any device, the newest first, at most 100. */
   missedCalls(): Promise<MissedCall[]>;
   /**
-   * Returns which of these users are online: true, false, or undefined if the node does not know or may not tell. Not needed
-   * before a call: an invitation waits for a callee who comes online.
+   * Returns which of these users are online: true, false, or undefined if the node does not know or may not tell. Not
+   * needed before a call: an invitation waits for a callee who comes online.
    */
   online(...users: string[]): Promise<Map<string, boolean | undefined>>;
   /**
-   * Adds a listener; returns a function that removes it. While a client has no listener for `invitation` or `change`, calls
-   * wait for one, and callers are not told that it rings.
+   * Adds a listener; returns a function that removes it. While a client has no listener for `invitation` or `change`,
+   * calls wait for one, and callers are not told that it rings.
    */
   on<E extends keyof ClientEvents>(event: E, listener: (...args: ClientEvents[E]) => void): () => void;
 }
@@ -268,8 +269,8 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   const doNotDisturb = doNotDisturbRequests(asker("do not disturb"));
 
   /**
-   * React's StrictMode logs in, out and in again at once. A login that was interrupted in this way ends with the one that
-   * has replaced it. An interrupted login without a successor rejects, but the application need not handle that.
+   * React's StrictMode logs in, out and in again at once. A login that was interrupted in this way ends with the one
+   * that has replaced it. An interrupted login without a successor rejects, but the application need not handle that.
    */
   const login = (signal?: AbortSignal) => {
     const attempt = (): Promise<void> =>

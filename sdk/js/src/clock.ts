@@ -17,8 +17,8 @@ export interface Clock {
   /** Reports whether a time has come; if not, asks for a tick then. 0 never comes. */
   readonly due: (time: number) => boolean;
   /**
-   * Returns how much further the wall clock has advanced since the last call, or 0. Either the device has slept for that
-   * long, or somebody has set the clock.
+   * Returns how much further the wall clock has advanced since the last call, or 0. Either the device has slept for
+   * that long, or somebody has set the clock.
    */
   readonly gap: () => number;
   /** Cancels the tick, so that a program can exit. */

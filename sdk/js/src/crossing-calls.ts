@@ -30,7 +30,9 @@ export function newCrossing(host: CrossingHost) {
       .live()
       .find(
         (own): own is OutgoingInvitation =>
-          own.direction === "outgoing" && own.peer === call.peer && (own.state === "sending" || own.state === "ringing"),
+          own.direction === "outgoing" &&
+          own.peer === call.peer &&
+          (own.state === "sending" || own.state === "ringing"),
       );
 
   /** A team's call is given up as a whole, because any other callee could still accept it. */
@@ -51,7 +53,8 @@ export function newCrossing(host: CrossingHost) {
     arrived(call: IncomingInvitation): Promise<unknown> | undefined {
       const own = ownCall(call);
       if (!own) return undefined;
-      if (host.user() < call.peer) return Promise.race([call.ended, new Promise((resolve) => setTimeout(resolve, crossingMs))]);
+      if (host.user() < call.peer)
+        return Promise.race([call.ended, new Promise((resolve) => setTimeout(resolve, crossingMs))]);
       joinIfDue(call, own);
       return joins.get(call);
     },

@@ -41,5 +41,7 @@ export function unreachable(url: string, opened: boolean, detail = ""): Ringflee
 /** The error for a WebSocket that the platform refuses to create. */
 export function cannotOpen(url: string, error: unknown): RingfleetError {
   const insecure = url.startsWith("ws:") && (Object(error) as Partial<Error>).name === "SecurityError";
-  return invalid(insecure ? `an https page cannot open ${url}: it needs wss://` : `cannot open ${url}: ${String(error)}`);
+  return invalid(
+    insecure ? `an https page cannot open ${url}: it needs wss://` : `cannot open ${url}: ${String(error)}`,
+  );
 }

@@ -1,6 +1,6 @@
 /**
- * The frames of the client protocol (docs/protocol.md) in protobuf's JSON mapping, with the fields that this client uses. An
- * absent field has its default value.
+ * The frames of the client protocol (docs/protocol.md) in protobuf's JSON mapping, with the fields that this client
+ * uses. An absent field has its default value.
  *
  * @module
  */

@@ -20,8 +20,9 @@ export interface GroupInvitation {
   /** In the order in which the users were added. The array is a new one after each change. */
   readonly invitations: readonly OutgoingInvitation[];
   /**
-   * The state of the whole call: `accepting` or `accepted` once a user has accepted. Before that, while a user may still answer, `ringing` if
-   * it rings anywhere; then the state of the last invitation that ended. It changes with the invitations: listen to the client's `change`.
+   * The state of the whole call: `accepting` or `accepted` once a user has accepted. Before that, while a user may
+   * still answer, `ringing` if it rings anywhere; then the state of the last invitation that ended. It changes with the
+   * invitations: listen to the client's `change`.
    */
   readonly state: InvitationState;
   /** The invitation of the user who has taken the call, or was the first to join. */
@@ -29,8 +30,9 @@ export interface GroupInvitation {
   /** Resolves to `accepted` the first time that all invitations have ended. It never rejects. */
   readonly ended: Promise<OutgoingInvitation | undefined>;
   /**
-   * Calls one more user, or calls a user again whose invitation has ended. Returns undefined when the call is taken, or has
-   * ended without an accept. An open call that somebody has joined never ends in this sense. Throws as `client.invite` does.
+   * Calls one more user, or calls a user again whose invitation has ended. Returns undefined when the call is taken, or
+   * has ended without an accept. An open call that somebody has joined never ends in this sense. Throws as
+   * `client.invite` does.
    */
   add(callee: string): OutgoingInvitation | undefined;
   /** Withdraws the call for one user. */

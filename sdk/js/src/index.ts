@@ -6,7 +6,13 @@
 
 export { Client } from "./client.js";
 export type { ClientEvents, ClientOptions, Step } from "./client.js";
-export type { IncomingInvitation, Invitation, InvitationBase, InviteOptions, OutgoingInvitation } from "./invitation.js";
+export type {
+  IncomingInvitation,
+  Invitation,
+  InvitationBase,
+  InviteOptions,
+  OutgoingInvitation,
+} from "./invitation.js";
 export type { GroupInvitation, GroupOptions } from "./group-calls.js";
 export type { DoNotDisturb, TurnedAway } from "./availability.js";
 export type { MissedCall } from "./missed-calls.js";

@@ -27,7 +27,9 @@ export interface InviteOptions extends DeprecatedInviteOptions {
 export interface InvitationBase {
   /** Empty until the server has accepted the Send. */
   readonly id: string;
-  /** The id as a UUID, for CallKit and the like. Events and the API have the same as `call_uuid`. Empty while `id` is. */
+  /**
+   * The id as a UUID, for CallKit and the like. Events and the API have the same as `call_uuid`. Empty while `id` is.
+   */
   readonly callUuid: string;
   /** Unique in this client from the start, and never changes. Use it as the key of a row in a list. */
   readonly key: string;
@@ -36,8 +38,8 @@ export interface InvitationBase {
   readonly content: string;
   readonly channelId: string;
   /**
-   * `sending`, `ringing`, `accepting` (accepted, and the other side is about to confirm), `ending` (this side has canceled or
-   * refused, and the server is about to confirm), then the outcome.
+   * `sending`, `ringing`, `accepting` (accepted, and the other side is about to confirm), `ending` (this side has
+   * canceled or refused, and the server is about to confirm), then the outcome.
    */
   readonly state: CallState;
   /** Resolves to the outcome when the invitation has ended. It never rejects. */
@@ -54,8 +56,8 @@ export interface InvitationBase {
 export interface OutgoingInvitation extends InvitationBase {
   readonly direction: "outgoing";
   /**
-   * No device of the callee is connected, so nothing rings yet. The invitation goes on: a device that connects in time is shown
-   * it. Only while `state` is `sending`.
+   * No device of the callee is connected, so nothing rings yet. The invitation goes on: a device that connects in time
+   * is shown it. Only while `state` is `sending`.
    */
   readonly calleeOffline: boolean;
   /** Withdraws the invitation. Resolves to the outcome, which may be another one if the callee was faster. */
@@ -66,11 +68,14 @@ export interface OutgoingInvitation extends InvitationBase {
 export interface IncomingInvitation extends InvitationBase {
   readonly direction: "incoming";
   /**
-   * Accepts, with a response of at most 8,192 bytes of UTF-8. Resolves to the outcome: begin the call if it is "accepted",
-   * then it is so for the caller, too. Rejects only if the response is not such a text.
+   * Accepts, with a response of at most 8,192 bytes of UTF-8. Resolves to the outcome: begin the call if it is
+   * "accepted", then it is so for the caller, too. Rejects only if the response is not such a text.
    */
   accept(response?: string): Promise<Outcome>;
-  /** Refuses, in the same way, but never rejects: a response that is too long is cut, and broken characters are replaced. */
+  /**
+   * Refuses, in the same way, but never rejects: a response that is too long is cut, and broken characters are
+   * replaced.
+   */
   refuse(response?: string): Promise<Outcome>;
 }
 

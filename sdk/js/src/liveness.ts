@@ -31,7 +31,9 @@ const enum Time {
   SilenceMemory = 60_000,
   /** A timer that is this late means that the program was paused: the answer may be waiting to be read. */
   LateTimer = 250,
-  /** Silence after which a client pings a node that sends no heartbeats; and how much later than promised one may come. */
+  /**
+   * Silence after which a client pings a node that sends no heartbeats; and how much later than promised one may come.
+   */
   Silence = 30_000,
   HeartbeatSlack = 5_000,
 }
@@ -56,7 +58,8 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
   let activeAt = 0;
 
   /** The doubling keeps a client on a bad line, or on a busy node, from reconnecting again and again. */
-  const pongTimeout = () => (activeAt ? Math.min((Time.ActivePong + 4 * roundTrip) * 2 ** silences, Time.Pong) : Time.Pong);
+  const pongTimeout = () =>
+    activeAt ? Math.min((Time.ActivePong + 4 * roundTrip) * 2 ** silences, Time.Pong) : Time.Pong;
 
   const ping = (number: number, timeout: number) => {
     pingedAt = now();
@@ -89,7 +92,9 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
       pingedAt = activeAt = probing = 0;
     },
 
-    /** Any frame answers a ping. Only its own Pong answers a probe, because other frames may have waited in a buffer. */
+    /**
+     * Any frame answers a ping. Only its own Pong answers a probe, because other frames may have waited in a buffer.
+     */
     heard({ pong }: ServerFrame) {
       heardAt = now();
       if (probing && Number(pong?.number) !== probing) return;

@@ -1,6 +1,7 @@
 /**
- * One invitation on one device: the state machine that decides what the device reports, and so what both sides agree on.
- * It does the same as the Go package invitation/device, step by step; test/machine.test.ts replays every step of that one.
+ * One invitation on one device: the state machine that decides what the device reports, and so what both sides agree
+ * on. It does the same as the Go package invitation/device, step by step; test/machine.test.ts replays every step of
+ * that one.
  *
  * The functions change only the machine. They do not throw: a call that breaks a rule returns the name of its error and
  * changes nothing.
@@ -30,10 +31,11 @@ export const enum State {
 }
 
 /** The names of the states, by number (docs/codes.md). */
-export const localStates = "IDLE SENT_TO_REMOTE RECEIVED_BY_REMOTE ACCEPTED_BY_REMOTE REFUSED_BY_REMOTE CANCELED FAILURE".split(
+export const localStates =
+  "IDLE SENT_TO_REMOTE RECEIVED_BY_REMOTE ACCEPTED_BY_REMOTE REFUSED_BY_REMOTE CANCELED FAILURE".split(" ");
+export const remoteStates = "IDLE INVITATION_RECEIVED ACCEPT_SENT_TO_LOCAL REFUSED ACCEPTED CANCELED FAILURE".split(
   " ",
 );
-export const remoteStates = "IDLE INVITATION_RECEIVED ACCEPT_SENT_TO_LOCAL REFUSED ACCEPTED CANCELED FAILURE".split(" ");
 
 /** The error of a call that breaks a rule; empty if the call was carried out. */
 export type CallError = "" | "NOT_STARTED" | "ALREADY_END" | "ALREADY_ACCEPT" | "ALREADY_SENT" | "NOT_FOUND";
@@ -127,7 +129,9 @@ const done = (caller: boolean, id: string, state: State): Report =>
     ? { invitationId: id, localDone: { state: localState(state) } }
     : { invitationId: id, remoteDone: { state: `REMOTE_INVITATION_STATE_${remoteStates[state]}` } };
 
-/** The device's report. There is none for an invitation without an id, or for an outgoing one that nobody has answered. */
+/**
+ * The device's report. There is none for an invitation without an id, or for an outgoing one that nobody has answered.
+ */
 export function reportOf(m: Machine): Report | undefined {
   if (!m.id) return undefined;
   if (ended(m)) return done(m.caller, m.id, m.state);
@@ -136,8 +140,8 @@ export function reportOf(m: Machine): Report | undefined {
 }
 
 /**
- * The report for a node that may have lost the invitation. It has the remaining time, 0 if unknown, and the response of an
- * unconfirmed accept.
+ * The report for a node that may have lost the invitation. It has the remaining time, 0 if unknown, and the response of
+ * an unconfirmed accept.
  */
 export function fullReportOf(m: Machine, remaining: number | undefined, response: string): Report | undefined {
   const report = reportOf(m);
@@ -202,7 +206,10 @@ export function cancel(m: Machine): Output {
   return m.state ? { request: "cancel" } : {};
 }
 
-/** The callee's user accepts or refuses. A refused invitation keeps its state until the node decides which side was first. */
+/**
+ * The callee's user accepts or refuses. A refused invitation keeps its state until the node decides which side was
+ * first.
+ */
 export function reply(m: Machine, accept: boolean): Output {
   if (!m.state) return { error: "NOT_FOUND" };
   if (ended(m) || m.ending) return { error: "ALREADY_END" };

@@ -15,15 +15,16 @@ export interface Missed {
   /** Pass it to the client as its option of the same name. */
   readonly WebSocket: SocketConstructor;
   /**
-   * Returns the last calls that this device has not answered, the newest first, at most 100. Those that another device has
-   * answered are among them. Without a connection it waits for the next one. It rejects if the session ends, or the node
-   * does not keep calls.
+   * Returns the last calls that this device has not answered, the newest first, at most 100. Those that another device
+   * has answered are among them. Without a connection it waits for the next one. It rejects if the session ends, or the
+   * node does not keep calls.
    */
   calls(): Promise<MissedCall[]>;
 }
 
 /**
- * Returns the queries for missed calls of one client. WebSocket is the class to connect with; the default is the global one.
+ * Returns the queries for missed calls of one client. WebSocket is the class to connect with; the default is the global
+ * one.
  *
  * @deprecated Use `client.missedCalls`.
  */

@@ -71,7 +71,10 @@ export type Outcome = Accepted | Refused | Canceled | Failed;
 
 /** The error of a client's methods. The message says what to do. */
 export class RingfleetError extends Error {
-  /** A name of docs/codes.md, like "UNAUTHORIZED", or "UNREACHABLE", "TIMEOUT", "TOKEN" (there was none), "HIDDEN" (the page was left). */
+  /**
+   * A name of docs/codes.md, like "UNAUTHORIZED", or "UNREACHABLE", "TIMEOUT", "TOKEN" (there was none), "HIDDEN" (the
+   * page was left).
+   */
   readonly code: string;
   /** The time to wait before another attempt, if the node names one. */
   readonly retryAfterMs: number | undefined;

@@ -17,7 +17,11 @@ type Change = (event: string, listener: () => void) => void;
 
 /** Adds the listeners, and returns a function that removes them. */
 export function watchPage(listeners: PageListeners): () => void {
-  const page = globalThis as { addEventListener?: Change; removeEventListener?: Change; document?: { hidden?: boolean } };
+  const page = globalThis as {
+    addEventListener?: Change;
+    removeEventListener?: Change;
+    document?: { hidden?: boolean };
+  };
   const events = Object.entries({
     online: listeners.resumed,
     visibilitychange() {

@@ -1,5 +1,6 @@
 /**
- * Requests that concern no invitation: presence, missed calls and do not disturb. Each is repeated until it is answered.
+ * Requests that concern no invitation: presence, missed calls and do not disturb. Each is repeated until it is
+ * answered.
  *
  * @module
  */

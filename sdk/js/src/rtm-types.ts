@@ -1,5 +1,6 @@
 /**
- * The types of agora-rtm-sdk 1.x, as far as login, presence and call invitations need them. All enumerations are strings.
+ * The types of agora-rtm-sdk 1.x, as far as login, presence and call invitations need them. All enumerations are
+ * strings.
  *
  * @module
  */
@@ -22,9 +23,17 @@ export declare namespace RtmStatusCode {
     | "REMOTE_LOGIN"
     | "TOKEN_EXPIRED";
   type LocalInvitationState =
-    "IDLE" | "SENT_TO_REMOTE" | "RECEIVED_BY_REMOTE" | "ACCEPTED_BY_REMOTE" | "REFUSED_BY_REMOTE" | "CANCELED" | "FAILURE";
-  type RemoteInvitationState = "INVITATION_RECEIVED" | "ACCEPT_SENT_TO_LOCAL" | "REFUSED" | "ACCEPTED" | "CANCELED" | "FAILURE";
-  type LocalInvitationFailureReason = "UNKNOWN" | "PEER_NO_RESPONSE" | "INVITATION_EXPIRE" | "PEER_OFFLINE" | "NOT_LOGGEDIN";
+    | "IDLE"
+    | "SENT_TO_REMOTE"
+    | "RECEIVED_BY_REMOTE"
+    | "ACCEPTED_BY_REMOTE"
+    | "REFUSED_BY_REMOTE"
+    | "CANCELED"
+    | "FAILURE";
+  type RemoteInvitationState =
+    "INVITATION_RECEIVED" | "ACCEPT_SENT_TO_LOCAL" | "REFUSED" | "ACCEPTED" | "CANCELED" | "FAILURE";
+  type LocalInvitationFailureReason =
+    "UNKNOWN" | "PEER_NO_RESPONSE" | "INVITATION_EXPIRE" | "PEER_OFFLINE" | "NOT_LOGGEDIN";
   type RemoteInvitationFailureReason = "UNKNOWN" | "PEER_OFFLINE" | "ACCEPT_FAILURE" | "INVITATION_EXPIRE";
   type PeerOnlineState = "ONLINE" | "UNREACHABLE" | "OFFLINE";
   type PeerSubscriptionOption = "ONLINE_STATUS";

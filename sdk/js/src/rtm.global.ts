@@ -1,6 +1,6 @@
 /**
- * For script tags: the global of agora-rtm-sdk, and that of ar-rtm-sdk, which has the same interface. With the address of a
- * node as the tag's data-address, `createInstance` ignores the app id, which the media SDK may need.
+ * For script tags: the global of agora-rtm-sdk, and that of ar-rtm-sdk, which has the same interface. With the address
+ * of a node as the tag's data-address, `createInstance` ignores the app id, which the media SDK may need.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * The login and the call invitations of agora-rtm-sdk 1.x on a ringfleet server: an application keeps its code, and gives
- * `createInstance` the address of a node instead of an app id.
+ * The login and the call invitations of agora-rtm-sdk 1.x on a ringfleet server: an application keeps its code, and
+ * gives `createInstance` the address of a node instead of an app id.
  *
  * @module
  */
@@ -289,7 +289,10 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
               emit("LocalInvitationReceivedByPeer");
             }
             if (answer)
-              emit(answer.outcome === "accepted" ? "LocalInvitationAccepted" : "LocalInvitationRefused", answer.response);
+              emit(
+                answer.outcome === "accepted" ? "LocalInvitationAccepted" : "LocalInvitationRefused",
+                answer.response,
+              );
             else if (end && end.outcome === "canceled") emit("LocalInvitationCanceled", end.reason);
             else if (end && end.outcome === "failed")
               emit("LocalInvitationFailure", failures[end.code] || "UNKNOWN", end.reason || end.code);

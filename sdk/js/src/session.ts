@@ -19,7 +19,9 @@ import { RingfleetError } from "./outcome.js";
 import { watchPage } from "./page-events.js";
 import { newQueries, timeout } from "./queries.js";
 
-/** The part of a WebSocket that a client uses. Browsers, React Native, Node.js from 22 on and the package ws have it. */
+/**
+ * The part of a WebSocket that a client uses. Browsers, React Native, Node.js from 22 on and the package ws have it.
+ */
 export interface Socket {
   onopen: unknown;
   onmessage: unknown;
@@ -45,7 +47,10 @@ export interface SessionHost {
   token(): string | undefined | Promise<string | undefined>;
   /** A node has refused the token of a reconnect. Returns whether {@link SessionHost.token} may have a better one. */
   refused(error: RingfleetError): boolean;
-  /** Called when the token expires soon; it should call {@link Session.renew}. By default the session gets a token and renews. */
+  /**
+   * Called when the token expires soon; it should call {@link Session.renew}. By default the session gets a token and
+   * renews.
+   */
   expiring?: (() => void) | undefined;
   /** Called with every frame, without tokens. */
   observe(direction: "sent" | "received", frame: Frame): void;
@@ -225,9 +230,10 @@ export function newSession(host: SessionHost) {
   const webSocket = () => host.WebSocket || (globalThis as { WebSocket?: SocketConstructor }).WebSocket;
 
   /**
-   * Makes one attempt to connect. A machine that has vanished does not answer at all, so the attempt opens further sockets:
-   * to the other URLs, and for an active client to the same ones again, because a load balancer may choose another node. The
-   * earlier sockets stay, because the line may only be slow. The client logs in on the socket that opens first.
+   * Makes one attempt to connect. A machine that has vanished does not answer at all, so the attempt opens further
+   * sockets: to the other URLs, and for an active client to the same ones again, because a load balancer may choose
+   * another node. The earlier sockets stay, because the line may only be slow. The client logs in on the socket that
+   * opens first.
    */
   const connect = () => {
     const attempt = ++attempts;
@@ -293,7 +299,9 @@ export function newSession(host: SessionHost) {
       .catch(fail);
   };
 
-  /** Returns the Login without its token. From the first Welcome on it names the user, so that no token can change that. */
+  /**
+   * Returns the Login without its token. From the first Welcome on it names the user, so that no token can change that.
+   */
   const loginFrame = (token = ""): Login => {
     checkSleep();
     const setting = busy.forLogin();
@@ -303,7 +311,13 @@ export function newSession(host: SessionHost) {
     const room =
       (lastWelcome.maxFrameBytes || defaultMaxFrame) - token.length - (setting ? jsonBytes(setting) : 0) - loginBytes;
     const { stamp } = lastWelcome;
-    return { ...first, resume: true, stamp, missedWelcomes: missedWelcomes++ || undefined, ...calls.words(lingerTime(), room) };
+    return {
+      ...first,
+      resume: true,
+      stamp,
+      missedWelcomes: missedWelcomes++ || undefined,
+      ...calls.words(lingerTime(), room),
+    };
   };
 
   const user = () => lastWelcome?.user || host.user;
@@ -318,7 +332,8 @@ export function newSession(host: SessionHost) {
     countSleep();
     const byNode = isEndCode(code);
     const lateAttempt = before && gaveUpAt > 0 && now() < gaveUpAt + Time.LateAttempt;
-    const over = byNode && (code >= End.Final || (code === End.Replaced && !lateAttempt)) && !triesAnotherToken(code, error);
+    const over =
+      byNode && (code >= End.Final || (code === End.Replaced && !lateAttempt)) && !triesAnotherToken(code, error);
     const left = before && logoutSent && !calls.undecided() && !calls.unsettled();
     if (over || left || (login && !byNode)) {
       endSession(code, error);
@@ -445,7 +460,9 @@ export function newSession(host: SessionHost) {
     calls.disconnected(liveness.heardAt(), lingerTime());
   };
 
-  /** Looks for a jump of the wall clock. If the connection still works, it was no sleep that matters (docs/protocol.md). */
+  /**
+   * Looks for a jump of the wall clock. If the connection still works, it was no sleep that matters (docs/protocol.md).
+   */
   const checkSleep = () => {
     const gap = clock.gap();
     if (!gap) return;
@@ -523,7 +540,8 @@ export function newSession(host: SessionHost) {
   };
 
   const newLogin = () => {
-    if (!webSocket()) return Promise.reject(invalid("no WebSocket here: pass one as option, like that of the package ws"));
+    if (!webSocket())
+      return Promise.reject(invalid("no WebSocket here: pass one as option, like that of the package ws"));
     setState("connecting");
     unwatchPage = watchPage({ resumed: reconnect, left: leavePage, returned: returnToPage });
     loggedIn = new Promise((resolve, reject) => {

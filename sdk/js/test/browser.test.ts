@@ -36,7 +36,9 @@ const methods = ["login", "logout", "invite", "is", "connection", "do", "endings
 type Method = (typeof methods)[number];
 
 /** A client in a tab, controlled by the test; line is its name at the proxy. */
-type Remote = { [M in Method]: (...args: Parameters<Phone[M]>) => Promise<Awaited<ReturnType<Phone[M]>>> } & { line: string };
+type Remote = { [M in Method]: (...args: Parameters<Phone[M]>) => Promise<Awaited<ReturnType<Phone[M]>>> } & {
+  line: string;
+};
 
 /** Starts a node with long time limits, except those given, and returns functions that open clients for it. */
 const startNode = async (t: TestContext, ...flags: string[]) => {
@@ -58,7 +60,10 @@ const startNode = async (t: TestContext, ...flags: string[]) => {
   const phone = async (tab: Page, name: string, options: Partial<PhoneOptions> = {}): Promise<Remote> => {
     const line = `${node.port}.${name}`;
     const url = `${front.url}/v1/connect?${line}`;
-    await tab.evaluate(([u, o]) => window.phones.set(u, new window.Phone(u, o)), [url, { user: name, ...options }] as const);
+    await tab.evaluate(([u, o]) => window.phones.set(u, new window.Phone(u, o)), [
+      url,
+      { user: name, ...options },
+    ] as const);
     const remote = methods.map((method) => [
       method,
       (...args: unknown[]) =>
@@ -106,7 +111,10 @@ type Decision = keyof typeof decisions;
 const decide = ({ caller, callee }: Pair, decision: Decision) =>
   decision === "cancel" ? caller.do("cancel") : callee.do(decision, decisions[decision].response);
 
-/** The frames of both sides after the login, in their order, without those that a node leaves out if an answer says the same. */
+/**
+ * The frames of both sides after the login, in their order, without those that a node leaves out if an answer says the
+ * same.
+ */
 const frames: Record<Decision, Record<"caller" | "callee", string[]>> = {
   accept: {
     caller: [
@@ -140,7 +148,14 @@ const frames: Record<Decision, Record<"caller" | "callee", string[]>> = {
     ],
   },
   cancel: {
-    caller: ["up send", "down answer send", "up cancel", "down answer cancel", "up word localDone", "down local settled"],
+    caller: [
+      "up send",
+      "down answer send",
+      "up cancel",
+      "down answer cancel",
+      "up word localDone",
+      "down local settled",
+    ],
     callee: [
       "down remote INVITATION_RECEIVED",
       "up word seen",
@@ -160,7 +175,9 @@ describe("in Chromium", { concurrency: 4, timeout: 600_000 }, () => {
   test("the connection is cut at each frame of a call", async (t) => {
     const { pair } = await startNode(t);
     const cases = (Object.keys(frames) as Decision[]).flatMap((decision) =>
-      (["caller", "callee"] as const).flatMap((side) => frames[decision][side].map((frame) => ({ decision, side, frame }))),
+      (["caller", "callee"] as const).flatMap((side) =>
+        frames[decision][side].map((frame) => ({ decision, side, frame })),
+      ),
     );
     const results = await Promise.all(
       cases.map(async ({ decision, side, frame }, i) => {
@@ -284,14 +301,21 @@ describe("in Chromium", { concurrency: 4, timeout: 600_000 }, () => {
     const { node, ring } = await startNode(t);
     const cases = await Promise.all(
       (Object.keys(decisions) as Decision[]).flatMap((decision) =>
-        ["while-down", "afterwards"].map(async (when) => ({ decision, when, phones: await ring(`${decision}-${when}`) })),
+        ["while-down", "afterwards"].map(async (when) => ({
+          decision,
+          when,
+          phones: await ring(`${decision}-${when}`),
+        })),
       ),
     );
     const decideThose = (time: string) =>
       Promise.all(cases.filter(({ when }) => when === time).map(({ decision, phones }) => decide(phones, decision)));
     await node.kill();
     await Promise.all(
-      cases.flatMap(({ phones }) => [phones.caller.connection("reconnecting"), phones.callee.connection("reconnecting")]),
+      cases.flatMap(({ phones }) => [
+        phones.caller.connection("reconnecting"),
+        phones.callee.connection("reconnecting"),
+      ]),
     );
     await decideThose("while-down");
     await node.restart();
@@ -310,7 +334,10 @@ describe("in Chromium", { concurrency: 4, timeout: 600_000 }, () => {
     assert.equal(await phones.callee.connection("disconnected"), "REMOTE_LOGIN");
     await newer.is("ringing");
     await newer.do("accept", "yes");
-    assert.deepEqual(await Promise.all([newer.endings(), phones.caller.endings()]), [[decisions.accept], [decisions.accept]]);
+    assert.deepEqual(await Promise.all([newer.endings(), phones.caller.endings()]), [
+      [decisions.accept],
+      [decisions.accept],
+    ]);
     assert.deepEqual(
       (await phones.callee.endings()).map((o) => o.outcome),
       ["failed"],
@@ -342,7 +369,10 @@ describe("in Chromium", { concurrency: 4, timeout: 600_000 }, () => {
     await reloaded.login();
     await reloaded.is("ringing");
     await reloaded.do("accept", "yes");
-    assert.deepEqual(await Promise.all([caller.endings(), reloaded.endings()]), [[decisions.accept], [decisions.accept]]);
+    assert.deepEqual(await Promise.all([caller.endings(), reloaded.endings()]), [
+      [decisions.accept],
+      [decisions.accept],
+    ]);
 
     const { callee } = await ring("second", tabs);
     await tabs[0].reload();

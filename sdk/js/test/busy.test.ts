@@ -99,7 +99,9 @@ test("wrong arguments and a missing login are named", async () => {
     client.setBusy(text);
   }, wrong);
   await assert.rejects(client.setDoNotDisturb(text), wrong);
-  await assert.rejects(client.setDoNotDisturb(1000, "é".repeat(5000)), { message: /response has more than 8192 bytes/ });
+  await assert.rejects(client.setDoNotDisturb(1000, "é".repeat(5000)), {
+    message: /response has more than 8192 bytes/,
+  });
   for (const ask of [() => client.setDoNotDisturb(1000), () => client.doNotDisturb(), () => client.missedCalls()])
     await assert.rejects(ask, { code: "NOT_LOGGED_IN" });
 });

@@ -179,7 +179,10 @@ test("a connect that fails with an error and no close event is reported at once"
   socket().onerror?.({ message: "connect ECONNREFUSED" });
   await settled();
   assert.equal(client.connection, "disconnected");
-  await assert.rejects(login, code("UNREACHABLE", /^no node answers at ws:\/\/node.test\/v1\/connect: connect ECONNREFUSED$/));
+  await assert.rejects(
+    login,
+    code("UNREACHABLE", /^no node answers at ws:\/\/node.test\/v1\/connect: connect ECONNREFUSED$/),
+  );
 });
 
 test("a decline is sent whatever its text is", async () => {

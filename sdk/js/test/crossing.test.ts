@@ -93,7 +93,9 @@ test("a member of the team accepts while the calls cross: the caller is in one c
       await until(() => bob.rings.length === 1); // her call is an ordinary one now
       await hers.cancel();
     }
-    const accepted = [await hers.ended, ...team.invitations.map((i) => i.outcome!)].filter((o) => o.outcome === "accepted");
+    const accepted = [await hers.ended, ...team.invitations.map((i) => i.outcome!)].filter(
+      (o) => o.outcome === "accepted",
+    );
     assert.equal(accepted.length, 1);
     await logout(alice, bob, carol);
   }

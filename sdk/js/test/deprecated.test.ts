@@ -114,7 +114,9 @@ test("both have the client's checks and endings, and work together and with ring
 
   const other = newMissed({ WebSocket: BaseSocket });
   const nowhere = phone({ url: `${node.url}/nowhere` }, "erin", { WebSocket: other.WebSocket });
-  await Promise.all([other.calls(), nowhere.client.login()].map((done) => assert.rejects(done, { code: "UNREACHABLE" })));
+  await Promise.all(
+    [other.calls(), nowhere.client.login()].map((done) => assert.rejects(done, { code: "UNREACHABLE" })),
+  );
 });
 
 test("inviteGroup and joinCrossing", async () => {

@@ -149,7 +149,9 @@ test("the file of docs/agora.md stands in for agora-rtm-sdk, and an app keeps it
     write: false,
     format: "esm",
   });
-  const bundle = (await import(`data:text/javascript,${encodeURIComponent(outputFiles[0]!.text)}`)) as { default: boolean };
+  const bundle = (await import(`data:text/javascript,${encodeURIComponent(outputFiles[0]!.text)}`)) as {
+    default: boolean;
+  };
   assert.ok(bundle.default);
 });
 
@@ -166,7 +168,11 @@ test("pages of localhost connect to the first node of docs/javascript.md, and ot
 
   const Page = pageOf("https://app.example.com");
   const stranger = phone(node, "stranger", { WebSocket: Page });
-  await assert.rejects(stranger.client.login(), { name: "RingfleetError", code: "ORIGIN_REFUSED", message: /--origins/ });
+  await assert.rejects(stranger.client.login(), {
+    name: "RingfleetError",
+    code: "ORIGIN_REFUSED",
+    message: /--origins/,
+  });
   await assert.rejects(createInstance(node.url, { WebSocket: Page }).login({ uid: "stranger" }), {
     code: 1,
     message: /--origins/,
@@ -187,7 +193,10 @@ test("the token of docs/javascript.md opens the node that it starts", async (t) 
   const server = join(folder, "server.mjs");
   writeFileSync(server, blocks("docs/javascript.md", "js")[0]!);
   const program = `import { tokenFor } from ${JSON.stringify(pathToFileURL(server))}; console.log(await tokenFor("alice"))`;
-  const token = execFileSync(process.execPath, ["--input-type=module", "-e", program], { cwd: keys, encoding: "utf8" }).trim();
+  const token = execFileSync(process.execPath, ["--input-type=module", "-e", program], {
+    cwd: keys,
+    encoding: "utf8",
+  }).trim();
 
   const [, flags = ""] = /^ringfleet --client-address :8080 (.*)/m.exec(commands) ?? [];
   const strict = await TestNode.start(...flags.replace("tokens.pem", join(keys, "tokens.pem")).split(" "));
@@ -211,7 +220,9 @@ test("the names in the documents exist", () => {
   for (const word of others.split(" ")) known.add(word);
   for (const page of ["docs/javascript.md", "docs/agora.md"]) {
     const prose = text(page).replace(/^```.*?^```/gms, "");
-    const words = Array.from(prose.matchAll(/`([^`]+)`/g)).flatMap(([, code]) => code!.match(/[A-Za-z_-][\w-]*/g) ?? []);
+    const words = Array.from(prose.matchAll(/`([^`]+)`/g)).flatMap(
+      ([, code]) => code!.match(/[A-Za-z_-][\w-]*/g) ?? [],
+    );
     assert.deepEqual(
       words.filter((word) => !known.has(word)),
       [],

@@ -1,6 +1,6 @@
 /**
- * Finds every step that a client can take with the machine of an invitation: every order of calls by the application, frames from
- * the node, and timeouts. The client is compiled with a machine that records its steps.
+ * Finds every step that a client can take with the machine of an invitation: every order of calls by the application,
+ * frames from the node, and timeouts. The client is compiled with a machine that records its steps.
  */
 
 import { fileURLToPath } from "node:url";
@@ -87,7 +87,19 @@ class World {
   get state(): string {
     const { call, calls, open } = this;
     if (!call) return "";
-    const { id, state, code, reason, response, settled, sending, ending, confirmed, answer, askedAt: learningSince } = call;
+    const {
+      id,
+      state,
+      code,
+      reason,
+      response,
+      settled,
+      sending,
+      ending,
+      confirmed,
+      answer,
+      askedAt: learningSince,
+    } = call;
     const machine = [id, state, code, reason, response, settled, sending, ending, confirmed, answer];
     // ignoreNotFound depends on it. It adds no step to a caller's machine, but doubles the states.
     const learning = !call.caller && !!learningSince && this.time - learningSince < 5000;
@@ -130,7 +142,9 @@ const actionsIn = (now: World, caller: boolean, views: readonly View[]): Action[
     : [({ calls, call }) => calls.reply(call!, true, ""), ({ calls, call }) => calls.reply(call!, false, "")];
   return [
     ...(now.call ? user : []),
-    ...(now.call || !caller ? [] : [(world: World) => (world.call = world.calls.invite("bob", "", "", undefined, 30_000))]),
+    ...(now.call || !caller
+      ? []
+      : [(world: World) => (world.call = world.calls.invite("bob", "", "", undefined, 30_000))]),
     ...views.map(
       (view): Action =>
         ({ calls }) =>

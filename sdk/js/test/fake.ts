@@ -94,7 +94,10 @@ export function world(options: ClientOptions = {}): World {
   return self;
 }
 
-/** Stops the clock for the test that calls it. Returns a function that moves it, in steps, so that timers see their time. */
+/**
+ * Stops the clock for the test that calls it. Returns a function that moves it, in steps, so that timers see their
+ * time.
+ */
 export function stopClock(): (ms: number) => Promise<void> {
   mock.timers.enable({ apis: ["setTimeout", "Date"], now: 1_000_000 });
   mock.method(performance, "now", Date.now.bind(Date));

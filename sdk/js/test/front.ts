@@ -1,6 +1,7 @@
 /**
  * A reverse proxy in front of the nodes, as deployments have one. It serves the test page, and lets a test disturb the
- * connection of one client. The query of a WebSocket's URL has the port of the node and the name of the client: ?8080.alice
+ * connection of one client. The query of a WebSocket's URL has the port of the node and the name of the client:
+ * ?8080.alice
  */
 
 import { once } from "node:events";
@@ -101,7 +102,8 @@ export class Front {
 
   private line(name: string): Line {
     let line = this.lines.get(name);
-    if (!line) this.lines.set(name, (line = { requests: new Map(), connections: new Set(), blocks: false, blocked: false }));
+    if (!line)
+      this.lines.set(name, (line = { requests: new Map(), connections: new Set(), blocks: false, blocked: false }));
     return line;
   }
 
@@ -179,7 +181,9 @@ export class Front {
     this.line(name).blocked = false;
   }
 
-  /** Drops all frames of a client's current connections, which stay open, and refuses new ones until {@link unblock}. */
+  /**
+   * Drops all frames of a client's current connections, which stay open, and refuses new ones until {@link unblock}.
+   */
   silence(name: string): void {
     this.line(name).blocked = true;
     for (const connection of this.line(name).connections) connection.silent = true;

@@ -31,7 +31,12 @@ test("two answer at the same time, and one has the call", async () => {
   await until(() => rings.size === 4);
   assert.equal(ring("dave").content, "a leak");
   await until(() => group.state === "ringing");
-  const ends = await Promise.all([ring("bob").accept(), ring("carol").accept(), ring("dave").ended, ring("erin").ended]);
+  const ends = await Promise.all([
+    ring("bob").accept(),
+    ring("carol").accept(),
+    ring("dave").ended,
+    ring("erin").ended,
+  ]);
   const won = ends.findIndex(({ outcome }) => outcome === "accepted");
   assert.ok(won >= 0 && won < 2);
   ends.forEach((end, i) => {
@@ -84,7 +89,9 @@ test("a team of 100 rings within a second, and falls silent at once", async () =
   await until(() => rings.size === users.length);
   const answered = Date.now();
   const ends = await Promise.all(users.map((user, i) => (i < 2 ? ring(user).accept() : ring(user).ended)));
-  console.log(`all rang after ${answered - sent} ms, and were quiet ${Date.now() - answered} ms after the first answer`);
+  console.log(
+    `all rang after ${answered - sent} ms, and were quiet ${Date.now() - answered} ms after the first answer`,
+  );
   assert.equal(ends.filter(({ outcome }) => outcome === "accepted").length, 1);
   assert.equal(ends.filter((end) => "reason" in end && end.reason === "ANSWERED_ELSEWHERE").length, 99);
   assert.equal((await group.ended)?.state, "accepted");

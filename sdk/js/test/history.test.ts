@@ -21,7 +21,9 @@ after(async () => {
   front.close();
 });
 
-/** Evaluates an expression in the tab's current page. Playwright's own method does not follow a page out of the cache. */
+/**
+ * Evaluates an expression in the tab's current page. Playwright's own method does not follow a page out of the cache.
+ */
 const evaluator = async (tab: Page) => {
   const devtools = await tab.context().newCDPSession(tab);
   return async (expression: string): Promise<unknown> => {

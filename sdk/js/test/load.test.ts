@@ -1,8 +1,9 @@
 /**
- * Many tabs call each other through a real node while their connections are cut. The outcome of every call is checked on both sides.
+ * Many tabs call each other through a real node while their connections are cut. The outcome of every call is checked
+ * on both sides.
  *
- * TABS, CALLS and SEED change the run. A seed repeats who calls whom, the users' answers and which connections are cut, but not
- * the timing.
+ * TABS, CALLS and SEED change the run. A seed repeats who calls whom, the users' answers and which connections are cut,
+ * but not the timing.
  */
 
 import assert from "node:assert/strict";
@@ -115,7 +116,12 @@ class Tab {
     while (other.user === this.user);
     const expireMs = second + Math.floor(random() * 4 * second);
     if (random() < 1 / 3) {
-      const [tab, after, stays, away] = [random() < 0.5 ? this : other, random() * 300, random() < 0.3, random() * longestAway];
+      const [tab, after, stays, away] = [
+        random() < 0.5 ? this : other,
+        random() * 300,
+        random() < 0.3,
+        random() * longestAway,
+      ];
       setTimeout(() => void tab.cut(stays ? away : 0), after);
     }
     records[n] = { startedAt: performance.now(), sides: [] };

@@ -62,7 +62,10 @@ test("a connection is cut after each frame, on each side", async (t) => {
     for (let at = 1; await play(expected, side, at); at++) cuts++;
   };
   await Promise.all(
-    (["accepted", "refused", "canceled"] as const).flatMap((expected) => [sweep(expected, "alice"), sweep(expected, "bob")]),
+    (["accepted", "refused", "canceled"] as const).flatMap((expected) => [
+      sweep(expected, "alice"),
+      sweep(expected, "bob"),
+    ]),
   );
   t.diagnostic(`${cuts} cuts`);
   assert.ok(cuts >= 20, `${cuts} cuts`);

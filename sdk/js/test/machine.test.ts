@@ -1,6 +1,6 @@
 /**
- * Replays every step of the Go device machines, from every state that they can reach (internal/verify/vectors writes them), and shows
- * that those are all that the client can take.
+ * Replays every step of the Go device machines, from every state that they can reach (internal/verify/vectors writes
+ * them), and shows that those are all that the client can take.
  */
 
 import assert from "node:assert/strict";
@@ -138,7 +138,10 @@ function replay(side: Side, caller: boolean): Machine[] {
   return machines as Machine[];
 }
 
-/** Without what a machine only copies: the code of a Send that the client itself has failed, and the callee's own response. */
+/**
+ * Without what a machine only copies: the code of a Send that the client itself has failed, and the callee's own
+ * response.
+ */
 const keyOf = (m: Machine) => {
   const { caller, id, state, reason, settled, sending, ending, confirmed, answer } = m;
   const [code, response] = [state === machine.State.Failed && !reason ? "" : m.code, caller ? m.response : ""];
@@ -177,7 +180,9 @@ for (const [name, side, caller] of [
     }
     const missing = Array.from(taken.keys()).filter((step) => !taken.get(step));
     const all = machines.length * inputs.size;
-    t.diagnostic(`replayed ${taken.size - missing.length} of ${taken.size} steps that the client can take, ${all} in all`);
+    t.diagnostic(
+      `replayed ${taken.size - missing.length} of ${taken.size} steps that the client can take, ${all} in all`,
+    );
     assert.deepEqual(missing, [], "add them to internal/verify/vectors");
     assert.ok(taken.size > 200);
   });

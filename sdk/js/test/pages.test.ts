@@ -25,12 +25,18 @@ after(() => browser.close());
 
 interface Options {
   width?: number;
-  /** How long a call rings on the phones' page, in ms. The default is the longest that a node allows, for slow tests. */
+  /**
+   * How long a call rings on the phones' page, in ms. The default is the longest that a node allows, for slow tests.
+   */
   ringTime?: number;
 }
 
 /** Opens a page in a browser of its own. Whatever goes wrong in it is added to `problems`. */
-const open = async (url: string, problems: string[], { width = 1280, ringTime = 600_000 }: Options = {}): Promise<Page> => {
+const open = async (
+  url: string,
+  problems: string[],
+  { width = 1280, ringTime = 600_000 }: Options = {},
+): Promise<Page> => {
   const context = await browser.newContext({ viewport: { width, height: 800 }, reducedMotion: "reduce" });
   context.setDefaultTimeout(timeout);
   const page = await context.newPage();
@@ -50,7 +56,8 @@ const open = async (url: string, problems: string[], { width = 1280, ringTime = 
   return page;
 };
 
-const phone = (page: Page, user: string) => page.locator(".phone").filter({ has: page.locator(".user", { hasText: user }) });
+const phone = (page: Page, user: string) =>
+  page.locator(".phone").filter({ has: page.locator(".user", { hasText: user }) });
 const click = (where: Locator, name: string) => where.getByRole("button", { name }).click();
 /** Waits until a text is there. */
 const shows = (where: Locator, text: string) => where.getByText(text, { exact: true }).first().waitFor();
@@ -177,13 +184,22 @@ describe("pages", { concurrency: 3, timeout: 600_000 }, () => {
     const [right, other] = ["s".repeat(32), "m".repeat(32)];
     writeFileSync(join(folder, "tokens"), `grafana metrics ${other}\noperator status ${right}\n`, { mode: 0o600 });
     const [gossip, others] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
-    const node = await TestNode.start("--name", "a", "--gossip-address", gossip, "--admin-tokens-file", join(folder, "tokens"));
+    const node = await TestNode.start(
+      "--name",
+      "a",
+      "--gossip-address",
+      gossip,
+      "--admin-tokens-file",
+      join(folder, "tokens"),
+    );
     t.after(() => node.kill());
     const second = await TestNode.start("--name", "b", "--gossip-address", others, "--join", gossip);
     t.after(() => second.kill());
     const problems: string[] = [];
 
-    const calls = await open(`http://127.0.0.1:${node.port}/#${encodeURIComponent(markup)}`, problems, { ringTime: 1000 });
+    const calls = await open(`http://127.0.0.1:${node.port}/#${encodeURIComponent(markup)}`, problems, {
+      ringTime: 1000,
+    });
     await click(phone(calls, markup), "Call carol");
     await shows(phone(calls, markup), "No answer");
 
@@ -201,10 +217,17 @@ describe("pages", { concurrency: 3, timeout: 600_000 }, () => {
       await login(right);
       await shows(page.locator("#state"), "2 of 2 nodes are ready");
       await page.locator("#failures").getByText("The callee was offline").waitFor();
-      assert.equal(await page.locator("#totals li", { hasText: "devices online" }).locator("strong").textContent(), "1");
+      assert.equal(
+        await page.locator("#totals li", { hasText: "devices online" }).locator("strong").textContent(),
+        "1",
+      );
       assert.ok(await fits(page), `the page is wider than ${width}`);
       assert.equal(await page.locator("img:not([src='page/icon.svg'])").count(), 0);
-      const kept = await page.evaluate(() => [location.href, document.cookie, localStorage.length + sessionStorage.length]);
+      const kept = await page.evaluate(() => [
+        location.href,
+        document.cookie,
+        localStorage.length + sessionStorage.length,
+      ]);
       assert.deepEqual(kept, [`http://127.0.0.1:${node.admin}/`, "", 0]);
       if (width === 360) {
         await second.kill();

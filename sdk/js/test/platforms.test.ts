@@ -1,4 +1,7 @@
-/** Calls through a real node on the platforms of applications: Vue's state, React Native, and Node.js. React is in react.test.ts. */
+/**
+ * Calls through a real node on the platforms of applications: Vue's state, React Native, and Node.js. React is in
+ * react.test.ts.
+ */
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
@@ -56,7 +59,10 @@ test("a client and its invitations in Vue's reactive state", async () => {
 });
 
 test("the interface of agora-rtm-sdk in Vue's reactive state", async () => {
-  const store = reactive({ client: createInstance(node.url, { WebSocket }), call: undefined as LocalInvitation | undefined });
+  const store = reactive({
+    client: createInstance(node.url, { WebSocket }),
+    call: undefined as LocalInvitation | undefined,
+  });
   const log: string[] = [];
   await store.client.login({ uid: "vuex" });
   store.call = store.client.createLocalInvitation("bob");

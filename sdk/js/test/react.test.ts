@@ -26,7 +26,9 @@ function Phone({ client }: { client: Client }) {
     void client.login().then(() => undefined); // a rejection would fail the test
     return () => void client.logout();
   }, [client]);
-  return [connection, ...incoming, ...outgoing].map((x) => (typeof x === "string" ? x : `${x.peer} ${x.state}`)).join(", ");
+  return [connection, ...incoming, ...outgoing]
+    .map((x) => (typeof x === "string" ? x : `${x.peer} ${x.state}`))
+    .join(", ");
 }
 
 test("a component follows the client, in StrictMode", async () => {
@@ -53,7 +55,9 @@ test("a component follows the client, in StrictMode", async () => {
   });
   assert.equal(tree.toJSON(), "connected, bob ringing, carol sending");
   await act(() =>
-    socket.say({ remote: { invitationId: "i", state: "REMOTE_INVITATION_STATE_CANCELED", reason: "REASON_CALLER_CANCELED" } }),
+    socket.say({
+      remote: { invitationId: "i", state: "REMOTE_INVITATION_STATE_CANCELED", reason: "REASON_CALLER_CANCELED" },
+    }),
   );
   assert.equal(tree.toJSON(), "connected, carol sending");
   socket.take();
@@ -82,7 +86,9 @@ test("a row under memo follows its invitation", async () => {
   assert.equal(new Set(client.invitations.map((call) => call.key)).size, 2);
   const answers = socket.take().map(({ send }, i) => {
     const [invitationId, state] = [`i${i}`, `LOCAL_INVITATION_STATE_${i ? "SENT_TO_REMOTE" : "RECEIVED_BY_REMOTE"}`];
-    return { answer: { requestId: send!.requestId, invitationId, local: { invitationId, state, calleeOffline: i > 0 } } };
+    return {
+      answer: { requestId: send!.requestId, invitationId, local: { invitationId, state, calleeOffline: i > 0 } },
+    };
   });
   await act(() => socket.say(...answers));
   assert.deepEqual(tree.toJSON(), ["bob ringing", "carol sending, offline"]);

@@ -1,4 +1,6 @@
-/** The receivers of docs/receivers.md get the events of a real node. `make receivers-test` provides Python's packages. */
+/**
+ * The receivers of docs/receivers.md get the events of a real node. `make receivers-test` provides Python's packages.
+ */
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -45,9 +47,13 @@ async function makeCalls(t: TestContext, port: number, ...flags: string[]): Prom
 async function startReceiver(t: TestContext, file: string): Promise<{ port: number; lines: () => string[] }> {
   copyFileSync(join(root, "examples/receivers", file), join(folder, file));
   const port = await freePort();
-  const child = spawn(file.endsWith(".py") ? (process.env.PYTHON ?? "python3") : process.execPath, [join(folder, file)], {
-    env: { PATH: process.env.PATH, PORT: String(port), WEBHOOK_SECRET: secret },
-  });
+  const child = spawn(
+    file.endsWith(".py") ? (process.env.PYTHON ?? "python3") : process.execPath,
+    [join(folder, file)],
+    {
+      env: { PATH: process.env.PATH, PORT: String(port), WEBHOOK_SECRET: secret },
+    },
+  );
   t.after(() => child.kill("SIGKILL"));
   let [output, errors] = ["", ""];
   child.stdout.setEncoding("utf8").on("data", (chunk: string) => (output += chunk));
@@ -79,7 +85,11 @@ for (const file of ["express.mjs", "fastify.mjs", "receiver.py"]) {
     const { port } = await startReceiver(t, file);
     const message = { "webhook-id": "a", "webhook-timestamp": String(Math.floor(Date.now() / 1000)) };
     for (const signature of ["", "nonsense", `v1,${randomBytes(32).toString("base64")}`]) {
-      const headers = { "content-type": "application/cloudevents-batch+json", ...message, "webhook-signature": signature };
+      const headers = {
+        "content-type": "application/cloudevents-batch+json",
+        ...message,
+        "webhook-signature": signature,
+      };
       const response = await fetch(`http://127.0.0.1:${port}/events`, { method: "POST", headers, body: "[]" });
       assert.equal(response.status, 401, signature);
     }

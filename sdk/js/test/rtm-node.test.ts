@@ -1,4 +1,6 @@
-/** Applications on the interface of agora-rtm-sdk 1.x, through a real node: every event, its arguments and the order. */
+/**
+ * Applications on the interface of agora-rtm-sdk 1.x, through a real node: every event, its arguments and the order.
+ */
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
@@ -19,7 +21,9 @@ after(() => {
   front.close();
 });
 
-const localEvents = ["ReceivedByPeer", "Accepted", "Refused", "Canceled", "Failure"].map((name) => `LocalInvitation${name}`);
+const localEvents = ["ReceivedByPeer", "Accepted", "Refused", "Canceled", "Failure"].map(
+  (name) => `LocalInvitation${name}`,
+);
 const remoteEvents = ["Accepted", "Refused", "Canceled", "Failure"].map((name) => `RemoteInvitation${name}`);
 const endings = /Invitation(Accepted|Refused|Canceled|Failure)/;
 
@@ -52,7 +56,10 @@ const startNode = async (t: TestContext, ...flags: string[]) => {
     const client = createInstance(`${front.url}/v1/connect?${line}`, { WebSocket });
     clients.push(client);
     const [log, connection, received]: [string[], string[], RemoteInvitation[]] = [[], [], []];
-    const listen = (invitation: { on(event: never, listener: (...args: string[]) => void): unknown }, events: string[]) => {
+    const listen = (
+      invitation: { on(event: never, listener: (...args: string[]) => void): unknown },
+      events: string[],
+    ) => {
       for (const event of events)
         invitation.on(event as never, (...args) => {
           log.push([event, ...args].join(" "));
@@ -176,7 +183,10 @@ test("every outcome", async (t) => {
     decision.do(call);
     await heard(call, name, decision);
     const state = { accept: "ACCEPTED", refuse: "REFUSED", cancel: "CANCELED" }[name]!;
-    assert.deepEqual([call.invitation.state, call.incoming.state], [state + (name === "cancel" ? "" : "_BY_REMOTE"), state]);
+    assert.deepEqual(
+      [call.invitation.state, call.incoming.state],
+      [state + (name === "cancel" ? "" : "_BY_REMOTE"), state],
+    );
   });
   const loggedOut = async () => {
     const call = await long.ring("logout");
@@ -287,7 +297,10 @@ test("several devices", async (t) => {
     decisions[name]!.do(call);
     await second.ended();
     await heard(call, name, decisions[name]!);
-    assert.deepEqual(second.log, [`RemoteInvitationReceived ${name}-caller room`, `RemoteInvitationCanceled room ${reason}`]);
+    assert.deepEqual(second.log, [
+      `RemoteInvitationReceived ${name}-caller room`,
+      `RemoteInvitationCanceled room ${reason}`,
+    ]);
     await second.client.logout();
   }
 
@@ -314,7 +327,9 @@ test("who is online", async (t) => {
   await rejects(client.queryPeersOnlineStatus([""]), 2);
   await rejects(client.queryPeersOnlineStatus(Array.from({ length: 257 }, String)), 2);
   const many = await Promise.allSettled(Array.from({ length: 100 }, () => client.queryPeersOnlineStatus(["nobody"])));
-  const refused = many.flatMap((answer) => (answer.status === "rejected" ? [(answer.reason as { code: number }).code] : []));
+  const refused = many.flatMap((answer) =>
+    answer.status === "rejected" ? [(answer.reason as { code: number }).code] : [],
+  );
   assert.deepEqual([...new Set(refused)], [5]);
   assert.ok(refused.length < many.length);
 });
@@ -383,7 +398,10 @@ test("tokens", async (t) => {
     bob.client.login({ uid: "bob", token: signToken("bob", 600) }),
   ]);
   alice.call("bob");
-  await Promise.all([rejects(bob.client.renewToken(wrong), 6), rejects(bob.client.renewToken(signToken("bob", 600)), 4)]);
+  await Promise.all([
+    rejects(bob.client.renewToken(wrong), 6),
+    rejects(bob.client.renewToken(signToken("bob", 600)), 4),
+  ]);
   await new Promise((resolve) => setTimeout(resolve, 1100)); // the node allows one per second
   await rejects(bob.client.renewToken(signToken("bob", -60)), 5);
   await until(() => alice.connection.includes("TokenPrivilegeWillExpire"));

@@ -191,7 +191,11 @@ test("failures", async () => {
     [
       {
         invitationId: "i",
-        ...local("FAILURE", { code: "LOCAL_INVITATION_ERROR_REMOTE_OFFLINE", reason: "REASON_CALLEE_OFFLINE", settled: true }),
+        ...local("FAILURE", {
+          code: "LOCAL_INVITATION_ERROR_REMOTE_OFFLINE",
+          reason: "REASON_CALLEE_OFFLINE",
+          settled: true,
+        }),
       },
       ["Failure", "PEER_OFFLINE", "CALLEE_OFFLINE"],
     ],

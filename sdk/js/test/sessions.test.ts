@@ -98,7 +98,10 @@ test("the platform's own WebSocket reports a closed port at once, and a wrong pa
   const platform = "WebSocket" in globalThis ? {} : { WebSocket };
   const login = (url: string) => new Client(url, { token: valid("frank"), ...platform }).login();
   await assert.rejects(login(`ws://127.0.0.1:${await freePort()}`), { code: "UNREACHABLE" });
-  await assert.rejects(login(`${node.url}/ring`), { code: "UNREACHABLE", message: /path is \/v1\/connect, not \/ring$/ });
+  await assert.rejects(login(`${node.url}/ring`), {
+    code: "UNREACHABLE",
+    message: /path is \/v1\/connect, not \/ring$/,
+  });
   const client = new Client(`${node.url}?tenant=7`, { token: valid("frank"), ...platform });
   await client.login();
   await client.logout();

@@ -113,7 +113,10 @@ test("setting the clock ends no call and no connection", async () => {
     await advance(5000);
     assert.equal(sockets.length, 1);
     await socket().lose();
-    assert.deepEqual([call.remainingMs, ...client.invitations.map(({ state }) => state)], [55_000, "ringing", "ringing"]);
+    assert.deepEqual(
+      [call.remainingMs, ...client.invitations.map(({ state }) => state)],
+      [55_000, "ringing", "ringing"],
+    );
   }
 });
 

@@ -36,7 +36,9 @@ type chaosRun struct {
 
 // hooks returns the functions that the load generator calls.
 func (c *chaosRun) hooks() *generator.Chaos {
-	return &generator.Chaos{Play: c.play, Finish: c.finish, Faults: c.faultsBetween, SetUp: c.setups.add, Explain: c.explain}
+	return &generator.Chaos{
+		Play: c.play, Finish: c.finish, Faults: c.faultsBetween, SetUp: c.setups.add, Explain: c.explain,
+	}
 }
 
 // faultsBetween returns the faults that affect calls between two times.
@@ -50,7 +52,8 @@ func (c *chaosRun) faultsBetween(from, to time.Time) []generator.Fault {
 
 // noise is applied to the messages between nodes during the whole run.
 var noise = faultproxy.Rule{
-	Only: fleet.Peers, Delay: time.Millisecond, Jitter: 3 * time.Millisecond, Drop: 0.002, Duplicate: 0.005, Reorder: 0.005,
+	Only: fleet.Peers, Delay: time.Millisecond, Jitter: 3 * time.Millisecond, Drop: 0.002, Duplicate: 0.005,
+	Reorder: 0.005,
 }
 
 // program returns the path of the node's program. It builds it from the checkout, or else returns the installed
@@ -85,7 +88,8 @@ func (c *chaosRun) start(ctx context.Context) error {
 	}
 	var err error
 	c.fleet, err = fleet.New(fleet.Config{
-		Binary: binary, Dir: c.options.dir, Proxied: c.options.proxied(), Seed: c.options.seed, Args: nodeFlags(c.load.Timers),
+		Binary: binary, Dir: c.options.dir, Proxied: c.options.proxied(), Seed: c.options.seed,
+		Args: nodeFlags(c.load.Timers),
 	})
 	if err != nil {
 		return err
@@ -162,7 +166,8 @@ func (c *chaosRun) injector(r *generator.Run) *faults.Injector {
 
 func (c *chaosRun) schedule() faults.ScheduleConfig {
 	return faults.ScheduleConfig{
-		Seed: c.options.seed, Nodes: c.options.nodes, Weights: c.options.weights, Every: c.options.every, Longest: c.options.longest,
+		Seed: c.options.seed, Nodes: c.options.nodes, Weights: c.options.weights, Every: c.options.every,
+		Longest: c.options.longest,
 	}
 }
 
@@ -207,7 +212,8 @@ func (c *chaosRun) explain(r *generator.Run, sent, from, to time.Time) string {
 	}
 	b.WriteString("faults about that time, from the begin of the run:\n")
 	for _, f := range c.log.Between(from.Add(-time.Minute), to) {
-		fmt.Fprintf(&b, "  %v: %v began %s, ended %s, all was well %s (%.3f ms of the call)\n", f.Fault, nodeOrAll(f.Node), relative(f.Began),
+		fmt.Fprintf(&b, "  %v: %v began %s, ended %s, all was well %s (%.3f ms of the call)\n", f.Fault, nodeOrAll(f.Node),
+			relative(f.Began),
 			relative(f.Ended), relative(f.Settled), float64(f.Began.Sub(sent).Microseconds())/1000)
 	}
 	b.WriteString("the nodes' logs about that time:\n")
@@ -318,7 +324,8 @@ func (c *chaosRun) reportFound(r *generator.Run) {
 	if len(all) == 0 {
 		return
 	}
-	fmt.Fprintf(r.Out(), "%6.0f s  a promise was broken, as it must be: %.1f s after the first of %d faults\n", time.Since(r.Began()).Seconds(),
+	fmt.Fprintf(r.Out(), "%6.0f s  a promise was broken, as it must be: %.1f s after the first of %d faults\n",
+		time.Since(r.Began()).Seconds(),
 		time.Since(all[0].Began).Seconds(), len(all))
 }
 

@@ -25,7 +25,8 @@ func TestRecoveryTime(t *testing.T) {
 	s.add(epoch.Add(24*time.Second), generator.NeverRang)
 	at := epoch.Add(20 * time.Second)
 	normal := s.normal(epoch, []faults.Record{{Began: at}})
-	if got, ok := s.recovery(at, epoch.Add(40*time.Second), normal); normal != 10*time.Millisecond || !ok || got != 6*time.Second {
+	if got, ok := s.recovery(at, epoch.Add(40*time.Second), normal); normal != 10*time.Millisecond || !ok ||
+		got != 6*time.Second {
 		t.Errorf("recovered after %v, %v; normal is %v", got, ok, normal)
 	}
 	if got, ok := s.recovery(at, epoch.Add(23*time.Second), normal); ok {
@@ -91,7 +92,8 @@ func TestWrongFlags(t *testing.T) {
 		{"--hold -1", "--hold"},
 	} {
 		var out, errs bytes.Buffer
-		if status := Command(t.Context(), strings.Fields(test.args), &out, &errs); status != exitUsage || !strings.Contains(errs.String(), test.want) {
+		if status := Command(t.Context(), strings.Fields(test.args), &out, &errs); status != exitUsage ||
+			!strings.Contains(errs.String(), test.want) {
 			t.Errorf("%q: status %d, %q; want 2 and %q in it", test.args, status, &errs, test.want)
 		}
 	}
@@ -99,7 +101,8 @@ func TestWrongFlags(t *testing.T) {
 
 func TestHelp(t *testing.T) {
 	var out bytes.Buffer
-	if status := Command(t.Context(), []string{"--help"}, &out, &out); status != exitOK || !strings.Contains(out.String(), "-chaos-every") || !strings.Contains(out.String(), "partition") {
+	if status := Command(t.Context(), []string{"--help"}, &out, &out); status != exitOK ||
+		!strings.Contains(out.String(), "-chaos-every") || !strings.Contains(out.String(), "partition") {
 		t.Errorf("status %d, %s", status, &out)
 	}
 }

@@ -28,10 +28,11 @@ type holding struct {
 	calls      []generator.Held // invitations that rang when the fault began, and are to be answered
 	faultBegan time.Time        // when the fault began
 
-	mu            sync.Mutex
-	held          []generator.Held // invitations that are to be answered
-	expiring      []generator.Held // invitations that are to expire
-	answeredAfter []time.Duration  // for each invitation, the time from the begin of the fault until the node knew it again
+	mu       sync.Mutex
+	held     []generator.Held // invitations that are to be answered
+	expiring []generator.Held // invitations that are to expire
+	// for each invitation, the time from the begin of the fault until the node knew it again
+	answeredAfter []time.Duration
 	lost          map[string]int64
 }
 
@@ -232,23 +233,26 @@ func (h *holding) result() *holdResult {
 	}
 	n := h.chaos.options.hold
 	res := &holdResult{
-		Invitations: n, Pairs: min(n, h.chaos.load.Users/2), Ringing: len(h.calls), Expiring: n / holdRunOut, Told: len(h.answeredAfter),
-		Again: again.Quick(), Lost: h.lost,
+		Invitations: n, Pairs: min(n, h.chaos.load.Users/2), Ringing: len(h.calls), Expiring: n / holdRunOut,
+		Told: len(h.answeredAfter), Again: again.Quick(), Lost: h.lost,
 	}
 	if all := h.chaos.log.All(); len(all) > 0 {
 		res.Fault = all[0].String()
 	}
 	if within := h.chaos.options.within; within > 0 && len(h.answeredAfter) > 0 && slices.Max(h.answeredAfter) > within {
-		h.run.Fail(fmt.Errorf("hold: the last caller was answered %v after the fault began, want %v", slices.Max(h.answeredAfter), within))
+		h.run.Fail(fmt.Errorf("hold: the last caller was answered %v after the fault began, want %v",
+			slices.Max(h.answeredAfter), within))
 	}
 	return res
 }
 
 // print prints the result for people.
 func (res *holdResult) print(w io.Writer) {
-	fmt.Fprintf(w, "\n%d invitations over %d pairs, %d rang and %d were to run out when the fault began: %s\n", res.Invitations, res.Pairs,
+	fmt.Fprintf(w, "\n%d invitations over %d pairs, %d rang and %d were to run out when the fault began: %s\n",
+		res.Invitations, res.Pairs,
 		res.Ringing, res.Expiring, res.Fault)
-	fmt.Fprintf(w, "callers asked for each: %d answers, p50 %.1f ms, p99 %.1f ms, the last %.3f s after the fault began\n", res.Told,
+	fmt.Fprintf(w, "callers asked for each: %d answers, p50 %.1f ms, p99 %.1f ms, the last %.3f s after the fault began\n",
+		res.Told,
 		res.Again.P50, res.Again.P99, res.Again.Max/1000)
 	for _, text := range slices.Sorted(maps.Keys(res.Lost)) {
 		fmt.Fprintf(w, "lost, %d times: %s\n", res.Lost[text], text)

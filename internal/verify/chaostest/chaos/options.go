@@ -41,26 +41,35 @@ func (c *options) register(f *flag.FlagSet) {
 	f.IntVar(&c.nodes, "chaos-nodes", 3, "number of nodes")
 	f.Uint64Var(&c.seed, "chaos-seed", 0, "seed of the schedule of faults; default: --seed")
 	f.StringVar(&c.faults, "chaos-faults", "all-kinds", "kinds of faults with their weights, as kill=2,pause=1,drain")
-	f.DurationVar(&c.every, "chaos-every", 15*time.Second, "average time between two faults, which varies from half to one and a half of it")
+	f.DurationVar(&c.every, "chaos-every", 15*time.Second,
+		"average time between two faults, which varies from half to one and a half of it")
 	f.DurationVar(&c.longest, "chaos-longest", 0, "longest duration of a fault; default: as its kind has it")
 	f.IntVar(&c.count, "chaos-count", 0, "end the run after this many faults; default: after --duration")
-	f.BoolVar(&c.noise, "chaos-noise", true, "lose, duplicate, reorder and delay a few messages between nodes all the time; not with --hold")
-	f.DurationVar(&c.idle, "chaos-idle", 0, "at the end, wait up to this long until every node has collected its garbage, and fail if it uses more memory than before; idle nodes collect it every 2 minutes; default: do not check memory")
+	f.BoolVar(&c.noise, "chaos-noise", true,
+		"lose, duplicate, reorder and delay a few messages between nodes all the time; not with --hold")
+	f.DurationVar(&c.idle, "chaos-idle", 0,
+		"at the end, wait up to this long until every node has collected its garbage, and fail if it uses more memory "+
+			"than before; idle nodes collect it every 2 minutes; default: do not check memory")
 	f.StringVar(&c.binary, "node-binary", "", "`program` of the nodes; default: build cmd/node")
 	f.StringVar(&c.tags, "node-tags", "", "build tags for cmd/node")
 	f.StringVar(&c.dir, "chaos-logs", "", "`folder` for the nodes' logs; default: do not keep them")
 	f.DurationVar(&c.pingTime, "chaos-ping", 4*time.Second,
 		"idle clients ping after this time without a message, and all wait as long for the answer; 0: the SDK's defaults")
-	f.BoolVar(&c.mustBreak, "must-break", false, "for nodes that are broken on purpose: end the run at the first violation, and fail if there is none")
-	f.DurationVar(&c.within, "hold-within", 0, "with --hold: fail if a caller's query is answered later than this after the fault began; default: no limit")
-	f.Float64Var(&c.excused, "chaos-excused", 0, "fail if more than this many thousandths of the calls are excused; default: no limit")
+	f.BoolVar(&c.mustBreak, "must-break", false,
+		"for nodes that are broken on purpose: end the run at the first violation, and fail if there is none")
+	f.DurationVar(&c.within, "hold-within", 0,
+		"with --hold: fail if a caller's query is answered later than this after the fault began; default: no limit")
+	f.Float64Var(&c.excused, "chaos-excused", 0,
+		"fail if more than this many thousandths of the calls are excused; default: no limit")
 }
 
 // registerHold adds the flags that mean something else in a run without faults.
 func (c *options) registerHold(f *flag.FlagSet) {
 	f.DurationVar(&c.lasts, "hold-lasts", 0, "with --hold: duration of the fault; default: random")
-	f.Float64Var(&c.holdRate, "hold-rate", 800, "with --hold and without --rate: invitations sent, and answered, per second")
-	f.IntVar(&c.hold, "hold", 0, "instead of a mix of calls, let this many invitations ring, inject one fault, and then answer all of them")
+	f.Float64Var(&c.holdRate, "hold-rate", 800,
+		"with --hold and without --rate: invitations sent, and answered, per second")
+	f.IntVar(&c.hold, "hold", 0,
+		"instead of a mix of calls, let this many invitations ring, inject one fault, and then answer all of them")
 }
 
 // proxied reports whether the network between the nodes needs a proxy, which takes CPU time of this process.
@@ -94,7 +103,8 @@ func (c *options) complete(o *generator.Options) error {
 	case c.count < 0 || c.count > maxFaults:
 		return fmt.Errorf("--chaos-count %d: want at most %d", c.count, maxFaults)
 	case c.every < 0 || c.longest < 0 || c.idle < 0 || c.within < 0 || c.excused < 0:
-		return errors.New("--chaos-every, --chaos-longest, --chaos-idle, --hold-within and --chaos-excused cannot be negative")
+		return errors.New("--chaos-every, --chaos-longest, --chaos-idle, --hold-within and --chaos-excused cannot " +
+			"be negative")
 	case c.pingTime != 0 && c.pingTime < time.Second:
 		return fmt.Errorf("--chaos-ping %v: want 0, or 1s or more", c.pingTime)
 	case c.hold < 0 || c.hold > maxHold:

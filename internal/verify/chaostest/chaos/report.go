@@ -14,10 +14,11 @@ import (
 
 // result is the field "chaos" of the result. Its JSON names are stable.
 type result struct {
-	Seed     uint64        `json:"seed"`
-	Nodes    int           `json:"nodes"`
-	Repeat   string        `json:"repeat"`        // the command that repeats the schedule of faults
-	NormalMs float64       `json:"normal_p99_ms"` // the highest p99 of the set-up times in any second before the first fault
+	Seed   uint64 `json:"seed"`
+	Nodes  int    `json:"nodes"`
+	Repeat string `json:"repeat"` // the command that repeats the schedule of faults
+	// the highest p99 of the set-up times in any second before the first fault
+	NormalMs float64       `json:"normal_p99_ms"`
 	Faults   []faultResult `json:"faults"`
 	After    []nodeAfter   `json:"afterwards"`
 	Left     int           `json:"nodes_with_leftovers"`
@@ -26,13 +27,14 @@ type result struct {
 
 // faultResult describes one fault. Its JSON names are stable.
 type faultResult struct {
-	T         float64  `json:"t"` // seconds from the begin of the run
-	Kind      string   `json:"kind"`
-	Node      string   `json:"node"` // "" for all nodes
-	What      string   `json:"what"`
-	Seconds   float64  `json:"seconds"`               // until the fault ended, and its node was started again
-	Settled   float64  `json:"settled_s"`             // from then until all nodes saw each other and had all their shards
-	Recovered *float64 `json:"recovered_s,omitempty"` // from the begin of the fault until set-up times were normal; missing: not before the next fault
+	T       float64 `json:"t"` // seconds from the begin of the run
+	Kind    string  `json:"kind"`
+	Node    string  `json:"node"` // "" for all nodes
+	What    string  `json:"what"`
+	Seconds float64 `json:"seconds"`   // until the fault ended, and its node was started again
+	Settled float64 `json:"settled_s"` // from then until all nodes saw each other and had all their shards
+	// from the begin of the fault until set-up times were normal; missing: not before the next fault
+	Recovered *float64 `json:"recovered_s,omitempty"`
 	Again     *float64 `json:"recovered_after_end_s,omitempty"`
 }
 
@@ -41,13 +43,14 @@ func (c *chaosRun) result(begin time.Time) *result {
 	all := c.log.All()
 	normal := c.setups.normal(begin, all)
 	res := &result{
-		Seed: c.options.seed, Nodes: c.options.nodes, Repeat: c.repeatCommand(), NormalMs: float64(normal.Microseconds()) / 1000, Faults: []faultResult{},
+		Seed: c.options.seed, Nodes: c.options.nodes, Repeat: c.repeatCommand(),
+		NormalMs: float64(normal.Microseconds()) / 1000, Faults: []faultResult{},
 	}
 	for i := range all {
 		f := &all[i]
 		one := faultResult{
-			T: f.Began.Sub(begin).Seconds(), Kind: f.Kind.String(), Node: f.Node, What: f.String(), Seconds: span(f.Began, f.Ended),
-			Settled: span(f.Ended, f.Settled),
+			T: f.Began.Sub(begin).Seconds(), Kind: f.Kind.String(), Node: f.Node, What: f.String(),
+			Seconds: span(f.Began, f.Ended), Settled: span(f.Ended, f.Settled),
 		}
 		until := time.Now()
 		if i+1 < len(all) {
@@ -88,7 +91,8 @@ func formatSeconds(s *float64) string {
 
 // print prints the faults for people.
 func (res *result) print(w io.Writer) {
-	fmt.Fprintf(w, "\n%-48s %8s %9s %9s %11s %11s   (p99 of a second's set-ups was up to %.1f ms before)\n", "fault", "at, s", "lasted, s", "settled",
+	fmt.Fprintf(w, "\n%-48s %8s %9s %9s %11s %11s   (p99 of a second's set-ups was up to %.1f ms before)\n", "fault",
+		"at, s", "lasted, s", "settled",
 		"recovered", "since end", res.NormalMs)
 	for i := range res.Faults {
 		f := &res.Faults[i]
@@ -111,7 +115,8 @@ func (res *result) printSummary(w io.Writer, all *figures.Run) {
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		parts = append(parts, fmt.Sprintf("%s %d", kind, kinds[kind]))
 	}
-	fmt.Fprintf(w, "\nsummary: %d calls of %d users in %.0f s, %d nodes, %d faults (%s), seed %d\n", all.Completed, all.Users, all.Seconds,
+	fmt.Fprintf(w, "\nsummary: %d calls of %d users in %.0f s, %d nodes, %d faults (%s), seed %d\n", all.Completed,
+		all.Users, all.Seconds,
 		res.Nodes, len(res.Faults), strings.Join(parts, ", "), res.Seed)
 	causes, total := excuses(all.ExcusedBy, all.AllowedBy)
 	thousandths := func(n int64) float64 { return 1000 * float64(n) / float64(max(all.Completed, 1)) }

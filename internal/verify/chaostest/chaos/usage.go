@@ -91,7 +91,11 @@ func (u resources) left(before resources, heap bool) string {
 		value float64
 		name  string
 	}{
-		{u.Connections, "connections"}, {u.Sessions, "sessions"}, {u.Invitations, "invitations"}, {u.Actors, "actors"}, {u.Timers, "timers"},
+		{u.Connections, "connections"},
+		{u.Sessions, "sessions"},
+		{u.Invitations, "invitations"},
+		{u.Actors, "actors"},
+		{u.Timers, "timers"},
 	} {
 		if v.value != 0 {
 			left = append(left, fmt.Sprintf("%.0f %s", v.value, v.name))
@@ -168,7 +172,8 @@ func printAfterwards(w io.Writer, all []nodeAfter) {
 		if left == "" {
 			left = "nothing"
 		}
-		fmt.Fprintf(w, "%-12s %9.0f -> %8.0f %11.1f -> %10.1f %9.1f -> %8.1f %7.0f s  %s\n", a.Node, a.Before.Goroutines, a.After.Goroutines,
+		fmt.Fprintf(w, "%-12s %9.0f -> %8.0f %11.1f -> %10.1f %9.1f -> %8.1f %7.0f s  %s\n", a.Node, a.Before.Goroutines,
+			a.After.Goroutines,
 			a.Before.Heap/(1<<20), a.After.Heap/(1<<20), a.Before.RSS/(1<<20), a.After.RSS/(1<<20), a.Seconds, left)
 	}
 }

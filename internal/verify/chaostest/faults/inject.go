@@ -36,7 +36,8 @@ const (
 
 // badLink is the rule for messages to and from a node with a bad link.
 var badLink = faultproxy.Rule{
-	Only: fleet.Peers, Delay: 10 * time.Millisecond, Jitter: 40 * time.Millisecond, Drop: 0.05, Duplicate: 0.05, Reorder: 0.05,
+	Only: fleet.Peers, Delay: 10 * time.Millisecond, Jitter: 40 * time.Millisecond, Drop: 0.05, Duplicate: 0.05,
+	Reorder: 0.05,
 }
 
 // Begin applies the noise.

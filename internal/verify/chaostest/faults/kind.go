@@ -48,9 +48,12 @@ var facts = [kinds]kindFacts{
 	Pause:     {"pause", 2, time.Second, time.Minute, afterCut, "SIGSTOP, SIGCONT after 1 to 60 s"},
 	Partition: {"partition", 1, 2 * time.Second, 30 * time.Second, afterCut, "cut off from the others for 2 to 30 s"},
 	OneWay:    {"oneway", 1, 2 * time.Second, 30 * time.Second, afterCut, "cut off in one direction for 2 to 30 s"},
-	Link:      {"link", 1, 5 * time.Second, 20 * time.Second, 0, "messages to and from it lost, doubled, reordered and late for 5 to 20 s"},
-	Clock:     {"clock", 1, 0, 0, 0, "SIGTERM, started again with a wall clock that is 30 s fast or slow"},
-	All:       {"all", 1, 0, 0, afterDeath, "kill -9 of all nodes, all started again at once"},
+	Link: {
+		"link", 1, 5 * time.Second, 20 * time.Second, 0,
+		"messages to and from it lost, doubled, reordered and late for 5 to 20 s",
+	},
+	Clock: {"clock", 1, 0, 0, 0, "SIGTERM, started again with a wall clock that is 30 s fast or slow"},
+	All:   {"all", 1, 0, 0, afterDeath, "kill -9 of all nodes, all started again at once"},
 }
 
 // String returns the name of the kind in flags.

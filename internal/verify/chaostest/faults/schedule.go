@@ -80,7 +80,9 @@ func (s *Schedule) Next() Fault {
 	wait := s.config.Every/2 + time.Duration(random.Float64()*float64(s.config.Every))
 	lasts := s.lasts(kind, random.Float64())
 	hears := random.IntN(2) == 0
-	fault := Fault{N: s.n, Kind: kind, Node: node, Wait: wait.Round(time.Millisecond), Lasts: lasts, Hears: hears && kind == OneWay}
+	fault := Fault{
+		N: s.n, Kind: kind, Node: node, Wait: wait.Round(time.Millisecond), Lasts: lasts, Hears: hears && kind == OneWay,
+	}
 	if kind == Clock {
 		fault.Offset = clockOffset
 		if random.IntN(2) == 0 {

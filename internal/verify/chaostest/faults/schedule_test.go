@@ -41,7 +41,9 @@ func TestScheduleIsItsSeeds(t *testing.T) {
 // TestScheduleKeepsItsBounds looks at many faults: every kind as often as its weight says, every node, and no wait or
 // length beyond its bounds.
 func TestScheduleKeepsItsBounds(t *testing.T) {
-	config := ScheduleConfig{Seed: 3, Nodes: 4, Weights: DefaultWeights(), Every: 8 * time.Second, Longest: 25 * time.Second}
+	config := ScheduleConfig{
+		Seed: 3, Nodes: 4, Weights: DefaultWeights(), Every: 8 * time.Second, Longest: 25 * time.Second,
+	}
 	round := 0
 	for _, weight := range config.Weights {
 		round += weight
@@ -52,7 +54,8 @@ func TestScheduleKeepsItsBounds(t *testing.T) {
 		nodes[f.Node]++
 		offsets[f.Offset]++
 		most := min(facts[f.Kind].most, config.Longest)
-		if f.N != n+1 || f.Wait < config.Every/2 || f.Wait > config.Every*3/2 || f.Lasts < facts[f.Kind].least || f.Lasts > most {
+		if f.N != n+1 || f.Wait < config.Every/2 || f.Wait > config.Every*3/2 || f.Lasts < facts[f.Kind].least ||
+			f.Lasts > most {
 			t.Fatalf("%+v is out of its bounds", f)
 		}
 		if (f.Offset != 0) != (f.Kind == Clock) || f.Hears && f.Kind != OneWay {

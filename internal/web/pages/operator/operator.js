@@ -1,5 +1,5 @@
-// The operators' page: it asks the node for the state of all nodes every two seconds, and shows it. Everything that comes
-// from the nodes is put into the page as text. The token is kept in this variable, and nowhere else.
+// The operators' page: it asks the node for the state of all nodes every two seconds, and shows it. Everything that
+// comes from the nodes is put into the page as text. The token is kept in this variable, and nowhere else.
 let token = "";
 
 const every = 2000;

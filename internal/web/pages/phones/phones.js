@@ -1,5 +1,5 @@
-// Phones that ring each other, with the client of sdk/js/ as an app uses it. Everything that users and the node say is put into
-// the page as text.
+// Phones that ring each other, with the client of sdk/js/ as an app uses it. Everything that users and the node say is
+// put into the page as text.
 import { Client } from "./ringfleet.js";
 
 const people = ["alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"];

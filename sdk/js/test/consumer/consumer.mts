@@ -26,7 +26,9 @@ export const codeOf = (error: unknown) => (error instanceof RingfleetError ? err
 
 const rtm: RtmClient = AgoraRTM.createInstance("ws://localhost:8080");
 const invitation: LocalInvitation = rtm.createLocalInvitation("bob");
-invitation.on("LocalInvitationAccepted", (response) => response.trim()).on("LocalInvitationFailure", (reason) => reason);
+invitation
+  .on("LocalInvitationAccepted", (response) => response.trim())
+  .on("LocalInvitationFailure", (reason) => reason);
 export const ended = (state: RtmStatusCode.ConnectionState) => state === AgoraRTM.ConnectionState.ABORTED;
 
 // @ts-expect-error there is no such event

@@ -1,6 +1,6 @@
 /**
- * A program for the package of commit 8a54bfb, which uses each of its entries. `make compat` compiles and runs it with that
- * package and with this one, so it must not be adapted to later changes. Its argument is the address of a node.
+ * A program for the package of commit 8a54bfb, which uses each of its entries. `make compat` compiles and runs it with
+ * that package and with this one, so it must not be adapted to later changes. Its argument is the address of a node.
  */
 
 import assert from "node:assert/strict";
@@ -66,7 +66,11 @@ const busy = newBusy({ WebSocket, turnedAway: (refused) => turned.push(refused) 
 const missed = newMissed({ WebSocket: busy.WebSocket });
 busy.set(600_000, "in a meeting");
 await logIn("carol", () => undefined, { WebSocket: missed.WebSocket });
-assert.deepEqual(await alice.invite("carol").ended, { outcome: "refused", response: "in a meeting", reason: "CALLEE_BUSY" });
+assert.deepEqual(await alice.invite("carol").ended, {
+  outcome: "refused",
+  response: "in a meeting",
+  reason: "CALLEE_BUSY",
+});
 let list: MissedCall[] = [];
 await until(async () => (list = await missed.calls()).length && turned.length);
 assert.deepEqual([list[0]!.reason, turned[0]!.peer], ["CALLEE_BUSY", "alice"]);
