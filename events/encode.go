@@ -11,147 +11,127 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// encode encodes an event as encoding/json would encode its [Message], in a third of the time.
+// encode encodes an event as a [Message].
 func (c *Config) encode(e *invitation.Event) Encoded {
 	subject := e.ID.String()
-	out := Encoded{ID: subject + "." + e.Kind.String(), Type: Type(e.Kind), Subject: subject}
-	at := time.UnixMicro(e.At).UTC()
-	b := make([]byte, 0, eventBytes+len(e.Content)+len(e.Response))
-	b = appendText(b, `{"specversion":"1.0","id":`, out.ID)
-	b = appendText(b, `,"source":`, c.Source)
-	b = appendText(b, `,"type":`, out.Type)
-	b = appendText(b, `,"subject":`, subject)
-	b = appendTime(b, `,"time":`, at)
-	b = appendText(b, `,"datacontenttype":"application/json","data":{"invitation":`, subject)
-	b = appendText(b, `,"uuid":`, e.ID.UUID())
-	b = appendText(b, `,"call_uuid":`, e.ID.CallUUID())
-	b = appendText(b, `,"caller":`, string(e.Caller))
-	b = appendText(b, `,"caller_device":`, string(e.CallerDevice))
-	b = appendText(b, `,"callee":`, string(e.Callee))
-	b = appendSome(b, `,"callee_device":`, string(e.CalleeDevice))
-	b = appendSome(b, `,"group":`, e.Group)
-	b = appendSome(b, `,"channel_id":`, e.ChannelID)
-	b = appendSome(b, `,"content":`, e.Content)
-	b = appendSome(b, `,"response":`, e.Response)
+	m := &Message{
+		SpecVersion: "1.0", ID: ID(e.Kind, e.ID), Source: c.Source, Type: Type(e.Kind), Subject: subject,
+		Time: encodable(time.UnixMicro(e.At)), DataContentType: "application/json",
+		Data: Data{
+			Invitation: subject, UUID: e.ID.UUID(), CallUUID: e.ID.CallUUID(),
+			Caller: string(e.Caller), CallerDevice: string(e.CallerDevice),
+			Callee: string(e.Callee), CalleeDevice: string(e.CalleeDevice),
+			Group: e.Group, ChannelID: e.ChannelID, Content: e.Content, Response: e.Response,
+			Reason: e.Reason.String(),
+		},
+	}
+	d := &m.Data
+	var revision string
 	switch e.Kind {
 	case invitation.EventClose:
-		b = appendSome(b, `,"state":`, e.Remote.String())
-		b = appendSome(b, `,"reason":`, e.Reason.String())
+		d.State = e.Remote.String()
 	case invitation.EventEnded:
-		out.Revision = revisionOf(e)
-		b = appendEnd(b, e)
+		d.setOutcome(e)
+		d.setDurations(e)
+		revision = endedRevision(d)
 	case invitation.EventGroupEnded:
-		from := len(b)
-		b = appendCallees(appendOutcome(b, e.Outcome, e.Local, e.Code, e.Reason), e.GroupResult)
-		h := fnv.New32a()
-		_, _ = h.Write(b[from:]) // never fails
-		out.Revision = strconv.FormatUint(uint64(h.Sum32()), 16)
+		d.setOutcome(e)
+		d.setCallees(e.GroupResult)
+		revision = groupRevision(d)
 	default:
-		ends := at.Add(e.Remaining)
-		if ms := e.Remaining.Milliseconds(); ms != 0 {
-			b = appendNumber(b, `,"remaining_ms":`, ms)
-		}
-		b = appendTime(b, `,"expires_at":`, ends)
+		expires := encodable(m.Time.Add(e.Remaining))
+		d.RemainingMs, d.ExpiresAt = e.Remaining.Milliseconds(), &expires
 		// A call that has ended at once, for example because the callee is busy, must wake no phone.
 		wakes := e.Kind == invitation.EventCalleeOffline || e.Kind == invitation.EventSent && c.LinkSent && e.Remaining > 0
 		if c.Links != nil && wakes {
-			b = appendText(b, `,"valid_url":`, c.Links.URL(e.ID, ends))
-			b = appendText(b, `,"decline_url":`, c.Links.DeclineURL(e.ID, ends))
+			d.ValidURL, d.DeclineURL = c.Links.URL(e.ID, expires), c.Links.DeclineURL(e.ID, expires)
 		}
-		b = appendSome(b, `,"reason":`, e.Reason.String())
 	}
-	out.Body = append(b, "}}"...)
-	return out
+	return Encoded{ID: m.ID, Type: m.Type, Subject: subject, Body: marshal(m), Revision: revision}
 }
 
-// revisionOf returns a hash of the outcome, which differs if the last event of an invitation is corrected.
-func revisionOf(e *invitation.Event) string {
-	h := fnv.New32a()
-	for _, text := range []string{
-		e.Outcome.String(), e.Local.String(), e.Code.String(), e.Reason.String(), string(e.CalleeDevice),
-	} {
-		_, _ = h.Write(append([]byte(text), 0)) // never fails
+func (d *Data) setOutcome(e *invitation.Event) {
+	d.Outcome, d.State, d.Code = e.Outcome.String(), e.Local.String(), e.Code.String()
+}
+
+// setDurations sets how long the steps of an invitation took. A duration of 0 stands for a step that did not happen.
+func (d *Data) setDurations(e *invitation.Event) {
+	if e.Recovered {
+		return
 	}
+	if e.SetUp != 0 {
+		d.SetUpMs = new(e.SetUp.Milliseconds())
+	}
+	if e.Ring != 0 {
+		d.RingMs = new(e.Ring.Milliseconds())
+	}
+	d.DurationMs = new(e.Total.Milliseconds())
+}
+
+// setCallees sets how a call to several users ended for each of them.
+func (d *Data) setCallees(result *invitation.GroupResult) {
+	if result == nil || len(result.Callees) == 0 {
+		return
+	}
+	callees := make([]CalleeData, len(result.Callees))
+	for i, c := range result.Callees {
+		callees[i] = CalleeData{
+			Invitation: c.ID.String(), Callee: string(c.Callee), CalleeDevice: string(c.CalleeDevice),
+			Outcome: c.Outcome.String(), State: c.Local.String(), Code: c.Code.String(), Reason: c.Reason.String(),
+		}
+	}
+	d.Callees = &callees
+}
+
+// endedRevision returns the [Encoded.Revision] of an ended event. Nodes of all versions must compute the same revision,
+// because brokers use it to drop the duplicates that two nodes send.
+func endedRevision(d *Data) string {
+	var b []byte
+	for _, text := range []string{d.Outcome, d.State, d.Code, d.Reason, d.CalleeDevice} {
+		b = append(append(b, text...), 0)
+	}
+	return hash(b)
+}
+
+// groupRevision is endedRevision for a group_ended event. It hashes the fields below as they appear in the body, each
+// with the comma before it.
+func groupRevision(d *Data) string {
+	object := marshal(struct {
+		Outcome string        `json:"outcome,omitempty"`
+		State   string        `json:"state,omitempty"`
+		Code    string        `json:"code,omitempty"`
+		Reason  string        `json:"reason,omitempty"`
+		Callees *[]CalleeData `json:"callees,omitempty"`
+	}{d.Outcome, d.State, d.Code, d.Reason, d.Callees})
+	object[0] = ','
+	return hash(object[:len(object)-1])
+}
+
+func hash(b []byte) string {
+	h := fnv.New32a()
+	_, _ = h.Write(b) // never fails
 	return strconv.FormatUint(uint64(h.Sum32()), 16)
 }
 
-func appendOutcome(
-	b []byte, o invitation.Outcome, state invitation.LocalState, code invitation.LocalError, reason invitation.Reason,
-) []byte {
-	b = appendSome(b, `,"outcome":`, o.String())
-	b = appendSome(b, `,"state":`, state.String())
-	b = appendSome(b, `,"code":`, code.String())
-	return appendSome(b, `,"reason":`, reason.String())
+// encodable returns t in UTC, limited to the years 0 to 9999. encoding/json rejects other years, and the time of an
+// event may come from another node.
+func encodable(t time.Time) time.Time {
+	switch t = t.UTC(); {
+	case t.Year() < 0:
+		return time.Date(0, time.January, 1, 0, 0, 0, 0, time.UTC)
+	case t.Year() > 9999:
+		return time.Date(9999, time.December, 31, 23, 59, 59, 0, time.UTC)
+	}
+	return t
 }
 
-// appendCallees appends how a call to several users ended for each of them.
-func appendCallees(b []byte, result *invitation.GroupResult) []byte {
-	if result == nil || len(result.Callees) == 0 {
-		return b
-	}
-	b = append(b, `,"callees":[`...)
-	for i, c := range result.Callees {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = appendText(b, `{"invitation":`, c.ID.String())
-		b = appendText(b, `,"callee":`, string(c.Callee))
-		b = appendSome(b, `,"callee_device":`, string(c.CalleeDevice))
-		b = append(appendOutcome(b, c.Outcome, c.Local, c.Code, c.Reason), '}')
-	}
-	return append(b, ']')
-}
-
-// appendEnd appends the outcome of an invitation. A duration of 0 stands for a step that did not happen.
-func appendEnd(b []byte, e *invitation.Event) []byte {
-	b = appendOutcome(b, e.Outcome, e.Local, e.Code, e.Reason)
-	if e.Recovered {
-		return b
-	}
-	if e.SetUp != 0 {
-		b = appendNumber(b, `,"setup_ms":`, e.SetUp.Milliseconds())
-	}
-	if e.Ring != 0 {
-		b = appendNumber(b, `,"ring_ms":`, e.Ring.Milliseconds())
-	}
-	return appendNumber(b, `,"duration_ms":`, e.Total.Milliseconds())
-}
-
-func appendNumber(b []byte, name string, n int64) []byte {
-	return strconv.AppendInt(append(b, name...), n, 10)
-}
-
-func appendTime(b []byte, name string, at time.Time) []byte {
-	b = append(append(b, name...), '"')
-	return append(at.AppendFormat(b, time.RFC3339Nano), '"')
-}
-
-// appendSome is appendText for a field that is left out when it is empty.
-func appendSome(b []byte, name, text string) []byte {
-	if text == "" {
-		return b
-	}
-	return appendText(b, name, text)
-}
-
-func appendText(b []byte, name, text string) []byte {
-	b = append(b, name...)
-	for i := range len(text) {
-		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			return appendEscaped(b, text)
-		}
-	}
-	b = append(append(b, '"'), text...)
-	return append(b, '"')
-}
-
-// appendEscaped appends a text by encoding/json.
-func appendEscaped(b []byte, text string) []byte {
+// marshal is json.Marshal, except that it does not escape <, > and &.
+func marshal(v any) []byte {
 	var buf bytes.Buffer
 	encoder := json.NewEncoder(&buf)
 	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(text); err != nil {
-		panic(fmt.Errorf("events: encode a text: %w", err)) // cannot happen for a string
+	if err := encoder.Encode(v); err != nil {
+		panic(fmt.Errorf("events: encode: %w", err)) // only a time can fail, and encodable prevents that
 	}
-	return append(b, bytes.TrimSuffix(buf.Bytes(), []byte("\n"))...)
+	return bytes.TrimSuffix(buf.Bytes(), []byte("\n"))
 }

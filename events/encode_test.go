@@ -3,6 +3,7 @@ package events_test
 import (
 	"bytes"
 	"encoding/json"
+	"math"
 	"testing"
 	"time"
 
@@ -12,7 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestEncoding compares encode with encoding/json for texts of all kinds.
+// TestEncoding checks the fields of events of all kinds, with texts of all kinds.
 func TestEncoding(t *testing.T) {
 	got := make(recordingSink, 1)
 	s := stream(t, events.Config{
@@ -59,12 +60,6 @@ func TestEncoding(t *testing.T) {
 		if err := decoder.Decode(m); err != nil {
 			t.Fatalf("%s: %v", body, err)
 		}
-		var again bytes.Buffer
-		encoder := json.NewEncoder(&again)
-		encoder.SetEscapeHTML(false)
-		if err := encoder.Encode(m); err != nil || !bytes.Equal(bytes.TrimSuffix(again.Bytes(), []byte("\n")), body) {
-			t.Fatalf("written as\n%s; encoding/json makes\n%s, %v", body, &again, err)
-		}
 		d := m.Data
 		ended := e.Kind == invitation.EventEnded
 		over := ended || e.Kind == invitation.EventClose || e.Kind == invitation.EventGroupEnded
@@ -92,4 +87,51 @@ func TestEncoding(t *testing.T) {
 			t.Fatalf("%+v is told as %+v", e, m)
 		}
 	})
+}
+
+// TestEncodedBytes pins what all versions must agree on: the escaping, the omitted fields, and the revisions, which
+// brokers compare between nodes.
+func TestEncodedBytes(t *testing.T) {
+	got := make(recordingSink, 1)
+	s := stream(t, events.Config{Sinks: []events.SinkConfig{{Name: "paper", Sink: got, Batch: 1}}, Content: true})
+	id := invitation.NewID("alice", "phone", "k1")
+	const common = `"callee":"bob","content":"<a&b>\ufffd","outcome":"canceled","state":"CANCELED","code":"OK",`
+	for _, c := range []struct {
+		kind          invitation.EventKind
+		end, revision string
+	}{
+		{invitation.EventEnded, common + `"duration_ms":0}}`, "b0afe8fb"},
+		{
+			invitation.EventGroupEnded,
+			common + `"callees":[{"invitation":"` + id.String() +
+				`","callee":"bob","outcome":"canceled","state":"IDLE","code":"OK"}]}}`,
+			"2c8807bc",
+		},
+	} {
+		s.Emit(&invitation.Event{
+			Kind: c.kind, ID: id, Caller: "alice", CallerDevice: "phone", Callee: "bob", Content: "<a&b>\xff",
+			Outcome: invitation.Canceled, Local: invitation.LocalCanceled,
+			GroupResult: &invitation.GroupResult{
+				Callees: []invitation.CalleeResult{{ID: id, Callee: "bob", Outcome: invitation.Canceled}},
+			},
+		})
+		if e := <-got; !bytes.HasSuffix(e.Body, []byte(c.end)) || e.Revision != c.revision {
+			t.Errorf("%s has revision %s; want revision %s, and the end %s", e.Body, e.Revision, c.revision, c.end)
+		}
+	}
+}
+
+// TestTimeOutOfRange checks that an event is delivered even if its time has no form in RFC 3339.
+func TestTimeOutOfRange(t *testing.T) {
+	got := make(recordingSink, 1)
+	s := stream(t, events.Config{Sinks: []events.SinkConfig{{Name: "paper", Sink: got, Batch: 1}}})
+	for at, year := range map[int64]int{math.MinInt64: 0, math.MaxInt64: 9999} {
+		e := event(year, invitation.EventSent)
+		e.At = at
+		s.Emit(e)
+		var m events.Message
+		if err := json.Unmarshal((<-got).Body, &m); err != nil || m.Time.Year() != year {
+			t.Errorf("the time %d is encoded as %v, %v; want the year %d", at, m.Time, err, year)
+		}
+	}
 }
