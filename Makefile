@@ -50,7 +50,7 @@ test: ## Run every test (what CI and the README run)
 
 .PHONY: race
 # These packages have no goroutines, or their tests only start other processes.
-RACELESS = /(invitation(/.*)?|internal/verify/homesim|deploy/test)$$
+RACELESS = /(invitation(/.*)?|internal/verify/sim|deploy/test)$$
 
 # -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.
@@ -135,11 +135,11 @@ fuzz: ## Run every fuzz target for 75 s, or FUZZTIME (20 minutes)
 
 .PHONY: explore-smoke
 explore-smoke: ## Visit every state of small simulated clusters (a minute); EXPLOREFLAGS='-homes.small one/loss' chooses one
-	go test ./internal/verify/homesim -run TestExplore -v -count=1 -timeout 1h -homes.large $(EXPLOREFLAGS)
+	go test ./internal/verify/sim -run TestExplore -v -count=1 -timeout 1h -homes.large $(EXPLOREFLAGS)
 
 .PHONY: sim
 sim: ## Simulate 100,000 random clusters (minutes); SIMFLAGS='-homes.from N -homes.trace' traces one
-	go test ./internal/verify/homesim -run 'TestWorlds|TestEverywhere|TestSleep$$' -v -timeout 24h -homes.worlds 100000 -homes.sleeps 20000 -homes.mishaps 2 $(SIMFLAGS)
+	go test ./internal/verify/sim -run 'TestWorlds|TestEverywhere|TestSleep$$' -v -timeout 24h -homes.worlds 100000 -homes.sleeps 20000 -homes.mishaps 2 $(SIMFLAGS)
 
 # The tests in internal/verify/fleet that belong to `make compat`.
 COMPAT = TestOlder|TestReplaceCluster$$

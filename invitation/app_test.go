@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/judge"
-	"github.com/ringfleet/ringfleet/internal/verify/phone"
+	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )

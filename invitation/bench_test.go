@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/verify/homeplay"
+	"github.com/ringfleet/ringfleet/internal/verify/sim/play"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/device"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -14,7 +14,7 @@ import (
 
 // A line is the cheapest pair of devices there can be: what a call costs here it costs at least anywhere.
 type line struct {
-	host     *homeplay.Host
+	host     *play.Host
 	local    device.Local
 	remote   device.Remote
 	queue    []func()
@@ -37,8 +37,8 @@ func newLine(calls int) *line {
 	for i := range calls {
 		l.keys = append(l.keys, fmt.Sprintf("send-key-of-128-bits-%011d", i))
 	}
-	l.host = homeplay.New(invitation.Time(time.Hour), session.Config{SendRate: 1e12, SendBurst: 1 << 30}.WithDefaults(),
-		homeplay.Carrier{
+	l.host = play.New(invitation.Time(time.Hour), session.Config{SendRate: 1e12, SendBurst: 1 << 30}.WithDefaults(),
+		play.Carrier{
 			Inside:   l.later,
 			Between:  func(_ *facts.Message, arrive func()) { l.later(arrive) },
 			ToDevice: func(conn uint64, down invitation.Down) { l.later(func() { l.hear(conn, down) }) },

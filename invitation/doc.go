@@ -9,7 +9,7 @@
 // # Purity
 //
 // This package and those below it are pure: no clock, socket, goroutine, lock, actor or generated type. Time ([Time])
-// and randomness are arguments, and machines return their effects as data. So internal/verify/homesim runs the
+// and randomness are arguments, and machines return their effects as data. So internal/verify/sim runs the
 // production code through every interleaving of small worlds, and through millions of large ones.
 //
 // # How agreement works

@@ -3,7 +3,7 @@ package invitation_test
 import (
 	"fmt"
 
-	"github.com/ringfleet/ringfleet/internal/verify/phone"
+	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/device"
 )

@@ -18,7 +18,7 @@ type sentence struct {
 	want   []string // lines of the transcript, in this order; others may be between them
 	never  []string // what no line contains
 
-	by string // names of tests and scenarios of the packages under invitation, and of internal/verify/homesim
+	by string // names of tests and scenarios of the packages under invitation, and of internal/verify/sim
 	in string // the package that tests it, where no machine of these can, and how
 }
 
@@ -88,7 +88,7 @@ func exists(t *testing.T, name string) bool {
 		return err == nil
 	}
 	for _, pattern := range []string{
-		"*_test.go", filepath.Join("*", "*_test.go"), filepath.Join("..", "internal", "verify", "homesim", "*_test.go"),
+		"*_test.go", filepath.Join("*", "*_test.go"), filepath.Join("..", "internal", "verify", "sim", "*_test.go"),
 	} {
 		files, err := filepath.Glob(pattern)
 		if err != nil {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/judge"
-	"github.com/ringfleet/ringfleet/internal/verify/homeplay"
-	"github.com/ringfleet/ringfleet/internal/verify/phone"
+	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
+	"github.com/ringfleet/ringfleet/internal/verify/sim/play"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/session"
@@ -20,7 +20,7 @@ import (
 // Messages are delivered in order and without delay, and the script advances the clock. The messages of devices are
 // recorded line by line.
 type world struct {
-	*homeplay.Host
+	*play.Host
 
 	t       testing.TB
 	config  session.Config
@@ -62,7 +62,7 @@ func newWorld(t testing.TB) *world {
 
 // start makes the nodes, by the config that the script has given.
 func (w *world) start() {
-	w.Host = homeplay.New(invitation.Time(time.Hour), w.config, homeplay.Carrier{
+	w.Host = play.New(invitation.Time(time.Hour), w.config, play.Carrier{
 		Inside:   func(arrive func()) { w.queue = append(w.queue, delivery{arrive: arrive}) },
 		Between:  func(m *facts.Message, arrive func()) { who, what := nameOf(m); w.put(who, what, arrive) },
 		ToDevice: w.toDevice,

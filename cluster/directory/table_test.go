@@ -10,7 +10,7 @@ import (
 )
 
 // TestOddMessages: a message that lacks what it is about changes nothing and is not answered. How the directory works
-// is tested in internal/verify/homesim.
+// is tested in internal/verify/sim.
 func TestOddMessages(t *testing.T) {
 	node := facts.NewMember("a", 1)
 	from, to := facts.Address{Node: node, Device: facts.Device{User: "alice", Name: "a"}}, facts.Address{

@@ -15,7 +15,7 @@ import (
 )
 
 // These tests give the machines anything that can come, in any order: what a truthful device or node would never send,
-// too. Whether calls come out right is tested in internal/verify/homesim.
+// too. Whether calls come out right is tested in internal/verify/sim.
 
 var (
 	here      = facts.NewMember("here", 1)

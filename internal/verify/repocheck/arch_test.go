@@ -128,7 +128,7 @@ var rules = []rule{
 			"std", "others", "./client/...", "./invitation", "./invitation/device", "./internal/wire", "./messages/clientpb",
 		},
 		reason: "the SDK stands for every client: what it needs must be in the public protocol",
-		bites:  sample{"client/client.go", "github.com/ringfleet/ringfleet/internal/verify/homesim"},
+		bites:  sample{"client/client.go", "github.com/ringfleet/ringfleet/internal/verify/sim"},
 	},
 	{
 		in:     []string{"./client/...", "./internal/wire"},
@@ -155,14 +155,14 @@ var rules = []rule{
 	},
 	{
 		in: []string{
-			"./internal/verify/homesim", "./internal/verify/homeplay", "./internal/judge", "./internal/verify/phone",
+			"./internal/verify/sim", "./internal/verify/sim/play", "./internal/judge", "./internal/verify/sim/phone",
 		},
 		never: []string{
 			"./actors/...", "./gateway/...", "./client/...", "net", "net/http", "os/exec", protoactor, memberlist, ".",
 		},
 		reason: "the explorer and the simulator decide everything that happens in their worlds, so that a run can be " +
 			"repeated; no goroutine or socket may decide with them",
-		bites: sample{"internal/verify/homesim/world.go", "github.com/ringfleet/ringfleet/actors/homes"},
+		bites: sample{"internal/verify/sim/world.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{
 		in:     []string{"./messages/..."},
@@ -187,7 +187,7 @@ var rules = []rule{
 	},
 	{
 		in:     []string{".", "./cmd/..."},
-		never:  []string{"testing", "pgregory.net/rapid", "./internal/verify/homesim", "./loadtest/..."},
+		never:  []string{"testing", "pgregory.net/rapid", "./internal/verify/sim", "./loadtest/..."},
 		reason: "what runs in production links no test code",
 		bites:  sample{"node.go", "testing"},
 	},

@@ -1,0 +1,152 @@
+package sim
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/device"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// backEnd records the events that the deployment's back end receives. It takes them from [home.Summary], by the rules
+// of package actors/homes. A nil *backEnd records nothing.
+type backEnd struct {
+	world   *World
+	ledgers map[invitation.ID]*ledger
+	// reported has the events that each copy of an invitation has sent.
+	reported map[*home.Invitation]reported
+}
+
+// ledger has the events about one invitation.
+type ledger struct {
+	rang    bool
+	endings []ending // in the order of their arrival
+}
+
+// ending is an event "ended".
+type ending struct {
+	invitation.View
+	node       *node
+	at         Time // when the outcome was decided
+	byHome     bool // it comes from a home of the callee
+	afterPause bool // the node had been suspended a moment ago
+}
+
+type reported struct {
+	sent, ended, accepted bool
+	decidedAt             Time // 0: it has not ended
+}
+
+func newBackEnd(w *World) *backEnd {
+	return &backEnd{world: w, ledgers: map[invitation.ID]*ledger{}, reported: map[*home.Invitation]reported{}}
+}
+
+func (b *backEnd) ledger(id invitation.ID) *ledger {
+	if b.ledgers[id] == nil {
+		b.ledgers[id] = &ledger{}
+	}
+	return b.ledgers[id]
+}
+
+// observe records the events of an invitation after an input.
+func (b *backEnd) observe(n *node, v *home.Invitation) {
+	if b == nil {
+		return
+	}
+	s, was := v.Summary(), b.reported[v]
+	accepted := s.View.Outcome == invitation.Accepted
+	if s.View.Terms == nil || was.accepted || was.ended && !accepted {
+		return
+	}
+	l := b.ledger(s.View.Terms.ID)
+	if !was.sent {
+		b.world.liar.noteSent(n, s.View.Terms)
+	}
+	l.rang = l.rang || s.Rang != 0
+	if was.decidedAt == 0 && s.View.Stage == invitation.Ended {
+		was.decidedAt = b.world.now
+	}
+	b.reported[v] = reported{sent: true, ended: s.Final, accepted: accepted, decidedAt: was.decidedAt}
+	if s.First && s.Rang != 0 && (s.Rang < s.Sent || s.Rang > n.now()) {
+		b.world.fail(Fooled, "%s was sent at %d and rang at %d", shortID(s.View.Terms.ID), s.Sent, s.Rang)
+	}
+	if s.Final && !s.Guessed {
+		b.ended(n, &s.View, was.decidedAt)
+	}
+}
+
+// lose records the provisional outcomes of a node that has died. Other nodes have copies, and deliver them.
+func (b *backEnd) lose(n *node) {
+	if b == nil {
+		return
+	}
+	for _, v := range n.invitations {
+		if s := v.machine.Summary(); s.View.Terms != nil && s.View.Stage == invitation.Ended && !s.Final && !s.Guessed {
+			b.ended(n, &s.View, b.reported[v.machine].decidedAt)
+		}
+	}
+}
+
+// ended records an event "ended". decidedAt is 0 if it comes from a home of the callee.
+func (b *backEnd) ended(n *node, v *invitation.View, decidedAt Time) {
+	if b == nil {
+		return
+	}
+	b.world.log("### the back end is told by %s: %s is %v %v", n.name(), shortID(v.Terms.ID), v.Outcome, v.Reason)
+	l := b.ledger(v.Terms.ID)
+	at := cmp.Or(decidedAt, b.world.now)
+	sincePause := at.Add(n.clock).Sub(n.resumedAt)
+	afterPause := n.resumedAt != 0 && sincePause >= 0 && sincePause < home.QuietAfterPause
+	l.endings = append(l.endings, ending{*v, n, at, decidedAt == 0, afterPause})
+}
+
+// last returns the event that came last; the zero value if there is none.
+func (l *ledger) last() ending {
+	if len(l.endings) == 0 {
+		return ending{}
+	}
+	return l.endings[len(l.endings)-1]
+}
+
+// hasAccepted reports whether an event had the outcome "accepted".
+func (l *ledger) hasAccepted() bool {
+	return slices.ContainsFunc(l.endings, func(e ending) bool { return e.Outcome == invitation.Accepted })
+}
+
+// outcomeKinds are the events that the caller's application receives for the outcomes. All others are failures.
+var outcomeKinds = map[invitation.Outcome]device.Event{
+	invitation.Accepted: device.Accepted, invitation.Refused: device.Refused, invitation.Canceled: device.Canceled,
+}
+
+// judge compares the events about a call between honest phones with what these phones were told.
+func (b *backEnd) judge(c *call) {
+	if b == nil {
+		return
+	}
+	w, l, caller := b.world, b.ledger(c.id), c.parts[c.from]
+	acceptedBy := c.acceptedBy() || c.acceptedBefore
+	last := l.last()
+	switch {
+	case l.hasAccepted() && !acceptedBy:
+		w.fail(Fooled, "%s is accepted, though no phone of the callee was told so", shortID(c.id))
+	case l.rang && len(c.shownAt) == 0:
+		w.fail(Fooled, "%s rang, though no phone has shown it", shortID(c.id))
+	case accepted(caller) && !l.hasAccepted():
+		w.fail(Unrecorded, "%s was accepted on both sides", shortID(c.id))
+	case l.hasAccepted() && last.Outcome != invitation.Accepted:
+		w.failFor(c, c.from, Overwritten, "%s was accepted, and then %v", shortID(c.id), last.Outcome)
+	case last.Outcome == invitation.Forgotten && l.endings[0].Outcome != invitation.Forgotten:
+		w.failFor(c, c.from, Overwritten, "%s was %v, and then forgotten", shortID(c.id), l.endings[0].Outcome)
+	case !caller.Ended() || caller.Reason == invitation.OutcomeForgotten:
+	case len(l.endings) == 0:
+		w.failFor(c, c.from, Unrecorded, "%s ended as %v", shortID(c.id), caller.End)
+	case w.faults == 0 && w.loss == 0 && c.from.since <= c.sentAt && !sameKind(last.Outcome, caller.End):
+		w.fail(Fooled, "%s is %v, though the caller was told %v", shortID(c.id), last.Outcome, caller.End)
+	}
+}
+
+func sameKind(o invitation.Outcome, e device.Event) bool {
+	kind, listed := outcomeKinds[o]
+	return kind == e || !listed && e == device.Failed
+}

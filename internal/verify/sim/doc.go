@@ -1,0 +1,20 @@
+// Package sim simulates clusters of homes (docs/adr/0015-homes.md): nodes with the state machines of
+// invitation/home and cluster/directory, phones that connect to them, and the messages and faults between them.
+// Everything is drawn from one seed, so that a run can be repeated.
+//
+// Messages take time. Between machines of one node they arrive once and in order; between nodes they may be reordered,
+// lost or duplicated. Nodes are killed, drained, suspended and partitioned; phones change networks, apps restart, users
+// log out, clocks differ. Some phones miss Welcomes, some have more reports than their Login holds, and one device
+// lies.
+//
+// TestWorlds runs random worlds, and looks for the [Cause] of each failure in the world's messages. TestSleep adds a
+// device that sleeps with a stopped clock. TestEverywhere injects each fault at each message of a call, or each pair of
+// faults.
+//
+// [Explore] visits every state of a [Small] world, with the same nodes, phones and checks, and chooses itself what
+// arrives next. It must copy and compare what is in flight between nodes, so that is data (an arrival), not a function.
+//
+// All of them check the promises P1 to P4 of docs/spec.md with package judge, and what users expect besides: a phone
+// that is online rings, and no login is ended by an earlier one. Random worlds also check the events for the
+// back end. They must find the bug in each [Mutant].
+package sim

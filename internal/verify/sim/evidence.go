@@ -1,0 +1,284 @@
+package sim
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// The checks of causes.go. Each is called at the moment of a failure, with its call and its phone, and reports whether
+// the history shows what its comment says.
+
+// endNotTold: the call ended, and the caller's phone sent it to another node before it was told so. The new invitation
+// asked first, as it must.
+func (h *history) endNotTold(c *call, p *handset) bool {
+	offer, found := h.offer(c, p)
+	told := c.endedAt[c.from] != 0 && c.endedAt[c.from] < offer.sentAt
+	conn := h.connectionAt(c.from.device(), offer.sentAt)
+	asked := slices.ContainsFunc(h.sent, func(r record) bool {
+		return r.about(c) && r.From == offer.From && r.at > conn.at && r.at < offer.sentAt && r.Sync.WantReply && !r.Sync.Ring
+	})
+	return found && !told && c.overAt != 0 && conn.at > c.overAt && conn.node.view.Self == offer.From.Node && asked
+}
+
+// offeredByEarlierHome: the offer came from a home that the caller's phone had left, on a node that was not quiet.
+func (h *history) offeredByEarlierHome(c *call, p *handset) bool {
+	offer, found := h.offer(c, p)
+	if !found || !h.left(c, offer) || slices.ContainsFunc(h.sent, func(r record) bool {
+		return r.about(c) && r.Sync.Ring && r.node.view.Self == offer.From.Node && r.at == offer.sentAt && r.quiet
+	}) {
+		return false
+	}
+	// The phone is still elsewhere, or has come back after it was told the end.
+	last := h.connectionAt(c.from.device(), offer.sentAt)
+	return last.node.view.Self != offer.From.Node || c.endedAt[c.from] != 0 && c.endedAt[c.from] < last.at
+}
+
+// offerUnderWay: the offer was sent before the end, and was young enough.
+func (h *history) offerUnderWay(c *call, p *handset) bool {
+	offer, found := h.offer(c, p)
+	return found && offer.sentAt <= c.overAt && offer.at.Sub(offer.sentAt) < 3*time.Second && !h.endArrived(c, p)
+}
+
+// endLost: the end was sent to the phone's home and lost, and the home reached its own deadline before the end was sent
+// again.
+func (h *history) endLost(c *call, p *handset) bool {
+	return p != c.from && h.world.now.Sub(c.overAt) < time.Second && !h.endArrived(c, p) &&
+		h.lost(func(r record) bool { return r.about(c) && r.reaches(p) && r.hasEnd() })
+}
+
+// logoutAtConfirm: the invitation decided "canceled" for a logout, and the confirm made it "accepted".
+func (h *history) logoutAtConfirm(c *call, _ *handset) bool {
+	return accepted(c.parts[c.from]) && !c.unknown && slices.ContainsFunc(h.sent, func(r record) bool {
+		return r.about(c) && r.Sync.Facts.Decision.Reason == invitation.CallerLoggedOut &&
+			r.Sync.Facts.Decision.Answerer == "" &&
+			r.Sync.Facts.CallerEnd == invitation.LocalIdle
+	})
+}
+
+// silence: the phone that was told last had reconnected, and messages were lost since.
+func (h *history) silence(c *call, p *handset) bool {
+	return p.since > c.sentAt && h.world.now.Sub(p.since) >= time.Second && !h.endArrived(c, p) &&
+		h.lost(func(r record) bool {
+			return r.at > p.since && (r.about(c) || r.Register != nil && r.From.Device == p.device())
+		})
+}
+
+// calleeLeft: every phone that rang had ended and logged out before the caller's phone reconnected.
+func (h *history) calleeLeft(c *call, p *handset) bool {
+	for o, part := range c.parts {
+		if o != c.from && (!o.Over || !part.Ended() || c.endedAt[o] > p.since) {
+			return false
+		}
+	}
+	return p == c.from && !h.endArrived(c, p)
+}
+
+// ringNotHeard: no message that named the phone reached the invitation before its end.
+func (h *history) ringNotHeard(c *call, p *handset) bool {
+	namesIt := func(r record) bool {
+		return r.about(c) && r.Sync.Side == invitation.Caller && r.Sync.Facts.Find(p.Device) != nil && r.at <= c.overAt
+	}
+	return p != c.from && h.lost(namesIt) && !slices.ContainsFunc(h.received, namesIt) && !h.endArrived(c, p)
+}
+
+// twoDecisions: two nodes have sent different outcomes for the caller.
+func (h *history) twoDecisions(c *call, _ *handset) bool {
+	decisions := map[facts.Member]invitation.Outcome{}
+	for _, r := range h.sent {
+		if r.about(c) && r.From.Device == c.from.device() && r.Sync.Facts.Decision.Outcome != invitation.NoOutcome {
+			decisions[r.From.Node] = r.Sync.Facts.Decision.Outcome
+		}
+	}
+	return len(slices.Compact(slices.Sorted(maps.Values(decisions)))) > 1 && h.lost(func(r record) bool {
+		return r.about(c)
+	})
+}
+
+// outcomeLost: a home of the caller has answered without an outcome, and the caller's phone had connected to it after
+// the end.
+func (h *history) outcomeLost(c *call, p *handset) bool {
+	return c.overAt != 0 && slices.ContainsFunc(h.received, func(r record) bool {
+		if !r.about(c) || !r.reaches(p) || !r.Sync.Settled || r.Sync.Facts.State().Stage == invitation.Ended {
+			return false
+		}
+		conn := h.connectionAt(c.from.device(), r.sentAt)
+		return conn.at > c.overAt && conn.node.view.Self == r.From.Node
+	})
+}
+
+// secondGrace: the caller's phone reconnected after its confirm, and was told within the grace from then.
+func (h *history) secondGrace(c *call, p *handset) bool {
+	return p == c.from && c.endedAt[p] <= p.since.Add(config.Timers.Grace+time.Second) &&
+		slices.ContainsFunc(h.sent, func(r record) bool {
+			return r.about(c) && r.Sync.Facts.Confirmed != "" && r.at < p.since
+		})
+}
+
+// loginTimeLost: a device of the user has resumed a login whose time the directory had not received.
+func (h *history) loginTimeLost(_ *call, p *handset) bool {
+	i := slices.IndexFunc(h.received, func(r record) bool {
+		return r.Registered != nil && r.Registered.End == invitation.EndRemoteLogin && !r.Registered.Raise && r.reaches(p) &&
+			r.at > p.loggedInAt
+	})
+	if i < 0 {
+		return false
+	}
+	end := h.received[i]
+	return slices.ContainsFunc(h.world.phones, func(o *handset) bool {
+		conn := h.connectionAt(o.device(), end.sentAt)
+		resumed := facts.Place{Number: conn.stamp}.Login()
+		return o.User == p.User && resumed != 0 && !slices.ContainsFunc(h.received, func(r record) bool {
+			return r.Register != nil && r.From.Device == o.device() && r.To.Node == end.From.Node && r.at <= end.sentAt &&
+				r.Register.Place.Login() == resumed && r.Register.LoginAt != 0 && !h.raised(o, resumed, end.sentAt)
+		})
+	})
+}
+
+// raised reports whether the directory had asked a home of a phone to raise a login. It does not store the time of such
+// a login.
+func (h *history) raised(p *handset, login uint64, before Time) bool {
+	return slices.ContainsFunc(h.sent, func(r record) bool {
+		m := r.Registered
+		return m != nil && m.Raise && m.End == 0 && r.To.Device == p.device() && r.at <= before &&
+			facts.Place{Number: m.Number}.Login() == login
+	})
+}
+
+// registrationsLost: the directory has confirmed no registration of the phone's connection.
+func (h *history) registrationsLost(_ *call, p *handset) bool {
+	directory := h.received[len(h.received)-1].node // it is handling an offer
+	exchange := func(r record) bool {
+		return r.Sync == nil && r.sentAt > p.since && (r.From.Device == p.device() || r.To.Device == p.device())
+	}
+	return h.lost(exchange) && !slices.ContainsFunc(h.sent, func(r record) bool {
+		return exchange(r) && r.node == directory && r.Registered != nil && !r.Registered.Raise &&
+			r.Registered.Place.Node == p.node.view.Self &&
+			!r.Registered.Place.Lost
+	})
+}
+
+// earlierLoginOutranks: the offer names an earlier login of the phone with a higher number, on a node that is lost.
+func (h *history) earlierLoginOutranks(_ *call, p *handset) bool {
+	offer := h.received[len(h.received)-1] // the directory is handling it
+	known := offer.Sync.Facts.Recipient(p.Device).Place
+	return known.Login() > facts.Place{Number: p.Stamp}.Login() && !offer.node.view.Members.Has(known.Node)
+}
+
+// earlierCallerOutranks: the call was first sent by a login with a higher number, on a node that is lost.
+func (h *history) earlierCallerOutranks(c *call, _ *handset) bool {
+	return slices.ContainsFunc(h.received, func(r record) bool {
+		return r.about(c) && r.Sync.Facts.Caller.Login() > facts.Place{Number: c.from.Stamp}.Login() &&
+			!c.from.node.view.Members.Has(r.Sync.Facts.Caller.Node)
+	})
+}
+
+// offersLost: no offer has reached the phone's home in time.
+func (h *history) offersLost(c *call, p *handset) bool {
+	offers := func(r record) bool { return r.about(c) && r.Sync.Ring && r.sentAt > p.since }
+	answered := slices.ContainsFunc(h.received, func(r record) bool {
+		return r.Registered != nil && r.reaches(p) && r.at > p.since
+	})
+	asked := slices.ContainsFunc(h.sent, func(r record) bool {
+		return r.Register != nil && r.Register.FindCallers && r.From.Device == p.device() && r.at > p.since
+	})
+	waited := p.since > c.sentAt // then the directory's answer makes the home ask for the call
+	return h.lost(offers) && (!waited || !answered || asked) && !slices.ContainsFunc(h.received, func(r record) bool {
+		return offers(r) && r.reaches(p) && r.at.Sub(r.sentAt) < 500*time.Millisecond
+	})
+}
+
+// callerNotHeard: no message of the caller's node has reached the phone's home since either phone connected.
+func (h *history) callerNotHeard(c *call, p *handset) bool {
+	during := func(r record) bool { return r.about(c) && r.at > max(c.from.since, p.since) }
+	return p != c.from && h.lost(during) && !slices.ContainsFunc(h.received, func(r record) bool {
+		return during(r) && r.reaches(p) && r.From.Node == c.from.node.view.Self
+	})
+}
+
+// refusalOvertaken: the directory had refused the call, and that arrived after the invitation had sent its offer.
+func (h *history) refusalOvertaken(c *call, p *handset) bool {
+	offer, found := h.offer(c, p)
+	return found && slices.ContainsFunc(h.received, func(r record) bool {
+		return r.about(c) && r.From.Device.Name == "" && r.sentAt < offer.sentAt && r.at >= offer.sentAt &&
+			slices.ContainsFunc(r.Sync.Facts.Recipients, func(d facts.Recipient) bool {
+				return d.HomeReason == invitation.CalleeBusy
+			})
+	})
+}
+
+// endedByCalleeHome: the last event came from a home of the callee, whose node did not reach the node that it knew as
+// the caller's.
+func (h *history) endedByCalleeHome(c *call, _ *handset) bool {
+	last := h.world.backEnd.ledger(c.id).last()
+	return last.byHome && !last.afterPause
+}
+
+// endedByEarlierHome: the last event came from a home that the caller's phone had left, and that had no reason to doubt
+// its place.
+func (h *history) endedByEarlierHome(c *call, _ *handset) bool {
+	last := h.world.backEnd.ledger(c.id).last()
+	from := record{Message: &facts.Message{From: facts.Address{Node: last.node.view.Self}}, sentAt: last.at}
+	// A home may also learn of a later login instead of the later connection. Then it cancels.
+	loggedOut := last.Reason == invitation.CallerLoggedOut && h.connectionAt(c.from.device(), last.at).node != last.node
+	return !last.byHome && !last.afterPause && (h.left(c, from) || loggedOut)
+}
+
+// returnedToEarlierHome: the caller's phone was told the end on another node, and then connected to a home that still
+// had the call.
+func (h *history) returnedToEarlierHome(c *call, p *handset) bool {
+	told := c.endedAt[c.from]
+	there := h.connectionAt(p.device(), told).node
+	return p == c.from && told != 0 && slices.ContainsFunc(h.connections, func(back connection) bool {
+		return back.phone == p && back.at > told && back.node != there && slices.ContainsFunc(h.sent, func(r record) bool {
+			return r.about(c) && r.node == back.node && r.From.Device == p.device() && r.at < told
+		})
+	})
+}
+
+// reaction is how long a message may take from a home to its invitation or its phone, at most.
+const reaction = 100 * time.Millisecond
+
+// offer returns the youngest offer that a phone's home had when the phone was last sent the call.
+func (h *history) offer(c *call, p *handset) (offer record, found bool) {
+	shown := c.shownAt[p]
+	if c.endedAt[p] != 0 && c.endedAt[p] < h.world.now { // it is sent the call again
+		shown = h.world.now
+	}
+	for _, r := range h.received {
+		if r.about(c) && r.Sync.Ring && r.reaches(p) && r.at <= shown && r.sentAt >= offer.sentAt {
+			offer, found = r, true
+		}
+	}
+	return offer, found
+}
+
+// left reports whether the caller's phone has left the home that sent a message, and no message had told the home so.
+func (h *history) left(c *call, m record) bool {
+	home := facts.Address{Node: m.From.Node, Device: c.from.device()}
+	var leftAt Time
+	for _, conn := range h.connections {
+		elsewhere := conn.node.view.Self != home.Node
+		if conn.phone.device() == home.Device && elsewhere && conn.at < m.sentAt {
+			leftAt = conn.at
+		}
+	}
+	return leftAt != 0 && !slices.ContainsFunc(h.received, func(r record) bool {
+		news := r.Registered
+		moved := news != nil && !news.Raise && news.Place.Node != home.Node && news.Place.Number >= news.Number
+		return moved && r.To == home && r.at > leftAt && r.at.Add(reaction) < m.sentAt &&
+			news.Number == h.numberAt(home, r.at)
+	})
+}
+
+// endArrived reports whether a message with the end of a call has reached the home of a phone's connection, in time for
+// the phone to be told.
+func (h *history) endArrived(c *call, p *handset) bool {
+	return slices.ContainsFunc(h.received, func(r record) bool {
+		return r.about(c) && r.reaches(p) && r.node == p.node && r.at > p.since && r.at.Add(reaction) < h.world.now &&
+			r.hasEnd()
+	})
+}

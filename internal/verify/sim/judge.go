@@ -1,0 +1,370 @@
+package sim
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/device"
+)
+
+// Kind is a kind of failure.
+type Kind string
+
+// The kinds of failure. The first one must never occur.
+const (
+	OneSided   Kind = "P1: accepted on one side only"
+	OtherKind  Kind = "P1: endings of another kind"
+	Forgotten  Kind = "P1: a phone is not told the outcome"
+	Late       Kind = "P2: told too late, or never"
+	Order      Kind = "P3: events out of order"
+	Again      Kind = "a phone is sent an invitation that has ended there, which it ignores"
+	Ghost      Kind = "P4: rang after the end"
+	Overslept  Kind = "P4: rang after the end because a device had slept"
+	NotRung    Kind = "online and not rung"
+	Abandoned  Kind = "ended for want of a caller who is connected"
+	OldLogin   Kind = "an earlier login has ended a later one"
+	Needless   Kind = "the directory says that a user is offline who is not"
+	TwoAccept  Kind = "two users of a group are told that they have accepted"
+	Disturbed  Kind = "a phone rings though its user is busy"
+	RingsOn    Kind = "a phone rings on after another user of the group has answered"
+	Crossed    Kind = "two calls that cross do not become one"
+	TwoDevices Kind = "policy single: two devices stay logged in"
+	Rejected   Kind = "a request of a phone was rejected without a reason"
+	Unfair     Kind = "P5: told that a request counts, which does not"
+	LeftOver   Kind = "a node keeps an invitation for ever"
+	Endless    Kind = "machines answer each other for ever"
+
+	Fooled      Kind = "the back end is told something that did not happen"
+	Overwritten Kind = "the back end's outcome is replaced by a weaker one"
+	Unrecorded  Kind = "the back end is not told the outcome"
+	Deceived    Kind = "a lying device makes a phone believe what its user did not do"
+	OverLimit   Kind = "a lying device exceeds the send rate"
+)
+
+// Failure is why a world has failed. The zero value is no failure.
+type Failure struct {
+	Kind Kind
+	What string
+}
+
+// fail records a failure that no [Cause] explains.
+func (w *World) fail(k Kind, format string, a ...any) { w.failFor(nil, nil, k, format, a...) }
+
+// failFor records a failure that concerns a phone, and a call unless c is nil.
+func (w *World) failFor(c *call, p *handset, k Kind, format string, a ...any) {
+	if w.failure.Kind != "" && (w.history == nil || w.history.has(k, c, p)) {
+		return
+	}
+	f := Failure{k, fmt.Sprintf(format, a...)}
+	w.failure = cmp.Or(w.failure, f)
+	w.log("!!! %s: %s", f.Kind, f.What)
+	if w.history != nil {
+		w.history.add(f, c, p)
+	}
+}
+
+// call is one invitation as the phones see it.
+type call struct {
+	id      invitation.ID
+	group   string // "": none
+	from    *handset
+	to      invitation.User
+	sentAt  Time
+	againAt Time          // when it was sent again, as no node had answered
+	limit   time.Duration // the longest time until it ends
+	parts   map[*handset]*judge.Record
+	shownAt map[*handset]Time
+	endedAt map[*handset]Time
+	won     map[*handset]bool // phones whose accept was answered with OK
+	overAt  Time              // when the caller's node had decided the end
+	unknown bool              // an app was restarted and does not know the call
+
+	acceptedBefore bool // an app was told "accepted" before it was restarted
+}
+
+func (w *World) send(p *handset, to invitation.User, timers invitation.Timers) *call {
+	return w.sendIn("", p, to, timers)
+}
+
+func (w *World) sendIn(group string, p *handset, to invitation.User, timers invitation.Timers) *call {
+	key, t := fmt.Sprint("k", len(w.calls)), timers.Or(invitation.DefaultTimers)
+	c := &call{
+		id: invitation.NewID(p.User, p.Device, key), group: group, from: p, to: to, sentAt: w.now,
+		limit: t.NoResponse + t.Expire + t.AcceptWindow + time.Second, parts: map[*handset]*judge.Record{p: {}},
+		shownAt: map[*handset]Time{}, endedAt: map[*handset]Time{}, won: map[*handset]bool{},
+	}
+	if p.Conn == 0 {
+		c.limit += 8 * time.Second // time to connect
+	}
+	w.calls = append(w.calls, c)
+	c.parts[p].Sent()
+	p.Now = p.clock()
+	w.log("%s/%s calls %s: %s", p.User, p.Device, to, shortID(c.id))
+	if w.mutant.OneByOne {
+		group = ""
+	}
+	out, _ := p.Send(invitation.Call{Request: invitation.Send, Key: key, Group: group, Callee: to, Timers: timers})
+	p.handle(out)
+	return c
+}
+
+// forget records that an app was restarted, and has forgotten the call.
+func (c *call) forget(p *handset) {
+	if c.parts[p] != nil {
+		c.acceptedBefore = c.acceptedBefore || accepted(c.parts[p])
+		c.parts[p], c.unknown = &judge.Record{}, true
+	}
+}
+
+// known reports whether a phone knows that the call has ended, or has requested its end.
+func (c *call) known() bool {
+	for p, part := range c.parts {
+		if part.Ended() || p.Awaits(invitation.Refuse, c.id) || p.Awaits(invitation.Cancel, c.id) {
+			return true
+		}
+	}
+	return false
+}
+
+// noteEnded records when an invitation has ended.
+func (w *World) noteEnded(n *node, id invitation.ID) {
+	for _, c := range w.calls {
+		if c.id == id && c.overAt == 0 && (c.from.node == n || c.from.asleep && c.from.sleptOn == n) {
+			c.overAt = w.now
+			w.log("%s has ended on %s", shortID(id), n.name())
+		}
+	}
+}
+
+// answered checks how a request was answered. ALREADY_END is always allowed, as the phone may not know the end yet. The
+// nodes may not know the invitation if the caller's app was restarted, or if it has ended for this phone.
+func (w *World) answered(p *handset, r phone.Result) {
+	p.answered = r.Error
+	unknown := slices.ContainsFunc(w.calls, func(c *call) bool { return c.id == r.ID && (c.unknown || c.endedAt[p] != 0) })
+	if !unknown && r.Error != invitation.OK && r.Error != invitation.AlreadyEnd && r.Error != invitation.Unavailable &&
+		w.faults == 0 && w.loss == 0 {
+		w.fail(Rejected, "%s/%s: %v was answered with %v", p.User, p.Device, r.Request, r.Error)
+	}
+}
+
+// judgeWon checks a request that was answered with OK, after the events that came with the answer.
+func (w *World) judgeWon(p *handset, r phone.Result) {
+	i := slices.IndexFunc(w.calls, func(c *call) bool { return c.id == r.ID })
+	if i < 0 || r.Error != invitation.OK {
+		return
+	}
+	c := w.calls[i]
+	part := c.parts[p]
+	if r.Request == invitation.Accept {
+		c.won[p] = true
+	}
+	if r.Request == invitation.Cancel && part.End != device.Canceled ||
+		r.Request == invitation.Refuse && part.End != device.Refused {
+		w.failFor(c, p, Unfair, "%s/%s: %v, but it has ended as %v %v", p.User, p.Device, r.Request, part.End, part.Reason)
+	}
+}
+
+// chosenAgain reports whether an accept may lose although it was answered with OK: the caller's phone has confirmed
+// another user of the group, or has connected to another node, which asked the callee's devices again.
+func (c *call) chosenAgain() bool {
+	l := c.from.outgoing(c.id)
+	return l != nil && l.Lost || c.parts[c.from].Reason == invitation.AnsweredElsewhere || c.from.since > c.sentAt
+}
+
+// judge checks an event of an application.
+func (w *World) judge(p *handset, e *phone.Event) {
+	w.log("*** %s/%s: %s %v", p.User, p.Device, shortID(e.ID), e.Event)
+	w.liar.observe(p, e)
+	i := slices.IndexFunc(w.calls, func(c *call) bool {
+		return c.id == e.ID || c.from == p && c.id == invitation.NewID(p.User, p.Device, e.Key)
+	})
+	if i < 0 {
+		return
+	}
+	c := w.calls[i]
+	part := c.parts[p]
+	if part == nil {
+		part = &judge.Record{}
+		c.parts[p] = part
+	}
+	if v := part.Observe(e.Event); v != nil {
+		kind := Order
+		if v.Promise == judge.P4 {
+			kind = Ghost
+		}
+		w.fail(kind, "%s/%s: %v", p.User, p.Device, v)
+	}
+	switch {
+	case e.Event.Event == device.Received:
+		c.shownAt[p] = w.now
+		w.judgeBusy(c, p)
+		w.judgeWokenCaller(c, p)
+		if c.overAt != 0 && c.overAt < p.since {
+			w.failFor(c, p, Ghost, "%s/%s was shown an invitation that had ended before it connected", p.User, p.Device)
+		}
+	case e.Event.Event.Terminal():
+		c.endedAt[p] = w.now
+		if shown := c.shownAt[p]; shown != 0 && c.overAt != 0 && shown > c.overAt.Add(500*time.Millisecond) &&
+			w.now.Sub(shown) > 2*time.Second {
+			w.failFor(c, p, Ghost, "%s/%s rang for %v after the end", p.User, p.Device, w.now.Sub(shown))
+		}
+		w.judgeRang(c, p, e)
+		if e.Reason == invitation.OutcomeForgotten && !p.Over && p.slept < config.Timers.Linger {
+			w.failFor(c, p, Forgotten, "%s/%s", p.User, p.Device)
+		}
+		if c.won[p] && (e.Reason == invitation.AnsweredElsewhere || e.Reason == invitation.RejectedElsewhere) &&
+			!c.chosenAgain() {
+			w.fail(Unfair, "%s/%s had accepted first, and is told %v", p.User, p.Device, e.Reason)
+		}
+		if e.Reason == invitation.CallerGone && (p == c.from || c.overAt == 0) && c.from.Conn != 0 && !c.from.Over &&
+			w.now.Sub(c.from.since) >= steady {
+			w.failFor(c, p, Abandoned, "%s/%s was told so", p.User, p.Device)
+		}
+	}
+	w.agree(c, p)
+	w.judgeGroup(c)
+	w.joinCrossings()
+}
+
+// judgeNotice finds invitations that a phone is sent again after their end. n may be nil.
+func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
+	if n != nil && n.Side == invitation.Callee && n.Reason == invitation.CalleeBusy {
+		p.missed = append(p.missed, n.ID)
+	}
+	// a home cannot know an end that was not reported yet
+	if n == nil || n.Side != invitation.Callee || n.Remote.Terminal() || p.smallLogin {
+		return
+	}
+	for _, c := range w.calls {
+		if c.id == n.ID && c.endedAt[p] != 0 {
+			w.failFor(c, p, Again, "%s/%s: %s", p.User, p.Device, shortID(c.id))
+		}
+	}
+}
+
+// agree checks that both sides agree on the end, after an event of the phone last.
+func (w *World) agree(c *call, last *handset) {
+	var callees []*judge.Record
+	for _, p := range w.phones {
+		if part := c.parts[p]; part != nil && p != c.from {
+			callees = append(callees, part)
+		}
+	}
+	v := judge.CheckAgreement(c.parts[c.from], callees, judge.Excuse{Partitioned: w.faults > 0 || w.apart})
+	switch {
+	case v == nil || c.unknown || w.overslept(c):
+	case slices.ContainsFunc(callees, accepted) != accepted(c.parts[c.from]):
+		w.fail(OneSided, "%v", v)
+	default:
+		w.failFor(c, last, OtherKind, "%v", v)
+	}
+}
+
+func accepted(p *judge.Record) bool { return p.End == device.Accepted }
+
+// steady is how long a phone must have been connected to be sure to ring.
+const steady = 12 * time.Second
+
+// judgeRang finds calls that ended as undelivered although a phone of the callee was connected.
+func (w *World) judgeRang(c *call, p *handset, e *phone.Event) {
+	if p != c.from || e.Reason != invitation.CalleeOffline && e.Reason != invitation.NoResponse || p.Conn == 0 ||
+		w.now.Sub(p.since) < steady {
+		return
+	}
+	if slices.ContainsFunc(w.phones, func(o *handset) bool { return o != p && c.parts[o] != nil }) {
+		return
+	}
+	for _, o := range w.phones {
+		if o.User == c.to && o.Conn != 0 && !o.Over && w.now.Sub(o.since) >= steady {
+			w.failFor(c, o, NotRung, "%s/%s", o.User, o.Device)
+		}
+	}
+}
+
+// judgeNobody finds users whom the directory reports as offline although a device is connected. A push notification
+// would be sent for them.
+func (w *World) judgeNobody(n *node, u invitation.User) {
+	if w.cuts > 0 {
+		return // the device may be registered elsewhere, as its node has another view of the members
+	}
+	for _, p := range w.phones {
+		if p.User == u && p.Conn != 0 && !p.Over && w.now.Sub(p.since) >= steady && n.view.Members.Has(p.node.view.Self) {
+			w.failFor(nil, p, Needless, "%s/%s", p.User, p.Device)
+		}
+	}
+}
+
+// judgeEnd finds phones whose connection was ended although there was no later login.
+func (w *World) judgeEnd(p *handset, end invitation.End) {
+	if end == invitation.EndReplaced {
+		w.fail(OldLogin, "%s/%s: replaced on its only connection", p.User, p.Device)
+	}
+	atOnce := 100 * time.Millisecond
+	if w.faults > 0 { // the nodes may not know how long ago a login was; then wall clocks decide, which differ
+		atOnce += maxClockError
+	}
+	if end != invitation.EndRemoteLogin || slices.ContainsFunc(w.phones, func(o *handset) bool {
+		return o != p && o.User == p.User && o.loggedInAt > p.loggedInAt.Add(-atOnce)
+	}) {
+		return
+	}
+	w.failFor(nil, p, OldLogin, "%s/%s", p.User, p.Device)
+}
+
+const (
+	// lateness is how much later than its deadline an invitation may end after a fault of a node.
+	lateness = 16 * time.Second
+	// noticed is how long a node may take to notice that a phone is gone.
+	noticed = 25 * time.Second
+)
+
+// latest returns by when a phone must have been told how a call ended.
+func (w *World) latest(c *call, p *judge.Record) Time {
+	at := max(c.sentAt, c.againAt).Add(c.limit + time.Duration(min(w.faults, 1))*lateness)
+	if p.Reason == invitation.CalleeLost {
+		return at.Add(noticed + invitation.DefaultTimers.Grace)
+	}
+	return at
+}
+
+// judgeAll checks what must hold at the end of a world.
+func (w *World) judgeAll() {
+	w.judgeCrossings()
+	w.liar.judgeAll()
+	for _, c := range w.calls {
+		w.backEnd.judge(c)
+		w.judgeQuiet(c)
+		for _, p := range w.phones {
+			part := c.parts[p]
+			switch {
+			case part == nil:
+			case part.Open():
+				w.fail(Late, "%s/%s was never told how %v ended", p.User, p.Device, c.id)
+			case part.Ended() && c.endedAt[p] > max(w.latest(c, part), p.wokeAt.Add(lateness)):
+				w.failFor(c, p, Late, "%s/%s was told after %v", p.User, p.Device, c.endedAt[p].Sub(c.sentAt).Round(time.Second))
+			}
+		}
+	}
+	for i, p := range w.phones {
+		if w.single && p.Conn != 0 && !p.Over && slices.ContainsFunc(w.phones[i+1:], func(o *handset) bool {
+			return o.User == p.User && o.Conn != 0 && !o.Over
+		}) {
+			w.fail(TwoDevices, "%s", p.User)
+		}
+	}
+	for _, n := range w.nodes {
+		if len(n.invitations) > 0 {
+			w.fail(LeftOver, "%s", n.name())
+		}
+		for _, h := range n.homes {
+			if h.machine.Invitations() > 0 {
+				w.fail(LeftOver, "%s, %v", n.name(), h.key)
+			}
+		}
+	}
+}

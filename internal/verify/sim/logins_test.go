@@ -1,0 +1,424 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/device"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// loseOnce returns a world's mutant that loses the first message for which is returns true.
+func loseOnce(is func(*facts.Message) bool) Mutant {
+	lost := false
+	return Mutant{Message: func(_ *node, m *facts.Message) bool {
+		if lost || !is(m) {
+			return true
+		}
+		lost = true
+		return false
+	}}
+}
+
+// TestNewsOfLoginIsLost: bob connects while alice calls him, and the message is lost that tells her invitation so. His
+// phone rings all the same.
+func TestNewsOfLoginIsLost(t *testing.T) {
+	for seed := range uint64(50) {
+		w := newWorld(seed, 3, loseOnce(func(m *facts.Message) bool {
+			return m.From.Device == facts.Device{User: "bob"} && m.Sync != nil && !m.Sync.CalleeOffline
+		}), nil)
+		alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
+		alice.connect()
+		w.run(10 * time.Second)
+		c := w.send(alice, "bob", invitation.Timers{})
+		w.run(time.Second)
+		bob.connect()
+		w.run(time.Second)
+		if c.parts[bob] == nil {
+			t.Fatalf("seed %d: bob was not rung within a second", seed)
+		}
+	}
+}
+
+// TestAcceptedIsLost: bob's phone was away while it rang, so that alice's invitation was told that he is offline. It is
+// not told that he is back, on the same node, and then it is lost that he has accepted. Alice is told so soon all the
+// same.
+func TestAcceptedIsLost(t *testing.T) {
+	for seed := range uint64(50) {
+		back, accepted := false, false
+		w := newWorld(seed, 3, Mutant{Message: func(_ *node, m *facts.Message) bool {
+			if m.Sync == nil || !back {
+				return true
+			}
+			first := m.Sync.Facts.Recipient("b").End == invitation.RemoteAccepted && !accepted
+			accepted = accepted || first
+			return !first && m.From.Device != facts.Device{User: "bob"}
+		}}, nil)
+		alice, bob := w.aliceAndBob()
+		c, n := w.send(alice, "bob", invitation.Timers{}), bob.node
+		w.run(time.Second)
+		bob.disconnect(0, time.Hour)
+		w.run(6 * time.Second)
+		back = true
+		bob.connectTo(n)
+		w.run(time.Second)
+		bob.answer(c, false)
+		w.run(2 * time.Second)
+		if part := c.parts[alice]; part.End != device.Accepted {
+			t.Fatalf("seed %d: after two seconds alice was told %+v", seed, part)
+		}
+	}
+}
+
+// TestAnswerOfAwayHomeIsLost: a call has expired while alice's phone was away. She cancels it as the phone comes back,
+// on another node, and only the home of bob's phone, which is away by then, knows the end. Its first answer is lost.
+// Alice is told what bob was.
+func TestAnswerOfAwayHomeIsLost(t *testing.T) {
+	for seed := range uint64(50) {
+		back := false
+		lose := loseOnce(func(m *facts.Message) bool {
+			return back && m.From.Device.User == "bob" && m.From.Device.Name != "" && m.Sync != nil
+		})
+		w := newWorld(seed, 3, lose, nil)
+		alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
+		alice.connectTo(w.nodes[0])
+		bob.connectTo(w.nodes[1])
+		w.run(time.Second)
+		c := w.send(alice, "bob", invitation.Timers{Expire: 5 * time.Second})
+		w.run(time.Second)
+		alice.disconnect(0, time.Hour)
+		w.run(6 * time.Second)
+		bob.disconnect(0, time.Hour)
+		w.run(time.Second)
+		back = true
+		c.cancel()
+		alice.connectTo(w.nodes[2])
+		w.run(10 * time.Second)
+		if a, b := c.parts[alice], c.parts[bob]; a.Reason != invitation.Expired || b.Reason != invitation.Expired {
+			t.Fatalf("seed %d: alice was told %+v, bob %+v; %+v", seed, a, b, w.failure)
+		}
+	}
+}
+
+// TestNewsOfMoveIsLost: alice changes networks, which her first node does not notice, and the message is lost that
+// tells it so. Her home there ends all the same.
+func TestNewsOfMoveIsLost(t *testing.T) {
+	for seed := range uint64(50) {
+		w := newWorld(seed, 3, loseOnce(func(m *facts.Message) bool {
+			return m.Registered != nil && m.Registered.Place.Node != m.To.Node
+		}), nil)
+		alice := w.phone("alice", "a")
+		alice.connectTo(w.nodes[0])
+		w.run(time.Second)
+		w.send(alice, "bob", invitation.Timers{})
+		w.run(time.Second)
+		alice.disconnect(25*time.Second, time.Hour)
+		alice.connectTo(w.nodes[1])
+		w.run(time.Second)
+		if w.nodes[0].home(alice.device()) != nil {
+			t.Fatalf("seed %d: both nodes have a home of alice's phone", seed)
+		}
+	}
+}
+
+// oneDevice returns a world of three nodes in which a user may be logged in on one device. The wall clock of the first
+// node is ahead.
+func oneDevice(seed uint64, ahead time.Duration) *World {
+	w := newWorld(seed, 3, Mutant{}, nil)
+	w.single = true
+	for _, n := range w.nodes {
+		n.wallClock = 0
+		n.newDirectory()
+	}
+	w.nodes[0].wallClock = ahead
+	return w
+}
+
+// TestClockAhead: a user may be logged in on one device, the wall clock of one node is ahead, and the user logs in on a
+// second device. The later login stays.
+func TestClockAhead(t *testing.T) {
+	for _, ahead := range []time.Duration{0, 500 * time.Millisecond, time.Minute, time.Hour} {
+		for seed := range uint64(50) {
+			w := oneDevice(seed, ahead)
+			first, second := w.phone("bob", "first"), w.phone("bob", "second")
+			first.connectTo(w.nodes[0])
+			w.run(3 * time.Second)
+			if seed%2 == 0 {
+				first.handle(first.Logout())
+				w.run(30 * time.Second)
+			}
+			second.connectTo(w.nodes[1])
+			w.run(20 * time.Second)
+			if second.Over || !first.Over || w.failure.Kind != "" {
+				t.Fatalf("clock ahead by %v, seed %d: first ended: %v, second ended: %v; %+v", ahead, seed, first.Over, second.Over,
+					w.failure)
+			}
+		}
+	}
+}
+
+// TestRaisedNumberIsLost: bob logs in on a second device while the clock of the first one's node is ahead, so that his
+// login gets a higher number. He changes networks before he has received it, and comes back to the same node. He stays
+// logged in.
+func TestRaisedNumberIsLost(t *testing.T) {
+	for seed := range uint64(50) {
+		w := oneDevice(seed, time.Minute)
+		first, second := w.phone("bob", "first"), w.phone("bob", "second")
+		first.connectTo(w.nodes[0])
+		w.run(3 * time.Second)
+		second.connectTo(w.nodes[1])
+		w.run(20 * time.Millisecond)
+		before := second.Stamp
+		w.run(5 * time.Second)
+		second.Stamp = before
+		second.disconnect(25*time.Second, time.Hour)
+		second.connectTo(w.nodes[1])
+		w.run(5 * time.Second)
+		if second.Conn == 0 || w.failure.Kind != "" {
+			t.Fatalf("seed %d: the second device is not connected: %+v", seed, w.failure)
+		}
+	}
+}
+
+// TestOlderNumber: bob starts his app again, and it connects to a node whose wall clock is behind. It loses that
+// connection before it has received a number above that of its first login, and comes back to the first node, which has
+// not noticed that the first connection is gone. It gets in.
+func TestOlderNumber(t *testing.T) {
+	for seed := range uint64(50) {
+		w := newWorld(seed, 3, Mutant{}, nil)
+		w.nodes[0].wallClock, w.nodes[1].wallClock = time.Hour, 0
+		alice, first, bob := w.phone("alice", "a"), w.phone("bob", "b"), w.phone("bob", "b")
+		alice.connectTo(w.nodes[2])
+		first.connectTo(w.nodes[0])
+		w.run(3 * time.Second)
+		first.disconnect(25*time.Second, time.Hour)
+		cut := w.nodes[1].cutFrom
+		cut["n0"], cut["n2"] = true, true
+		bob.connectTo(w.nodes[1])
+		w.run(50 * time.Millisecond)
+		clear(cut)
+		bob.disconnect(0, time.Hour)
+		bob.connectTo(w.nodes[0])
+		w.run(time.Second)
+		c := w.send(alice, "bob", invitation.Timers{})
+		w.run(5 * time.Second)
+		if bob.Conn == 0 || c.parts[bob] == nil || w.failure.Kind != "" {
+			t.Fatalf("seed %d: bob is connected: %v, and rings: %v; %+v", seed, bob.Conn != 0, c.parts[bob] != nil, w.failure)
+		}
+	}
+}
+
+// TestLoginAfterLoss: a user may be logged in on one device. The login on the first one got its number from a clock
+// that was ahead, and all nodes were lost since, so that nobody knows when it was. The first device is away, or not,
+// when the user logs in on a second one. That one stays.
+func TestLoginAfterLoss(t *testing.T) {
+	for seed := range uint64(50) {
+		w := oneDevice(seed, time.Hour)
+		first, second := w.phone("bob", "first"), w.phone("bob", "second")
+		first.connectTo(w.nodes[0])
+		w.run(3 * time.Second)
+		for i := range w.nodes {
+			w.kill(i, time.Second)
+		}
+		w.run(15 * time.Second)
+		if seed%2 == 0 {
+			first.disconnect(0, time.Hour)
+			w.run(time.Second)
+		}
+		second.connect()
+		w.run(5 * time.Second)
+		if second.Conn == 0 || w.failure.Kind != "" {
+			t.Fatalf("seed %d: the second device is connected: %v; %+v", seed, second.Conn != 0, w.failure)
+		}
+	}
+}
+
+// TestBothMoveAtAccept: bob accepts on one of two devices. When the other one has been told so, alice's phone and his
+// change networks at once, so that for a moment only the other one knows of the call. It is accepted all the same.
+func TestBothMoveAtAccept(t *testing.T) {
+	for seed := range uint64(200) {
+		w := newWorld(seed, 4, Mutant{}, nil)
+		alice, bob, other := w.phone("alice", "a"), w.phone("bob", "b"), w.phone("bob", "other")
+		alice.connectTo(w.nodes[0])
+		bob.connectTo(w.nodes[1])
+		other.connectTo(w.nodes[2])
+		w.run(time.Second)
+		c := w.send(alice, "bob", invitation.Timers{})
+		w.run(time.Second)
+		bob.answer(c, false)
+		w.run(w.ms(5, 15))
+		alice.disconnect(25*time.Second, time.Hour)
+		for c.endedAt[other] == 0 && w.now < begin.Add(3*time.Second) {
+			w.run(time.Millisecond)
+		}
+		bob.disconnect(25*time.Second, 20*time.Millisecond)
+		alice.connectTo(w.nodes[1])
+		w.run(2 * time.Second)
+		if a, b := c.parts[alice], c.parts[bob]; a.End != device.Accepted || b.End != device.Accepted {
+			t.Fatalf("seed %d: alice was told %+v, bob %+v; %+v", seed, a, b, w.failure)
+		}
+	}
+}
+
+// TestWelcomeIsLost: while it rings, alice's phone changes networks, to the node that has her part of the directory.
+// That is lost before the phone has received the number of its connection, so the next one has the same. Bob accepts,
+// and both are told so.
+func TestWelcomeIsLost(t *testing.T) {
+	for seed := range uint64(50) {
+		w := newWorld(seed, 4, Mutant{}, nil)
+		alice, bob := w.phone(invitation.User(fmt.Sprint("alice", seed)), "a"), w.phone("bob", "b")
+		owner := slices.IndexFunc(w.nodes, func(n *node) bool { return n.view.Owner(alice.User) == n.view.Self })
+		alice.connectTo(w.nodes[(owner+1)%4])
+		bob.connectTo(w.nodes[(owner+2)%4])
+		w.run(time.Second)
+		c := w.send(alice, "bob", invitation.Timers{})
+		w.run(time.Second)
+		before := alice.Stamp
+		alice.disconnect(25*time.Second, time.Hour)
+		alice.connectTo(w.nodes[owner])
+		w.run(100 * time.Millisecond)
+		alice.Stamp = before
+		w.kill(owner, time.Second)
+		w.run(5 * time.Second)
+		bob.answer(c, false)
+		w.run(5 * time.Second)
+		if a, b := c.parts[alice], c.parts[bob]; a.End != device.Accepted || b.End != device.Accepted {
+			t.Fatalf("seed %d: alice was told %+v, bob %+v; %+v", seed, a, b, w.failure)
+		}
+	}
+}
+
+// TestLateAnswer: while alice calls bob, his part of the directory is lost. An answer of the lost one comes late, when
+// the next one does not know yet who calls. Bob's phone connects elsewhere, and he can accept.
+func TestLateAnswer(t *testing.T) {
+	for seed := range uint64(50) {
+		apart := false
+		w := newWorld(seed, 4, Mutant{Message: func(_ *node, m *facts.Message) bool {
+			return !apart || m.To.Device != facts.Device{User: "bob"} || m.Sync == nil
+		}}, nil)
+		var others []int // without bob's part of the directory
+		lost := 0
+		for i, n := range w.nodes {
+			if n.view.Owner("bob") == n.view.Self {
+				lost = i
+			} else {
+				others = append(others, i)
+			}
+		}
+		alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
+		alice.connectTo(w.nodes[others[0]])
+		bob.connectTo(w.nodes[others[1]])
+		w.run(time.Second)
+		c := w.send(alice, "bob", invitation.Timers{})
+		w.run(time.Second)
+		apart = true
+		late := facts.Message{
+			From: facts.Address{Node: w.nodes[lost].view.Self, Device: facts.Device{User: "bob"}},
+			To:   facts.Address{Node: alice.node.view.Self, Device: alice.device()},
+			Sync: &facts.Sync{ID: c.id, Side: invitation.Caller},
+		}
+		w.kill(lost, time.Hour)
+		w.run(4 * time.Second)
+		alice.node.receive(&late)
+		apart = false
+		w.run(3 * time.Second)
+		bob.disconnect(25*time.Second, time.Hour)
+		bob.connectTo(w.nodes[others[2]])
+		w.run(time.Second)
+		bob.answer(c, false)
+		w.run(2 * time.Second)
+		if part := c.parts[bob]; part.End != device.Accepted || w.failure.Kind != "" {
+			t.Fatalf("seed %d: bob was told %+v; %+v", seed, part, w.failure)
+		}
+	}
+}
+
+// TestSameNumber: a phone loses its connection before it has received the connection's number, and names an earlier one
+// when it is back, on the same node or on one that was started again under its name. It rings.
+func TestSameNumber(t *testing.T) {
+	for seed := range uint64(100) {
+		w := newWorld(seed, 3, Mutant{}, nil)
+		user := invitation.User(fmt.Sprint("bob", seed))
+		alice, bob := w.phone("alice", "a"), w.phone(user, "b")
+		alice.connectTo(w.nodes[1])
+		bob.connectTo(w.nodes[0])
+		w.run(time.Second)
+		bob.disconnect(0, time.Hour)
+		w.run(time.Second)
+		before := bob.Stamp
+		bob.connectTo(w.nodes[0])
+		w.run(200 * time.Millisecond)
+		bob.Stamp = before
+		bob.disconnect(0, time.Hour)
+		if seed%2 == 0 {
+			w.nodes[0].up = false
+			w.nodes[0] = w.start("n0", 2)
+			w.checkMembersSoon(0, 0)
+		}
+		w.run(3 * time.Second)
+		bob.connectTo(w.nodes[0])
+		w.run(10 * time.Second)
+		c := w.send(alice, user, invitation.Timers{})
+		w.run(40 * time.Second)
+		if c.parts[bob] == nil {
+			t.Fatalf("seed %d: %s is online and was not rung", seed, user)
+		}
+	}
+}
+
+// TestNodeDiesBeforeItsWelcome: a phone connects to a node while it rings, and the node dies when the other side has
+// heard of that connection and the phone has not. The phone's next connection gets the same number. The call goes on,
+// and is accepted.
+func TestNodeDiesBeforeItsWelcome(t *testing.T) {
+	for _, side := range []invitation.Side{invitation.Caller, invitation.Callee} {
+		for seed := range uint64(20) {
+			w := newWorld(seed, 5, Mutant{}, nil)
+			alice, bob, c := w.ringing(invitation.Timers{})
+			p := alice
+			if side == invitation.Callee {
+				p = bob
+			}
+			stamp := p.Stamp
+			p.disconnect(0, time.Hour)
+			p.connectTo(w.nodes[4])
+			w.run(time.Second)
+			p.Stamp = stamp
+			p.disconnect(0, time.Hour)
+			w.kill(4, time.Hour)
+			w.run(3 * time.Second)
+			for _, n := range w.nodes {
+				n.newDirectory() // the node had the user's part of it, too
+			}
+			p.connectTo(w.nodes[2])
+			w.run(40 * time.Second)
+			bob.answer(c, false)
+			w.run(time.Second)
+			if !accepted(c.parts[alice]) || !accepted(c.parts[bob]) || w.failure.Kind != "" {
+				t.Fatalf("%v, seed %d: alice was told %+v, bob %+v; %+v", side, seed, c.parts[alice], c.parts[bob], w.failure)
+			}
+		}
+	}
+}
+
+// TestLoginWhileTheCallersNodeIsSuspended: bob connects while alice's node is suspended, and the directory cannot tell
+// it so. His phone rings soon after the node continues.
+func TestLoginWhileTheCallersNodeIsSuspended(t *testing.T) {
+	for seed := range uint64(50) {
+		w := newWorld(seed, 3, Mutant{}, nil)
+		alice, bob := w.phone("alice", "a"), w.phone(w.userOf(1), "b")
+		alice.connectTo(w.nodes[0])
+		w.run(10 * time.Second)
+		c := w.send(alice, bob.User, invitation.Timers{})
+		w.run(time.Second)
+		w.suspend(0, 12*time.Second)
+		w.run(8 * time.Second)
+		bob.connectTo(w.nodes[2])
+		w.run(7 * time.Second)
+		if c.parts[bob] == nil {
+			t.Fatalf("seed %d: bob's phone does not ring 3 s after the node has continued; %+v", seed, w.failure)
+		}
+	}
+}

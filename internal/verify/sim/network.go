@@ -1,0 +1,150 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// send sends a message to another node, or to another machine of this one.
+func (n *node) send(m *facts.Message) {
+	w := n.world
+	n.view.Redirect(m)
+	if d := m.From.Device; w.explorer == nil && m.Register != nil && m.Register.Place.Compare(w.registered[d].Place) >= 0 {
+		w.registered[d] = *m.Register
+	}
+	w.history.noteSent(n, m)
+	if w.mutant.Message != nil && !w.mutant.Message(n, m) {
+		return
+	}
+	var to *node
+	for _, o := range w.nodes {
+		if o.view.Self == m.To.Node && o.up {
+			to = o
+		}
+	}
+	if w.trace != nil {
+		w.log("%s", describe(m))
+	}
+	if to == nil {
+		return
+	}
+	if to == n {
+		w.inOrder(m.From.Device, m.To.Device, n.delay(), messageArrives{n, m})
+		return
+	}
+	w.peerMessages++
+	if n.cutFrom[to.name()] && !w.relayed(n, to) || w.Float64() < w.loss {
+		w.log("          is lost")
+		return
+	}
+	arrives := messageArrives{to, m.Shift(to.clock - n.clock)}
+	w.later(w.delay(), arrives)
+	if w.Float64() < w.loss/2 {
+		w.later(w.delay(), arrives)
+	}
+}
+
+// delay returns how long a message takes between nodes.
+func (w *World) delay() time.Duration {
+	if w.loss > 0 && w.IntN(50) == 0 {
+		return w.ms(1, 3000)
+	}
+	return w.ms(1, 30)
+}
+
+// relayed reports whether another node can relay messages between the two.
+func (w *World) relayed(from, to *node) bool {
+	return slices.ContainsFunc(w.nodes, func(n *node) bool {
+		return n != from && n != to && n.up && !n.suspended && !from.cutFrom[n.name()] && !n.cutFrom[to.name()]
+	})
+}
+
+// owner returns the node that has a user's part of the directory, by rendezvous hashing as in cluster/placement.
+func owner(members facts.Members, u invitation.User) facts.Member {
+	var best facts.Member
+	var highest uint64
+	for _, m := range members {
+		score := uint64(14695981039346656037)
+		for _, s := range []string{m.Name(), "/", string(u)} {
+			for i := range len(s) {
+				score = (score ^ uint64(s[i])) * 1099511628211
+			}
+		}
+		score = score * 0xff51afd7ed558ccd >> 1
+		if best.Name() == "" || score > highest {
+			best, highest = m, score
+		}
+	}
+	return best
+}
+
+// checkMembers updates the node's view of the members that it reaches.
+func (n *node) checkMembers() {
+	w := n.world
+	if !n.up {
+		return
+	}
+	members, serving := w.members[:0], w.serving[:0]
+	for _, o := range w.nodes {
+		if o == n || o.up && !o.suspended && !n.cutFrom[o.name()] && !o.cutFrom[n.name()] {
+			members = append(members, o.view.Self)
+			if !o.draining {
+				serving = append(serving, o.view.Self)
+			}
+		}
+	}
+	slices.SortFunc(members, facts.Member.Compare)
+	w.members, w.serving = members, serving
+	if len(serving) == 0 { // as in cluster.View.Owners
+		serving = members
+	}
+	if slices.Equal(members, n.view.Members) && len(serving) == n.owners {
+		return
+	}
+	members, serving = slices.Clone(members), slices.Clone(serving)
+	w.log("%s reaches %v, and %v own the directory", n.name(), members, serving)
+	n.do(func() {
+		n.seen, n.owners = max(n.seen, len(members)), len(serving)
+		v := *n.view
+		v.Members = members
+		owners := map[invitation.User]facts.Member{}
+		v.Owner = func(u invitation.User) facts.Member {
+			if _, known := owners[u]; !known {
+				owners[u] = owner(serving, u)
+			}
+			return owners[u]
+		}
+		n.cutOff = 2*len(members) < n.seen
+		n.setView(v)
+		n.membersChanged()
+		n.updateAll()
+	})
+	if n.cutOff {
+		for _, p := range w.phones {
+			if p.node == n {
+				p.disconnect(0, w.ms(20, 1000))
+			}
+		}
+	}
+}
+
+func (n *node) setView(v home.View) {
+	v.CutOff, v.ResumedAt = n.cutOff, n.resumedAt
+	v.Quiet = n.cutOff || n.now() < n.quietUntil
+	if n.world.mutant.View != nil {
+		n.world.mutant.View(&v)
+	}
+	n.view = &v
+}
+
+// checkMembersSoon makes all nodes update their views, each after a random delay.
+func (w *World) checkMembersSoon(gone, back time.Duration) {
+	for _, n := range w.nodes {
+		w.later(back+w.ms(0, 500), memberCheck{n})
+		w.later(gone+w.ms(0, 2000), memberCheck{n})
+	}
+}

@@ -1,0 +1,219 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// handset is a phone of the world: the app and its connection.
+type handset struct {
+	*phone.Phone
+	world      *World
+	node       *node // the node that it is connected to; nil: none
+	since      Time
+	loggedInAt Time                 // when the app was started
+	logsOut    bool                 // it logs out as soon as it is connected
+	answered   invitation.CallError // the error of the last answer
+	busy       facts.Busy           // as its user has set it
+	busyAt     Time                 // when the user set it; 0: never
+	missed     []invitation.ID      // calls that were refused as the user was busy
+
+	welcomesToMiss int  // how often its connection may still break instead of a Welcome
+	smallLogin     bool // its Login holds at most one report
+
+	// A phone sleeps once at most (sleep.go).
+	asleep  bool
+	sleptOn *node         // the node that it was connected to
+	slept   time.Duration // for how long its clock stops
+	wokeAt  Time
+}
+
+func (w *World) phone(user invitation.User, name invitation.Device) *handset {
+	p := &handset{Phone: phone.New(user, name), world: w}
+	w.phones = append(w.phones, p)
+	return p
+}
+
+func (p *handset) device() facts.Device { return facts.Device{User: p.User, Name: p.Device} }
+
+// outgoing returns the phone's line for an invitation that it has sent, nil if there is none.
+func (p *handset) outgoing(id invitation.ID) *phone.Line {
+	for _, l := range p.Lines() {
+		if l.Local != nil && invitation.NewID(p.User, p.Device, l.Key) == id {
+			return l
+		}
+	}
+	return nil
+}
+
+// connect connects the phone to any node that accepts clients.
+func (p *handset) connect() {
+	w := p.world
+	if p.node != nil || p.Over || p.asleep {
+		return
+	}
+	var to []*node
+	for _, n := range w.nodes {
+		if n.up && !n.refuses && !n.suspended && !n.cutOff {
+			to = append(to, n)
+		}
+	}
+	if len(to) == 0 {
+		w.later(time.Second, phoneArrives{p})
+		return
+	}
+	p.connectTo(to[w.IntN(len(to))])
+}
+
+func (p *handset) connectTo(n *node) {
+	w := p.world
+	w.connections++
+	conn := w.connections
+	p.node, p.since, p.Now = n, w.now, p.clock()
+	if p.Stamp == 0 {
+		p.loggedInAt = w.now
+	}
+	w.history.noteConnected(p, n)
+	login := p.Login(conn)
+	p.limitLogin(login)
+	if w.mutant.Login != nil {
+		w.mutant.Login(login)
+	}
+	login.Busy = p.busyNow()
+	w.log("%s/%s connects to %s, connection %d", p.User, p.Device, n.name(), conn)
+	w.inOrder(p, conn, w.ms(1, 10), loginArrives{n, p, conn, login, 0})
+	for _, up := range p.Repeat() {
+		for _, c := range w.calls {
+			if up.Call.Request == invitation.Send && c.id == invitation.NewID(p.User, p.Device, up.Call.Key) {
+				c.againAt = w.now
+			}
+		}
+		p.send(&up)
+	}
+	if p.logsOut {
+		p.handle(p.Logout())
+	}
+}
+
+// connect passes a login to the device's home. age is how long ago its connection was opened.
+func (n *node) connect(d facts.Device, conn uint64, age time.Duration, login *invitation.Login) {
+	h := n.home(d)
+	if h == nil {
+		h = &actor[*home.Home, facts.Device]{machine: home.New(d, &config, n.senders), key: d}
+		n.homes = append(n.homes, h)
+	}
+	wallClock := uint64(n.world.now.Add(n.wallClock) / Time(time.Millisecond))
+	n.atHome(h, func(s *home.Step) { h.machine.Connect(s, wallClock, conn, age, login) })
+}
+
+// fromDevice passes a message of a device to its home, and reports whether there is one.
+func (n *node) fromDevice(d facts.Device, conn uint64, up *invitation.Up) bool {
+	h := n.home(d)
+	if h != nil {
+		n.atHome(h, func(s *home.Step) { h.machine.FromDevice(s, conn, up) })
+	}
+	return h != nil
+}
+
+// send sends a message from the phone to its node.
+func (p *handset) send(up *invitation.Up) {
+	conn, n := p.Conn, p.node
+	if conn == 0 {
+		return
+	}
+	p.world.inOrder(p, conn, p.world.ms(1, 10), upArrives{n, p, conn, up})
+}
+
+// toDevice sends a message from a node to the phone with this connection.
+func (w *World) toDevice(conn uint64, d *invitation.Down) {
+	if receive := w.scripted[conn]; receive != nil {
+		receive(d)
+	}
+	for _, p := range w.phones {
+		if p.Conn == conn {
+			w.inOrder(conn, p, w.ms(1, 10), downArrives{p, conn, d})
+		}
+	}
+}
+
+// handle checks the phone's events and results, and sends its messages.
+func (p *handset) handle(out phone.Output) {
+	w := p.world
+	for _, r := range out.Results {
+		w.answered(p, r)
+	}
+	for i := range out.Events {
+		w.judge(p, &out.Events[i])
+	}
+	for _, r := range out.Results {
+		w.judgeWon(p, r)
+	}
+	for i := range out.Ups {
+		p.send(&out.Ups[i])
+	}
+	if out.Ending == nil {
+		return
+	}
+	w.log("%s/%s: its connection is ended: %v", p.User, p.Device, out.Ending.End)
+	p.node = nil
+	w.judgeEnd(p, out.Ending.End)
+	if out.Ending.End.Reconnect() {
+		w.later(w.ms(50, 1000), phoneArrives{p})
+	} else {
+		p.handle(p.GiveUp())
+	}
+}
+
+// awaitsReport reports whether a phone that logs out has confirmed or accepted an invitation, and does not know yet
+// that the other side was told. It reconnects to report that, as package client does.
+func (p *handset) awaitsReport() bool {
+	return slices.ContainsFunc(p.Lines(), func(l *phone.Line) bool {
+		return l.Local != nil && l.Local.Confirmed() != "" && !l.Local.State().Terminal() ||
+			l.Remote != nil && l.Remote.State() == invitation.RemoteAccepted
+	})
+}
+
+// disconnect breaks the connection. The node notices after learns; the phone reconnects after again.
+func (p *handset) disconnect(learns, again time.Duration) {
+	w, n, conn := p.world, p.node, p.Conn
+	if n == nil {
+		return
+	}
+	w.log("%s/%s loses its connection", p.User, p.Device)
+	p.Lose()
+	p.node = nil
+	if p.Over { // it was logging out
+		if p.awaitsReport() {
+			p.Over, p.logsOut = false, true
+		} else {
+			p.handle(p.GiveUp())
+		}
+	}
+	n.lose(p.device(), conn, learns)
+	w.later(again, phoneArrives{p})
+}
+
+// lose makes a node notice, after a time, that a connection is gone.
+func (n *node) lose(d facts.Device, conn uint64, after time.Duration) {
+	n.world.later(after, lossArrives{n, d, conn})
+}
+
+// restart restarts the app, which forgets everything.
+func (p *handset) restart() {
+	w, n, conn := p.world, p.node, p.Conn
+	w.log("%s/%s: the app is started again", p.User, p.Device)
+	p.Lose()
+	p.node, p.Over = nil, true
+	if n != nil {
+		n.lose(p.device(), conn, w.ms(0, 500))
+	}
+	for _, c := range w.calls {
+		c.forget(p)
+	}
+	w.after(w.ms(20, 3000), w.phone(p.User, p.Device).connect)
+}

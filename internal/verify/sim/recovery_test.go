@@ -1,0 +1,194 @@
+package sim
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/device"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// ringing has alice call from the first node, and bob's phone ring on the second one.
+func (w *World) ringing(timers invitation.Timers) (alice, bob *handset, c *call) {
+	alice, bob = w.phone("alice", "a"), w.phone("bob", "b")
+	alice.connectTo(w.nodes[0])
+	bob.connectTo(w.nodes[1])
+	w.run(10 * time.Second)
+	c = w.send(alice, "bob", timers)
+	w.run(time.Second)
+	return alice, bob, c
+}
+
+// TestFinal: an outcome is not final for the back end while the caller's device may have confirmed an accept.
+func TestFinal(t *testing.T) {
+	w := quietWorld()
+	alice, bob := w.open(0, "alice", "a", invitation.Login{}), w.open(1, "bob", "b", invitation.Login{})
+	id := alice.send("k", "bob").ID
+	bob.request(invitation.Call{Request: invitation.Accept, ID: id})
+	w.run(config.Timers.AcceptWindow)
+	v := find(alice.n.invitations, id).machine
+	if s := v.Summary(); s.View.Stage != invitation.Ended || s.Final {
+		t.Errorf("after the accept window: stage %v, final %v", s.View.Stage, s.Final)
+	}
+	alice.say(invitation.Up{
+		Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalFailure},
+	})
+	w.run(time.Second)
+	if !v.Summary().Final {
+		t.Error("the outcome is not final after the caller's device has reported its end")
+	}
+}
+
+// TestConfirmOfAnother: the caller's device confirms another accept than the invitation has chosen, as a lost node
+// asked it first. The device that it names gets the call.
+func TestConfirmOfAnother(t *testing.T) {
+	w := quietWorld()
+	alice := w.open(0, "alice", "a", invitation.Login{})
+	desk, tablet := w.open(1, "bob", "desk", invitation.Login{}), w.open(2, "bob", "tablet", invitation.Login{})
+	id := alice.send("k", "bob").ID
+	w.mutant.Message = func(_ *node, m *facts.Message) bool {
+		return m.From.Device != tablet.device && m.To.Device != tablet.device
+	}
+	tablet.request(invitation.Call{Request: invitation.Accept, ID: id})
+	desk.request(invitation.Call{Request: invitation.Accept, ID: id})
+	if got := alice.last().Confirm; got != "desk" {
+		t.Fatalf("alice is asked to confirm %q", got)
+	}
+	alice.say(invitation.Up{
+		Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "tablet"},
+	})
+	w.run(time.Second)
+	w.mutant.Message = nil
+	w.run(3 * time.Second)
+	if tablet.last().Remote != invitation.RemoteAccepted || desk.last().Reason != invitation.AnsweredElsewhere {
+		t.Errorf("the tablet was sent %+v, the desk %+v", tablet.last(), desk.last())
+	}
+}
+
+// TestLoginThatWasHeldBack: the directory receives a login after a later one. The later login stays, although its
+// node's clock is behind.
+func TestLoginThatWasHeldBack(t *testing.T) {
+	for name, want := range map[invitation.Device]invitation.End{
+		"phone": invitation.EndReplaced, "tablet": invitation.EndRemoteLogin,
+	} {
+		w := oneDevice(1, time.Minute)
+		w.run(10 * time.Second)
+		w.mutant.Message = func(n *node, m *facts.Message) bool { return m.Register == nil || n != w.nodes[0] }
+		earlier := w.open(0, "bob", name, invitation.Login{})
+		later := w.open(1, "bob", "phone", invitation.Login{})
+		w.mutant.Message = nil
+		w.run(10 * time.Second)
+		if earlier.end != want || later.end != 0 {
+			t.Errorf("the earlier login on the %s was ended with %v, want %v; the later one with %v", name, earlier.end, want,
+				later.end)
+		}
+	}
+}
+
+// TestOfflineIsDoubted: the directory loses its record of a call to an offline user, while the members stay the same.
+// The callee connects, and the phone rings.
+func TestOfflineIsDoubted(t *testing.T) {
+	w := quietWorld()
+	_, bob, c := w.callOffline()
+	for _, n := range w.nodes {
+		n.newDirectory()
+	}
+	bob.connect()
+	w.run(11 * time.Second)
+	if c.parts[bob] == nil {
+		t.Errorf("bob was not rung; %+v", w.failure)
+	}
+}
+
+// TestExpiresWithoutCaller: only the callee's device knows of a call. The call expires 5 s after the deadline that the
+// device has reported first, however often the device reconnects.
+func TestExpiresWithoutCaller(t *testing.T) {
+	w := quietWorld()
+	login := invitation.Login{Resume: true, Words: []invitation.Word{{
+		ID: invitation.NewID("alice", "a", "k"), Side: invitation.Callee, Kind: invitation.WordSeen,
+		Remaining: 3 * time.Second,
+	}}}
+	end := w.now.Add(8 * time.Second)
+	var bob *scripted
+	for range 3 {
+		bob = w.open(0, "bob", "b", login)
+		login.Stamp = bob.welcome.Stamp
+	}
+	w.run(end.Sub(w.now) - time.Millisecond)
+	if len(bob.notices) != 0 {
+		t.Errorf("before the end bob was sent %+v", bob.last())
+	}
+	w.run(time.Millisecond)
+	if got := bob.last().Reason; got != invitation.Expired {
+		t.Errorf("at the end bob was sent the reason %v", got)
+	}
+}
+
+// TestExpiresBeforeCallerKnowsOfRing: the caller's node is lost before her phone has learned that it rings. The call
+// expires for bob while she is away, and she gets the same reason.
+func TestExpiresBeforeCallerKnowsOfRing(t *testing.T) {
+	for seed := range uint64(50) {
+		w := newWorld(seed, 3, Mutant{Message: func(_ *node, m *facts.Message) bool {
+			return m.Sync == nil || m.Sync.Side != invitation.Caller
+		}}, nil)
+		alice, bob, c := w.ringing(invitation.Timers{Expire: 5 * time.Second})
+		alice.disconnect(0, 12*time.Second)
+		w.kill(0, time.Hour)
+		w.mutant.Message = nil
+		w.run(20 * time.Second)
+		if a, b := c.parts[alice], c.parts[bob]; a.Reason != invitation.Expired || b.Reason != invitation.Expired ||
+			w.failure.Kind != "" {
+			t.Fatalf("seed %d: alice was told %+v, bob %+v; %+v", seed, a, b, w.failure)
+		}
+	}
+}
+
+// TestLogoutInAPartition: alice logs out while her node does not reach bob's. His phone stops ringing when the
+// partition heals.
+func TestLogoutInAPartition(t *testing.T) {
+	for seed := range uint64(50) {
+		w := newWorld(seed, 4, Mutant{}, nil)
+		alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
+		alice.connectTo(w.nodes[0])
+		bob.connectTo(w.nodes[2])
+		w.run(5 * time.Second)
+		c := w.send(alice, "bob", invitation.Timers{})
+		w.run(time.Second)
+		w.split()
+		alice.handle(alice.Logout())
+		w.run(5 * time.Second)
+		w.heal()
+		w.run(5 * time.Second)
+		if b := c.parts[bob]; b.End != device.Canceled || b.Reason != invitation.CallerLoggedOut || w.failure.Kind != "" {
+			t.Fatalf("seed %d: bob was told %+v; %+v", seed, b, w.failure)
+		}
+	}
+}
+
+// TestLastEndsAreRemembered: a home answers ALREADY_END for its last invitations, and forgets the oldest ones first.
+func TestLastEndsAreRemembered(t *testing.T) {
+	const forgotten = 3
+	w := quietWorld()
+	alice := w.open(0, "alice", "a", invitation.Login{})
+	var ids []invitation.ID
+	for i := range config.Remember + forgotten {
+		id := alice.send(fmt.Sprint("k", i), "bob").ID
+		alice.request(invitation.Call{Request: invitation.Cancel, ID: id})
+		alice.say(invitation.Up{
+			Word: &invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalCanceled},
+		})
+		w.run(time.Second)
+		ids = append(ids, id)
+	}
+	for i, id := range ids {
+		want := invitation.AlreadyEnd
+		if i < forgotten {
+			want = invitation.NotFound
+		}
+		if got := alice.request(invitation.Call{Request: invitation.Cancel, ID: id}).Error; got != want {
+			t.Errorf("call %d of %d: %v, want %v", i+1, len(ids), got, want)
+		}
+	}
+}
