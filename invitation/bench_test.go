@@ -14,7 +14,7 @@ import (
 
 // A line is the cheapest pair of devices there can be: what a call costs here it costs at least anywhere.
 type line struct {
-	host     *play.Host
+	host     *play.Cluster
 	local    device.Local
 	remote   device.Remote
 	queue    []func()

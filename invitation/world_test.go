@@ -20,7 +20,7 @@ import (
 // Messages are delivered in order and without delay, and the script advances the clock. The messages of devices are
 // recorded line by line.
 type world struct {
-	*play.Host
+	*play.Cluster
 
 	t       testing.TB
 	config  session.Config
@@ -62,7 +62,7 @@ func newWorld(t testing.TB) *world {
 
 // start makes the nodes, by the config that the script has given.
 func (w *world) start() {
-	w.Host = play.New(invitation.Time(time.Hour), w.config, play.Carrier{
+	w.Cluster = play.New(invitation.Time(time.Hour), w.config, play.Carrier{
 		Inside:   func(arrive func()) { w.queue = append(w.queue, delivery{arrive: arrive}) },
 		Between:  func(m *facts.Message, arrive func()) { who, what := nameOf(m); w.put(who, what, arrive) },
 		ToDevice: w.toDevice,

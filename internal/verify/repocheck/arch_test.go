@@ -154,9 +154,7 @@ var rules = []rule{
 		bites: sample{"loadtest/generator/run.go", "github.com/ringfleet/ringfleet"},
 	},
 	{
-		in: []string{
-			"./internal/verify/sim", "./internal/verify/sim/play", "./internal/judge", "./internal/verify/sim/phone",
-		},
+		in: []string{"./internal/verify/sim/...", "./internal/judge"},
 		never: []string{
 			"./actors/...", "./gateway/...", "./client/...", "net", "net/http", "os/exec", protoactor, memberlist, ".",
 		},
@@ -187,7 +185,7 @@ var rules = []rule{
 	},
 	{
 		in:     []string{".", "./cmd/..."},
-		never:  []string{"testing", "pgregory.net/rapid", "./internal/verify/sim", "./loadtest/..."},
+		never:  []string{"testing", "pgregory.net/rapid", "./internal/verify/sim/...", "./loadtest/..."},
 		reason: "what runs in production links no test code",
 		bites:  sample{"node.go", "testing"},
 	},

@@ -68,7 +68,7 @@ func (b *backEnd) observe(n *node, v *home.Invitation) {
 		was.decidedAt = b.world.now
 	}
 	b.reported[v] = reported{sent: true, ended: s.Final, accepted: accepted, decidedAt: was.decidedAt}
-	if s.First && s.Rang != 0 && (s.Rang < s.Sent || s.Rang > n.now()) {
+	if s.First && s.Rang != 0 && (s.Rang < s.Sent || s.Rang > n.Now()) {
 		b.world.fail(Fooled, "%s was sent at %d and rang at %d", shortID(s.View.Terms.ID), s.Sent, s.Rang)
 	}
 	if s.Final && !s.Guessed {
@@ -81,9 +81,9 @@ func (b *backEnd) lose(n *node) {
 	if b == nil {
 		return
 	}
-	for _, v := range n.invitations {
-		if s := v.machine.Summary(); s.View.Terms != nil && s.View.Stage == invitation.Ended && !s.Final && !s.Guessed {
-			b.ended(n, &s.View, b.reported[v.machine].decidedAt)
+	for _, v := range n.Invitations {
+		if s := v.Machine.Summary(); s.View.Terms != nil && s.View.Stage == invitation.Ended && !s.Final && !s.Guessed {
+			b.ended(n, &s.View, b.reported[v.Machine].decidedAt)
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // scripted is a device that a test speaks for.
@@ -49,9 +48,7 @@ func (w *World) open(n int, user invitation.User, name invitation.Device, login 
 }
 
 func (d *scripted) say(up invitation.Up) {
-	if h := d.n.home(d.device); h != nil {
-		d.n.atHome(h, func(s *home.Step) { h.machine.FromDevice(s, d.conn, &up) })
-	}
+	d.n.FromDevice(d.device, d.conn, &up)
 }
 
 // request makes a request and returns how it is answered within a second.
@@ -379,7 +376,7 @@ func TestRepeatedSendEndsInTime(t *testing.T) {
 			w := quietWorld()
 			d := w.open(0, "alice", "phone", invitation.Login{})
 			for _, n := range w.nodes {
-				n.directory.MembersChanged(n.now())
+				n.Directory.MembersChanged(n.Now())
 			}
 			d.say(invitation.Up{Call: &invitation.Call{
 				Request: invitation.Send, RequestID: 1, Key: "k", Callee: "bob", Timers: invitation.Timers{NoResponse: noResponse},
@@ -473,7 +470,7 @@ func TestStranger(t *testing.T) {
 		a.Notice.Local != invitation.LocalSentToRemote {
 		t.Errorf("after a stranger's words the invitation is at %+v", a.Notice)
 	}
-	if n := eve.n.home(eve.device).machine.Invitations(); n != 0 {
+	if n := eve.n.Home(eve.device).Machine.Invitations(); n != 0 {
 		t.Errorf("the stranger's home knows %d invitations", n)
 	}
 }
@@ -508,9 +505,9 @@ func TestAgent(t *testing.T) {
 		invitation.Login{}); caller.send("k", "bob").Error != invitation.OK || bob.last().Peer != "carol" {
 		t.Errorf("the agent's call was not shown: %+v", bob.last())
 	}
-	directory := w.nodes[0].view.Owner("carol")
+	directory := w.nodes[0].View.Owner("carol")
 	for _, n := range w.nodes {
-		if n.view.Self == directory && n.directory.Presence(n.now(), n.view.Members, "carol") != invitation.PresenceOffline {
+		if n.View.Self == directory && n.Directory.Presence(n.Now(), n.View.Members, "carol") != invitation.PresenceOffline {
 			t.Error("a user is online by an agent")
 		}
 	}
@@ -568,13 +565,13 @@ func TestInventedReports(t *testing.T) {
 	}
 	w.run(time.Second)
 	n := liar.n
-	if got, most := n.home(liar.device).machine.Invitations(), 4*(config.MaxIncoming+config.MaxOutgoing); got > most ||
-		len(n.invitations) > most {
-		t.Errorf("the home knows %d invitations, and there are %d; want %d at most", got, len(n.invitations), most)
+	if got, most := n.Home(liar.device).Machine.Invitations(), 4*(config.MaxIncoming+config.MaxOutgoing); got > most ||
+		len(n.Invitations) > most {
+		t.Errorf("the home knows %d invitations, and there are %d; want %d at most", got, len(n.Invitations), most)
 	}
 	w.run(config.Timers.Grace + 5*time.Second)
-	if got := n.home(liar.device).machine.Invitations(); got != 0 || len(n.invitations) != 0 {
-		t.Errorf("after the grace the home knows %d invitations, and there are %d", got, len(n.invitations))
+	if got := n.Home(liar.device).Machine.Invitations(); got != 0 || len(n.Invitations) != 0 {
+		t.Errorf("after the grace the home knows %d invitations, and there are %d", got, len(n.Invitations))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -43,7 +44,8 @@ var (
 	// constant types have one value per world, or a value that means nothing between two steps.
 	constant = []reflect.Type{
 		reflect.TypeFor[*World](), reflect.TypeFor[*session.Config](), reflect.TypeFor[home.Step](),
-		reflect.TypeFor[func(invitation.User) facts.Member](), // follows from the members
+		reflect.TypeFor[func(invitation.User) facts.Member](),                 // follows from the members
+		reflect.TypeFor[host.Environment](), reflect.TypeFor[host.Observer](), // the node itself
 	}
 	// named types are encoded by identity: which node or phone it is, not its state.
 	named   = []reflect.Type{reflect.TypeFor[*node](), reflect.TypeFor[*handset]()}

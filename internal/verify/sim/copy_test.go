@@ -24,15 +24,15 @@ func TestCopied(t *testing.T) {
 	if !bytes.Equal(encode(changed), before) {
 		t.Fatal("a copy is taken for another state")
 	}
-	h := changed.homes[0]
-	h.machine.Disconnect(&home.Step{Now: begin, View: changed.view}, 2)
+	h := changed.Homes[0]
+	h.Machine.Disconnect(&home.Step{Now: begin, View: changed.View}, 2)
 	if bytes.Equal(encode(changed), before) {
 		t.Error("a home whose phone has left is taken for the same state")
 	}
 	if !bytes.Equal(encode(original), before) {
 		t.Error("the original has changed with its copy")
 	}
-	if h.key != (facts.Device{User: "bob", Name: "b"}) {
-		t.Errorf("the copy is of %v", h.key)
+	if h.Key != (facts.Device{User: "bob", Name: "b"}) {
+		t.Errorf("the copy is of %v", h.Key)
 	}
 }

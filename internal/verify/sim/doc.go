@@ -2,6 +2,9 @@
 // invitation/home and cluster/directory, phones that connect to them, and the messages and faults between them.
 // Everything is drawn from one seed, so that a run can be repeated.
 //
+// Package host runs the machines of one node, and package phone is the app on a device. Package play uses the same
+// nodes for scripts, without randomness.
+//
 // Messages take time. Between machines of one node they arrive once and in order; between nodes they may be reordered,
 // lost or duplicated. Nodes are killed, drained, suspended and partitioned; phones change networks, apps restart, users
 // log out, clocks differ. Some phones miss Welcomes, some have more reports than their Login holds, and one device

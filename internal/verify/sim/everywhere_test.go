@@ -34,7 +34,7 @@ func sent(do func(*World, *call, *handset)) func(*World, *call, *handset, *node,
 
 func late(d time.Duration) func(*World, *call, *handset, *node, *facts.Message) bool {
 	return func(w *World, _ *call, _ *handset, n *node, m *facts.Message) bool {
-		w.after(d, func() { n.do(func() { n.send(m) }) })
+		w.after(d, func() { n.do(func() { n.Send(m) }) })
 		return false
 	}
 }
@@ -43,7 +43,7 @@ var messageLost = mishap{"lost", func(*World, *call, *handset, *node, *facts.Mes
 
 var everyMishap = []mishap{
 	messageLost,
-	{"twice", func(_ *World, _ *call, _ *handset, n *node, m *facts.Message) bool { n.send(m); return true }},
+	{"twice", func(_ *World, _ *call, _ *handset, n *node, m *facts.Message) bool { n.Send(m); return true }},
 	{"late", late(50 * time.Millisecond)},
 	{"very-late", late(3 * time.Second)},
 	{"caller-moves", sent(func(_ *World, c *call, _ *handset) { c.from.disconnect(25*time.Second, 20*time.Millisecond) })},
@@ -52,7 +52,7 @@ var everyMishap = []mishap{
 	{"callee-lost", sent(func(w *World, _ *call, bob *handset) { w.killNode(bob) })},
 	{"directory-lost", sent(func(w *World, _ *call, bob *handset) {
 		for i, n := range w.nodes {
-			if n.up && n.view.Self == n.view.Owner(bob.User) {
+			if n.up && n.View.Self == n.View.Owner(bob.User) {
 				w.kill(i, time.Second)
 				return
 			}
@@ -100,7 +100,7 @@ func callWith(way *way, happen []happening, trace io.Writer) (messages int, f Fa
 	var w *World
 	again := map[*facts.Message]bool{}
 	w = newWorld(7, 4, Mutant{Message: func(n *node, m *facts.Message) bool {
-		if c == nil || m.To.Node == n.view.Self || again[m] {
+		if c == nil || m.To.Node == n.View.Self || again[m] {
 			return true
 		}
 		again[m] = true

@@ -21,20 +21,20 @@ func (h *history) endNotTold(c *call, p *handset) bool {
 	asked := slices.ContainsFunc(h.sent, func(r record) bool {
 		return r.about(c) && r.From == offer.From && r.at > conn.at && r.at < offer.sentAt && r.Sync.WantReply && !r.Sync.Ring
 	})
-	return found && !told && c.overAt != 0 && conn.at > c.overAt && conn.node.view.Self == offer.From.Node && asked
+	return found && !told && c.overAt != 0 && conn.at > c.overAt && conn.node.View.Self == offer.From.Node && asked
 }
 
 // offeredByEarlierHome: the offer came from a home that the caller's phone had left, on a node that was not quiet.
 func (h *history) offeredByEarlierHome(c *call, p *handset) bool {
 	offer, found := h.offer(c, p)
 	if !found || !h.left(c, offer) || slices.ContainsFunc(h.sent, func(r record) bool {
-		return r.about(c) && r.Sync.Ring && r.node.view.Self == offer.From.Node && r.at == offer.sentAt && r.quiet
+		return r.about(c) && r.Sync.Ring && r.node.View.Self == offer.From.Node && r.at == offer.sentAt && r.quiet
 	}) {
 		return false
 	}
 	// The phone is still elsewhere, or has come back after it was told the end.
 	last := h.connectionAt(c.from.device(), offer.sentAt)
-	return last.node.view.Self != offer.From.Node || c.endedAt[c.from] != 0 && c.endedAt[c.from] < last.at
+	return last.node.View.Self != offer.From.Node || c.endedAt[c.from] != 0 && c.endedAt[c.from] < last.at
 }
 
 // offerUnderWay: the offer was sent before the end, and was young enough.
@@ -106,7 +106,7 @@ func (h *history) outcomeLost(c *call, p *handset) bool {
 			return false
 		}
 		conn := h.connectionAt(c.from.device(), r.sentAt)
-		return conn.at > c.overAt && conn.node.view.Self == r.From.Node
+		return conn.at > c.overAt && conn.node.View.Self == r.From.Node
 	})
 }
 
@@ -156,7 +156,7 @@ func (h *history) registrationsLost(_ *call, p *handset) bool {
 	}
 	return h.lost(exchange) && !slices.ContainsFunc(h.sent, func(r record) bool {
 		return exchange(r) && r.node == directory && r.Registered != nil && !r.Registered.Raise &&
-			r.Registered.Place.Node == p.node.view.Self &&
+			r.Registered.Place.Node == p.node.View.Self &&
 			!r.Registered.Place.Lost
 	})
 }
@@ -165,14 +165,14 @@ func (h *history) registrationsLost(_ *call, p *handset) bool {
 func (h *history) earlierLoginOutranks(_ *call, p *handset) bool {
 	offer := h.received[len(h.received)-1] // the directory is handling it
 	known := offer.Sync.Facts.Recipient(p.Device).Place
-	return known.Login() > facts.Place{Number: p.Stamp}.Login() && !offer.node.view.Members.Has(known.Node)
+	return known.Login() > facts.Place{Number: p.Stamp}.Login() && !offer.node.View.Members.Has(known.Node)
 }
 
 // earlierCallerOutranks: the call was first sent by a login with a higher number, on a node that is lost.
 func (h *history) earlierCallerOutranks(c *call, _ *handset) bool {
 	return slices.ContainsFunc(h.received, func(r record) bool {
 		return r.about(c) && r.Sync.Facts.Caller.Login() > facts.Place{Number: c.from.Stamp}.Login() &&
-			!c.from.node.view.Members.Has(r.Sync.Facts.Caller.Node)
+			!c.from.node.View.Members.Has(r.Sync.Facts.Caller.Node)
 	})
 }
 
@@ -195,7 +195,7 @@ func (h *history) offersLost(c *call, p *handset) bool {
 func (h *history) callerNotHeard(c *call, p *handset) bool {
 	during := func(r record) bool { return r.about(c) && r.at > max(c.from.since, p.since) }
 	return p != c.from && h.lost(during) && !slices.ContainsFunc(h.received, func(r record) bool {
-		return during(r) && r.reaches(p) && r.From.Node == c.from.node.view.Self
+		return during(r) && r.reaches(p) && r.From.Node == c.from.node.View.Self
 	})
 }
 
@@ -221,7 +221,7 @@ func (h *history) endedByCalleeHome(c *call, _ *handset) bool {
 // its place.
 func (h *history) endedByEarlierHome(c *call, _ *handset) bool {
 	last := h.world.backEnd.ledger(c.id).last()
-	from := record{Message: &facts.Message{From: facts.Address{Node: last.node.view.Self}}, sentAt: last.at}
+	from := record{Message: &facts.Message{From: facts.Address{Node: last.node.View.Self}}, sentAt: last.at}
 	// A home may also learn of a later login instead of the later connection. Then it cancels.
 	loggedOut := last.Reason == invitation.CallerLoggedOut && h.connectionAt(c.from.device(), last.at).node != last.node
 	return !last.byHome && !last.afterPause && (h.left(c, from) || loggedOut)
@@ -261,7 +261,7 @@ func (h *history) left(c *call, m record) bool {
 	home := facts.Address{Node: m.From.Node, Device: c.from.device()}
 	var leftAt Time
 	for _, conn := range h.connections {
-		elsewhere := conn.node.view.Self != home.Node
+		elsewhere := conn.node.View.Self != home.Node
 		if conn.phone.device() == home.Device && elsewhere && conn.at < m.sentAt {
 			leftAt = conn.at
 		}

@@ -253,15 +253,15 @@ func (x *explorer) begin(m move) {
 		}
 	case isDue:
 		n := w.nodes[m.node]
-		if int(m.a) < len(n.homes) {
-			h := n.homes[m.a]
-			w.log("timer of %s/%s on %s", h.key.User, h.key.Name, n.name())
-			n.atHome(h, h.machine.Update)
+		if int(m.a) < len(n.Homes) {
+			h := n.Homes[m.a]
+			w.log("timer of %s/%s on %s", h.Key.User, h.Key.Name, n.name())
+			n.AtHome(h, h.Machine.Update)
 			return
 		}
-		v := n.invitations[int(m.a)-len(n.homes)]
+		v := n.Invitations[int(m.a)-len(n.Homes)]
 		w.log("timer of an invitation on %s", n.name())
-		n.atInvitation(v, v.machine.Update)
+		n.AtInvitation(v, v.Machine.Update)
 	case sends:
 		for i, c := range x.Calls {
 			switch {
@@ -432,11 +432,11 @@ func (x *explorer) deadlines(site uint32) []Time {
 	all, known := x.timers[site]
 	if !known {
 		n := x.sites.values[site]
-		for _, h := range n.homes {
-			all = append(all, h.machine.Deadline())
+		for _, h := range n.Homes {
+			all = append(all, h.Machine.Deadline())
 		}
-		for _, v := range n.invitations {
-			all = append(all, v.machine.Deadline())
+		for _, v := range n.Invitations {
+			all = append(all, v.Machine.Deadline())
 		}
 		x.timers[site] = all
 	}
@@ -522,7 +522,7 @@ func (x *explorer) judgeRest(s *state) Failure {
 		if s.nodes[i] != 0 {
 			*n = *x.sites.values[s.nodes[i]]
 		} else {
-			n.homes, n.invitations = nil, nil
+			n.Homes, n.Invitations = nil, nil
 		}
 	}
 	x.world.judgeAll()

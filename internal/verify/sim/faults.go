@@ -16,7 +16,7 @@ func (w *World) kill(i int, again time.Duration) {
 	w.checkMembersSoon(600*time.Millisecond, 600*time.Millisecond)
 	w.after(again, func() {
 		w.log("%s is started again", n.name())
-		started := w.start(n.name(), n.view.Self.Start()+1)
+		started := w.start(n.name(), n.View.Self.Start()+1)
 		started.cutFrom, started.refuses = n.cutFrom, true
 		w.nodes[i] = started
 		w.after(600*time.Millisecond, func() { started.refuses = false })
@@ -32,7 +32,7 @@ func (n *node) crash() {
 	n.up = false
 	w.backEnd.lose(n)
 	for _, c := range w.calls {
-		if find(n.invitations, c.id) != nil && !c.known() {
+		if n.Invitation(c.id) != nil && !c.known() {
 			c.overAt = 0 // the end is lost, and the call continues
 		}
 	}
@@ -89,8 +89,8 @@ func (w *World) suspend(i int, d time.Duration) {
 		w.log("%s continues", n.name())
 		n.suspended = false
 		if d > home.MaxPause {
-			n.quietUntil = n.now().Add(home.QuietAfterPause)
-			n.resumedAt = n.now()
+			n.quietUntil = n.Now().Add(home.QuietAfterPause)
+			n.resumedAt = n.Now()
 			n.membersChanged()
 			n.viewChanged()
 			w.later(home.QuietAfterPause, onNode{n, n.viewChanged})

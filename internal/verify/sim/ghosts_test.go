@@ -22,7 +22,7 @@ func lateOffer(seed uint64, delay time.Duration) (w *World, bob *handset, c *cal
 		case m.Route == facts.Forwarded && late == nil:
 			late = m
 			w.after(0, c.cancel)
-			w.later(delay, onNode{n, func() { n.send(m) }})
+			w.later(delay, onNode{n, func() { n.Send(m) }})
 		}
 		return m.Route != facts.Forwarded && m.From.Device != facts.Device{User: "bob"}
 	}}, nil)
@@ -66,7 +66,7 @@ func TestSlowOffers(t *testing.T) {
 			return true
 		}
 		delayed[m] = true
-		w.later(2*time.Second, onNode{n, func() { n.send(m) }})
+		w.later(2*time.Second, onNode{n, func() { n.Send(m) }})
 		return false
 	}
 	_, bob, c := w.ringing(invitation.Timers{})
@@ -78,7 +78,7 @@ func TestSlowOffers(t *testing.T) {
 
 // userOf returns a user whose part of the directory a node has.
 func (w *World) userOf(node int) invitation.User {
-	for v := w.nodes[node].view; ; {
+	for v := w.nodes[node].View; ; {
 		if u := w.anyUser(); v.Owner(u) == v.Self {
 			return u
 		}
@@ -95,7 +95,7 @@ func TestSendThatWaitedInASuspendedNode(t *testing.T) {
 		w.run(10 * time.Second)
 		// the news that she has left does not wait in the first node
 		w.mutant.Message = func(_ *node, m *facts.Message) bool {
-			return m.To.Node != w.nodes[0].view.Self || !w.nodes[0].suspended
+			return m.To.Node != w.nodes[0].View.Self || !w.nodes[0].suspended
 		}
 		w.suspend(0, 12*time.Second)
 		c := w.send(alice, bob.User, invitation.Timers{})

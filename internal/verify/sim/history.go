@@ -26,7 +26,7 @@ type record struct {
 }
 
 func newRecord(n *node, m *facts.Message) record {
-	return record{m, n, n.world.now, m.SentAt.Add(-n.clock), n.cutOff || n.now() < n.quietUntil}
+	return record{m, n, n.world.now, m.SentAt.Add(-n.clock), n.cutOff || n.Now() < n.quietUntil}
 }
 
 // about reports whether the message is about a call.

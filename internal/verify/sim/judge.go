@@ -293,7 +293,7 @@ func (w *World) judgeNobody(n *node, u invitation.User) {
 		return // the device may be registered elsewhere, as its node has another view of the members
 	}
 	for _, p := range w.phones {
-		if p.User == u && p.Conn != 0 && !p.Over && w.now.Sub(p.since) >= steady && n.view.Members.Has(p.node.view.Self) {
+		if p.User == u && p.Conn != 0 && !p.Over && w.now.Sub(p.since) >= steady && n.View.Members.Has(p.node.View.Self) {
 			w.failFor(nil, p, Needless, "%s/%s", p.User, p.Device)
 		}
 	}
@@ -358,12 +358,12 @@ func (w *World) judgeAll() {
 		}
 	}
 	for _, n := range w.nodes {
-		if len(n.invitations) > 0 {
+		if len(n.Invitations) > 0 {
 			w.fail(LeftOver, "%s", n.name())
 		}
-		for _, h := range n.homes {
-			if h.machine.Invitations() > 0 {
-				w.fail(LeftOver, "%s, %v", n.name(), h.key)
+		for _, h := range n.Homes {
+			if h.Machine.Invitations() > 0 {
+				w.fail(LeftOver, "%s, %v", n.name(), h.Key)
 			}
 		}
 	}

@@ -135,7 +135,7 @@ func (l *liar) say(up *invitation.Up) {
 	if up.Word != nil {
 		w.log("the liar reports of %s %+v", shortID(up.Word.ID), *up.Word)
 	}
-	w.inOrder(l, conn, w.ms(1, 10), onNode{n, func() { n.fromDevice(liarDevice, conn, up) }})
+	w.inOrder(l, conn, w.ms(1, 10), onNode{n, func() { n.FromDevice(liarDevice, conn, up) }})
 }
 
 // anySend returns a send that may claim to be resumed in any state.

@@ -118,7 +118,7 @@ func TestNewsOfMoveIsLost(t *testing.T) {
 		alice.disconnect(25*time.Second, time.Hour)
 		alice.connectTo(w.nodes[1])
 		w.run(time.Second)
-		if w.nodes[0].home(alice.device()) != nil {
+		if w.nodes[0].Home(alice.device()) != nil {
 			t.Fatalf("seed %d: both nodes have a home of alice's phone", seed)
 		}
 	}
@@ -270,7 +270,7 @@ func TestWelcomeIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)
 		alice, bob := w.phone(invitation.User(fmt.Sprint("alice", seed)), "a"), w.phone("bob", "b")
-		owner := slices.IndexFunc(w.nodes, func(n *node) bool { return n.view.Owner(alice.User) == n.view.Self })
+		owner := slices.IndexFunc(w.nodes, func(n *node) bool { return n.View.Owner(alice.User) == n.View.Self })
 		alice.connectTo(w.nodes[(owner+1)%4])
 		bob.connectTo(w.nodes[(owner+2)%4])
 		w.run(time.Second)
@@ -302,7 +302,7 @@ func TestLateAnswer(t *testing.T) {
 		var others []int // without bob's part of the directory
 		lost := 0
 		for i, n := range w.nodes {
-			if n.view.Owner("bob") == n.view.Self {
+			if n.View.Owner("bob") == n.View.Self {
 				lost = i
 			} else {
 				others = append(others, i)
@@ -316,8 +316,8 @@ func TestLateAnswer(t *testing.T) {
 		w.run(time.Second)
 		apart = true
 		late := facts.Message{
-			From: facts.Address{Node: w.nodes[lost].view.Self, Device: facts.Device{User: "bob"}},
-			To:   facts.Address{Node: alice.node.view.Self, Device: alice.device()},
+			From: facts.Address{Node: w.nodes[lost].View.Self, Device: facts.Device{User: "bob"}},
+			To:   facts.Address{Node: alice.node.View.Self, Device: alice.device()},
 			Sync: &facts.Sync{ID: c.id, Side: invitation.Caller},
 		}
 		w.kill(lost, time.Hour)

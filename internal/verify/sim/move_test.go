@@ -17,8 +17,8 @@ func TestMove(t *testing.T) {
 		alice.connectTo(w.nodes[1])
 		bob.connectTo(w.nodes[0])
 		move := func() (moves bool) {
-			if h := bob.node.home(bob.device()); h != nil {
-				bob.node.atHome(h, func(s *home.Step) { moves = h.machine.Move(s) })
+			if h := bob.node.Home(bob.device()); h != nil {
+				bob.node.AtHome(h, func(s *home.Step) { moves = h.Machine.Move(s) })
 			}
 			return moves
 		}

@@ -47,7 +47,7 @@ var mutants = []struct {
 	}}},
 	{"a late offer is confirmed before a phone rings", offerDelayed, Mutant{Message: func(n *node, m *facts.Message) bool {
 		if m.Sync != nil && m.Route == facts.Forwarded {
-			m.SentAt = n.now()
+			m.SentAt = n.Now()
 		}
 		return true
 	}}},
@@ -72,7 +72,7 @@ var mutants = []struct {
 	},
 	{"a device that has accepted stays connected after its logout", acceptAndLogout, Mutant{HangUp: true}},
 	{"homes register again", longConnected, Mutant{Message: func(n *node, m *facts.Message) bool {
-		return m.Register == nil || n.now().Sub(m.Register.ConnectedAt) < 9*time.Minute
+		return m.Register == nil || n.Now().Sub(m.Register.ConnectedAt) < 9*time.Minute
 	}}},
 	{
 		"a login is not confirmed until those are over that it ends", secondLogin,

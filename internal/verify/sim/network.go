@@ -9,10 +9,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// send sends a message to another node, or to another machine of this one.
-func (n *node) send(m *facts.Message) {
+// SendToNode sends a message to another node, or to another machine of this one.
+func (n *node) SendToNode(m *facts.Message) {
 	w := n.world
-	n.view.Redirect(m)
 	if d := m.From.Device; w.explorer == nil && m.Register != nil && m.Register.Place.Compare(w.registered[d].Place) >= 0 {
 		w.registered[d] = *m.Register
 	}
@@ -22,7 +21,7 @@ func (n *node) send(m *facts.Message) {
 	}
 	var to *node
 	for _, o := range w.nodes {
-		if o.view.Self == m.To.Node && o.up {
+		if o.View.Self == m.To.Node && o.up {
 			to = o
 		}
 	}
@@ -91,9 +90,9 @@ func (n *node) checkMembers() {
 	members, serving := w.members[:0], w.serving[:0]
 	for _, o := range w.nodes {
 		if o == n || o.up && !o.suspended && !n.cutFrom[o.name()] && !o.cutFrom[n.name()] {
-			members = append(members, o.view.Self)
+			members = append(members, o.View.Self)
 			if !o.draining {
-				serving = append(serving, o.view.Self)
+				serving = append(serving, o.View.Self)
 			}
 		}
 	}
@@ -102,14 +101,14 @@ func (n *node) checkMembers() {
 	if len(serving) == 0 { // as in cluster.View.Owners
 		serving = members
 	}
-	if slices.Equal(members, n.view.Members) && len(serving) == n.owners {
+	if slices.Equal(members, n.View.Members) && len(serving) == n.owners {
 		return
 	}
 	members, serving = slices.Clone(members), slices.Clone(serving)
 	w.log("%s reaches %v, and %v own the directory", n.name(), members, serving)
 	n.do(func() {
 		n.seen, n.owners = max(n.seen, len(members)), len(serving)
-		v := *n.view
+		v := *n.View
 		v.Members = members
 		owners := map[invitation.User]facts.Member{}
 		v.Owner = func(u invitation.User) facts.Member {
@@ -121,7 +120,7 @@ func (n *node) checkMembers() {
 		n.cutOff = 2*len(members) < n.seen
 		n.setView(v)
 		n.membersChanged()
-		n.updateAll()
+		n.Update()
 	})
 	if n.cutOff {
 		for _, p := range w.phones {
@@ -134,11 +133,11 @@ func (n *node) checkMembers() {
 
 func (n *node) setView(v home.View) {
 	v.CutOff, v.ResumedAt = n.cutOff, n.resumedAt
-	v.Quiet = n.cutOff || n.now() < n.quietUntil
+	v.Quiet = n.cutOff || n.Now() < n.quietUntil
 	if n.world.mutant.View != nil {
 		n.world.mutant.View(&v)
 	}
-	n.view = &v
+	n.View = &v
 }
 
 // checkMembersSoon makes all nodes update their views, each after a random delay.

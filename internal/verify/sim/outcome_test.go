@@ -42,8 +42,8 @@ func TestDeviceThatWasNotAwaited(t *testing.T) {
 			_, phone, call := w.ringing(invitation.Timers{Expire: 3 * time.Second})
 			c.act(call, phone)
 			w.run(2500 * time.Millisecond)
-			if len(w.nodes[0].invitations) > 0 || !call.parts[tablet].Open() {
-				t.Fatalf("%d invitations, and the tablet has %+v; want none, and that it rings", len(w.nodes[0].invitations),
+			if len(w.nodes[0].Invitations) > 0 || !call.parts[tablet].Open() {
+				t.Fatalf("%d invitations, and the tablet has %+v; want none, and that it rings", len(w.nodes[0].Invitations),
 					call.parts[tablet])
 			}
 			hidden = false

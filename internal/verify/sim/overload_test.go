@@ -26,7 +26,7 @@ func TestWorkAfterLoss(t *testing.T) {
 	} {
 		messages := 0
 		w := newWorld(7, 3, Mutant{Message: func(n *node, m *facts.Message) bool {
-			if m.To.Node != n.view.Self {
+			if m.To.Node != n.View.Self {
 				messages++
 			}
 			return true
@@ -79,7 +79,7 @@ func TestWorkAfterLoss(t *testing.T) {
 func TestResumedSendsDuringOverload(t *testing.T) {
 	for _, state := range []invitation.LocalState{invitation.LocalIdle, invitation.LocalSentToRemote} {
 		w, overloaded := quietWorld(), true
-		w.nodes[0].senders.Overloaded = func() bool { return overloaded }
+		w.nodes[0].Senders.Overloaded = func() bool { return overloaded }
 		eve, bob := w.open(0, "eve", "e", invitation.Login{}), w.open(1, "bob", "b", invitation.Login{})
 		eve.request(invitation.Call{
 			Request: invitation.Send, Key: "k", Callee: "bob", Resumed: &invitation.Resumed{Local: state},

@@ -70,10 +70,10 @@ func TestMoveInAPartition(t *testing.T) {
 		bob.disconnect(time.Hour, time.Hour)
 		bob.connectTo(w.nodes[2])
 		w.run(5 * time.Second)
-		before := w.nodes[0].home(bob.device())
+		before := w.nodes[0].Home(bob.device())
 		w.heal()
 		w.run(5 * time.Second)
-		if after := w.nodes[0].home(bob.device()); before == nil || after != nil || bob.Conn == 0 || w.failure.Kind != "" {
+		if after := w.nodes[0].Home(bob.device()); before == nil || after != nil || bob.Conn == 0 || w.failure.Kind != "" {
 			t.Fatalf("seed %d: bob had a home on the first node: %v, and has: %v; %+v", seed, before != nil, after != nil,
 				w.failure)
 		}

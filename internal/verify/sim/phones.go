@@ -7,7 +7,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/sim/phone"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
-	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
 // handset is a phone of the world: the app and its connection.
@@ -102,22 +101,8 @@ func (p *handset) connectTo(n *node) {
 
 // connect passes a login to the device's home. age is how long ago its connection was opened.
 func (n *node) connect(d facts.Device, conn uint64, age time.Duration, login *invitation.Login) {
-	h := n.home(d)
-	if h == nil {
-		h = &actor[*home.Home, facts.Device]{machine: home.New(d, &config, n.senders), key: d}
-		n.homes = append(n.homes, h)
-	}
 	wallClock := uint64(n.world.now.Add(n.wallClock) / Time(time.Millisecond))
-	n.atHome(h, func(s *home.Step) { h.machine.Connect(s, wallClock, conn, age, login) })
-}
-
-// fromDevice passes a message of a device to its home, and reports whether there is one.
-func (n *node) fromDevice(d facts.Device, conn uint64, up *invitation.Up) bool {
-	h := n.home(d)
-	if h != nil {
-		n.atHome(h, func(s *home.Step) { h.machine.FromDevice(s, conn, up) })
-	}
-	return h != nil
+	n.Connect(d, wallClock, conn, age, login)
 }
 
 // send sends a message from the phone to its node.

@@ -65,13 +65,13 @@ func TestEarlierHomeIsAsked(t *testing.T) {
 		w.run(time.Second)
 		f := facts.Facts{
 			Invite: &invitation.Terms{ID: id, Caller: "alice", Device: "a", Callee: "bob", Timers: invitation.DefaultTimers},
-			Caller: facts.Place{Number: 1, Node: w.nodes[1].view.Self}, Confirmed: "b",
+			Caller: facts.Place{Number: 1, Node: w.nodes[1].View.Self}, Confirmed: "b",
 		}
 		if knowsPlace { // and another device has tried to accept long before
 			f.Set(facts.Recipient{
-				Name: "b", Place: facts.Place{Number: stamp + 1, Node: w.nodes[2].view.Self}, Seen: true, Reply: invitation.Accept,
+				Name: "b", Place: facts.Place{Number: stamp + 1, Node: w.nodes[2].View.Self}, Seen: true, Reply: invitation.Accept,
 			})
-			f.Deadlines[invitation.Accepting] = n.now().Add(time.Second)
+			f.Deadlines[invitation.Accepting] = n.Now().Add(time.Second)
 		}
 		w.mutant.Message = func(_ *node, m *facts.Message) bool {
 			if m.Sync != nil && m.Sync.Facts.Recipient("b").End != invitation.RemoteIdle {
@@ -80,7 +80,7 @@ func TestEarlierHomeIsAsked(t *testing.T) {
 			return false
 		}
 		n.receive(&facts.Message{
-			To: facts.Address{Node: n.view.Self, Device: facts.Device{User: "bob", Name: "b"}}, SentAt: n.now(),
+			To: facts.Address{Node: n.View.Self, Device: facts.Device{User: "bob", Name: "b"}}, SentAt: n.Now(),
 			Sync: &facts.Sync{ID: id, Side: invitation.Callee, Facts: f, WantReply: true},
 		})
 	}

@@ -28,7 +28,7 @@ func TestFinal(t *testing.T) {
 	id := alice.send("k", "bob").ID
 	bob.request(invitation.Call{Request: invitation.Accept, ID: id})
 	w.run(config.Timers.AcceptWindow)
-	v := find(alice.n.invitations, id).machine
+	v := alice.n.Invitation(id).Machine
 	if s := v.Summary(); s.View.Stage != invitation.Ended || s.Final {
 		t.Errorf("after the accept window: stage %v, final %v", s.View.Stage, s.Final)
 	}

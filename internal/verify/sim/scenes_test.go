@@ -140,7 +140,7 @@ func directoryLost(w *World) {
 	bob.connectTo(w.nodes[1])
 	w.run(15 * time.Second)
 	for i, n := range w.nodes[2:] {
-		if n.view.Self == n.view.Owner(bob.User) {
+		if n.View.Self == n.View.Owner(bob.User) {
 			w.kill(2+i, time.Minute)
 		}
 	}

@@ -278,7 +278,7 @@ var loserNotTold = Mutant{ToInvitation: func(_ *node, m *home.ToInvitation) {
 var forgetsTime = Mutant{
 	Message: synced(func(n *node, _ *facts.Message, f *facts.Facts) {
 		if at := &f.Deadlines[invitation.Ringing]; *at != 0 {
-			*at = n.now().Add(time.Minute)
+			*at = n.Now().Add(time.Minute)
 		}
 	}).Message,
 	ToInvitation: resumed(func(_ *home.ToInvitation, r *invitation.Resumed) {

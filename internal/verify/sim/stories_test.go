@@ -188,8 +188,8 @@ func TestSuspendedUntilAfterTheEnd(t *testing.T) {
 		bob.answer(c, false)
 		for range 1_000 {
 			w.run(100 * time.Millisecond)
-			for _, v := range node.invitations {
-				if s := v.machine.State(); s.Stage == invitation.Ended && s.Outcome != invitation.Accepted {
+			for _, v := range node.Invitations {
+				if s := v.Machine.State(); s.Stage == invitation.Ended && s.Outcome != invitation.Accepted {
 					t.Fatalf("seed %d: the earlier node has it end as %v, %v; alice was told %+v", seed, s.Outcome, s.Reason,
 						c.parts[alice])
 				}
@@ -253,7 +253,7 @@ func TestBackAfterUnheardEnd(t *testing.T) {
 		lost, others := 0, []*node{}
 		for i, n := range w.nodes {
 			n.newDirectory()
-			if n.view.Owner("bob") == n.view.Self {
+			if n.View.Owner("bob") == n.View.Self {
 				lost = i
 			} else {
 				others = append(others, n)
@@ -335,7 +335,7 @@ func TestColdStart(t *testing.T) {
 		}
 		w.kill(0, 10*time.Millisecond)
 		w.run(11 * time.Millisecond)
-		w.nodes[0].directory.ClusterStarted() // as it is alone
+		w.nodes[0].Directory.ClusterStarted() // as it is alone
 		w.run(15 * time.Second)
 		if a, b := c.parts[alice], c.parts[bob]; w.failure.Kind != "" || !b.Ended() || a.End != b.End ||
 			a.Reason != b.Reason {
@@ -509,7 +509,7 @@ func TestBackAfterUnheardCancel(t *testing.T) {
 	for seed := range uint64(50) {
 		moved := false
 		w := newWorld(seed, 3, Mutant{Message: func(n *node, m *facts.Message) bool {
-			return !moved || m.To.Node != n.world.nodes[1].view.Self
+			return !moved || m.To.Node != n.world.nodes[1].View.Self
 		}}, nil)
 		alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
 		alice.connectTo(w.nodes[0])
@@ -610,7 +610,7 @@ func TestCost(t *testing.T) {
 					return true
 				}
 				late[m] = true
-				n.world.later(c.phones, onNode{n, func() { n.send(m) }})
+				n.world.later(c.phones, onNode{n, func() { n.Send(m) }})
 				return false
 			}}, nil)
 			alice := w.phone("alice", "a")

@@ -47,7 +47,7 @@ type toInvitationArrives struct {
 
 func (a toInvitationArrives) arrive(*World) {
 	if a.at.ready(a) {
-		a.at.toInvitation(a.message)
+		a.at.ToInvitation(a.message)
 	}
 }
 
@@ -58,11 +58,8 @@ type undeliveredArrives struct {
 }
 
 func (a undeliveredArrives) arrive(*World) {
-	if !a.at.ready(a) {
-		return
-	}
-	if h := a.at.home(a.message.Caller.Device); h != nil {
-		a.at.atHome(h, func(s *home.Step) { h.machine.Undelivered(s, a.message) })
+	if a.at.ready(a) {
+		a.at.Undelivered(a.message)
 	}
 }
 
@@ -72,11 +69,8 @@ type toHomeArrives struct {
 }
 
 func (a toHomeArrives) arrive(*World) {
-	if !a.at.ready(a) {
-		return
-	}
-	if h := a.at.home(a.message.Device); h != nil {
-		a.at.atHome(h, func(s *home.Step) { h.machine.FromInvitation(s, a.message) })
+	if a.at.ready(a) {
+		a.at.ToHome(a.message)
 	}
 }
 
@@ -111,7 +105,7 @@ type upArrives struct {
 
 func (a upArrives) arrive(w *World) {
 	n, d := a.at, a.from.device()
-	if n.ready(a) && n.fromDevice(d, a.conn, a.up) && a.up.Logout && w.mutant.HangUp {
+	if n.ready(a) && n.FromDevice(d, a.conn, a.up) && a.up.Logout && w.mutant.HangUp {
 		w.toDevice(a.conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndLoggedOut}})
 		n.lose(d, a.conn, 0)
 	}
@@ -143,11 +137,8 @@ type lossArrives struct {
 }
 
 func (a lossArrives) arrive(*World) {
-	if !a.at.ready(a) {
-		return
-	}
-	if h := a.at.home(a.device); h != nil {
-		a.at.atHome(h, func(s *home.Step) { h.machine.Disconnect(s, a.conn) })
+	if a.at.ready(a) {
+		a.at.Disconnect(a.device, a.conn)
 	}
 }
 

@@ -1,6 +1,6 @@
-// Package play hosts the machines that run in production for a script: homes, invitations and the directory, in one
-// goroutine, with a clock that the script advances. The transcripts in the documents and the contract run on it;
-// internal/verify/sim has worlds with delays and losses of every kind.
+// Package play is a small cluster for a script: nodes of package host in one goroutine, with a clock that the script
+// advances. The transcripts in the documents and the tests of the contract run on it. Package sim has worlds with
+// delays and losses of every kind.
 package play
 
 import (
@@ -8,29 +8,24 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/cluster/directory"
+	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// Host is a small cluster. Each user has a node, on which the homes of the user's devices and the invitations that they
-// send live. One more node has the directory. Make it with [New].
-type Host struct {
+// Cluster has one node for each user, with the homes of the user's devices and the invitations that they send. One more
+// node has the whole directory. Create it with [New].
+type Cluster struct {
 	Now invitation.Time
 
-	config      session.Config
-	carrier     Carrier
-	nodes       map[invitation.User]*home.View // what each of them sees
-	senders     map[invitation.User]*home.Senders
-	atDirectory *home.View
-	homes       []*deviceHome // in the order in which they began
-	invitations []*sent       // likewise
-	directory   *directory.Table
+	config  session.Config
+	carrier Carrier
+	nodes   []*node // the directory's node, and then the users' nodes in the order of their start
 }
 
-// Carrier delivers the messages between machines, and to devices.
+// Carrier delivers the messages between machines, and to devices. It must queue them.
 type Carrier struct {
 	// Inside delivers a message between two machines on one node, in order.
 	Inside func(arrive func())
@@ -39,253 +34,158 @@ type Carrier struct {
 	ToDevice func(conn uint64, down invitation.Down)
 }
 
-type deviceHome struct {
-	*home.Home
-	device facts.Device
-}
-
-type sent struct {
-	*home.Invitation
-	id     invitation.ID
-	caller invitation.User
-}
-
 var directoryNode = facts.NewMember("/", 1)
 
-// New returns a host without users. The cluster has been there for a while.
-func New(now invitation.Time, config session.Config, carrier Carrier) *Host {
-	h := &Host{
-		Now: now, config: config, carrier: carrier, nodes: map[invitation.User]*home.View{},
-		senders: map[invitation.User]*home.Senders{},
-		directory: directory.New(now.Add(-time.Minute), directory.Config{
-			Single: config.Policy == session.Single, MaxDevices: config.MaxDevices, MaxCallers: config.MaxIncoming,
-			MaxPerCaller: config.MaxPerCaller,
-		}),
-	}
-	h.membersChanged()
-	return h
+// New returns a cluster without users, which has been running for a minute.
+func New(now invitation.Time, config session.Config, carrier Carrier) *Cluster {
+	c := &Cluster{Now: now, config: config, carrier: carrier}
+	c.start(directoryNode).Directory = host.NewDirectory(now.Add(-time.Minute), &config, config.Policy == session.Single)
+	return c
 }
 
-// Connect has a device connect to its user's node. wallClock is what the node takes for the time, in ms since 1970.
-func (h *Host) Connect(d facts.Device, wallClock, conn uint64, login *invitation.Login) {
-	if _, up := h.nodes[d.User]; !up {
-		h.nodes[d.User] = &home.View{Self: facts.NewMember(string(d.User), uint64(h.Now))}
-		h.senders[d.User] = home.NewSenders(new(sync.Mutex))
-		h.membersChanged()
+// Connect connects a device to its user's node. wallClock is the node's wall clock, in ms since 1970.
+func (c *Cluster) Connect(d facts.Device, wallClock, conn uint64, login *invitation.Login) {
+	n := c.nodeOf(d.User)
+	if n == nil {
+		n = c.start(facts.NewMember(string(d.User), uint64(c.Now)))
 	}
-	m := h.home(d)
-	if m == nil {
-		m = &deviceHome{home.New(d, &h.config, h.senders[d.User]), d}
-		h.homes = append(h.homes, m)
-	}
-	h.Now++ // no two logins are at the same time
-	h.atHome(m, func(s *home.Step) { m.Connect(s, wallClock, conn, 0, login) })
+	c.Now++ // no two logins are at the same time
+	n.Connect(d, wallClock, conn, 0, login)
 }
 
 // Disconnect reports the end of a device's connection.
-func (h *Host) Disconnect(d facts.Device, conn uint64) {
-	if m := h.home(d); m != nil {
-		h.atHome(m, func(s *home.Step) { m.Disconnect(s, conn) })
+func (c *Cluster) Disconnect(d facts.Device, conn uint64) {
+	if n := c.nodeOf(d.User); n != nil {
+		n.Disconnect(d, conn)
 	}
 }
 
 // FromDevice handles a message from a device.
-func (h *Host) FromDevice(d facts.Device, conn uint64, up *invitation.Up) {
-	if m := h.home(d); m != nil {
-		h.atHome(m, func(s *home.Step) { m.FromDevice(s, conn, up) })
+func (c *Cluster) FromDevice(d facts.Device, conn uint64, up *invitation.Up) {
+	if n := c.nodeOf(d.User); n != nil {
+		n.FromDevice(d, conn, up)
 	}
 }
 
-// Kill loses a user's node, and with it the connections. The next one that connects starts it again.
-func (h *Host) Kill(u invitation.User) {
-	delete(h.nodes, u)
-	h.homes = slices.DeleteFunc(h.homes, func(m *deviceHome) bool { return m.device.User == u })
-	h.invitations = slices.DeleteFunc(h.invitations, func(v *sent) bool { return v.caller == u })
-	h.directory.MembersChanged(h.Now)
-	h.membersChanged()
+// Kill loses a user's node, and with it the connections. The next device of the user that connects starts it again.
+func (c *Cluster) Kill(u invitation.User) {
+	killed := c.nodeOf(u)
+	c.nodes = slices.DeleteFunc(c.nodes, func(n *node) bool { return n == killed })
+	c.nodes[0].Directory.MembersChanged(c.Now)
+	c.membersChanged()
 }
 
-// Drop loses one invitation: its actor has panicked.
-func (h *Host) Drop(id invitation.ID) {
-	h.invitations = slices.DeleteFunc(h.invitations, func(v *sent) bool { return v.id == id })
+// Drop loses the state of one invitation.
+func (c *Cluster) Drop(id invitation.ID) {
+	for _, n := range c.nodes {
+		n.DropInvitation(id)
+	}
 }
 
 // Invitations returns how many invitations there are.
-func (h *Host) Invitations() int { return len(h.invitations) }
+func (c *Cluster) Invitations() (count int) {
+	for _, n := range c.nodes {
+		count += len(n.Invitations)
+	}
+	return count
+}
 
 // Homes returns what each home knows.
-func (h *Host) Homes() []home.Device {
-	var list []home.Device
-	for _, m := range h.homes {
-		list = append(list, m.Inspect())
+func (c *Cluster) Homes() (all []home.Device) {
+	for _, n := range c.nodes {
+		for _, h := range n.Homes {
+			all = append(all, h.Machine.Inspect())
+		}
 	}
-	return list
+	return all
 }
 
 // Deadline returns when Tick is due; 0: never.
-func (h *Host) Deadline() (next invitation.Time) {
-	for _, v := range h.invitations {
-		next = invitation.Earliest(next, v.Deadline())
-	}
-	for _, m := range h.homes {
-		next = invitation.Earliest(next, m.Deadline())
+func (c *Cluster) Deadline() (next invitation.Time) {
+	for _, n := range c.nodes {
+		next = invitation.Earliest(next, n.Deadline())
 	}
 	return next
 }
 
 // Tick lets each machine do what is due.
-func (h *Host) Tick() { h.update(func(at invitation.Time) bool { return at != 0 && at <= h.Now }) }
+func (c *Cluster) Tick() {
+	for _, n := range c.nodes {
+		n.Tick()
+	}
+}
 
-// membersChanged updates the members on every node and in every machine.
-func (h *Host) membersChanged() {
-	members := facts.Members{directoryNode}
-	for _, v := range h.nodes {
-		members = append(members, v.Self)
+func (c *Cluster) start(self facts.Member) *node {
+	n := &node{cluster: c}
+	n.Node = host.Node{Env: n, Config: &c.config, Senders: home.NewSenders(new(sync.Mutex)), View: &home.View{Self: self}}
+	c.nodes = append(c.nodes, n)
+	c.membersChanged()
+	return n
+}
+
+// nodeOf returns a user's node, or nil.
+func (c *Cluster) nodeOf(u invitation.User) *node {
+	for _, n := range c.nodes {
+		if n.View.Self.Name() == string(u) {
+			return n
+		}
+	}
+	return nil
+}
+
+// member returns the node of a member, or nil if that process is gone.
+func (c *Cluster) member(m facts.Member) *node {
+	if n := c.nodeOf(invitation.User(m.Name())); n != nil && n.View.Self == m {
+		return n
+	}
+	return nil
+}
+
+// membersChanged gives every node the current members.
+func (c *Cluster) membersChanged() {
+	var members facts.Members
+	for _, n := range c.nodes {
+		members = append(members, n.View.Self)
 	}
 	slices.SortFunc(members, facts.Member.Compare)
-	view := func(self facts.Member) *home.View {
-		return &home.View{Self: self, Members: members, Owner: func(invitation.User) facts.Member { return directoryNode }}
-	}
-	for u, v := range h.nodes {
-		h.nodes[u] = view(v.Self)
-	}
-	h.atDirectory = view(directoryNode)
-	h.update(func(invitation.Time) bool { return true })
-}
-
-func (h *Host) update(due func(invitation.Time) bool) {
-	for _, v := range slices.Clone(h.invitations) {
-		if due(v.Deadline()) {
-			h.atInvitation(v, v.Update)
-		}
-	}
-	for _, m := range slices.Clone(h.homes) {
-		if due(m.Deadline()) {
-			h.atHome(m, m.Update)
-		}
+	owner := func(invitation.User) facts.Member { return directoryNode }
+	for _, n := range c.nodes {
+		n.View = &home.View{Self: n.View.Self, Members: members, Owner: owner}
+		n.Update()
 	}
 }
 
-// view returns a node's view of the members, nil if the node is gone.
-func (h *Host) view(node facts.Member) *home.View {
-	v := h.nodes[invitation.User(node.Name())]
-	switch {
-	case node == directoryNode:
-		return h.atDirectory
-	case v == nil || v.Self != node:
-		return nil
-	}
-	return v
+// node is a member of the cluster, and the [host.Environment] of its machines.
+type node struct {
+	host.Node
+	cluster *Cluster
 }
 
-func (h *Host) home(d facts.Device) *deviceHome {
-	for _, m := range h.homes {
-		if m.device == d {
-			return m
-		}
-	}
-	return nil
-}
+func (n *node) Now() invitation.Time { return n.cluster.Now }
 
-func (h *Host) invitation(id invitation.ID) *sent {
-	for _, v := range h.invitations {
-		if v.id == id {
-			return v
-		}
-	}
-	return nil
-}
-
-func (h *Host) atHome(m *deviceHome, input func(*home.Step)) {
-	h.step(h.nodes[m.device.User], input)
-	if m.Done(h.Now) {
-		h.homes = slices.DeleteFunc(h.homes, func(o *deviceHome) bool { return o == m })
-	}
-}
-
-func (h *Host) atInvitation(v *sent, input func(*home.Step)) {
-	h.step(h.nodes[v.caller], input)
-	if v.Done() {
-		h.invitations = slices.DeleteFunc(h.invitations, func(o *sent) bool { return o == v })
-	}
-}
-
-// step gives a machine one input and carries out the effects.
-func (h *Host) step(node *home.View, input func(*home.Step)) {
-	s := &home.Step{Now: h.Now, View: node}
-	input(s)
-	for i := range s.Out {
-		e := &s.Out[i]
-		switch {
-		case e.Message != nil:
-			h.send(node, e.Message)
-		case e.ToDevice != nil:
-			h.carrier.ToDevice(e.Conn, *e.ToDevice)
-		case e.ToInvitation != nil:
-			h.inside(node, func() { h.toInvitation(node, e.ToInvitation) })
-		case e.ToHome != nil:
-			h.inside(node, func() {
-				if m := h.home(e.ToHome.Device); m != nil {
-					h.atHome(m, func(s *home.Step) { m.FromInvitation(s, e.ToHome) })
-				}
-			})
-		}
-	}
-}
-
-// inside runs do on a node, if it is still alive then.
-func (h *Host) inside(node *home.View, do func()) {
-	h.carrier.Inside(func() {
-		if h.view(node.Self) != nil {
-			do()
+func (n *node) SendToNode(m *facts.Message) {
+	n.cluster.carrier.Between(m, func() {
+		if to := n.cluster.member(m.To.Node); to != nil {
+			to.Receive(m)
 		}
 	})
 }
 
-func (h *Host) toInvitation(node *home.View, m *home.ToInvitation) {
-	v := h.invitation(m.ID)
-	switch {
-	case v == nil && m.Create:
-		v = &sent{home.NewInvitation(h.Now, m.ID, &h.config), m.ID, m.Caller.Device.User}
-		h.invitations = append(h.invitations, v)
-	case v == nil:
-		h.inside(node, func() {
-			if c := h.home(m.Caller.Device); c != nil {
-				h.atHome(c, func(s *home.Step) { c.Undelivered(s, m) })
-			}
-		})
-		return
-	}
-	h.atInvitation(v, func(s *home.Step) { v.FromHome(s, m) })
+func (n *node) SendToDevice(conn uint64, down *invitation.Down) {
+	n.cluster.carrier.ToDevice(conn, *down)
 }
 
-func (h *Host) send(node *home.View, m *facts.Message) {
-	node.Redirect(m)
-	h.carrier.Between(m, func() {
-		if h.view(m.To.Node) != nil {
-			h.receive(m)
+func (n *node) SendToInvitation(m *home.ToInvitation) { n.inside(func() { n.ToInvitation(m) }) }
+
+func (n *node) SendToHome(m *home.ToHome) { n.inside(func() { n.ToHome(m) }) }
+
+func (n *node) SendBack(m *home.ToInvitation) { n.inside(func() { n.Undelivered(m) }) }
+
+// inside queues a message within the node. It is lost if the node is killed first.
+func (n *node) inside(arrive func()) {
+	n.cluster.carrier.Inside(func() {
+		if slices.Contains(n.cluster.nodes, n) {
+			arrive()
 		}
 	})
-}
-
-func (h *Host) receive(m *facts.Message) {
-	target := home.TargetOf(m)
-	if target == home.ForDirectory {
-		// send may call it
-		for _, out := range slices.Clone(h.directory.Receive(h.Now, h.atDirectory.Members, h.atDirectory.Owner, m)) {
-			h.send(h.atDirectory, out)
-		}
-		return
-	}
-	if target == home.ForInvitation {
-		if v := h.invitation(m.Sync.ID); v != nil {
-			h.atInvitation(v, func(s *home.Step) { v.Receive(s, m) })
-			return
-		}
-	}
-	if c := h.home(m.To.Device); c != nil {
-		h.atHome(c, func(s *home.Step) { c.Receive(s, m) })
-		return
-	}
-	h.step(h.view(m.To.Node), func(s *home.Step) { home.ReceiveWithoutHome(s, m) })
 }
