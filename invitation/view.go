@@ -109,7 +109,7 @@ func (v *View) Remote(device Device) (RemoteState, RemoteError, Reason) {
 		return RemoteInvitationReceived, RemoteOK, NoReason
 	case Accepting:
 		return RemoteAcceptSentToLocal, RemoteOK, NoReason
-	case Confirmed:
+	case Confirmed: // only now is it certain that the caller's device will not cancel
 		return RemoteAccepted, RemoteOK, NoReason
 	case Ended:
 	}
@@ -152,7 +152,8 @@ type Notice struct {
 	Remaining time.Duration
 }
 
-// Notice returns the notice for the caller's device, or for a device of the callee.
+// Notice returns the notice for the caller's device, or for a device of the callee. Every notice about an invitation
+// whose terms are known is built here.
 func (v *View) Notice(side Side, device Device, now Time) Notice {
 	n := Notice{ID: v.Terms.ID, Side: side, Response: v.Response, Settled: v.Settled}
 	if v.Deadline > now && v.Stage != Ended {

@@ -2,52 +2,38 @@ package facts
 
 import "github.com/ringfleet/ringfleet/invitation"
 
-// CallerNotice returns the notice for the caller's device.
-func (f *Facts) CallerNotice(now Time) invitation.Notice {
-	s := f.State()
-	n := invitation.Notice{
-		ID: f.Invite.ID, Side: invitation.Caller, Peer: f.Invite.Callee, Response: f.Recipient(s.Answerer).Response,
-		Verdict: s.Final,
-	}
-	if s.Deadline > now {
-		n.Remaining = s.Deadline.Sub(now)
-	}
-	if s.Stage == invitation.Accepting || s.Stage == invitation.Confirmed { // the confirm changes nothing for the caller
-		n.Confirm = s.Answerer
-	}
-	v := s.View()
-	state, code, reason := v.Local()
-	n.Local, n.Code, n.Reason = state, uint8(code), reason
-	return n
-}
-
-// RecipientNotice returns the notice for a device of the callee.
-func (f *Facts) RecipientNotice(d invitation.Device, now Time) invitation.Notice {
-	s := f.recipientState(d)
-	n := invitation.Notice{
-		ID: f.Invite.ID, Side: invitation.Callee, Peer: f.Invite.Caller, Content: f.Invite.Content,
-		ChannelID: f.Invite.ChannelID,
-	}
-	if s.Answerer == d {
-		n.Response = f.Recipient(d).Response
-	}
-	v := s.View()
-	state, code, reason := v.Remote(d)
+// Notice returns the notice for the caller's device, or for the callee's device d. s must be the result of f.State, and
+// f.Invite must be set. It selects the view that the device gets; [invitation.View.Notice] builds every notice.
+func (f *Facts) Notice(s State, side invitation.Side, d invitation.Device, now Time) invitation.Notice {
 	switch {
-	case state.Terminal():
-	case s.Stage == invitation.Offering:
-		n.Remaining = f.Invite.Timers.Expire // the stage begins when this device has shown the invitation
-	case s.Deadline > now:
-		n.Remaining = s.Deadline.Sub(now)
+	case side != invitation.Caller:
+		s = f.stateFor(s, d)
+	case s.Stage == invitation.Confirmed:
+		// The caller's device gets the same notice before and after its confirm, with Confirm set. Otherwise the confirm
+		// would cause one more notice, which tells the device nothing new.
+		s.Stage = invitation.Accepting
 	}
-	n.Remote, n.Code, n.Reason = state, uint8(code), reason
-	return n
+	v := s.View()
+	v.Terms = f.Invite
+	v.Verdict = s.Final
+	if r := f.Find(s.Answerer); r != nil {
+		v.Response = r.Response
+	}
+	return v.Notice(side, d, now)
 }
 
-// recipientState is State for one recipient. Its home may have ended the invitation for it, and the confirmed accept
-// may be one of an earlier login, which the device has forgotten.
-func (f *Facts) recipientState(d invitation.Device) State {
-	s, r := f.State(), f.Recipient(d)
+// RemoteState returns the field Remote of the notice for the callee's device d. s must be the result of f.State.
+func (f *Facts) RemoteState(s State, d invitation.Device) invitation.RemoteState {
+	s = f.stateFor(s, d)
+	v := s.View()
+	state, _, _ := v.Remote(d)
+	return state
+}
+
+// stateFor returns the state for one device of the callee. It differs from s in two cases: the device's home has ended
+// the invitation for it, or the confirmed accept came from an earlier login, which the device has forgotten.
+func (f *Facts) stateFor(s State, d invitation.Device) State {
+	r := f.Recipient(d)
 	ended := func(why invitation.Reason) State {
 		return State{Stage: invitation.Ended, Outcome: OutcomeOf(why), Reason: why}
 	}
@@ -60,4 +46,14 @@ func (f *Facts) recipientState(d invitation.Device) State {
 		return ended(r.HomeReason)
 	}
 	return s
+}
+
+// CallerNotice is [Facts.Notice] for the caller's device. It computes the state itself.
+func (f *Facts) CallerNotice(now Time) invitation.Notice {
+	return f.Notice(f.State(), invitation.Caller, "", now)
+}
+
+// RecipientNotice is [Facts.Notice] for a device of the callee. It computes the state itself.
+func (f *Facts) RecipientNotice(d invitation.Device, now Time) invitation.Notice {
+	return f.Notice(f.State(), invitation.Callee, d, now)
 }

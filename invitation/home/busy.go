@@ -50,10 +50,10 @@ func (c *incoming) refuseIfBusy(now Time) {
 // ignore it, as any settled invitation that they have not shown.
 func (c *incoming) notifyRefused(s *Step) {
 	name := c.home.device.Name
-	if state := c.facts.State(); state.Reason == invitation.CalleeBusy {
-		name = cmp.Or(state.Answerer, name) // the refusal is recorded for one device, but it is the same for all
+	if c.state.Reason == invitation.CalleeBusy {
+		name = cmp.Or(c.state.Answerer, name) // the refusal is recorded for one device, but it is the same for all
 	}
-	n := c.facts.RecipientNotice(name, s.Now)
+	n := c.facts.Notice(c.state, invitation.Callee, name, s.Now)
 	if n.Reason == invitation.CalleeBusy {
 		n.Settled = true
 		s.toDevice(c.home.connection(), &invitation.Down{Notice: &n})

@@ -38,7 +38,7 @@ func (v *Invitation) request(s *Step, call *invitation.Call, senders *Senders) {
 		d.addPending(call)
 		return
 	case invitation.Cancel:
-		if f.Cancel == invitation.NoReason && f.State().Stage < invitation.Ended {
+		if f.Cancel == invitation.NoReason && v.state.Stage < invitation.Ended {
 			f.Cancel, d.firstID = invitation.CallerCanceled, call.RequestID
 			if call.Elsewhere {
 				f.Cancel = invitation.AnsweredElsewhere
@@ -110,7 +110,7 @@ func (v *Invitation) connection() uint64 {
 
 // notice returns the current state for the device.
 func (v *Invitation) notice(now Time) invitation.Notice {
-	n := v.facts.CallerNotice(now)
+	n := v.facts.Notice(v.state, invitation.Caller, "", now)
 	n.Settled = v.settled
 	n.CalleeOffline = n.Local == invitation.LocalSentToRemote && v.calleeOffline()
 	switch claimed := v.readClaims().confirmed; { // for the device its own claim holds
@@ -132,15 +132,15 @@ func (v *Invitation) show(s *Step) {
 	if conn == 0 {
 		return
 	}
-	state, n := v.facts.State(), v.notice(s.Now)
+	n := v.notice(s.Now)
 	v.display.answer(s, conn, &n, func(request invitation.Request) (invitation.CallError, bool) {
 		if request == invitation.Send {
 			return invitation.OK, v.admitted
 		}
-		if request == invitation.Query || state.Stage == invitation.Ended && state.Outcome == invitation.Canceled {
+		if request == invitation.Query || v.state.Stage == invitation.Ended && v.state.Outcome == invitation.Canceled {
 			return invitation.OK, true
 		}
-		return invitation.AlreadyEnd, state.Stage >= invitation.Confirmed
+		return invitation.AlreadyEnd, v.state.Stage >= invitation.Confirmed
 	})
 	if v.admitted { // the device learns the invitation's id from the answer to its send
 		v.display.show(s, conn, &n)

@@ -151,6 +151,15 @@ func (v *Invitation) supportedFacts() facts.Facts {
 	return f
 }
 
+// supportedState returns the state that follows from supportedFacts.
+func (v *Invitation) supportedState() facts.State {
+	if !v.readClaims().rang {
+		return v.state
+	}
+	f := v.supportedFacts()
+	return f.State()
+}
+
 // boundDeadlines corrects the deadlines in a message of the callee's side, which may come from the reports of devices:
 // if the invitation was sent here, no stage began before that send.
 func (v *Invitation) boundDeadlines(theirs *facts.Facts) {

@@ -17,14 +17,14 @@ import (
 //
 // After a confirm only the confirmed device can end the invitation, unless it reports nothing for the grace.
 func (v *Invitation) decide(s *Step) bool {
-	f, state := &v.facts, v.facts.State()
-	v.updateWait(s, state)
+	f := &v.facts
+	v.updateWait(s)
 	v.heldUntil = 0
-	if state.Stage == invitation.Ended || v.askUntil != 0 {
+	if v.state.Stage == invitation.Ended || v.askUntil != 0 {
 		return false
 	}
 	d, due := facts.Decision{}, false
-	if state.Stage < invitation.Confirmed {
+	if v.state.Stage < invitation.Confirmed {
 		d, due = v.cause()
 	}
 	if !due {
@@ -181,11 +181,11 @@ func (v *Invitation) full() bool {
 
 // updateWait updates since when the report of the confirmed device is awaited. The time starts again when that device
 // connects, disconnects or logs out.
-func (v *Invitation) updateWait(s *Step, state facts.State) {
-	r := v.facts.Recipient(state.Answerer)
+func (v *Invitation) updateWait(s *Step) {
+	r := v.facts.Recipient(v.state.Answerer)
 	now, away := wait{r.Place.Number, v.wait.since}, r.Skipped || !s.View.Members.Reach(r.Place)
 	switch {
-	case state.Stage != invitation.Confirmed:
+	case v.state.Stage != invitation.Confirmed:
 		now, away = wait{}, false
 	case now != v.wait || away != v.awaitedAway || now.since == 0:
 		now.since = s.Now
@@ -195,9 +195,10 @@ func (v *Invitation) updateWait(s *Step, state facts.State) {
 
 // expiry returns when the invitation ends without further input, and with which decision; 0: never.
 func (v *Invitation) expiry() (Time, facts.Decision) {
-	f, state, grace := &v.facts, v.facts.State(), v.facts.Invite.Timers.Grace
+	f := &v.facts
+	grace := f.Invite.Timers.Grace
 	why := invitation.NoResponse
-	switch state.Stage {
+	switch v.state.Stage {
 	case invitation.Offering:
 		if v.calleeOffline() {
 			why = invitation.CalleeOffline
@@ -214,7 +215,7 @@ func (v *Invitation) expiry() (Time, facts.Decision) {
 	case invitation.Ended:
 		return 0, facts.Decision{}
 	}
-	at, d := state.Deadline, facts.Decision{Answerer: f.Decision.Answerer, Outcome: facts.OutcomeOf(why), Reason: why}
+	at, d := v.state.Deadline, facts.Decision{Answerer: f.Decision.Answerer, Outcome: facts.OutcomeOf(why), Reason: why}
 	if gone := v.caller.Since.Add(grace); v.facts.Caller.Lost && gone < at {
 		at, d.Outcome, d.Reason = gone, invitation.Canceled, invitation.CallerGone
 	}

@@ -13,6 +13,7 @@ type incoming struct {
 	home    *Home
 	id      invitation.ID
 	facts   facts.Facts
+	state   facts.State
 	display display
 	retry   retry
 
@@ -52,6 +53,19 @@ func newIncoming(h *Home, now Time, id invitation.ID) *incoming {
 
 // recipient returns the facts about the home's own device, which only this home writes.
 func (c *incoming) recipient() facts.Recipient { return c.facts.Recipient(c.home.device.Name) }
+
+// deriveState brings c.state up to date with the facts.
+func (c *incoming) deriveState() { c.state = c.facts.State() }
+
+// remoteState returns the state that the device should have.
+func (c *incoming) remoteState() invitation.RemoteState {
+	return c.facts.RemoteState(c.state, c.home.device.Name)
+}
+
+// notice returns the current state for the device. c.facts.Invite must be set.
+func (c *incoming) notice(now Time) invitation.Notice {
+	return c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
+}
 
 // reconnect resets the copy for a new connection: the device reports its state, as the home may have missed the end
 // while the device was connected to another node.
@@ -109,44 +123,57 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 	c.update(s, m)
 }
 
-// update does all that follows from the facts. in is the message that caused it, or nil.
+// update completes the handling of each input: it does all that follows from the facts. in is the message that has
+// changed them, or nil.
 func (c *incoming) update(s *Step, in *facts.Message) {
-	c.advance(s, in)
-	h := c.home
+	switch {
+	case c.closed:
+		c.deriveState()
+	case c.facts.Invite == nil:
+		c.deriveState()
+		if c.callerSearchEnd() <= s.Now {
+			c.endWithoutCaller(s)
+		}
+	default:
+		c.completeFacts(s.Now)
+		c.deriveState()
+		c.checkReported(s)
+		c.refuseIfBusy(s.Now)
+		c.expire(s)
+		c.show(s)
+		c.inform(s, in)
+		c.closeIfOver(s)
+	}
 	c.due = c.deadline()
-	h.incomingDue, h.closed, h.awaitsInvites =
-		invitation.Earliest(h.incomingDue, c.due), h.closed || c.closed, h.awaitsInvites || c.awaitsInvite()
+
+	h := c.home
+	h.incomingDue = invitation.Earliest(h.incomingDue, c.due)
+	h.closed = h.closed || c.closed
+	h.awaitsInvites = h.awaitsInvites || c.awaitsInvite()
 }
 
 // awaitsInvite reports whether only the device has reported the invitation, and the caller's side is still to send it.
 func (c *incoming) awaitsInvite() bool { return c.facts.Invite == nil && !c.closed }
 
-// advance is update without the changes to the home's fields.
-func (c *incoming) advance(s *Step, in *facts.Message) {
-	f := &c.facts
-	switch {
-	case c.closed:
-		return
-	case f.Invite == nil:
-		if c.callerSearchEnd() <= s.Now {
-			c.endWithoutCaller(s)
-		}
-		return
-	}
-	t, r := f.Invite.Timers, c.recipient()
+// completeFacts adds the facts that the home itself knows: the device's place, and the deadlines of the stages that the
+// device has begun.
+func (c *incoming) completeFacts(now Time) {
+	f, r := &c.facts, c.recipient()
 	r.Place = c.home.place
-	limitDeadline(&f.Deadlines[invitation.Ringing], r.Seen, s.Now.Add(t.Expire))
-	limitDeadline(&f.Deadlines[invitation.Accepting], r.Reply == invitation.Accept, s.Now.Add(t.AcceptWindow))
 	f.Set(r)
-	c.checkReported(s)
-	c.refuseIfBusy(s.Now)
-	c.expire(s)
-	c.show(s)
-	c.inform(s, in)
+	t := &f.Invite.Timers
+	limitDeadline(&f.Deadlines[invitation.Ringing], r.Seen, now.Add(t.Expire))
+	limitDeadline(&f.Deadlines[invitation.Accepting], r.Reply == invitation.Accept, now.Add(t.AcceptWindow))
+}
+
+// closeIfOver notes when the invitation has ended for the device, and closes the copy when it is settled or has
+// lingered.
+func (c *incoming) closeIfOver(s *Step) {
 	if c.endedAt == 0 && c.hasEnded() {
 		c.endedAt = s.Now
 	}
-	if c.settled || c.endedAt != 0 && c.lingerEnd() <= s.Now {
+	lingerOver := c.endedAt != 0 && c.lingerEnd() <= s.Now
+	if c.settled || lingerOver {
 		c.closed = true
 		c.reportAccepted(s)
 	}
@@ -173,14 +200,14 @@ func (c *incoming) lingerEnd() Time {
 // hasEnded reports whether the invitation is over for this device. That needs no report, because a device may never
 // send one.
 func (c *incoming) hasEnded() bool {
-	return c.facts.State().Stage == invitation.Ended || c.recipient().End != invitation.RemoteIdle ||
+	return c.state.Stage == invitation.Ended || c.recipient().End != invitation.RemoteIdle ||
 		c.display.shown.remote.Terminal()
 }
 
 // reportAccepted reports the outcome if the invitation was accepted and the caller's side may not know that: its node
 // was lost, or its device has left after the confirm and has not brought the invitation to its next node.
 func (c *incoming) reportAccepted(s *Step) {
-	if !c.acceptKnown && c.facts.Confirmed == c.home.device.Name && c.facts.State().Outcome == invitation.Accepted {
+	if !c.acceptKnown && c.facts.Confirmed == c.home.device.Name && c.state.Outcome == invitation.Accepted {
 		s.Out = append(s.Out, Effect{Expired: new(c.view())})
 	}
 }
@@ -211,7 +238,7 @@ func (c *incoming) expire(s *Step) {
 // expiry returns when the home ends the invitation for its device, and the reason; 0: never.
 func (c *incoming) expiry() (Time, invitation.Reason) {
 	f, r := &c.facts, c.recipient()
-	if f.State().Stage >= invitation.Confirmed || r.End != invitation.RemoteIdle || r.HomeReason != invitation.NoReason ||
+	if c.state.Stage >= invitation.Confirmed || r.End != invitation.RemoteIdle || r.HomeReason != invitation.NoReason ||
 		c.home.place.Lost {
 		return 0, invitation.NoReason // ended already, only the caller's side can end it, or no device is connected
 	}
@@ -253,9 +280,9 @@ func (c *incoming) deadline() Time {
 // inform sends the invitation the news of the device, and repeats what was not answered.
 func (c *incoming) inform(s *Step, in *facts.Message) {
 	f, h, r := &c.facts, c.home, c.recipient()
-	ringing := f.RecipientNotice(h.device.Name, s.Now).Remote == invitation.RemoteInvitationReceived
+	ringing := c.remoteState() == invitation.RemoteInvitationReceived
 	unseen := !r.Seen && !c.display.shown.any
-	if state := f.State(); unseen && !ringing && !c.unreported {
+	if state := c.state; unseen && !ringing && !c.unreported {
 		r.Skipped = true
 		if r.HomeReason != invitation.CalleeBusy {
 			r.HomeReason = state.Reason
@@ -266,6 +293,7 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 			failAccept(&r)
 		}
 		f.Set(r)
+		c.deriveState()
 	}
 	// the device needs an offer that is younger than its connection
 	offer := ringing && unseen && !h.place.Lost && !c.mustQueue()
@@ -274,7 +302,7 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 	switch {
 	case offer, c.callerGoneAt != 0 && r.End == invitation.RemoteIdle:
 		due = c.retry.due(s.Now, 0)
-	case reply && f.State().Stage == invitation.Accepting: // the accept has won, and waits for the caller's phone
+	case reply && c.state.Stage == invitation.Accepting: // the accept has won, and waits for the caller's phone
 		due = c.retry.due(s.Now, retryLast)
 	case reply:
 		due = c.retry.due(s.Now, retryReply)

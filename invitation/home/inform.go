@@ -32,19 +32,19 @@ type sentTopic struct {
 }
 
 // topic returns the subject of the next message to a recipient's home.
-func (v *Invitation) topic(state *facts.State, r *facts.Recipient, mayRing bool) topic {
+func (v *Invitation) topic(r *facts.Recipient, mayRing bool) topic {
 	switch {
 	case v.askUntil != 0:
 		return aboutQuestion
 	case v.settled:
 		return aboutSettled
-	case state.Stage == invitation.Ended:
+	case v.state.Stage == invitation.Ended:
 		return aboutEnd
-	case state.Stage >= invitation.Accepting && state.Answerer != r.Name:
+	case v.state.Stage >= invitation.Accepting && v.state.Answerer != r.Name:
 		return aboutElsewhere
-	case state.Stage == invitation.Confirmed:
+	case v.state.Stage == invitation.Confirmed:
 		return aboutConfirm
-	case state.Stage == invitation.Accepting:
+	case v.state.Stage == invitation.Accepting:
 		return aboutNothing
 	case r.Seen || !mayRing:
 		return aboutNothing
@@ -99,14 +99,13 @@ func (v *Invitation) resumedTooLate(now Time) bool {
 	if v.sentHere {
 		return false
 	}
-	state := v.facts.State()
-	return state.Stage <= invitation.Ringing && state.Deadline <= now.Add(time.Millisecond)
+	return v.state.Stage <= invitation.Ringing && v.state.Deadline <= now.Add(time.Millisecond)
 }
 
 // allReported reports whether every device has reported its end, so that the invitation can be removed everywhere.
 func (v *Invitation) allReported(s *Step) bool {
 	f := &v.facts
-	if f.CallerEnd == invitation.LocalIdle || f.State().Stage != invitation.Ended {
+	if f.CallerEnd == invitation.LocalIdle || v.state.Stage != invitation.Ended {
 		return false
 	}
 	seen := f.Deadlines[invitation.Ringing] != 0
@@ -123,17 +122,17 @@ func (v *Invitation) allReported(s *Step) bool {
 
 // inform sends the recipients what is new, and repeats what was not answered. in is the message that caused it, or nil.
 func (v *Invitation) inform(s *Step, in *facts.Message) {
-	f, state, mayRing := v.supportedFacts(), v.facts.State(), v.mayRing(s)
-	ringing, asking := state.Stage <= invitation.Ringing, v.askUntil != 0
+	f, mayRing := v.supportedFacts(), v.mayRing(s)
+	ringing, asking := v.state.Stage <= invitation.Ringing, v.askUntil != 0
 	v.followDirectory(s, ringing && !asking)
-	due := v.due(s, &state, mayRing)
+	due := v.due(s, mayRing)
 	sync := facts.Sync{
 		ID: v.id, Side: invitation.Callee, WantReply: due || asking, Ring: ringing && !asking && mayRing, Settled: v.settled,
 	}
 	for i := range f.Recipients {
 		r := &f.Recipients[i]
 		was := v.informed.get(r.Name)
-		now := sentTopic{r.Place.Number, v.topic(&state, r, mayRing), was.answered}
+		now := sentTopic{r.Place.Number, v.topic(r, mayRing), was.answered}
 		awaited := v.awaited(s, now.topic, r)
 		wants := in != nil && in.Sync.WantReply && (in.From.Device.Name == r.Name || in.From.Device.Name == "")
 		if !s.View.Members.Reach(r.Place) || r.Skipped && !wants {
@@ -156,7 +155,7 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 		return // the directory would forward an offer that makes no phone ring
 	}
 	c, directory := &v.callee, s.directory(f.Invite.Callee)
-	release := state.Stage == invitation.Ended && c.counted && !c.released
+	release := v.state.Stage == invitation.Ended && c.counted && !c.released
 	c.released = c.released || release
 	if due || release || ringing && c.directory == (facts.Member{}) {
 		sync.Facts = f
@@ -176,22 +175,22 @@ func (v *Invitation) followDirectory(s *Step, offers bool) {
 }
 
 // due reports whether to repeat what was not answered.
-func (v *Invitation) due(s *Step, state *facts.State, mayRing bool) bool {
-	if !v.awaits(s, state, mayRing) {
+func (v *Invitation) due(s *Step, mayRing bool) bool {
+	if !v.awaits(s, mayRing) {
 		v.retry = retry{}
 		return false
 	}
 	c := &v.callee
 	unanswered := len(v.facts.Recipients) == 0 && !c.offline // a home answers only when its phone does
-	urgent := state.Stage < invitation.Ended || c.unconfirmed || unanswered
+	urgent := v.state.Stage < invitation.Ended || c.unconfirmed || unanswered
 	for i := range v.facts.Recipients {
 		r := &v.facts.Recipients[i]
-		urgent = urgent || v.awaited(s, v.topic(state, r, mayRing), r) && s.View.Members.Reach(r.Place)
+		urgent = urgent || v.awaited(s, v.topic(r, mayRing), r) && s.View.Members.Reach(r.Place)
 	}
 	switch {
 	case urgent && v.askUntil == 0 && !c.unconfirmed && (unanswered || v.reached(s)): // probably only phones are slow
 		return v.retry.due(s.Now, retryPhone)
-	case c.offline && !c.unconfirmed && state.Stage < invitation.Ended && v.askUntil == 0:
+	case c.offline && !c.unconfirmed && v.state.Stage < invitation.Ended && v.askUntil == 0:
 		// the directory reports when a device connects
 		return v.retry.due(s.Now, retryRinging)
 	case urgent:
@@ -201,23 +200,23 @@ func (v *Invitation) due(s *Step, state *facts.State, mayRing bool) bool {
 }
 
 // awaits reports whether an answer of the callee's side is missing.
-func (v *Invitation) awaits(s *Step, state *facts.State, mayRing bool) bool {
+func (v *Invitation) awaits(s *Step, mayRing bool) bool {
 	f, c := &v.facts, &v.callee
 	for i := range f.Recipients {
-		if r := &f.Recipients[i]; v.awaited(s, v.topic(state, r, mayRing), r) {
+		if r := &f.Recipients[i]; v.awaited(s, v.topic(r, mayRing), r) {
 			return true
 		}
 	}
 	switch {
-	case state.Stage < invitation.Ended && c.unconfirmed:
+	case v.state.Stage < invitation.Ended && c.unconfirmed:
 		return true
 	case v.awaitsAccept():
 		return true
-	case state.Stage <= invitation.Ringing && !v.reached(s): // devices that connect are to ring, too
+	case v.state.Stage <= invitation.Ringing && !v.reached(s): // devices that connect are to ring, too
 		return true
-	case len(f.Recipients) == 0 && !(c.offline && state.Stage == invitation.Ended):
+	case len(f.Recipients) == 0 && !(c.offline && v.state.Stage == invitation.Ended):
 		return true
 	}
 	// Only the confirmed device knows how a confirmed invitation ends, wherever it is connected.
-	return state.Stage == invitation.Confirmed && !s.View.Members.Reach(f.Recipient(f.Confirmed).Place)
+	return v.state.Stage == invitation.Confirmed && !s.View.Members.Reach(f.Recipient(f.Confirmed).Place)
 }

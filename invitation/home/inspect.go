@@ -29,7 +29,7 @@ func (h *Home) Inspect() Device {
 
 // view returns the state of the invitation as this home has it. c.facts.Invite must be set.
 func (c *incoming) view() invitation.View {
-	s := c.facts.State()
+	s := c.state
 	v := s.View()
 	v.Terms, v.Response, v.Settled, v.Version = c.facts.Invite, c.facts.Recipient(s.Answerer).Response, c.settled, 1
 	return v

@@ -17,6 +17,7 @@ type Invitation struct {
 	id     invitation.ID
 	caller callerDevice
 	facts  facts.Facts // Caller is always the place of this node's home, whatever messages say
+	state  facts.State
 
 	begun       Time
 	endedAt     Time
@@ -102,12 +103,13 @@ func (v *Invitation) FromHome(s *Step, m *ToInvitation) {
 	}
 	v.caller, v.facts.Caller = callerDevice{m.Caller.Device, m.Caller.Conn, m.Caller.Since}, m.Caller.Place
 	v.left = m.Left
-	if v.left && v.facts.State().Stage < invitation.Ended {
+	if v.left && v.state.Stage < invitation.Ended {
 		v.closed = true
 		return
 	}
 	if m.Facts != nil {
 		v.facts.Merge(m.Facts)
+		v.deriveState()
 	}
 	if up := m.FromDevice; up != nil && up.Word != nil {
 		v.report(up.Word)
@@ -168,32 +170,56 @@ func (v *Invitation) receiveDirectory(m *facts.Message) {
 // Update does what is due. Call it at Deadline, and when the members have changed.
 func (v *Invitation) Update(s *Step) { v.update(s, nil) }
 
-// update does all that follows from the facts. in is the message that caused it, or nil.
+// update completes the handling of each input: it does all that follows from the facts. in is the message that has
+// changed them, or nil.
 func (v *Invitation) update(s *Step, in *facts.Message) {
-	f := &v.facts
 	switch {
-	case f.Invite == nil:
+	case v.facts.Invite == nil:
+		v.deriveState()
 		v.awaitInvite(s)
 	case v.full() && !v.admitted:
+		v.deriveState()
 		v.rejectSend(s)
 	default:
 		v.checkClaims(s)
 		v.finishAsking(s)
+		v.deriveState()
 		for v.decide(s) {
+			v.deriveState()
 		}
-		stage := f.State().Stage
-		if v.endedAt == 0 && stage == invitation.Ended {
-			v.endedAt = s.Now
-		}
-		v.admitted = v.admitted || stage != invitation.Offering || v.awaitsAccept() || v.canAnswerSend(s.Now)
-		v.settled = v.settled || v.askUntil == 0 && !v.uncounted() && v.allReported(s)
+		v.noteProgress(s)
 		v.show(s)
 		v.inform(s, in)
-		allInformed := v.left && v.retry.at == 0 // all devices know; the caller's device reports to its next home
-		v.closed = v.closed || v.settled || allInformed || v.endedAt != 0 && v.endedAt.Add(f.Invite.Timers.Linger) <= s.Now
+		v.closed = v.closed || v.canClose(s.Now)
 	}
 	v.updateHome(s)
 }
+
+// deriveState brings v.state up to date with the facts.
+func (v *Invitation) deriveState() { v.state = v.facts.State() }
+
+// noteProgress sets endedAt, admitted and settled when their time has come. None of them is ever reset.
+func (v *Invitation) noteProgress(s *Step) {
+	if v.endedAt == 0 && v.state.Stage == invitation.Ended {
+		v.endedAt = s.Now
+	}
+	if !v.admitted {
+		v.admitted = v.state.Stage != invitation.Offering || v.awaitsAccept() || v.canAnswerSend(s.Now)
+	}
+	if !v.settled {
+		v.settled = !v.asking() && !v.uncounted() && v.allReported(s)
+	}
+}
+
+// canClose reports whether no device needs this invitation any longer.
+func (v *Invitation) canClose(now Time) bool {
+	handedOver := v.left && v.retry.at == 0 // all recipients know the end; the caller's device reports to its next home
+	lingerOver := v.endedAt != 0 && v.endedAt.Add(v.facts.Invite.Timers.Linger) <= now
+	return v.settled || handedOver || lingerOver
+}
+
+// asking reports whether the invitation waits for the facts of the callee's side; see askUntil.
+func (v *Invitation) asking() bool { return v.askUntil != 0 }
 
 // homeStatus is the state of the invitation that its home keeps.
 type homeStatus struct{ live, awaitsEnd, done, rejected bool }
@@ -227,7 +253,7 @@ func (v *Invitation) updateHome(s *Step) {
 	}
 	switch {
 	case v.settled:
-		m.Reason = endReason(&v.facts, "")
+		m.Reason = endReason(v.state, "")
 	case v.facts.Invite == nil:
 		m.Reason = reasonsByCallerEnd[v.facts.CallerEnd]
 	}
@@ -270,4 +296,4 @@ func (v *Invitation) reached(s *Step) bool {
 func (v *Invitation) Conn() uint64 { return v.caller.Conn }
 
 // State returns the stage and outcome.
-func (v *Invitation) State() facts.State { return v.facts.State() }
+func (v *Invitation) State() facts.State { return v.state }

@@ -118,6 +118,11 @@ func TestHomeProperties(t *testing.T) {
 					reported[d.Notice.ID] = true
 				}
 			}
+			for _, c := range h.incoming {
+				if want := c.facts.State(); c.state != want {
+					t.Fatalf("a copy keeps the state %+v, but its facts give %+v", c.state, want)
+				}
+			}
 			in, out, past := len(h.incoming), len(h.outgoing), 0
 			if h.tombstones != nil {
 				past = len(h.tombstones.list)
@@ -247,6 +252,9 @@ func TestInvitationProperties(t *testing.T) {
 		step := func(input func(*Step)) {
 			input(&Step{Now: now, View: view})
 			s := v.State()
+			if want := v.facts.State(); s != want {
+				t.Fatalf("the invitation keeps the state %+v, but its facts give %+v", s, want)
+			}
 			if err := follows(before, s, &v.facts); err != nil {
 				t.Fatal(err)
 			}

@@ -37,8 +37,7 @@ func (c *incoming) request(s *Step, call *invitation.Call) {
 	r, d := c.recipient(), &c.display
 	a, known, ended := invitation.Answer{ID: c.id}, c.facts.Invite != nil, false
 	if known {
-		n := c.facts.RecipientNotice(c.home.device.Name, s.Now)
-		ended = n.Remote.Terminal()
+		ended = c.remoteState().Terminal()
 	}
 	switch {
 	case call.Request == invitation.Query && !known: // the caller's side is not found yet
@@ -63,7 +62,7 @@ func (c *incoming) request(s *Step, call *invitation.Call) {
 		a.Error = invitation.AlreadyEnd
 	}
 	if known {
-		n := c.facts.RecipientNotice(c.home.device.Name, s.Now)
+		n := c.notice(s.Now)
 		a.Notice = &n
 	}
 	reject(s, c.home.conn, call, a)
@@ -75,7 +74,7 @@ func (c *incoming) show(s *Step) {
 	if conn == 0 {
 		return
 	}
-	n, answerer := c.facts.RecipientNotice(h.device.Name, s.Now), c.facts.State().Answerer
+	n, answerer := c.notice(s.Now), c.state.Answerer
 	n.Settled = c.settled
 	answer := n
 	if n.Remote == invitation.RemoteAccepted { // the answer to the accept comes before the notice that it is confirmed
@@ -158,8 +157,7 @@ func endedNotice(id invitation.ID, why invitation.Reason) invitation.Notice {
 
 // endReason returns the reason with which an invitation has ended for a device of the callee. It is NoReason if the
 // invitation has not ended, or has ended by the answer of that device.
-func endReason(f *facts.Facts, d invitation.Device) invitation.Reason {
-	state := f.State()
+func endReason(state facts.State, d invitation.Device) invitation.Reason {
 	if state.Stage != invitation.Ended {
 		return invitation.NoReason
 	}
@@ -187,7 +185,7 @@ func (c *incoming) callerSearchEnd() Time {
 // that side still knows.
 func (c *incoming) endUnawaited(s *Step, theirs *facts.Facts) {
 	r := c.recipient()
-	why := cmp.Or(endReason(theirs, r.Name), endReason(&c.facts, r.Name))
+	why := cmp.Or(endReason(theirs.State(), r.Name), endReason(c.state, r.Name))
 	if why == invitation.NoReason || r.End != invitation.RemoteIdle {
 		c.forget(s)
 		return

@@ -77,8 +77,8 @@ func (v *Invitation) acceptedElsewhere() bool {
 
 // Summary returns the current state.
 func (v *Invitation) Summary() Summary {
-	f := v.supportedFacts()
-	s := f.State()
+	f := &v.facts
+	s := v.supportedState()
 	sum := Summary{
 		View: s.View(), First: v.sentHere, Asking: v.askUntil != 0, Final: v.final(&s), CallerOffline: v.facts.Caller.Lost,
 	}
