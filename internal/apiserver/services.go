@@ -7,8 +7,8 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
@@ -50,7 +50,7 @@ func targetOfUser(field, user string) (Target, error) {
 }
 
 func parseID(text string) (invitation.ID, error) {
-	id, err := methods.ParseID(text)
+	id, err := apihandlers.ParseID(text)
 	if err != nil {
 		return id, invalid("invitation_id: want %d characters of 0-9 and a-v, or the invitation's uuid", invitation.IDLength)
 	}
@@ -70,8 +70,8 @@ func targetOfInvitation(id *string) (Target, error) {
 
 // targetOfPage returns the owner of a user, and checks the size of a page.
 func targetOfPage(user string, size uint32) (Target, error) {
-	if size > methods.MaxPage {
-		return Target{}, invalid("page_size: want 1 to %d, or 0 for the default", methods.MaxPage)
+	if size > apihandlers.MaxPage {
+		return Target{}, invalid("page_size: want 1 to %d, or 0 for the default", apihandlers.MaxPage)
 	}
 	return targetOfUser("user", user)
 }
@@ -87,7 +87,7 @@ func (s invitations) GetInvitation(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.GetInvitationResponse](ctx, s.Server, to, methods.GetInvitation, r)
+	return do[apipb.GetInvitationResponse](ctx, s.Server, to, apihandlers.GetInvitation, r)
 }
 
 // SendInvitation implements apipbconnect.InvitationServiceHandler.
@@ -101,13 +101,13 @@ func (s invitations) SendInvitation(
 	if err := checkSend(r.Msg); err != nil {
 		return nil, err
 	}
-	return do[apipb.SendInvitationResponse](ctx, s.Server, to, methods.SendInvitation, r)
+	return do[apipb.SendInvitationResponse](ctx, s.Server, to, apihandlers.SendInvitation, r)
 }
 
 // checkSend returns an error that names the wrong field of a send.
 func checkSend(r *apipb.SendInvitationRequest) error {
 	callee := invitation.User(r.GetCallee())
-	_, err := methods.Terms(r)
+	_, err := apihandlers.Terms(r)
 	switch {
 	case !callee.Valid():
 		return invalid("callee: %v", callee.Check())
@@ -135,7 +135,7 @@ func (s invitations) CancelInvitation(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.CancelInvitationResponse](ctx, s.Server, to, methods.CancelInvitation, r)
+	return do[apipb.CancelInvitationResponse](ctx, s.Server, to, apihandlers.CancelInvitation, r)
 }
 
 // users implements UserService.
@@ -149,7 +149,7 @@ func (s users) GetUser(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.GetUserResponse](ctx, s.Server, to, methods.GetUser, r)
+	return do[apipb.GetUserResponse](ctx, s.Server, to, apihandlers.GetUser, r)
 }
 
 // ListUserInvitations implements apipbconnect.UserServiceHandler.
@@ -160,7 +160,7 @@ func (s users) ListUserInvitations(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.ListUserInvitationsResponse](ctx, s.Server, to, methods.ListUserInvitations, r)
+	return do[apipb.ListUserInvitationsResponse](ctx, s.Server, to, apihandlers.ListUserInvitations, r)
 }
 
 // ListUserOutcomes implements apipbconnect.UserServiceHandler.
@@ -175,7 +175,7 @@ func (s users) ListUserOutcomes(
 		return nil, invalid("missed_by: want a device id, 1 to %d letters, digits, spaces and most punctuation",
 			invitation.MaxDevice)
 	}
-	return do[apipb.ListUserOutcomesResponse](ctx, s.Server, to, methods.ListUserOutcomes, r)
+	return do[apipb.ListUserOutcomesResponse](ctx, s.Server, to, apihandlers.ListUserOutcomes, r)
 }
 
 // EndSession implements apipbconnect.UserServiceHandler.
@@ -186,7 +186,7 @@ func (s users) EndSession(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.EndSessionResponse](ctx, s.Server, to, methods.EndSession, r)
+	return do[apipb.EndSessionResponse](ctx, s.Server, to, apihandlers.EndSession, r)
 }
 
 // EndDevice implements apipbconnect.UserServiceHandler.
@@ -201,7 +201,7 @@ func (s users) EndDevice(
 		return nil, invalid("device: want a device id, 1 to %d letters, digits, spaces and most punctuation",
 			invitation.MaxDevice)
 	}
-	return do[apipb.EndDeviceResponse](ctx, s.Server, to, methods.EndDevice, r)
+	return do[apipb.EndDeviceResponse](ctx, s.Server, to, apihandlers.EndDevice, r)
 }
 
 // nodes implements ClusterService.
@@ -247,7 +247,7 @@ func (s nodes) GetNode(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.GetNodeResponse](ctx, s.Server, to, methods.GetNode, r)
+	return do[apipb.GetNodeResponse](ctx, s.Server, to, apihandlers.GetNode, r)
 }
 
 // DrainNode implements apipbconnect.ClusterServiceHandler.
@@ -258,7 +258,7 @@ func (s nodes) DrainNode(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.DrainNodeResponse](ctx, s.Server, to, methods.DrainNode, r)
+	return do[apipb.DrainNodeResponse](ctx, s.Server, to, apihandlers.DrainNode, r)
 }
 
 func targetOfNode(name string) (Target, error) {

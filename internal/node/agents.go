@@ -5,30 +5,30 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// agentCluster is the cluster as the API's devices see it. It implements methods.Cluster.
+// agentCluster is the cluster as the API's devices see it. It implements apihandlers.Cluster.
 type agentCluster struct{ node *Node }
 
-// Replicate implements methods.Cluster.
-func (c agentCluster) Replicate(config replica.Config[*methods.Record]) *replica.Table[*methods.Record] {
+// Replicate implements apihandlers.Cluster.
+func (c agentCluster) Replicate(config replica.Config[*apihandlers.Record]) *replica.Table[*apihandlers.Record] {
 	if c.node.peers.Changeable() { // fixed members never take over from each other
 		config.Holders = c.holders
 	}
-	return replication.NewTable(c.node.replicas, replication.Spec[*methods.Record]{
-		Name: "calls", Fenced: true, Encode: methods.EncodeRecord,
-		Decode: func(data []byte, _ time.Duration) (*methods.Record, error) { return methods.DecodeRecord(data) },
+	return replication.NewTable(c.node.replicas, replication.Spec[*apihandlers.Record]{
+		Name: "calls", Fenced: true, Encode: apihandlers.EncodeRecord,
+		Decode: func(data []byte, _ time.Duration) (*apihandlers.Record, error) { return apihandlers.DecodeRecord(data) },
 	}, config)
 }
 
 // holders returns the caller's owner and the node that would take over from it. A third holder would be wrong: its
 // acknowledgement does not show that the next owner has the record.
-func (c agentCluster) holders(e *replica.Entry[*methods.Record]) []string {
+func (c agentCluster) holders(e *replica.Entry[*apihandlers.Record]) []string {
 	if e.Value == nil { // it had expired when it was sent
 		return nil
 	}
@@ -38,44 +38,44 @@ func (c agentCluster) holders(e *replica.Entry[*methods.Record]) []string {
 	})
 }
 
-// Owner implements methods.Cluster.
+// Owner implements apihandlers.Cluster.
 func (c agentCluster) Owner(user invitation.User) (node string, self bool) {
 	return c.node.peers.Owner(user)
 }
 
-// Resumes implements methods.Cluster.
+// Resumes implements apihandlers.Cluster.
 func (c agentCluster) Resumes(node string) bool {
 	return c.node.peers.Supports(node, cluster.FeatureResumeCalls)
 }
 
-// AllResume implements methods.Cluster.
+// AllResume implements apihandlers.Cluster.
 func (c agentCluster) AllResume() bool { return c.node.peers.AllSupport(cluster.FeatureResumeCalls) }
 
-// Has implements methods.Cluster.
+// Has implements apihandlers.Cluster.
 func (c agentCluster) Has(member facts.Member) bool {
 	m, ok := c.node.peers.View().Member(member.Name())
 	return ok && m.Boot == member.Start()
 }
 
-// Serves implements methods.Cluster.
+// Serves implements apihandlers.Cluster.
 func (c agentCluster) Serves() bool {
 	n := c.node
 	return n.stopping.get() == nil && !n.drained.Load() && !c.CutOff()
 }
 
-// CutOff implements methods.Cluster.
+// CutOff implements apihandlers.Cluster.
 func (c agentCluster) CutOff() bool {
 	cutOff, _ := c.node.peers.Quorum()
 	return cutOff
 }
 
-// MayBeSplit implements methods.Cluster.
+// MayBeSplit implements apihandlers.Cluster.
 func (c agentCluster) MayBeSplit() bool {
 	_, majority := c.node.peers.Quorum()
 	return !majority && c.node.peers.LostWithin(c.node.config.Session.Timers.Grace)
 }
 
-// ReleaseHome implements methods.Cluster.
+// ReleaseHome implements apihandlers.Cluster.
 func (c agentCluster) ReleaseHome(user invitation.User) {
 	c.node.homes.Release(facts.Device{User: user, Name: invitation.Agent})
 }

@@ -28,16 +28,16 @@ import (
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/apiserver"
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
 	"github.com/ringfleet/ringfleet/internal/files/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/node/busy"
 	"github.com/ringfleet/ringfleet/internal/node/eventsource"
 	"github.com/ringfleet/ringfleet/internal/node/history"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
-	"github.com/ringfleet/ringfleet/internal/node/remote"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/node/users"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/internal/telemetry/tracing"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -58,13 +58,13 @@ type Node struct {
 	gateway  *gateway.Gateway
 	peers    *peers.Peers
 	linked   atomic.Pointer[peers.Peers] // the same as peers; nil until the link is open
-	remote   *remote.Nodes
+	remote   *rpc.Nodes
 	users    *users.Users
 	events   *eventsource.Source // nil: there are no sinks
 	outcomes *outcomes.Store     // nil: the node stores none
 	busy     *busy.Users
 	replicas *replication.Group
-	methods  *methods.Dispatcher
+	methods  *apihandlers.Dispatcher
 	api      *apiserver.Server // nil: there is no API
 	links    *apiserver.Links
 	balancer balancer
@@ -174,7 +174,7 @@ func (n *Node) connect() {
 		Changed: n.membersChanged, Lost: n.events.Lost, Conflict: n.fail,
 		Scheduler: scheduler{n}, Unused: n.unusedFeatures(),
 	})
-	n.remote = remote.New(remote.Config{
+	n.remote = rpc.New(rpc.Config{
 		Self: c.Name, Boot: c.Boot, Peers: n.peers, Grace: c.Session.Timers.Grace, Logger: c.Logger,
 	})
 	n.replicas = replication.New(c.Name, n.peers, c.Logger)
@@ -193,7 +193,7 @@ func (n *Node) connect() {
 		Grace: c.Session.Timers.Grace, Linger: c.Session.Timers.Linger, Replicas: n.replicas,
 		Locations: users.NewLocations(c.Name, n.replicas),
 	}
-	n.methods = methods.New(methods.Config{
+	n.methods = apihandlers.New(apihandlers.Config{
 		Self: n.self(), Cluster: agentCluster{n},
 		Users: n.users, Linger: c.Session.Timers.Linger, Outcomes: store, WallClock: c.WallClock, Carrier: n,
 		Elsewhere: n.remote.DoAt, State: n.apiState, Status: n.statusJSON, Drain: n.beginDrain, Remember: remember,

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -48,7 +48,7 @@ func (n *Node) State() State {
 	return s
 }
 
-// apiState implements methods.Config.State.
+// apiState implements apihandlers.Config.State.
 func (n *Node) apiState() *apipb.Node {
 	s := n.State()
 	out := &apipb.Node{
@@ -67,7 +67,7 @@ func (n *Node) apiState() *apipb.Node {
 	return out
 }
 
-// statusJSON implements methods.Config.Status.
+// statusJSON implements apihandlers.Config.Status.
 func (n *Node) statusJSON() ([]byte, error) { return json.Marshal(n.config.Status(n.State())) }
 
 // nodeStatus is the status of one node of the cluster, for the operators' page.
@@ -108,7 +108,7 @@ func (n *Node) statusOf(ctx context.Context, name string) (json.RawMessage, erro
 	if name == n.config.Name {
 		return n.statusJSON()
 	}
-	response, err := n.remote.DoAt(ctx, name, methods.GetStatus, &peerpb.StatusRequest{})
+	response, err := n.remote.DoAt(ctx, name, apihandlers.GetStatus, &peerpb.StatusRequest{})
 	if err != nil {
 		return nil, err
 	}

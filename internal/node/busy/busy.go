@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
-	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
-	"github.com/ringfleet/ringfleet/internal/node/remote"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -25,20 +25,20 @@ const (
 	// batchInterval is short, because SetUserBusy waits for a copy.
 	batchInterval = 10 * time.Millisecond
 	// copyTimeout is how long SetUserBusy waits for a copy. It is shorter than the timeout of a forwarded request.
-	copyTimeout = remote.Timeout - time.Second
+	copyTimeout = rpc.Timeout - time.Second
 )
 
 // Users are the busy users on one node. Make them with [New].
 type Users struct {
 	table *replica.Table[string] // the response for callers, by user
 	group *replication.Group
-	nodes *remote.Nodes
+	nodes *rpc.Nodes
 	homes *homes.Host
 	older older
 }
 
 // New returns the busy users of a node.
-func New(g *replication.Group, nodes *remote.Nodes, host *homes.Host) *Users {
+func New(g *replication.Group, nodes *rpc.Nodes, host *homes.Host) *Users {
 	u := &Users{group: g, nodes: nodes, homes: host, older: older{inFlight: map[request]bool{}}}
 	u.table = replication.NewTable(g, replication.Spec[string]{
 		Name:   "busy",
@@ -69,7 +69,7 @@ func (u *Users) Busy(user invitation.User) facts.Busy {
 	return facts.Busy{Until: u.homes.Now().Add(time.Until(e.Expires)), Response: e.Value}
 }
 
-// Set implements methods.Config.SetBusy. It returns when a second node has the change.
+// Set implements apihandlers.Config.SetBusy. It returns when a second node has the change.
 func (u *Users) Set(ctx context.Context, r *apipb.SetUserBusyRequest) (*apipb.SetUserBusyResponse, error) {
 	if ctx.Err() != nil { // for example after a pause of this node: a later request may have succeeded elsewhere
 		return nil, apierror.Unavailable("the request timed out before it was handled: retry")

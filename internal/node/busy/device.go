@@ -10,8 +10,8 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -25,7 +25,7 @@ func (u *Users) DoNotDisturb(ctx context.Context, user invitation.User, set *inv
 	if r.GetRemainingMs() > 0 {
 		r.Response = set.Response
 	}
-	_, err := u.nodes.DoAtOwner(ctx, invitation.ShardOf(user), methods.SetUserBusy, r)
+	_, err := u.nodes.DoAtOwner(ctx, invitation.ShardOf(user), apihandlers.SetUserBusy, r)
 	if connect.CodeOf(err) == connect.CodeResourceExhausted {
 		err = fmt.Errorf("%w: %w", invitation.LimitExceeded, err)
 	}
@@ -39,12 +39,12 @@ func (u *Users) read(ctx context.Context, user invitation.User) (invitation.Busy
 		state := u.State(user) // an older owner does not know the request, but it sends each change to all members
 		return busyOf(state.GetRemainingMs(), state.GetResponse()), nil
 	}
-	response, err := u.nodes.DoAtOwner(ctx, shard, methods.GetBusy, &apipb.GetUserRequest{User: string(user)})
+	response, err := u.nodes.DoAtOwner(ctx, shard, apihandlers.GetBusy, &apipb.GetUserRequest{User: string(user)})
 	state, _ := response.(*apipb.BusyState)
 	return busyOf(state.GetRemainingMs(), state.GetResponse()), err
 }
 
-// Get implements methods.Busy.
+// Get implements apihandlers.Busy.
 func (u *Users) Get(_ context.Context, r *apipb.GetUserRequest) (*apipb.BusyState, error) {
 	if state := u.State(invitation.User(r.GetUser())); state != nil {
 		return state, nil
@@ -55,7 +55,7 @@ func (u *Users) Get(_ context.Context, r *apipb.GetUserRequest) (*apipb.BusyStat
 	return &apipb.BusyState{}, nil
 }
 
-// State implements methods.Busy.
+// State implements apihandlers.Busy.
 func (u *Users) State(user invitation.User) *apipb.BusyState {
 	e, ok := u.table.Get(string(user))
 	if !ok {
@@ -64,7 +64,7 @@ func (u *Users) State(user invitation.User) *apipb.BusyState {
 	return &apipb.BusyState{RemainingMs: max(milliseconds(time.Until(e.Expires)), 1), Response: e.Value}
 }
 
-// Devices implements methods.Busy.
+// Devices implements apihandlers.Busy.
 func (u *Users) Devices(user invitation.User) (states []*apipb.BusyState) {
 	now, found := u.homes.Now(), u.homes.BusyDevices(user)
 	for _, name := range slices.Sorted(maps.Keys(found)) {
@@ -76,7 +76,7 @@ func (u *Users) Devices(user invitation.User) (states []*apipb.BusyState) {
 	return states
 }
 
-// Release implements methods.Busy.
+// Release implements apihandlers.Busy.
 func (u *Users) Release(user invitation.User, which func(invitation.Device) bool) (names []string) {
 	for name := range u.homes.BusyDevices(user) {
 		if which(name) {

@@ -10,8 +10,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -75,7 +75,7 @@ func (s *Source) moveTo(ctx context.Context, node string, rest []*events.Undeliv
 		running.Go(func() {
 			for len(lane) > 0 {
 				n := fitting(lane)
-				if _, err := s.remote.DoAt(ctx, node, methods.TakeEvents, peerwire.TakeEventsRequest(lane[:n])); err != nil {
+				if _, err := s.remote.DoAt(ctx, node, apihandlers.TakeEvents, peerwire.TakeEventsRequest(lane[:n])); err != nil {
 					failure.Store(&err)
 					return
 				}
@@ -97,7 +97,7 @@ func fitting(list []*events.Undelivered) (n int) {
 	return n
 }
 
-// TakeEvents implements methods.Config.TakeEvents.
+// TakeEvents implements apihandlers.Config.TakeEvents.
 func (s *Source) TakeEvents(_ context.Context, r *peerpb.TakeEventsRequest) (*peerpb.TakeEventsResponse, error) {
 	list, err := peerwire.MovedEvents(r)
 	if err != nil {

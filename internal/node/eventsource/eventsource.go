@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
-	"github.com/ringfleet/ringfleet/internal/node/remote"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -35,7 +35,7 @@ type Source struct {
 	config Config
 	stream *events.Stream
 	peers  *peers.Peers
-	remote *remote.Nodes
+	remote *rpc.Nodes
 	copies copies
 	groups groups
 }
@@ -58,7 +58,7 @@ func New(config Config) (*Source, error) {
 }
 
 // Connect sets the other nodes.
-func (s *Source) Connect(p *peers.Peers, r *remote.Nodes, g *replication.Group) {
+func (s *Source) Connect(p *peers.Peers, r *rpc.Nodes, g *replication.Group) {
 	if s == nil {
 		return
 	}

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
-	"github.com/ringfleet/ringfleet/internal/node/remote"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -28,11 +28,11 @@ type History struct {
 
 	table *replica.Table[*outcomes.Outcome]
 	group *replication.Group
-	nodes *remote.Nodes
+	nodes *rpc.Nodes
 }
 
 // New returns an empty history. It sets config.NewTable.
-func New(g *replication.Group, nodes *remote.Nodes, config outcomes.Config) *History {
+func New(g *replication.Group, nodes *rpc.Nodes, config outcomes.Config) *History {
 	h := &History{group: g, nodes: nodes}
 	config.NewTable = func(c replica.Config[*outcomes.Outcome]) *replica.Table[*outcomes.Outcome] {
 		c.Holders = h.holders
@@ -98,11 +98,11 @@ func (h *History) sendToOlder(node string, entries []entry) {
 // remember sends outcomes to an older member, and reports whether it has stored them.
 func (h *History) remember(node string, sides []outcomes.Outcome) bool {
 	// it has a timeout
-	response, _ := h.nodes.DoAt(context.Background(), node, methods.Remember, peerwire.OutcomesMessage(sides))
+	response, _ := h.nodes.DoAt(context.Background(), node, apihandlers.Remember, peerwire.OutcomesMessage(sides))
 	return response != nil
 }
 
-// Remember implements methods.Config.Remember: it stores the outcomes that an older member has sent, and passes them on
+// Remember implements apihandlers.Config.Remember: it stores the outcomes that an older member has sent, and passes them on
 // to the other holders.
 func (h *History) Remember(m *peerpb.Outcomes) error {
 	list, err := peerwire.Outcomes(m)

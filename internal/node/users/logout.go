@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// LogOut implements methods.Users.
+// LogOut implements apihandlers.Users.
 func (u *Users) LogOut(ctx context.Context, user invitation.User, d *peerwire.KnownDevice) error {
 	if !u.Homes.Complete() { // the user may have further devices to log out
 		return errRegistering
@@ -21,7 +21,7 @@ func (u *Users) LogOut(ctx context.Context, user invitation.User, d *peerwire.Kn
 	})
 }
 
-// Cancel implements methods.Users.
+// Cancel implements apihandlers.Users.
 func (u *Users) Cancel(ctx context.Context, user invitation.User, d *peerwire.KnownDevice, id invitation.ID) error {
 	return u.sayFor(ctx, d, &peerpb.SayForRequest{
 		Device: &peerpb.DeviceName{User: string(user), Device: string(d.Name)}, Conn: d.Conn, CancelId: id[:],
@@ -34,11 +34,11 @@ func (u *Users) sayFor(ctx context.Context, d *peerwire.KnownDevice, r *peerpb.S
 		_, err := u.SayFor(ctx, r)
 		return err
 	}
-	_, err := u.Remote.DoAt(ctx, d.Node, methods.SayFor, r)
+	_, err := u.Remote.DoAt(ctx, d.Node, apihandlers.SayFor, r)
 	return err
 }
 
-// SayFor implements methods.Config.SayFor.
+// SayFor implements apihandlers.Config.SayFor.
 func (u *Users) SayFor(_ context.Context, r *peerpb.SayForRequest) (*peerpb.SayForResponse, error) {
 	up := invitation.Up{Logout: true}
 	if len(r.GetCancelId()) == len(invitation.ID{}) {

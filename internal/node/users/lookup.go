@@ -12,24 +12,24 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
-	"github.com/ringfleet/ringfleet/internal/node/remote"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// Users implements methods.Users, and the queries about users from other nodes. All fields are required.
+// Users implements apihandlers.Users, and the queries about users from other nodes. All fields are required.
 type Users struct {
 	Self      string // this node's name
 	Homes     *homes.Host
 	Peers     *peers.Peers
-	Remote    *remote.Nodes
+	Remote    *rpc.Nodes
 	Outcomes  *outcomes.Store
 	Locations *Locations
 	Replicas  *replication.Group
@@ -39,13 +39,13 @@ type Users struct {
 	WallClock func() time.Time
 }
 
-// Now implements methods.Users.
+// Now implements apihandlers.Users.
 func (u *Users) Now() invitation.Time { return u.Homes.Now() }
 
-// Forgotten implements methods.Users.
+// Forgotten implements apihandlers.Users.
 func (u *Users) Forgotten(id invitation.ID) bool { return u.Outcomes.Forgotten(id) }
 
-// Invitation implements methods.Users.
+// Invitation implements apihandlers.Users.
 func (u *Users) Invitation(ctx context.Context, id invitation.ID) (*peerwire.KnownInvitation, error) {
 	return first(u.knownInvitation(ctx, id))
 }
@@ -65,7 +65,7 @@ const (
 	searchPoll = 20 * time.Millisecond
 )
 
-// Search implements methods.Users: an invitation is on the node that its caller's device is connected to. Search
+// Search implements apihandlers.Users: an invitation is on the node that its caller's device is connected to. Search
 // queries the nodes that have announced the invitation, and those that announce no invitations.
 func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownInvitation, error) {
 	if u.Peers.Alone() {
@@ -103,7 +103,7 @@ func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownIn
 	return nil, nil //nolint:nilnil // there is none
 }
 
-// Lost implements methods.Users. It queries the nodes of all callees at once, and only after the loss of a node.
+// Lost implements apihandlers.Users. It queries the nodes of all callees at once, and only after the loss of a node.
 func (u *Users) Lost(
 	ctx context.Context, caller invitation.User, group string, callees []invitation.User,
 ) (*peerwire.Known, error) {
@@ -127,7 +127,7 @@ func (u *Users) Lost(
 	return all, nil
 }
 
-// User implements methods.Users, for a user in this node's part of the directory. It queries the homes of all devices.
+// User implements apihandlers.Users, for a user in this node's part of the directory. It queries the homes of all devices.
 func (u *Users) User(ctx context.Context, user invitation.User) (*peerwire.Known, error) {
 	all, err := u.Agent(ctx, user)
 	if err != nil {
@@ -161,7 +161,7 @@ func (u *Users) wasOffline(ctx context.Context, user invitation.User) bool {
 	if !ok {
 		return false
 	}
-	response, err := u.Remote.DoAt(ctx, owner, methods.GetPresence, &peerpb.PresenceRequest{
+	response, err := u.Remote.DoAt(ctx, owner, apihandlers.GetPresence, &peerpb.PresenceRequest{
 		Users: []string{string(user)}, TakenOver: true,
 	})
 	answer, ok := response.(*peerpb.PresenceResponse)
@@ -178,7 +178,7 @@ const (
 	agentMoveTime = time.Minute
 )
 
-// Agent implements methods.Users. The API logs in the device on the node that has the user in its part of the
+// Agent implements apihandlers.Users. The API logs in the device on the node that has the user in its part of the
 // directory, and the device moves with the user. So it is on this node, or on the former owner shortly after a change
 // of members. On an older member it stays until its last call has ended.
 func (u *Users) Agent(ctx context.Context, user invitation.User) (*peerwire.Known, error) {
@@ -252,7 +252,7 @@ func (u *Users) queryNode(ctx context.Context, node string, r *peerpb.HomeLookRe
 	if node == u.Self {
 		return u.known(ctx, r)
 	}
-	response, err := u.Remote.DoAt(ctx, node, methods.LookHome, r)
+	response, err := u.Remote.DoAt(ctx, node, apihandlers.LookHome, r)
 	answer, ok := response.(*peerpb.HomeLookResponse)
 	if err != nil || !ok {
 		return new(peerwire.Known), err
@@ -264,7 +264,7 @@ func (u *Users) queryNode(ctx context.Context, node string, r *peerpb.HomeLookRe
 	return found, nil
 }
 
-// LookHome implements methods.Config.LookHome.
+// LookHome implements apihandlers.Config.LookHome.
 func (u *Users) LookHome(ctx context.Context, r *peerpb.HomeLookRequest) (*peerpb.HomeLookResponse, error) {
 	found, err := u.known(ctx, r)
 	return peerwire.KnownMessage(found, u.Homes.Now()), err
@@ -323,7 +323,7 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 // up at the homes of the user's other devices, and returns a if they do not know it either. For the grace after the
 // loss of a node it returns UNAVAILABLE instead, as a phone may bring the invitation back.
 func (u *Users) Answer(d facts.Device, a *invitation.Answer) *invitation.Answer {
-	ctx, cancel := context.WithTimeout(context.Background(), remote.Timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), rpc.Timeout)
 	defer cancel()
 	owner, _ := u.Peers.Owner(d.User)
 	found, err := u.queryNode(ctx, owner, &peerpb.HomeLookRequest{Device: &peerpb.DeviceName{User: string(d.User)}})

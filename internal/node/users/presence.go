@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -58,7 +58,7 @@ func (u *Users) lookUpPresence(
 	var group sync.WaitGroup
 	for node, names := range elsewhere {
 		group.Go(func() {
-			response, err := u.Remote.DoAt(ctx, node, methods.GetPresence, &peerpb.PresenceRequest{Users: names})
+			response, err := u.Remote.DoAt(ctx, node, apihandlers.GetPresence, &peerpb.PresenceRequest{Users: names})
 			if answer, ok := response.(*peerpb.PresenceResponse); ok && err == nil {
 				add(answer.GetOnline(), invitation.PresenceOnline)
 				add(answer.GetOffline(), invitation.PresenceOffline)
@@ -85,7 +85,7 @@ func (u *Users) byOwner(users []invitation.User) (here []string, elsewhere map[s
 	return here, elsewhere
 }
 
-// PresenceHere implements methods.Config.Presence. It does not report a user as offline who may not have registered
+// PresenceHere implements apihandlers.Config.Presence. It does not report a user as offline who may not have registered
 // here yet: the members have just changed, or only the asking node knows of the change so far.
 func (u *Users) PresenceHere(users []string, takenOver bool) (online, offline []string) {
 	for _, user := range users {

@@ -1,6 +1,6 @@
-// Package remote sends requests to the node that can handle them: the owner of a shard, or a node with a given name.
+// Package rpc sends requests to the node that can handle them: the owner of a shard, or a node with a given name.
 // The requests and responses are those of package methods.
-package remote
+package rpc
 
 import (
 	"context"
@@ -13,9 +13,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
-	"github.com/ringfleet/ringfleet/internal/apiserver/methods"
+	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -44,7 +44,7 @@ type Config struct {
 type Nodes struct {
 	config Config
 	asker  *ask.Asker
-	local  *methods.Dispatcher
+	local  *apihandlers.Dispatcher
 }
 
 // New returns the nodes. Call [Nodes.SetLocal] before anything else.
@@ -55,7 +55,7 @@ func New(config Config) *Nodes {
 }
 
 // SetLocal sets the handler of requests to this node.
-func (n *Nodes) SetLocal(local *methods.Dispatcher) { n.local = local }
+func (n *Nodes) SetLocal(local *apihandlers.Dispatcher) { n.local = local }
 
 // Close cancels the requests of other nodes.
 func (n *Nodes) Close() { n.asker.Close() }
@@ -109,7 +109,7 @@ func (n *Nodes) forward(
 	var retry time.Duration // never
 	if n.local.ReadOnly(method) {
 		retry = RetryInterval
-	} else if method == methods.SendInvitation || method == methods.SendGroup {
+	} else if method == apihandlers.SendInvitation || method == apihandlers.SendGroup {
 		retry = resendInterval
 	}
 	answer, err := n.asker.AskRepeatedly(ctx, retry, send, method, body)
@@ -168,7 +168,7 @@ func (n *Nodes) whileOwned(shard invitation.Shard, method string, do func() erro
 		return lost
 	}
 	// A device may still report an invitation that no node knows.
-	if (method == methods.GetInvitation || method == methods.CancelInvitation) &&
+	if (method == apihandlers.GetInvitation || method == apihandlers.CancelInvitation) &&
 		connect.CodeOf(err) == connect.CodeNotFound &&
 		n.config.Peers.Learning(n.config.Grace) {
 		return apierror.Unavailable("a node was lost, or the cluster has just started, and a device may still bring this " +

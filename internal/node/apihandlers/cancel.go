@@ -1,10 +1,10 @@
-package methods
+package apihandlers
 
 import (
 	"context"
 	"slices"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"

@@ -1,4 +1,4 @@
-// Package methods handles requests of the API on one node, about its users, invitations and outcomes. Package apiserver
+// Package apihandlers handles requests of the API on one node, about its users, invitations and outcomes. Package apiserver
 // authenticates the caller and routes the request to the node.
 //
 // # Calls on behalf of a user
@@ -11,4 +11,4 @@
 // as a phone does that connects to another node.
 //
 // All methods are safe for concurrent use. Every error is one of package apierror.
-package methods
+package apihandlers

@@ -1,11 +1,11 @@
-package methods
+package apihandlers
 
 import (
 	"encoding/base64"
 	"encoding/binary"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -61,7 +61,7 @@ func (t token) id(text string) (invitation.ID, error) {
 func last(of []*apipb.UserInvitation) invitation.ID {
 	id, err := invitation.ParseID(of[len(of)-1].GetInvitation().GetId())
 	if err != nil {
-		panic("methods: an invitation has a malformed id: " + err.Error()) // it was made from one
+		panic("apihandlers: an invitation has a malformed id: " + err.Error()) // it was made from one
 	}
 	return id
 }

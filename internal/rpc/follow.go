@@ -1,4 +1,4 @@
-package remote
+package rpc
 
 import (
 	"context"
@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringfleet/ringfleet/internal/apiserver/apierror"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
