@@ -6,7 +6,6 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -48,5 +47,5 @@ func (s answers) answer(ctx context.Context, text, response string, accept bool)
 	do := func(ctx context.Context, shard invitation.Shard, method string, request proto.Message) (proto.Message, error) {
 		return s.config.Backend.Do(ctx, Target{Shard: shard}, method, request)
 	}
-	return apihandlers.AnswerAnywhere(ctx, do, id, response, accept) //nolint:wrapcheck // it is an error of package apierror
+	return answerAnywhere(ctx, do, id, response, accept)
 }

@@ -5,7 +5,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
@@ -27,5 +27,5 @@ func (s busy) SetUserBusy(
 	if why := invitation.TextRefusal(invitation.ResponseText, r.Msg.GetResponse()); why != nil {
 		return nil, invalid("response: %s", why.Message)
 	}
-	return do[apipb.SetUserBusyResponse](ctx, s.Server, to, apihandlers.SetUserBusy, r)
+	return do[apipb.SetUserBusyResponse](ctx, s.Server, to, rpc.SetUserBusy, r)
 }

@@ -5,9 +5,9 @@
 //	http.ListenAndServe("127.0.0.1:9091", server.Handler())
 //
 // It checks the token and its scope, the rate limit, and the request, and routes that to the node that has the user or
-// the invitation, or to a node by its name, through the [Backend]. Package methods handles requests on a node, and
-// package apierror has the errors. Each request is counted, timed and logged with its caller, procedure, subject and
-// result, but without content.
+// the invitation, or to a node by its name, through the [Backend]. Package rpc carries the request to that node,
+// where the packages below internal/node handle it, most of all apihandlers. Package apierror has the errors. Each
+// request is counted, timed and logged with its caller, procedure, subject and result, but without content.
 //
 // # Guarantees
 //

@@ -6,7 +6,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
@@ -40,7 +40,7 @@ func (s groups) SendGroup(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.SendGroupResponse](ctx, s.Server, to, apihandlers.SendGroup, r)
+	return do[apipb.SendGroupResponse](ctx, s.Server, to, rpc.SendGroup, r)
 }
 
 // GetGroup implements apipbconnect.GroupServiceHandler.
@@ -51,7 +51,7 @@ func (s groups) GetGroup(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.GetGroupResponse](ctx, s.Server, to, apihandlers.GetGroup, r)
+	return do[apipb.GetGroupResponse](ctx, s.Server, to, rpc.GetGroup, r)
 }
 
 // ChangeGroup implements apipbconnect.GroupServiceHandler.
@@ -62,7 +62,7 @@ func (s groups) ChangeGroup(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.ChangeGroupResponse](ctx, s.Server, to, apihandlers.ChangeGroup, r)
+	return do[apipb.ChangeGroupResponse](ctx, s.Server, to, rpc.ChangeGroup, r)
 }
 
 // CancelGroup implements apipbconnect.GroupServiceHandler.
@@ -73,7 +73,7 @@ func (s groups) CancelGroup(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.CancelGroupResponse](ctx, s.Server, to, apihandlers.CancelGroup, r)
+	return do[apipb.CancelGroupResponse](ctx, s.Server, to, rpc.CancelGroup, r)
 }
 
 // targetOfGroup returns the target for a group's caller, and checks the callees.

@@ -15,7 +15,6 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/ringfleet/ringfleet/internal/files/tokenfile"
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -206,7 +205,7 @@ func (s *Server) log(ctx context.Context, l logRecord) {
 		slog.String("target", l.target), slog.String("result", codeName(l.err)), slog.Duration("took", l.took),
 		slog.String("from", l.from),
 	}
-	if id, err := apihandlers.ParseID(l.target); err == nil {
+	if id, err := ParseID(l.target); err == nil {
 		attributes = append(attributes, slog.String("trace_id", id.TraceID())) // as in all lines about an invitation
 	}
 	if l.ignored != "" {

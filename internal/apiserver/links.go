@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -63,7 +63,7 @@ func (l *Links) InvitationStatus(ctx context.Context, id invitation.ID) (events.
 	}
 	request := &apipb.GetInvitationRequest{InvitationId: id.String()}
 	for {
-		answer, err := l.Do(ctx, id.Shard(), apihandlers.GetInvitation, request)
+		answer, err := l.Do(ctx, id.Shard(), rpc.GetInvitation, request)
 		switch found, _ := answer.(*apipb.GetInvitationResponse); {
 		case err == nil:
 			return validityOf(found.GetInvitation()), nil
@@ -135,7 +135,7 @@ func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), declineTimeout)
 	defer cancel()
-	_, err = apihandlers.AnswerAnywhere(ctx, l.Do, id, string(response), false)
+	_, err = answerAnywhere(ctx, l.Do, id, string(response), false)
 	if code := connect.CodeOf(err); err != nil && code != connect.CodeFailedPrecondition && code != connect.CodeNotFound {
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, "the call could not be declined: retry", http.StatusServiceUnavailable)

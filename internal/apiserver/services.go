@@ -7,7 +7,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -49,8 +49,16 @@ func targetOfUser(field, user string) (Target, error) {
 	return Target{Shard: invitation.ShardOf(invitation.User(user))}, nil
 }
 
+// ParseID parses an invitation's id in its own text form, or as a UUID.
+func ParseID(text string) (invitation.ID, error) {
+	if id, err := invitation.ParseUUID(text); err == nil {
+		return id, nil
+	}
+	return invitation.ParseID(text)
+}
+
 func parseID(text string) (invitation.ID, error) {
-	id, err := apihandlers.ParseID(text)
+	id, err := ParseID(text)
 	if err != nil {
 		return id, invalid("invitation_id: want %d characters of 0-9 and a-v, or the invitation's uuid", invitation.IDLength)
 	}
@@ -70,8 +78,8 @@ func targetOfInvitation(id *string) (Target, error) {
 
 // targetOfPage returns the owner of a user, and checks the size of a page.
 func targetOfPage(user string, size uint32) (Target, error) {
-	if size > apihandlers.MaxPage {
-		return Target{}, invalid("page_size: want 1 to %d, or 0 for the default", apihandlers.MaxPage)
+	if size > rpc.MaxPage {
+		return Target{}, invalid("page_size: want 1 to %d, or 0 for the default", rpc.MaxPage)
 	}
 	return targetOfUser("user", user)
 }
@@ -87,7 +95,7 @@ func (s invitations) GetInvitation(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.GetInvitationResponse](ctx, s.Server, to, apihandlers.GetInvitation, r)
+	return do[apipb.GetInvitationResponse](ctx, s.Server, to, rpc.GetInvitation, r)
 }
 
 // SendInvitation implements apipbconnect.InvitationServiceHandler.
@@ -101,13 +109,13 @@ func (s invitations) SendInvitation(
 	if err := checkSend(r.Msg); err != nil {
 		return nil, err
 	}
-	return do[apipb.SendInvitationResponse](ctx, s.Server, to, apihandlers.SendInvitation, r)
+	return do[apipb.SendInvitationResponse](ctx, s.Server, to, rpc.SendInvitation, r)
 }
 
 // checkSend returns an error that names the wrong field of a send.
 func checkSend(r *apipb.SendInvitationRequest) error {
 	callee := invitation.User(r.GetCallee())
-	_, err := apihandlers.Terms(r)
+	_, err := rpc.Terms(r)
 	switch {
 	case !callee.Valid():
 		return invalid("callee: %v", callee.Check())
@@ -135,7 +143,7 @@ func (s invitations) CancelInvitation(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.CancelInvitationResponse](ctx, s.Server, to, apihandlers.CancelInvitation, r)
+	return do[apipb.CancelInvitationResponse](ctx, s.Server, to, rpc.CancelInvitation, r)
 }
 
 // users implements UserService.
@@ -149,7 +157,7 @@ func (s users) GetUser(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.GetUserResponse](ctx, s.Server, to, apihandlers.GetUser, r)
+	return do[apipb.GetUserResponse](ctx, s.Server, to, rpc.GetUser, r)
 }
 
 // ListUserInvitations implements apipbconnect.UserServiceHandler.
@@ -160,7 +168,7 @@ func (s users) ListUserInvitations(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.ListUserInvitationsResponse](ctx, s.Server, to, apihandlers.ListUserInvitations, r)
+	return do[apipb.ListUserInvitationsResponse](ctx, s.Server, to, rpc.ListUserInvitations, r)
 }
 
 // ListUserOutcomes implements apipbconnect.UserServiceHandler.
@@ -175,7 +183,7 @@ func (s users) ListUserOutcomes(
 		return nil, invalid("missed_by: want a device id, 1 to %d letters, digits, spaces and most punctuation",
 			invitation.MaxDevice)
 	}
-	return do[apipb.ListUserOutcomesResponse](ctx, s.Server, to, apihandlers.ListUserOutcomes, r)
+	return do[apipb.ListUserOutcomesResponse](ctx, s.Server, to, rpc.ListUserOutcomes, r)
 }
 
 // EndSession implements apipbconnect.UserServiceHandler.
@@ -186,7 +194,7 @@ func (s users) EndSession(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.EndSessionResponse](ctx, s.Server, to, apihandlers.EndSession, r)
+	return do[apipb.EndSessionResponse](ctx, s.Server, to, rpc.EndSession, r)
 }
 
 // EndDevice implements apipbconnect.UserServiceHandler.
@@ -201,7 +209,7 @@ func (s users) EndDevice(
 		return nil, invalid("device: want a device id, 1 to %d letters, digits, spaces and most punctuation",
 			invitation.MaxDevice)
 	}
-	return do[apipb.EndDeviceResponse](ctx, s.Server, to, apihandlers.EndDevice, r)
+	return do[apipb.EndDeviceResponse](ctx, s.Server, to, rpc.EndDevice, r)
 }
 
 // nodes implements ClusterService.
@@ -247,7 +255,7 @@ func (s nodes) GetNode(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.GetNodeResponse](ctx, s.Server, to, apihandlers.GetNode, r)
+	return do[apipb.GetNodeResponse](ctx, s.Server, to, rpc.GetNode, r)
 }
 
 // DrainNode implements apipbconnect.ClusterServiceHandler.
@@ -258,7 +266,7 @@ func (s nodes) DrainNode(
 	if err != nil {
 		return nil, err
 	}
-	return do[apipb.DrainNodeResponse](ctx, s.Server, to, apihandlers.DrainNode, r)
+	return do[apipb.DrainNodeResponse](ctx, s.Server, to, rpc.DrainNode, r)
 }
 
 func targetOfNode(name string) (Target, error) {

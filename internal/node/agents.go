@@ -83,13 +83,13 @@ func (c agentCluster) ReleaseHome(user invitation.User) {
 // membersChanged implements peers.Config.Changed.
 func (n *Node) membersChanged(lost []string) {
 	n.replicas.Rebalance(lost)
-	n.methods.MembersChanged()
+	n.handlers.MembersChanged()
 }
 
 // suspended is called when the process was resumed after a pause.
 func (n *Node) suspended(pause time.Duration) {
 	n.homes.Suspended()
 	if n.peers.Changeable() {
-		n.methods.Suspended(pause)
+		n.handlers.Suspended(pause)
 	}
 }

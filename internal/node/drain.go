@@ -5,7 +5,11 @@ import (
 	"errors"
 	"time"
 
+	"connectrpc.com/connect"
+
 	"github.com/ringfleet/ringfleet/internal/node/peers"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
 // ErrLastNode is returned by [Node.Drain] if no other node serves.
@@ -26,7 +30,7 @@ func (n *Node) Drain(ctx context.Context) error {
 		return err
 	}
 	n.replicas.Flush(ctx)
-	n.methods.Close(ctx, ctx)
+	n.handlers.Close(ctx, ctx)
 	return n.gateway.EndAll(ctx)
 }
 
@@ -40,7 +44,15 @@ func (n *Node) checkDrain() error {
 	return ErrLastNode
 }
 
-// beginDrain implements methods.Config.Drain.
+// drainNode handles [rpc.DrainNode].
+func (n *Node) drainNode(context.Context, *apipb.DrainNodeRequest) (*apipb.DrainNodeResponse, error) {
+	if err := n.beginDrain(); err != nil {
+		return nil, apierror.New(connect.CodeFailedPrecondition, "%s", err.Error())
+	}
+	return &apipb.DrainNodeResponse{}, nil
+}
+
+// beginDrain starts to drain the node, unless that has begun already.
 func (n *Node) beginDrain() error {
 	if err := n.checkDrain(); err != nil || n.drained.Swap(true) {
 		return err
@@ -86,7 +98,7 @@ func (n *Node) awaitReconnects(ctx context.Context) {
 
 // setCutOff implements peers.Config.CutOff.
 func (n *Node) setCutOff(off bool) {
-	defer n.methods.MembersChanged() // an operator can end the state without a change of members
+	defer n.handlers.MembersChanged() // an operator can end the state without a change of members
 	switch {
 	case off:
 		n.busy.CutOff()

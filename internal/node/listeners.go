@@ -10,8 +10,8 @@ import (
 	"net/http"
 
 	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/apiserver"
 	"github.com/ringfleet/ringfleet/internal/files/certs"
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/internal/web/pages"
 )
@@ -150,7 +150,7 @@ func (n *Node) AdminHandler() http.Handler {
 func (n *Node) eventsHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /events/valid/{id}", func(w http.ResponseWriter, r *http.Request) {
-		id, err := apihandlers.ParseID(r.PathValue("id"))
+		id, err := apiserver.ParseID(r.PathValue("id"))
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return

@@ -3,8 +3,9 @@
 //	actors/homes   the devices that are connected to this node, and their invitations; this node's part of the directory
 //	gateway        connections
 //	peers          the other nodes, and whether this one may serve
-//	remote         requests to other nodes, and theirs to this one
+//	internal/rpc   requests to other nodes, and theirs to this one
 //	users          looks up a user's devices and invitations on the nodes that have them
+//	apihandlers    the API's requests about this node's users, and the calls that it makes on their behalf
 //	eventsource    events for back ends
 //	history        how invitations ended, for missed calls and the API
 //	busy           the users' do-not-disturb
@@ -43,7 +44,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/home"
 	"github.com/ringfleet/ringfleet/invitation/session"
-	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
 // Node is a running node. Make it with [Start]. Its methods are safe for concurrent use.
@@ -64,7 +64,7 @@ type Node struct {
 	outcomes *outcomes.Store     // nil: the node stores none
 	busy     *busy.Users
 	replicas *replication.Group
-	methods  *apihandlers.Dispatcher
+	handlers *apihandlers.Handlers
 	api      *apiserver.Server // nil: there is no API
 	links    *apiserver.Links
 	balancer balancer
@@ -179,13 +179,14 @@ func (n *Node) connect() {
 	})
 	n.replicas = replication.New(c.Name, n.peers, c.Logger)
 	n.busy = busy.New(n.replicas, n.remote, n.homes)
-	store := outcomes.New(outcomes.Config{Max: 1}) // stays empty if the node stores none
-	remember := func(*peerpb.Outcomes) error { return nil }
-	if c.MaxOutcomes >= 0 {
-		h := history.New(n.replicas, n.remote, outcomes.Config{
+	var store *outcomes.Store
+	if c.MaxOutcomes < 0 {
+		store = history.Discard(n.remote)
+	} else {
+		store = history.New(n.replicas, n.remote, outcomes.Config{
 			Linger: c.Session.Timers.Linger, Max: c.MaxOutcomes, WallClock: c.WallClock,
-		})
-		store, n.outcomes, remember = h.Store, h.Store, h.Remember
+		}).Store
+		n.outcomes = store
 	}
 	n.events.Connect(n.peers, n.remote, n.replicas)
 	n.users = &users.Users{
@@ -193,14 +194,14 @@ func (n *Node) connect() {
 		Grace: c.Session.Timers.Grace, Linger: c.Session.Timers.Linger, Replicas: n.replicas,
 		Locations: users.NewLocations(c.Name, n.replicas),
 	}
-	n.methods = apihandlers.New(apihandlers.Config{
-		Self: n.self(), Cluster: agentCluster{n},
-		Users: n.users, Linger: c.Session.Timers.Linger, Outcomes: store, WallClock: c.WallClock, Carrier: n,
-		Elsewhere: n.remote.DoAt, State: n.apiState, Status: n.statusJSON, Drain: n.beginDrain, Remember: remember,
-		TakeEvents: n.events.TakeEvents, Presence: n.users.PresenceHere, LookHome: n.users.LookHome, SayFor: n.users.SayFor,
-		SetBusy: n.busy.Set, KeepBusy: n.busy.Keep, CopyBusy: n.busy.Copy, Busy: n.busy,
+	n.users.Register()
+	n.handlers = apihandlers.New(apihandlers.Config{
+		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.busy, Outcomes: store,
+		Linger: c.Session.Timers.Linger, WallClock: c.WallClock, Carrier: n,
 	})
-	n.remote.SetLocal(n.methods)
+	rpc.Handle(n.remote, rpc.GetNode, n.getNode, rpc.ReadOnly)
+	rpc.Handle(n.remote, rpc.GetStatus, n.getStatus, rpc.ReadOnly)
+	rpc.Handle(n.remote, rpc.DrainNode, n.drainNode)
 	n.links = &apiserver.Links{
 		Do: n.remote.DoAtOwner, Signed: c.Events.Links, WallClock: c.WallClock, AllowsOrigin: n.gateway.AllowsOrigin,
 	}
@@ -282,7 +283,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		n.done.set(ErrStopping)
 		n.gateway.StopAccepting()
 		errs := []error{n.leaveShards(ctx)}
-		n.closeMethods(ctx)
+		n.closeHandlers(ctx)
 		errs = append(errs, n.gateway.Shutdown(ctx), n.listeners.shutdown(ctx))
 		n.events.Drain(ctx)
 		n.awaitReconnects(ctx)
@@ -315,15 +316,15 @@ func (n *Node) handOver(ctx context.Context) {
 	n.replicas.Leave(ctx)
 }
 
-// closeMethods waits for the calls that this node makes on behalf of users, likewise for half of the time. A node that
+// closeHandlers waits for the calls that this node makes on behalf of users, likewise for half of the time. A node that
 // is alone cancels them at once.
-func (n *Node) closeMethods(ctx context.Context) {
+func (n *Node) closeHandlers(ctx context.Context) {
 	patience, cancel := half(ctx)
 	defer cancel()
 	if n.peers.Alone() {
 		cancel()
 	}
-	n.methods.Close(ctx, patience)
+	n.handlers.Close(ctx, patience)
 }
 
 // half returns a context with half of the time until the deadline of ctx.

@@ -7,7 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"connectrpc.com/connect"
+
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -48,8 +51,8 @@ func (n *Node) State() State {
 	return s
 }
 
-// apiState implements apihandlers.Config.State.
-func (n *Node) apiState() *apipb.Node {
+// getNode handles [rpc.GetNode].
+func (n *Node) getNode(context.Context, *apipb.GetNodeRequest) (*apipb.GetNodeResponse, error) {
 	s := n.State()
 	out := &apipb.Node{
 		Name: n.config.Name, Ready: s.Ready == nil, Sessions: uint32(s.Homes), Invitations: map[string]uint32{},
@@ -64,10 +67,18 @@ func (n *Node) apiState() *apipb.Node {
 	if s.Cluster != nil {
 		out.ShardsHeld = uint32(s.Cluster.Owned[n.config.Name])
 	}
-	return out
+	return &apipb.GetNodeResponse{Node: out}, nil
 }
 
-// statusJSON implements apihandlers.Config.Status.
+// getStatus handles [rpc.GetStatus].
+func (n *Node) getStatus(context.Context, *peerpb.StatusRequest) (*peerpb.StatusResponse, error) {
+	status, err := n.statusJSON()
+	if err != nil {
+		return nil, apierror.New(connect.CodeInternal, "the node's status cannot be encoded")
+	}
+	return &peerpb.StatusResponse{Status: status}, nil
+}
+
 func (n *Node) statusJSON() ([]byte, error) { return json.Marshal(n.config.Status(n.State())) }
 
 // nodeStatus is the status of one node of the cluster, for the operators' page.
@@ -108,7 +119,7 @@ func (n *Node) statusOf(ctx context.Context, name string) (json.RawMessage, erro
 	if name == n.config.Name {
 		return n.statusJSON()
 	}
-	response, err := n.remote.DoAt(ctx, name, apihandlers.GetStatus, &peerpb.StatusRequest{})
+	response, err := n.remote.DoAt(ctx, name, rpc.GetStatus, &peerpb.StatusRequest{})
 	if err != nil {
 		return nil, err
 	}

@@ -1,5 +1,3 @@
-// Package rpc sends requests to the node that can handle them: the owner of a shard, or a node with a given name.
-// The requests and responses are those of package methods.
 package rpc
 
 import (
@@ -13,49 +11,50 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
-	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-const (
-	// Timeout is how long to wait for another node. It is short, so that the loss of a node shows soon.
-	Timeout = 5 * time.Second
-	// RetryInterval is the time after which a read-only request is sent again.
-	RetryInterval = 300 * time.Millisecond
-	// resendInterval is the time after which a request that starts a call is sent again; its key makes that safe. A
-	// request is dropped without an answer while the nodes disagree about the owner of its shard.
-	resendInterval = time.Second
-)
+// Timeout is how long to wait for another node. It is short, so that the loss of a node shows soon.
+const Timeout = 5 * time.Second
+
+// Peers is the cluster as this node sees it. Package peers implements it, and describes the methods.
+type Peers interface {
+	Has(node string) bool
+	Owns(shard invitation.Shard) bool
+	ShardOwner(shard invitation.Shard) string
+	Changeable() bool
+	Changed() <-chan struct{}
+	IsCutOff() bool
+	Learning(grace time.Duration) bool
+	Send(node string, kind cluster.Kind, payload any) error
+	SendToOwner(shard invitation.Shard, kind cluster.Kind, payload any) error
+}
 
 // Config is what [New] needs. All of it is required.
 type Config struct {
 	Self   string // this node's name
 	Boot   uint64 // the number of its start, where the numbers of its requests begin
-	Peers  *peers.Peers
+	Peers  Peers
 	Grace  time.Duration // how long a device may take to connect elsewhere when its node was lost
 	Logger *slog.Logger
 }
 
 // Nodes handles requests on this node and on others. Make it with [New].
 type Nodes struct {
-	config Config
-	asker  *ask.Asker
-	local  *apihandlers.Dispatcher
+	config   Config
+	asker    *ask.Asker
+	handlers map[string]handler // by method; not written after the first request
 }
 
-// New returns the nodes. Call [Nodes.SetLocal] before anything else.
+// New returns the nodes. Register the handlers with [Handle] before anything else.
 func New(config Config) *Nodes {
-	n := &Nodes{config: config}
+	n := &Nodes{config: config, handlers: map[string]handler{}}
 	n.asker = ask.New(ask.Config{Self: config.Self, FirstID: config.Boot, Logger: config.Logger, Reply: n.reply})
 	return n
 }
-
-// SetLocal sets the handler of requests to this node.
-func (n *Nodes) SetLocal(local *apihandlers.Dispatcher) { n.local = local }
 
 // Close cancels the requests of other nodes.
 func (n *Nodes) Close() { n.asker.Close() }
@@ -72,7 +71,7 @@ func (n *Nodes) DoAtOwner(
 	}
 	var response proto.Message
 	err := n.whileOwned(shard, method, func() (err error) {
-		response, err = n.local.Do(ctx, method, request)
+		response, err = n.doHere(ctx, method, request)
 		return err
 	})
 	if err != nil {
@@ -86,7 +85,7 @@ func (n *Nodes) DoAtOwner(
 func (n *Nodes) DoAt(ctx context.Context, node, method string, request proto.Message) (proto.Message, error) {
 	switch {
 	case node == n.config.Self:
-		return n.local.Do(ctx, method, request)
+		return n.doHere(ctx, method, request)
 	case !n.config.Peers.Has(node):
 		return nil, nil //nolint:nilnil // there is no such node
 	}
@@ -99,23 +98,21 @@ func (n *Nodes) DoAt(ctx context.Context, node, method string, request proto.Mes
 func (n *Nodes) forward(
 	ctx context.Context, method string, request proto.Message, send func(*ask.Request) error,
 ) (proto.Message, error) {
-	response := n.local.Response(method)
+	h, ok := n.handlers[method]
+	if !ok {
+		return nil, unknown(method)
+	}
 	body, err := proto.Marshal(request)
-	if err != nil || response == nil {
+	if err != nil {
 		return nil, fmt.Errorf("ringfleet: ask another node for %s: %w", method, err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	var retry time.Duration // never
-	if n.local.ReadOnly(method) {
-		retry = RetryInterval
-	} else if method == apihandlers.SendInvitation || method == apihandlers.SendGroup {
-		retry = resendInterval
-	}
-	answer, err := n.asker.AskRepeatedly(ctx, retry, send, method, body)
+	answer, err := n.asker.AskRepeatedly(ctx, h.resend, send, method, body)
 	if err != nil {
 		return nil, apierror.FromNode(err)
 	}
+	response := h.response()
 	if err := proto.Unmarshal(answer, response); err != nil {
 		return nil, fmt.Errorf("ringfleet: the answer of another node to %s: %w", method, err)
 	}
@@ -126,7 +123,7 @@ func (n *Nodes) forward(
 func (n *Nodes) ReceiveRequest(e cluster.Envelope, r *ask.Request) {
 	n.asker.HandleRequest(r, func(ctx context.Context, method string, body []byte) (answer []byte, err error) {
 		do := func() error {
-			answer, err = n.local.Serve(ctx, method, body)
+			answer, err = n.serve(ctx, method, body)
 			return err
 		}
 		if e.Node != "" {
@@ -167,10 +164,8 @@ func (n *Nodes) whileOwned(shard invitation.Shard, method string, do func() erro
 	if lost := n.checkOwned(shard); lost != nil {
 		return lost
 	}
-	// A device may still report an invitation that no node knows.
-	if (method == apihandlers.GetInvitation || method == apihandlers.CancelInvitation) &&
-		connect.CodeOf(err) == connect.CodeNotFound &&
-		n.config.Peers.Learning(n.config.Grace) {
+	missing := n.handlers[method].recoverable && connect.CodeOf(err) == connect.CodeNotFound
+	if missing && n.config.Peers.Learning(n.config.Grace) {
 		return apierror.Unavailable("a node was lost, or the cluster has just started, and a device may still bring this " +
 			"invitation back: try again")
 	}

@@ -161,8 +161,8 @@ func (of *agent) logout(ctx context.Context) {
 
 // Close refuses new calls, and waits until the existing ones have moved to other nodes or have ended, or until patience
 // is done. Then it cancels those that are left, until ctx is done.
-func (d *Dispatcher) Close(ctx, patience context.Context) {
-	a := &d.agents
+func (h *Handlers) Close(ctx, patience context.Context) {
+	a := &h.agents
 	left := make(chan struct{})
 	a.mu.Lock()
 	a.closing = true

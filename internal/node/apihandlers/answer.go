@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -21,19 +22,19 @@ type answer struct {
 }
 
 // answer answers an invitation for a user in this node's part of the directory.
-func (d *Dispatcher) answer(ctx context.Context, r *peerpb.AnswerRequest) (*peerpb.AnswerResponse, error) {
-	if out, err := d.atOlderAgent(ctx, invitation.User(r.GetCallee()), answerHere, r); out != nil || err != nil {
+func (h *Handlers) answer(ctx context.Context, r *peerpb.AnswerRequest) (*peerpb.AnswerResponse, error) {
+	if out, err := h.atOlderAgent(ctx, invitation.User(r.GetCallee()), rpc.AnswerHere, r); out != nil || err != nil {
 		return &peerpb.AnswerResponse{}, err
 	}
-	return d.answerHere(ctx, r)
+	return h.answerHere(ctx, r)
 }
 
 // answerHere answers by the user's device on this node.
-func (d *Dispatcher) answerHere(ctx context.Context, r *peerpb.AnswerRequest) (*peerpb.AnswerResponse, error) {
+func (h *Handlers) answerHere(ctx context.Context, r *peerpb.AnswerRequest) (*peerpb.AnswerResponse, error) {
 	if len(r.GetInvitationId()) != len(invitation.ID{}) {
 		return nil, apierror.Call(invitation.InvalidArgument, "an invitation id of %d bytes", len(r.GetInvitationId()))
 	}
-	a, err := d.agents.answer(r)
+	a, err := h.agents.answer(r)
 	if err != nil {
 		return nil, refused(err)
 	}

@@ -3,6 +3,7 @@ package apihandlers
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
@@ -12,11 +13,11 @@ import (
 
 // cancelOfDevice cancels an invitation of one of the caller's own devices, as if the device had done so, and returns it
 // after its end.
-func (d *Dispatcher) cancelOfDevice(
+func (h *Handlers) cancelOfDevice(
 	ctx context.Context, id invitation.ID, found *apipb.Invitation,
 ) (*apipb.Invitation, error) {
 	user, name := invitation.User(found.GetCaller()), invitation.Device(found.GetCallerDevice())
-	known, err := d.config.Users.User(ctx, user)
+	known, err := h.config.Users.User(ctx, user)
 	if err != nil {
 		return nil, err
 	}
@@ -27,11 +28,11 @@ func (d *Dispatcher) cancelOfDevice(
 		return nil, apierror.Unavailable("the device that sent it is not connected: unless it reconnects, the invitation " +
 			"ends within the grace")
 	}
-	if err := d.config.Users.Cancel(ctx, user, &known.Devices[i], id); err != nil {
+	if err := h.config.Users.Cancel(ctx, user, &known.Devices[i], id); err != nil {
 		return nil, err
 	}
 	for {
-		found, err := d.find(ctx, id)
+		found, err := h.find(ctx, id)
 		switch {
 		case err != nil:
 			return nil, err
@@ -43,5 +44,15 @@ func (d *Dispatcher) cancelOfDevice(
 		if err := awaitEnd(ctx); err != nil {
 			return nil, err
 		}
+	}
+}
+
+// awaitEnd waits for 50 ms, the interval for polling an invitation that is about to end.
+func awaitEnd(ctx context.Context) error {
+	select {
+	case <-time.After(50 * time.Millisecond):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
 }

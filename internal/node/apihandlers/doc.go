@@ -1,5 +1,5 @@
-// Package apihandlers handles requests of the API on one node, about its users, invitations and outcomes. Package apiserver
-// authenticates the caller and routes the request to the node.
+// Package apihandlers handles the requests of the API about the users, invitations and outcomes of one node. Package
+// apiserver authenticates the caller, and package rpc carries the request to this node.
 //
 // # Calls on behalf of a user
 //

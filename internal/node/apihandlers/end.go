@@ -9,13 +9,13 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-func (d *Dispatcher) endSession(ctx context.Context, r *apipb.EndSessionRequest) (*apipb.EndSessionResponse, error) {
-	ended, err := d.end(ctx, invitation.User(r.GetUser()), func(invitation.Device) bool { return true })
+func (h *Handlers) endSession(ctx context.Context, r *apipb.EndSessionRequest) (*apipb.EndSessionResponse, error) {
+	ended, err := h.end(ctx, invitation.User(r.GetUser()), func(invitation.Device) bool { return true })
 	return &apipb.EndSessionResponse{Devices: ended}, err
 }
 
-func (d *Dispatcher) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (*apipb.EndDeviceResponse, error) {
-	ended, err := d.end(ctx, invitation.User(r.GetUser()), func(name invitation.Device) bool {
+func (h *Handlers) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (*apipb.EndDeviceResponse, error) {
+	ended, err := h.end(ctx, invitation.User(r.GetUser()), func(name invitation.Device) bool {
 		return string(name) == r.GetDevice()
 	})
 	if err == nil && len(ended) == 0 {
@@ -26,10 +26,10 @@ func (d *Dispatcher) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (
 
 // end logs out devices of a user, as if they had done so, and returns their names. When it returns, their homes have
 // handled that.
-func (d *Dispatcher) end(
+func (h *Handlers) end(
 	ctx context.Context, user invitation.User, which func(invitation.Device) bool,
 ) ([]string, error) {
-	known, err := d.config.Users.User(ctx, user)
+	known, err := h.config.Users.User(ctx, user)
 	if err != nil {
 		return nil, err
 	}
@@ -39,15 +39,15 @@ func (d *Dispatcher) end(
 		if device.LoggedOut || !which(device.Name) {
 			continue
 		}
-		if err := d.config.Users.LogOut(ctx, user, device); err != nil {
+		if err := h.config.Users.LogOut(ctx, user, device); err != nil {
 			return nil, err
 		}
 		ended = append(ended, string(device.Name))
 	}
 	if len(ended) > 0 {
-		_, err = d.config.Users.User(ctx, user) // the homes handle this query after the logouts
+		_, err = h.config.Users.User(ctx, user) // the homes handle this query after the logouts
 	}
-	for _, name := range d.config.Busy.Release(user, which) { // a device that has crashed has no home to log out
+	for _, name := range h.config.Busy.Release(user, which) { // a device that has crashed has no home to log out
 		if !slices.Contains(ended, name) {
 			ended = append(ended, name)
 		}

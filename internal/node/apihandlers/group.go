@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -16,31 +17,31 @@ import (
 )
 
 // sendGroup calls several users on behalf of a user whom this node has in its part of the directory.
-func (d *Dispatcher) sendGroup(ctx context.Context, r *apipb.SendGroupRequest) (*apipb.SendGroupResponse, error) {
+func (h *Handlers) sendGroup(ctx context.Context, r *apipb.SendGroupRequest) (*apipb.SendGroupResponse, error) {
 	caller := invitation.User(r.GetCaller())
-	found, err := d.findGroup(ctx, d.config.Users.Agent, caller, r.GetKey(), r.GetCallees()...)
+	found, err := h.findGroup(ctx, h.config.Users.Agent, caller, r.GetKey(), r.GetCallees()...)
 	if found != nil || err != nil { // it was sent before
 		return &apipb.SendGroupResponse{Group: found}, err
 	}
-	out, err := d.atOlderAgent(ctx, caller, sendGroupHere, r)
+	out, err := h.atOlderAgent(ctx, caller, rpc.SendGroupHere, r)
 	sent, _ := out.(*apipb.SendGroupResponse)
 	if err == nil && sent == nil {
-		sent, err = d.sendGroupHere(ctx, r)
+		sent, err = h.sendGroupHere(ctx, r)
 	}
 	if err != nil {
 		return nil, err
 	}
-	sent.Group, err = d.findGroup(ctx, d.config.Users.Agent, caller, r.GetKey())
+	sent.Group, err = h.findGroup(ctx, h.config.Users.Agent, caller, r.GetKey())
 	return sent, err
 }
 
 // sendGroupHere calls from the caller's device on this node.
-func (d *Dispatcher) sendGroupHere(ctx context.Context, r *apipb.SendGroupRequest) (*apipb.SendGroupResponse, error) {
-	c, first, err := d.agents.begin(groupKey(r.GetCaller(), r.GetKey()), func(c *call) {
+func (h *Handlers) sendGroupHere(ctx context.Context, r *apipb.SendGroupRequest) (*apipb.SendGroupResponse, error) {
+	c, first, err := h.agents.begin(groupKey(r.GetCaller(), r.GetKey()), func(c *call) {
 		g := c.agent.client.NewGroupInvitation(usersOf(r.GetCallees())...)
 		// These cannot fail before the call is sent.
 		_, _, _, _ = g.SetKey(r.GetKey()), g.SetContent(r.GetContent()), g.SetChannelID(r.GetChannelId()),
-			g.SetTimers(timers(r.GetTimers()))
+			g.SetTimers(rpc.Timers(r.GetTimers()))
 		if r.GetOpen() {
 			_ = g.SetOpen()
 		}
@@ -93,13 +94,13 @@ func notCalled(err error) (list []*apipb.NotCalled) {
 	return list
 }
 
-func (d *Dispatcher) getGroup(ctx context.Context, r *apipb.GetGroupRequest) (*apipb.GetGroupResponse, error) {
-	devices := d.config.Users.User
+func (h *Handlers) getGroup(ctx context.Context, r *apipb.GetGroupRequest) (*apipb.GetGroupResponse, error) {
+	devices := h.config.Users.User
 	// the API has made the call, so the user's phones do not matter
-	if d.agents.records.get(groupKey(r.GetCaller(), r.GetKey())) != nil {
-		devices = d.config.Users.Agent
+	if h.agents.records.get(groupKey(r.GetCaller(), r.GetKey())) != nil {
+		devices = h.config.Users.Agent
 	}
-	found, err := d.findGroup(ctx, devices, invitation.User(r.GetCaller()), r.GetKey())
+	found, err := h.findGroup(ctx, devices, invitation.User(r.GetCaller()), r.GetKey())
 	if err == nil && found == nil {
 		err = apierror.Call(invitation.NotFound, "the user has made no such call, or its outcome has expired")
 	}
@@ -108,18 +109,18 @@ func (d *Dispatcher) getGroup(ctx context.Context, r *apipb.GetGroupRequest) (*a
 
 // findGroup returns a call to several users; nil: there is none, or it has expired. devices looks up those of the
 // caller that may have made it. With callees findGroup also finds a call that was lost together with its copy.
-func (d *Dispatcher) findGroup(
+func (h *Handlers) findGroup(
 	ctx context.Context, devices func(context.Context, invitation.User) (*peerwire.Known, error),
 	caller invitation.User, key string, callees ...string,
 ) (*apipb.Group, error) {
-	record := d.agents.records.get(groupKey(string(caller), key))
+	record := h.agents.records.get(groupKey(string(caller), key))
 	known, err := devices(ctx, caller)
 	if err != nil {
 		return nil, err
 	}
 	if len(callees) > 0 && record == nil {
-		lost, err := d.config.Users.Lost(ctx, caller, key, usersOf(callees))
-		if err != nil && !d.config.Cluster.AllResume() { // otherwise it takes two lost nodes to lose a call
+		lost, err := h.config.Users.Lost(ctx, caller, key, usersOf(callees))
+		if err != nil && !h.config.Cluster.AllResume() { // otherwise it takes two lost nodes to lose a call
 			return nil, err
 		}
 		known.Add(lost)
@@ -129,14 +130,14 @@ func (d *Dispatcher) findGroup(
 		if t := known.Invitations[i].View.Terms; t.Caller != caller || t.Group != key {
 			continue
 		}
-		live, err := d.live(&known.Invitations[i], nil)
+		live, err := h.live(&known.Invitations[i], nil)
 		if err != nil {
 			return nil, err
 		}
 		out.Invitations = append(out.Invitations, live)
 	}
 	ofGroup := func(o *outcomes.Outcome) bool { return o.Side == invitation.Caller && o.Group == key }
-	for _, o := range d.config.Outcomes.List(ofGroup, caller, outcomes.Point{}, outcomes.DefaultPerUser) {
+	for _, o := range h.config.Outcomes.List(ofGroup, caller, outcomes.Point{}, outcomes.DefaultPerUser) {
 		there := func(i *apipb.Invitation) bool { return i.GetId() == o.ID.String() }
 		if !slices.ContainsFunc(out.Invitations, there) {
 			out.Invitations = append(out.Invitations, outcomeOf(&o))
@@ -196,24 +197,24 @@ func groupState(invitations []*apipb.Invitation) clientpb.LocalInvitationState {
 }
 
 // changeGroup adds and removes callees of a call that sendGroup has made.
-func (d *Dispatcher) changeGroup(ctx context.Context, r *apipb.ChangeGroupRequest) (*apipb.ChangeGroupResponse, error) {
+func (h *Handlers) changeGroup(ctx context.Context, r *apipb.ChangeGroupRequest) (*apipb.ChangeGroupResponse, error) {
 	caller := invitation.User(r.GetCaller())
-	out, err := d.atOlderAgent(ctx, caller, changeGroupHere, r)
+	out, err := h.atOlderAgent(ctx, caller, rpc.ChangeGroupHere, r)
 	changed, _ := out.(*apipb.ChangeGroupResponse)
 	if err == nil && changed == nil {
-		changed, err = d.changeGroupHere(ctx, r)
+		changed, err = h.changeGroupHere(ctx, r)
 	}
 	if err != nil {
 		return nil, err
 	}
-	changed.Group, err = d.findGroup(ctx, d.config.Users.Agent, caller, r.GetKey())
+	changed.Group, err = h.findGroup(ctx, h.config.Users.Agent, caller, r.GetKey())
 	return changed, err
 }
 
-func (d *Dispatcher) changeGroupHere(
+func (h *Handlers) changeGroupHere(
 	ctx context.Context, r *apipb.ChangeGroupRequest,
 ) (*apipb.ChangeGroupResponse, error) {
-	c, err := d.groupHere(ctx, r.GetCaller(), r.GetKey())
+	c, err := h.groupHere(ctx, r.GetCaller(), r.GetKey())
 	if err != nil {
 		return nil, err
 	}
@@ -243,9 +244,9 @@ func groupOver() error {
 }
 
 // groupHere returns a call to several users that an agent on this node makes.
-func (d *Dispatcher) groupHere(ctx context.Context, caller, key string) (*call, error) {
+func (h *Handlers) groupHere(ctx context.Context, caller, key string) (*call, error) {
 	user := invitation.User(caller)
-	if c := d.agents.agentOf(user).find(groupKey(caller, key)); c != nil {
+	if c := h.agents.agentOf(user).find(groupKey(caller, key)); c != nil {
 		select {
 		case <-c.agent.ready: // an agent that resumes the call cannot add a callee before its login
 		case <-ctx.Done():
@@ -256,12 +257,12 @@ func (d *Dispatcher) groupHere(ctx context.Context, caller, key string) (*call, 
 		}
 		return c, nil
 	}
-	found, err := d.findGroup(ctx, d.config.Users.Agent, user, key)
+	found, err := h.findGroup(ctx, h.config.Users.Agent, user, key)
 	if err != nil {
 		return nil, err
 	}
 	live := func(i *apipb.Invitation) bool { return i.GetStage() != apipb.Stage_STAGE_ENDED }
-	if record := d.agents.records.get(groupKey(caller, key)); record != nil && record.state != ended ||
+	if record := h.agents.records.get(groupKey(caller, key)); record != nil && record.state != ended ||
 		slices.ContainsFunc(found.GetInvitations(), live) {
 		return nil, apierror.Moved() // the call is on its way to this node
 	}
@@ -269,13 +270,13 @@ func (d *Dispatcher) groupHere(ctx context.Context, caller, key string) (*call, 
 }
 
 // cancelGroup withdraws a call that sendGroup has made.
-func (d *Dispatcher) cancelGroup(ctx context.Context, r *apipb.CancelGroupRequest) (*apipb.CancelGroupResponse, error) {
+func (h *Handlers) cancelGroup(ctx context.Context, r *apipb.CancelGroupRequest) (*apipb.CancelGroupResponse, error) {
 	caller := invitation.User(r.GetCaller())
-	out, err := d.atOlderAgent(ctx, caller, cancelGroupHere, r)
+	out, err := h.atOlderAgent(ctx, caller, rpc.CancelGroupHere, r)
 	if err == nil && out == nil {
-		_, err = d.cancelGroupHere(ctx, r)
+		_, err = h.cancelGroupHere(ctx, r)
 	}
-	found, findErr := d.findGroup(ctx, d.config.Users.Agent, caller, r.GetKey())
+	found, findErr := h.findGroup(ctx, h.config.Users.Agent, caller, r.GetKey())
 	// by an earlier request
 	if err == nil || found.GetLocalState() == clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_CANCELED {
 		err = findErr
@@ -283,10 +284,10 @@ func (d *Dispatcher) cancelGroup(ctx context.Context, r *apipb.CancelGroupReques
 	return &apipb.CancelGroupResponse{Group: found}, err
 }
 
-func (d *Dispatcher) cancelGroupHere(
+func (h *Handlers) cancelGroupHere(
 	ctx context.Context, r *apipb.CancelGroupRequest,
 ) (*apipb.CancelGroupResponse, error) {
-	c, err := d.groupHere(ctx, r.GetCaller(), r.GetKey())
+	c, err := h.groupHere(ctx, r.GetCaller(), r.GetKey())
 	if err != nil {
 		return nil, err
 	}

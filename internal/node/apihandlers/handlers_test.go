@@ -6,14 +6,14 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
 func TestPageSizes(t *testing.T) {
 	for asked, want := range map[uint32]int{
-		0: defaultPage, 1: 1, MaxPage: MaxPage, MaxPage + 1: MaxPage, 1<<32 - 1: MaxPage,
+		0: defaultPage, 1: 1, rpc.MaxPage: rpc.MaxPage, rpc.MaxPage + 1: rpc.MaxPage, 1<<32 - 1: rpc.MaxPage,
 	} {
 		if got := pageSize(asked); got != want {
 			t.Errorf("of a page of %d are told %d, want %d", asked, got, want)
@@ -37,33 +37,6 @@ func TestPageTokens(t *testing.T) {
 	} {
 		if _, err := outcomeToken.point(wrong); connect.CodeOf(err) != connect.CodeInvalidArgument {
 			t.Errorf("a token that is %s: %v, want invalid_argument", name, err)
-		}
-	}
-}
-
-// TestTerms: the id depends only on caller and key, and invalid terms are refused.
-func TestTerms(t *testing.T) {
-	request := func(change func(*apipb.SendInvitationRequest)) *apipb.SendInvitationRequest {
-		r := &apipb.SendInvitationRequest{Caller: "alice", Callee: "bob", Key: "k", Content: "c"}
-		change(r)
-		return r
-	}
-	first, code := Terms(request(func(*apipb.SendInvitationRequest) {}))
-	if code != invitation.OK || first.ID != invitation.NewID("alice", Device, "k") || first.Device != Device {
-		t.Fatalf("%+v, %v", first, code)
-	}
-	again, _ := Terms(request(func(r *apipb.SendInvitationRequest) { r.Callee, r.Content = "carol", "other" }))
-	if again.ID != first.ID {
-		t.Error("the same key is another invitation")
-	}
-	for name, change := range map[string]func(*apipb.SendInvitationRequest){
-		"no caller": func(r *apipb.SendInvitationRequest) { r.Caller = "" },
-		"no callee": func(r *apipb.SendInvitationRequest) { r.Callee = "" },
-		"no key":    func(r *apipb.SendInvitationRequest) { r.Key = "" },
-		"oneself":   func(r *apipb.SendInvitationRequest) { r.Callee = "alice" },
-	} {
-		if _, code := Terms(request(change)); code != invitation.InvalidArgument {
-			t.Errorf("%s: %v, want %v", name, code, invitation.InvalidArgument)
 		}
 	}
 }

@@ -17,22 +17,14 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// ParseID parses an invitation's id in its own text form, or as a UUID.
-func ParseID(text string) (invitation.ID, error) {
-	if id, err := invitation.ParseUUID(text); err == nil {
-		return id, nil
-	}
-	return invitation.ParseID(text)
-}
-
-func (d *Dispatcher) getInvitation(
+func (h *Handlers) getInvitation(
 	ctx context.Context, r *apipb.GetInvitationRequest,
 ) (*apipb.GetInvitationResponse, error) {
 	id, err := invitation.ParseID(r.GetInvitationId())
 	if err != nil {
 		return nil, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
 	}
-	found, err := d.find(ctx, id)
+	found, err := h.find(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -40,37 +32,37 @@ func (d *Dispatcher) getInvitation(
 }
 
 // find returns an invitation whose caller is a user of this node.
-func (d *Dispatcher) find(ctx context.Context, id invitation.ID) (*apipb.Invitation, error) {
-	found, err := d.findHere(ctx, id)
-	if connect.CodeOf(err) != connect.CodeNotFound || d.config.Users.Forgotten(id) {
+func (h *Handlers) find(ctx context.Context, id invitation.ID) (*apipb.Invitation, error) {
+	found, err := h.findHere(ctx, id)
+	if connect.CodeOf(err) != connect.CodeNotFound || h.config.Users.Forgotten(id) {
 		return found, err
 	}
-	if known, err := d.config.Users.Search(ctx, id); known != nil || err != nil {
-		return d.live(known, err)
+	if known, err := h.config.Users.Search(ctx, id); known != nil || err != nil {
+		return h.live(known, err)
 	}
-	return d.findHere(ctx, id) // it may have ended meanwhile
+	return h.findHere(ctx, id) // it may have ended meanwhile
 }
 
 // findHere returns an invitation of this node, or one whose outcome this node has.
-func (d *Dispatcher) findHere(ctx context.Context, id invitation.ID) (*apipb.Invitation, error) {
-	if known, err := d.config.Users.Invitation(ctx, id); known != nil || err != nil {
-		return d.live(known, err)
+func (h *Handlers) findHere(ctx context.Context, id invitation.ID) (*apipb.Invitation, error) {
+	if known, err := h.config.Users.Invitation(ctx, id); known != nil || err != nil {
+		return h.live(known, err)
 	}
-	if o, ok := d.config.Outcomes.Find(id); ok {
+	if o, ok := h.config.Outcomes.Find(id); ok {
 		return outcomeOf(&o), nil
 	}
-	if d.config.Users.Forgotten(id) {
+	if h.config.Users.Forgotten(id) {
 		return nil, apierror.Call(invitation.NotFound, "the invitation is over, and its outcome has expired")
 	}
 	return nil, apierror.Call(invitation.NotFound, "there is no such invitation, or its outcome has expired")
 }
 
 // live returns an invitation that the homes still have.
-func (d *Dispatcher) live(known *peerwire.KnownInvitation, err error) (*apipb.Invitation, error) {
+func (h *Handlers) live(known *peerwire.KnownInvitation, err error) (*apipb.Invitation, error) {
 	if err != nil {
 		return nil, err
 	}
-	wall, now, view := d.config.WallClock(), d.config.Users.Now(), &known.View
+	wall, now, view := h.config.WallClock(), h.config.Users.Now(), &known.View
 	found := invitationOf(view, now)
 	found.Content, found.Response = view.Terms.Content, view.Response
 	if known.Sent != 0 {
@@ -117,14 +109,14 @@ func outcomeOf(o *outcomes.Outcome) *apipb.Invitation {
 	return out
 }
 
-func (d *Dispatcher) getUser(ctx context.Context, r *apipb.GetUserRequest) (*apipb.GetUserResponse, error) {
-	user := &apipb.User{User: r.GetUser(), Node: d.config.Self.Name()}
-	known, err := d.config.Users.User(ctx, invitation.User(r.GetUser()))
+func (h *Handlers) getUser(ctx context.Context, r *apipb.GetUserRequest) (*apipb.GetUserResponse, error) {
+	user := &apipb.User{User: r.GetUser(), Node: h.config.Self.Name()}
+	known, err := h.config.Users.User(ctx, invitation.User(r.GetUser()))
 	if err != nil {
 		return nil, err
 	}
-	user.DoNotDisturb = d.config.Busy.State(invitation.User(r.GetUser()))
-	user.BusyDevices = d.config.Busy.Devices(invitation.User(r.GetUser()))
+	user.DoNotDisturb = h.config.Busy.State(invitation.User(r.GetUser()))
+	user.BusyDevices = h.config.Busy.Devices(invitation.User(r.GetUser()))
 	for _, device := range known.Devices {
 		switch {
 		case device.LoggedOut:
@@ -151,18 +143,18 @@ func (d *Dispatcher) getUser(ctx context.Context, r *apipb.GetUserRequest) (*api
 	return &apipb.GetUserResponse{User: user}, nil
 }
 
-func (d *Dispatcher) listInvitations(
+func (h *Handlers) listInvitations(
 	ctx context.Context, r *apipb.ListUserInvitationsRequest,
 ) (*apipb.ListUserInvitationsResponse, error) {
 	after, err := invitationToken.id(r.GetPageToken())
 	if err != nil {
 		return nil, err
 	}
-	known, err := d.config.Users.User(ctx, invitation.User(r.GetUser()))
+	known, err := h.config.Users.User(ctx, invitation.User(r.GetUser()))
 	if err != nil {
 		return nil, err
 	}
-	size, now, out := pageSize(r.GetPageSize()), d.config.Users.Now(), &apipb.ListUserInvitationsResponse{}
+	size, now, out := pageSize(r.GetPageSize()), h.config.Users.Now(), &apipb.ListUserInvitationsResponse{}
 	for i := range known.Invitations { // in the order of their ids
 		v := &known.Invitations[i].View
 		id := v.Terms.ID
@@ -182,7 +174,7 @@ func (d *Dispatcher) listInvitations(
 	return out, nil
 }
 
-func (d *Dispatcher) listOutcomes(
+func (h *Handlers) listOutcomes(
 	_ context.Context, r *apipb.ListUserOutcomesRequest,
 ) (*apipb.ListUserOutcomesResponse, error) {
 	before, err := outcomeToken.point(r.GetPageToken())
@@ -194,7 +186,7 @@ func (d *Dispatcher) listOutcomes(
 	want := func(o *outcomes.Outcome) bool {
 		return (device == "" || o.MissedBy(device)) && (!r.GetUnanswered() || o.Unanswered())
 	}
-	found := d.config.Outcomes.List(want, invitation.User(r.GetUser()), before, size+1)
+	found := h.config.Outcomes.List(want, invitation.User(r.GetUser()), before, size+1)
 	for i := range found {
 		if i == size {
 			point := outcomes.PointOf(&found[i-1])

@@ -5,22 +5,20 @@ import (
 	"encoding/binary"
 
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// The sizes of a page.
-const (
-	MaxPage     = 100
-	defaultPage = 50
-)
+// defaultPage is the size of a page if the request names none.
+const defaultPage = 50
 
 func pageSize(asked uint32) int {
 	if asked == 0 {
 		return defaultPage
 	}
-	return int(min(asked, MaxPage))
+	return int(min(asked, rpc.MaxPage))
 }
 
 // token is a kind of page tokens, which are opaque to clients. A token is checked when it is parsed, as anybody can

@@ -9,65 +9,45 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// Terms returns the terms of a request, with the id, and InvalidArgument if they are not valid.
-func Terms(r *apipb.SendInvitationRequest) (invitation.Terms, invitation.CallError) {
-	terms := invitation.Terms{
-		Caller: invitation.User(r.GetCaller()), Device: Device, Callee: invitation.User(r.GetCallee()),
-		Content: r.GetContent(), ChannelID: r.GetChannelId(), Timers: timers(r.GetTimers()),
-	}
-	if !terms.Caller.Valid() || !invitation.ValidKey(r.GetKey()) {
-		return terms, invitation.InvalidArgument
-	}
-	terms.ID = invitation.NewID(terms.Caller, Device, r.GetKey())
-	return terms, terms.Check()
-}
-
-func timers(t *clientpb.Timers) invitation.Timers {
-	ms := func(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
-	return invitation.Timers{
-		NoResponse: ms(t.GetNoResponseMs()), Expire: ms(t.GetExpireMs()), AcceptWindow: ms(t.GetAcceptWindowMs()),
-		Grace: ms(t.GetGraceMs()), Linger: ms(t.GetLingerMs()),
-	}
-}
-
 // send sends on behalf of a user in this node's part of the directory.
-func (d *Dispatcher) send(ctx context.Context, r *apipb.SendInvitationRequest) (*apipb.SendInvitationResponse, error) {
-	terms, code := Terms(r)
+func (h *Handlers) send(ctx context.Context, r *apipb.SendInvitationRequest) (*apipb.SendInvitationResponse, error) {
+	terms, code := rpc.Terms(r)
 	if code != invitation.OK {
 		return nil, apierror.Call(code, "not an invitation: %s", code.Row().When)
 	}
-	if found, err := d.known(ctx, &terms); found != nil || err != nil {
+	if found, err := h.known(ctx, &terms); found != nil || err != nil {
 		return &apipb.SendInvitationResponse{Invitation: found}, err
 	}
-	if out, err := d.atOlderAgent(ctx, terms.Caller, sendHere, r); out != nil || err != nil {
+	if out, err := h.atOlderAgent(ctx, terms.Caller, rpc.SendHere, r); out != nil || err != nil {
 		sent, _ := out.(*apipb.SendInvitationResponse)
 		return sent, err
 	}
-	out, err := d.sendHere(ctx, r)
+	out, err := h.sendHere(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	if found, err := d.findHere(ctx, terms.ID); err == nil {
+	if found, err := h.findHere(ctx, terms.ID); err == nil {
 		out.Invitation = found // it has more fields than the device knows
 	}
 	return out, nil
 }
 
 // known returns an invitation that was sent before; nil: it is new.
-func (d *Dispatcher) known(ctx context.Context, terms *invitation.Terms) (*apipb.Invitation, error) {
-	found, err := d.findHere(ctx, terms.ID) // if it lives elsewhere, its device is there, too
+func (h *Handlers) known(ctx context.Context, terms *invitation.Terms) (*apipb.Invitation, error) {
+	found, err := h.findHere(ctx, terms.ID) // if it lives elsewhere, its device is there, too
 	switch {
 	case err == nil && !repeats(terms, found):
 		return nil, keyUsed()
 	case err == nil:
 		return found, nil
-	case d.config.Users.Forgotten(terms.ID):
+	case h.config.Users.Forgotten(terms.ID):
 		return nil, apierror.Call(invitation.AlreadyEnd, "it was sent before and is over, and its outcome has expired")
 	case connect.CodeOf(err) == connect.CodeNotFound:
 		return nil, nil //nolint:nilnil // it is none
@@ -94,34 +74,34 @@ func keyUsed() error {
 
 // atOlderAgent calls a method on the node of a user's agent, if that node is too old to give its calls to this one.
 // Otherwise it returns nil, nil.
-func (d *Dispatcher) atOlderAgent(
+func (h *Handlers) atOlderAgent(
 	ctx context.Context, user invitation.User, method string, request proto.Message,
 ) (proto.Message, error) {
-	if d.config.Cluster.AllResume() || d.agents.agentOf(user) != nil {
+	if h.config.Cluster.AllResume() || h.agents.agentOf(user) != nil {
 		return nil, nil //nolint:nilnil // there is no such agent
 	}
-	known, err := d.config.Users.Agent(ctx, user)
+	known, err := h.config.Users.Agent(ctx, user)
 	if err != nil {
 		return nil, err
 	}
 	for _, device := range known.Devices {
-		older := device.Node != d.config.Self.Name() && !d.config.Cluster.Resumes(device.Node)
+		older := device.Node != h.config.Self.Name() && !h.config.Cluster.Resumes(device.Node)
 		if older && device.Name == Device && device.Connected && !device.LoggedOut {
-			return d.config.Elsewhere(ctx, device.Node, method, request)
+			return h.config.Nodes.DoAt(ctx, device.Node, method, request)
 		}
 	}
 	return nil, nil //nolint:nilnil // there is no such agent
 }
 
 // sendHere sends from the user's device on this node.
-func (d *Dispatcher) sendHere(
+func (h *Handlers) sendHere(
 	ctx context.Context, r *apipb.SendInvitationRequest,
 ) (*apipb.SendInvitationResponse, error) {
-	terms, code := Terms(r)
+	terms, code := rpc.Terms(r)
 	if code != invitation.OK {
 		return nil, apierror.Call(code, "not an invitation: %s", code.Row().When)
 	}
-	c, first, err := d.agents.begin(callKey{caller: terms.Caller, key: r.GetKey()}, func(c *call) {
+	c, first, err := h.agents.begin(callKey{caller: terms.Caller, key: r.GetKey()}, func(c *call) {
 		l := c.agent.client.NewLocalInvitation(terms.Callee)
 		// These cannot fail before the invitation is sent.
 		_, _, _, _ = l.SetKey(r.GetKey()), l.SetContent(terms.Content), l.SetChannelID(terms.ChannelID),
@@ -194,14 +174,14 @@ func refused(err error) error {
 }
 
 // cancel cancels an invitation that was sent on behalf of a user in this node's part of the directory.
-func (d *Dispatcher) cancel(
+func (h *Handlers) cancel(
 	ctx context.Context, r *apipb.CancelInvitationRequest,
 ) (*apipb.CancelInvitationResponse, error) {
 	id, err := invitation.ParseID(r.GetInvitationId())
 	if err != nil {
 		return nil, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
 	}
-	found, err := d.find(ctx, id)
+	found, err := h.find(ctx, id)
 	switch {
 	case err != nil:
 		return nil, err
@@ -211,20 +191,20 @@ func (d *Dispatcher) cancel(
 	case wasCanceled(found):
 		return &apipb.CancelInvitationResponse{Invitation: found}, nil
 	case found.GetStage() == apipb.Stage_STAGE_ENDED:
-		return nil, apierror.Call(invitation.AlreadyEnd, "it has ended: %s", ending(found))
+		return nil, apierror.Ended(found)
 	}
 	if found.GetCallerDevice() != string(Device) {
-		found, err = d.cancelOfDevice(ctx, id, found)
+		found, err = h.cancelOfDevice(ctx, id, found)
 		return &apipb.CancelInvitationResponse{Invitation: found}, err
 	}
-	there, err := d.atOlderAgent(ctx, invitation.User(found.GetCaller()), cancelHere, r)
+	there, err := h.atOlderAgent(ctx, invitation.User(found.GetCaller()), rpc.CancelHere, r)
 	if there == nil && err == nil {
-		err = d.agents.agentOf(invitation.User(found.GetCaller())).cancelInvitation(ctx, id)
+		err = h.agents.agentOf(invitation.User(found.GetCaller())).cancelInvitation(ctx, id)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if again, err := d.find(ctx, id); err == nil {
+	if again, err := h.find(ctx, id); err == nil {
 		found = again
 	}
 	return &apipb.CancelInvitationResponse{Invitation: found}, nil
@@ -247,18 +227,18 @@ func (of *agent) cancelInvitation(ctx context.Context, id invitation.ID) error {
 }
 
 // cancelHere cancels by the user's device on this node.
-func (d *Dispatcher) cancelHere(
+func (h *Handlers) cancelHere(
 	ctx context.Context, r *apipb.CancelInvitationRequest,
 ) (*apipb.CancelInvitationResponse, error) {
 	id, err := invitation.ParseID(r.GetInvitationId())
 	if err != nil {
 		return nil, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
 	}
-	found, err := d.findHere(ctx, id)
+	found, err := h.findHere(ctx, id)
 	if err != nil {
 		return nil, apierror.Moved()
 	}
-	return &apipb.CancelInvitationResponse{}, d.agents.agentOf(invitation.User(found.GetCaller())).cancelInvitation(ctx,
+	return &apipb.CancelInvitationResponse{}, h.agents.agentOf(invitation.User(found.GetCaller())).cancelInvitation(ctx,
 		id)
 }
 

@@ -51,8 +51,8 @@ const (
 )
 
 // MembersChanged moves calls to and from this node. Call it after each change of the members. It does not block.
-func (d *Dispatcher) MembersChanged() {
-	a := &d.agents
+func (h *Handlers) MembersChanged() {
+	a := &h.agents
 	go func() { // the caller may hold a lock of Cluster
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -63,8 +63,8 @@ func (d *Dispatcher) MembersChanged() {
 // Suspended is to be called when the process was resumed after a pause. It stops the agents, which go on only with the
 // calls that another node confirms to be theirs. Otherwise they could report the end of a call that has ended
 // differently elsewhere.
-func (d *Dispatcher) Suspended(pause time.Duration) {
-	a := &d.agents
+func (h *Handlers) Suspended(pause time.Duration) {
+	a := &h.agents
 	if pause < stalePause {
 		return
 	}

@@ -37,7 +37,7 @@ type Users struct {
 	older older
 }
 
-// New returns the busy users of a node.
+// New returns the busy users of a node, and registers their handlers with nodes.
 func New(g *replication.Group, nodes *rpc.Nodes, host *homes.Host) *Users {
 	u := &Users{group: g, nodes: nodes, homes: host, older: older{inFlight: map[request]bool{}}}
 	u.table = replication.NewTable(g, replication.Spec[string]{
@@ -49,6 +49,10 @@ func New(g *replication.Group, nodes *rpc.Nodes, host *homes.Host) *Users {
 		Max: 2 * maxUsers, Holders: u.holders, Interval: batchInterval, Window: u.window,
 		Size: func(response string) int { return len(response) },
 	})
+	rpc.Handle(nodes, rpc.SetUserBusy, u.setUserBusy)
+	rpc.Handle(nodes, rpc.GetBusy, u.getBusy, rpc.ReadOnly)
+	rpc.Handle(nodes, rpc.KeepBusy, u.keepBusy)
+	rpc.Handle(nodes, rpc.CopyBusy, u.copyBusy)
 	return u
 }
 
@@ -69,8 +73,8 @@ func (u *Users) Busy(user invitation.User) facts.Busy {
 	return facts.Busy{Until: u.homes.Now().Add(time.Until(e.Expires)), Response: e.Value}
 }
 
-// Set implements apihandlers.Config.SetBusy. It returns when a second node has the change.
-func (u *Users) Set(ctx context.Context, r *apipb.SetUserBusyRequest) (*apipb.SetUserBusyResponse, error) {
+// setUserBusy handles [rpc.SetUserBusy]. It returns when a second node has the change.
+func (u *Users) setUserBusy(ctx context.Context, r *apipb.SetUserBusyRequest) (*apipb.SetUserBusyResponse, error) {
 	if ctx.Err() != nil { // for example after a pause of this node: a later request may have succeeded elsewhere
 		return nil, apierror.Unavailable("the request timed out before it was handled: retry")
 	}

@@ -10,7 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -25,7 +25,7 @@ func (u *Users) DoNotDisturb(ctx context.Context, user invitation.User, set *inv
 	if r.GetRemainingMs() > 0 {
 		r.Response = set.Response
 	}
-	_, err := u.nodes.DoAtOwner(ctx, invitation.ShardOf(user), apihandlers.SetUserBusy, r)
+	_, err := u.nodes.DoAtOwner(ctx, invitation.ShardOf(user), rpc.SetUserBusy, r)
 	if connect.CodeOf(err) == connect.CodeResourceExhausted {
 		err = fmt.Errorf("%w: %w", invitation.LimitExceeded, err)
 	}
@@ -39,13 +39,13 @@ func (u *Users) read(ctx context.Context, user invitation.User) (invitation.Busy
 		state := u.State(user) // an older owner does not know the request, but it sends each change to all members
 		return busyOf(state.GetRemainingMs(), state.GetResponse()), nil
 	}
-	response, err := u.nodes.DoAtOwner(ctx, shard, apihandlers.GetBusy, &apipb.GetUserRequest{User: string(user)})
+	response, err := u.nodes.DoAtOwner(ctx, shard, rpc.GetBusy, &apipb.GetUserRequest{User: string(user)})
 	state, _ := response.(*apipb.BusyState)
 	return busyOf(state.GetRemainingMs(), state.GetResponse()), err
 }
 
-// Get implements apihandlers.Busy.
-func (u *Users) Get(_ context.Context, r *apipb.GetUserRequest) (*apipb.BusyState, error) {
+// getBusy handles [rpc.GetBusy]. It returns an error while this node may not know the state.
+func (u *Users) getBusy(_ context.Context, r *apipb.GetUserRequest) (*apipb.BusyState, error) {
 	if state := u.State(invitation.User(r.GetUser())); state != nil {
 		return state, nil
 	}

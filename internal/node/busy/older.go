@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/replica"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
@@ -55,11 +55,11 @@ func (u *Users) sendToOlder(node string, entries []replica.Entry[string]) {
 		if !u.older.begin(key) {
 			continue
 		}
-		method, r := apihandlers.KeepBusy, &apipb.SetUserBusyRequest{User: e.Key}
+		method, r := rpc.KeepBusy, &apipb.SetUserBusyRequest{User: e.Key}
 		if !e.Deleted {
 			r.RemainingMs, r.Response = uint32(max(time.Until(e.Expires).Milliseconds(), 1)), e.Value
 			if !e.Written { // the member may know a later change than this node does
-				method = apihandlers.CopyBusy
+				method = rpc.CopyBusy
 			}
 		}
 		go func() {
@@ -72,8 +72,8 @@ func (u *Users) sendToOlder(node string, entries []replica.Entry[string]) {
 	}
 }
 
-// Keep implements apihandlers.Config.KeepBusy. The older member sends the change to all members itself.
-func (u *Users) Keep(ctx context.Context, r *apipb.SetUserBusyRequest) (*apipb.SetUserBusyResponse, error) {
+// keepBusy handles [rpc.KeepBusy]. The older member sends the change to all members itself.
+func (u *Users) keepBusy(ctx context.Context, r *apipb.SetUserBusyRequest) (*apipb.SetUserBusyResponse, error) {
 	if ctx.Err() != nil { // this node was paused, and may have received a later change by now
 		return nil, context.Cause(ctx)
 	}
@@ -83,9 +83,9 @@ func (u *Users) Keep(ctx context.Context, r *apipb.SetUserBusyRequest) (*apipb.S
 	return &apipb.SetUserBusyResponse{}, nil
 }
 
-// Copy implements apihandlers.Config.CopyBusy. The entry has no version, so it loses against any other. This node passes it
+// copyBusy handles [rpc.CopyBusy]. The entry has no version, so it loses against any other. This node passes it
 // on, because the older member may stop before it has reached all nodes.
-func (u *Users) Copy(_ context.Context, r *apipb.SetUserBusyRequest) (*apipb.SetUserBusyResponse, error) {
+func (u *Users) copyBusy(_ context.Context, r *apipb.SetUserBusyRequest) (*apipb.SetUserBusyResponse, error) {
 	u.table.Import(entryOf(r), u.group.Older)
 	return &apipb.SetUserBusyResponse{}, nil
 }

@@ -10,7 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/events"
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -75,7 +75,7 @@ func (s *Source) moveTo(ctx context.Context, node string, rest []*events.Undeliv
 		running.Go(func() {
 			for len(lane) > 0 {
 				n := fitting(lane)
-				if _, err := s.remote.DoAt(ctx, node, apihandlers.TakeEvents, peerwire.TakeEventsRequest(lane[:n])); err != nil {
+				if _, err := s.remote.DoAt(ctx, node, rpc.TakeEvents, peerwire.TakeEventsRequest(lane[:n])); err != nil {
 					failure.Store(&err)
 					return
 				}
@@ -97,8 +97,8 @@ func fitting(list []*events.Undelivered) (n int) {
 	return n
 }
 
-// TakeEvents implements apihandlers.Config.TakeEvents.
-func (s *Source) TakeEvents(_ context.Context, r *peerpb.TakeEventsRequest) (*peerpb.TakeEventsResponse, error) {
+// takeEvents handles [rpc.TakeEvents]. s may be nil.
+func (s *Source) takeEvents(_ context.Context, r *peerpb.TakeEventsRequest) (*peerpb.TakeEventsResponse, error) {
 	list, err := peerwire.MovedEvents(r)
 	if err != nil {
 		return nil, apierror.New(connect.CodeInternal, "the other node could not read the events")

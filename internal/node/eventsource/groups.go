@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -53,7 +53,7 @@ func (s *Source) lookUpGroup(k groupKey, retries int) {
 	s.groups.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), groupRetry)
 	defer cancel()
-	response, err := s.remote.DoAtOwner(ctx, invitation.ShardOf(k.caller), apihandlers.GetGroup, &apipb.GetGroupRequest{
+	response, err := s.remote.DoAtOwner(ctx, invitation.ShardOf(k.caller), rpc.GetGroup, &apipb.GetGroupRequest{
 		Caller: string(k.caller), Key: k.group,
 	})
 	if err != nil {

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"connectrpc.com/connect"
+
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -31,7 +33,7 @@ type History struct {
 	nodes *rpc.Nodes
 }
 
-// New returns an empty history. It sets config.NewTable.
+// New returns an empty history. It sets config.NewTable, and registers its handler with nodes.
 func New(g *replication.Group, nodes *rpc.Nodes, config outcomes.Config) *History {
 	h := &History{group: g, nodes: nodes}
 	config.NewTable = func(c replica.Config[*outcomes.Outcome]) *replica.Table[*outcomes.Outcome] {
@@ -43,7 +45,17 @@ func New(g *replication.Group, nodes *rpc.Nodes, config outcomes.Config) *Histor
 		return h.table
 	}
 	h.Store = outcomes.New(config)
+	rpc.Handle(nodes, rpc.Remember, h.importOutcomes)
 	return h
+}
+
+// Discard is [New] for a node that stores no outcomes. The node acknowledges the outcomes of older members and drops
+// them, so the store stays empty.
+func Discard(nodes *rpc.Nodes) *outcomes.Store {
+	rpc.Handle(nodes, rpc.Remember, func(context.Context, *peerpb.Outcomes) (*peerpb.OutcomesHeard, error) {
+		return &peerpb.OutcomesHeard{}, nil
+	})
+	return outcomes.New(outcomes.Config{Max: 1})
 }
 
 // holders implements replica.Config.Holders: the owners of the caller and of the callee. If that is one node, its
@@ -98,18 +110,21 @@ func (h *History) sendToOlder(node string, entries []entry) {
 // remember sends outcomes to an older member, and reports whether it has stored them.
 func (h *History) remember(node string, sides []outcomes.Outcome) bool {
 	// it has a timeout
-	response, _ := h.nodes.DoAt(context.Background(), node, apihandlers.Remember, peerwire.OutcomesMessage(sides))
+	response, _ := h.nodes.DoAt(context.Background(), node, rpc.Remember, peerwire.OutcomesMessage(sides))
 	return response != nil
 }
 
-// Remember implements apihandlers.Config.Remember: it stores the outcomes that an older member has sent, and passes them on
+// importOutcomes handles [rpc.Remember]: it stores the outcomes that an older member has sent, and passes them on
 // to the other holders.
-func (h *History) Remember(m *peerpb.Outcomes) error {
+func (h *History) importOutcomes(_ context.Context, m *peerpb.Outcomes) (*peerpb.OutcomesHeard, error) {
 	list, err := peerwire.Outcomes(m)
 	for i := range list {
 		if list[i].Outcome != invitation.NoOutcome { // older members also send the callers of live invitations
 			h.table.Import(h.Store.Entry(&list[i]), func(string) bool { return false })
 		}
 	}
-	return err
+	if err != nil {
+		return nil, apierror.New(connect.CodeInternal, "the other node could not read the outcomes")
+	}
+	return &peerpb.OutcomesHeard{}, nil
 }

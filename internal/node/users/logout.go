@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -31,15 +31,15 @@ func (u *Users) Cancel(ctx context.Context, user invitation.User, d *peerwire.Kn
 // sayFor passes a message to the home of a device, on this node or another one, as if the device had sent it.
 func (u *Users) sayFor(ctx context.Context, d *peerwire.KnownDevice, r *peerpb.SayForRequest) error {
 	if cmp.Or(d.Node, u.Self) == u.Self {
-		_, err := u.SayFor(ctx, r)
+		_, err := u.sayHere(ctx, r)
 		return err
 	}
-	_, err := u.Remote.DoAt(ctx, d.Node, apihandlers.SayFor, r)
+	_, err := u.Remote.DoAt(ctx, d.Node, rpc.SayFor, r)
 	return err
 }
 
-// SayFor implements apihandlers.Config.SayFor.
-func (u *Users) SayFor(_ context.Context, r *peerpb.SayForRequest) (*peerpb.SayForResponse, error) {
+// sayHere handles [rpc.SayFor].
+func (u *Users) sayHere(_ context.Context, r *peerpb.SayForRequest) (*peerpb.SayForResponse, error) {
 	up := invitation.Up{Logout: true}
 	if len(r.GetCancelId()) == len(invitation.ID{}) {
 		up = invitation.Up{Call: &invitation.Call{Request: invitation.Cancel, ID: invitation.ID(r.GetCancelId())}}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
@@ -37,6 +36,13 @@ type Users struct {
 	Linger    time.Duration // how long the outcomes of invitations are remembered
 
 	WallClock func() time.Time
+}
+
+// Register registers the handlers for the queries of other nodes with u.Remote.
+func (u *Users) Register() {
+	rpc.Handle(u.Remote, rpc.LookHome, u.lookHome, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.GetPresence, u.getPresence, rpc.ReadOnly)
+	rpc.Handle(u.Remote, rpc.SayFor, u.sayHere)
 }
 
 // Now implements apihandlers.Users.
@@ -127,7 +133,8 @@ func (u *Users) Lost(
 	return all, nil
 }
 
-// User implements apihandlers.Users, for a user in this node's part of the directory. It queries the homes of all devices.
+// User implements apihandlers.Users, for a user in this node's part of the directory. It queries the homes of all
+// devices.
 func (u *Users) User(ctx context.Context, user invitation.User) (*peerwire.Known, error) {
 	all, err := u.Agent(ctx, user)
 	if err != nil {
@@ -161,7 +168,7 @@ func (u *Users) wasOffline(ctx context.Context, user invitation.User) bool {
 	if !ok {
 		return false
 	}
-	response, err := u.Remote.DoAt(ctx, owner, apihandlers.GetPresence, &peerpb.PresenceRequest{
+	response, err := u.Remote.DoAt(ctx, owner, rpc.GetPresence, &peerpb.PresenceRequest{
 		Users: []string{string(user)}, TakenOver: true,
 	})
 	answer, ok := response.(*peerpb.PresenceResponse)
@@ -252,7 +259,7 @@ func (u *Users) queryNode(ctx context.Context, node string, r *peerpb.HomeLookRe
 	if node == u.Self {
 		return u.known(ctx, r)
 	}
-	response, err := u.Remote.DoAt(ctx, node, apihandlers.LookHome, r)
+	response, err := u.Remote.DoAt(ctx, node, rpc.LookHome, r)
 	answer, ok := response.(*peerpb.HomeLookResponse)
 	if err != nil || !ok {
 		return new(peerwire.Known), err
@@ -264,8 +271,8 @@ func (u *Users) queryNode(ctx context.Context, node string, r *peerpb.HomeLookRe
 	return found, nil
 }
 
-// LookHome implements apihandlers.Config.LookHome.
-func (u *Users) LookHome(ctx context.Context, r *peerpb.HomeLookRequest) (*peerpb.HomeLookResponse, error) {
+// lookHome handles [rpc.LookHome].
+func (u *Users) lookHome(ctx context.Context, r *peerpb.HomeLookRequest) (*peerpb.HomeLookResponse, error) {
 	found, err := u.known(ctx, r)
 	return peerwire.KnownMessage(found, u.Homes.Now()), err
 }

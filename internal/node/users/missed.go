@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -33,7 +33,7 @@ func (u *Users) Unanswered(
 func (u *Users) missed(
 	ctx context.Context, user invitation.User, device invitation.Device, unanswered bool,
 ) ([]invitation.MissedCall, error) {
-	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), apihandlers.ListUserOutcomes,
+	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), rpc.ListUserOutcomes,
 		&apipb.ListUserOutcomesRequest{
 			User: string(user), PageSize: invitation.MaxMissedCalls, MissedBy: string(device), Unanswered: unanswered,
 		})

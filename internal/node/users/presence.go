@@ -5,7 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
@@ -58,14 +59,14 @@ func (u *Users) lookUpPresence(
 	var group sync.WaitGroup
 	for node, names := range elsewhere {
 		group.Go(func() {
-			response, err := u.Remote.DoAt(ctx, node, apihandlers.GetPresence, &peerpb.PresenceRequest{Users: names})
+			response, err := u.Remote.DoAt(ctx, node, rpc.GetPresence, &peerpb.PresenceRequest{Users: names})
 			if answer, ok := response.(*peerpb.PresenceResponse); ok && err == nil {
 				add(answer.GetOnline(), invitation.PresenceOnline)
 				add(answer.GetOffline(), invitation.PresenceOffline)
 			}
 		})
 	}
-	online, offline := u.PresenceHere(here, false)
+	online, offline := u.presenceHere(here, false)
 	add(online, invitation.PresenceOnline)
 	add(offline, invitation.PresenceOffline)
 	group.Wait()
@@ -85,9 +86,19 @@ func (u *Users) byOwner(users []invitation.User) (here []string, elsewhere map[s
 	return here, elsewhere
 }
 
-// PresenceHere implements apihandlers.Config.Presence. It does not report a user as offline who may not have registered
-// here yet: the members have just changed, or only the asking node knows of the change so far.
-func (u *Users) PresenceHere(users []string, takenOver bool) (online, offline []string) {
+// getPresence handles [rpc.GetPresence].
+func (u *Users) getPresence(_ context.Context, r *peerpb.PresenceRequest) (*peerpb.PresenceResponse, error) {
+	if n := len(r.GetUsers()); n > invitation.MaxPresenceUsers {
+		return nil, apierror.Call(invitation.InvalidArgument, "%d users: want at most %d", n, invitation.MaxPresenceUsers)
+	}
+	online, offline := u.presenceHere(r.GetUsers(), r.GetTakenOver())
+	return &peerpb.PresenceResponse{Online: online, Offline: offline}, nil
+}
+
+// presenceHere returns the users that are online and those that are offline. A user who may not have registered here
+// yet is in neither list: the members have just changed, or only the asking node knows of the change so far. takenOver
+// says that the asking node has just taken the users over from this one.
+func (u *Users) presenceHere(users []string, takenOver bool) (online, offline []string) {
 	for _, user := range users {
 		// read first: a takeover resets the directory before the owner changes
 		_, owned := u.Peers.Owner(invitation.User(user))

@@ -69,6 +69,16 @@ func Unavailable(format string, args ...any) *connect.Error {
 	return CallAfter(invitation.Unavailable, soon, format, args...)
 }
 
+// Ended returns ALREADY_END for an invitation that has ended. The text names the outcome, for example
+// "canceled (CALLER_CANCELED)".
+func Ended(i *apipb.Invitation) *connect.Error {
+	outcome := strings.ToLower(strings.TrimPrefix(i.GetOutcome().String(), "OUTCOME_"))
+	if r := i.GetReason(); r != clientpb.Reason_REASON_UNSPECIFIED {
+		outcome += " (" + strings.TrimPrefix(r.String(), "REASON_") + ")"
+	}
+	return Call(invitation.AlreadyEnd, "it has ended: %s", outcome)
+}
+
 // movedText is the text of [Moved]. Nodes recognize the error by it, also that of older nodes, so it must not change.
 const movedText = "another node has just taken over from this one: try again"
 

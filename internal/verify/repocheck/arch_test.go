@@ -176,6 +176,20 @@ var rules = []rule{
 		bites:  sample{"internal/apiserver/server.go", "github.com/ringfleet/ringfleet"},
 	},
 	{
+		in:     []string{"./internal/node/..."},
+		except: []string{"./internal/node"},
+		never:  []string{"./internal/apiserver/...", "./internal/node"},
+		reason: "the parts of a node register their handlers with package rpc, and know neither who serves the API nor " +
+			"who connects them",
+		bites: sample{"internal/node/busy/busy.go", "github.com/ringfleet/ringfleet/internal/apiserver"},
+	},
+	{
+		in:     []string{"./internal/rpc/..."},
+		never:  []string{"./internal/apiserver/...", "./internal/node/...", "./actors/...", "./gateway/...", "./client/..."},
+		reason: "package rpc carries requests between nodes, and knows neither their senders nor their handlers",
+		bites:  sample{"internal/rpc/nodes.go", "github.com/ringfleet/ringfleet/internal/node/users"},
+	},
+	{
 		in: []string{"./examples/..."},
 		only: []string{
 			"std", "others", ".", "./client/...", "./events", "./gateway/auth", "./invitation", "./examples/...",
@@ -185,9 +199,16 @@ var rules = []rule{
 	},
 	{
 		in:     []string{".", "./cmd/..."},
-		never:  []string{"testing", "pgregory.net/rapid", "./internal/verify/sim/...", "./loadtest/..."},
+		never:  []string{"testing", "pgregory.net/rapid", "./loadtest/..."},
 		reason: "what runs in production links no test code",
 		bites:  sample{"node.go", "testing"},
+	},
+	{
+		in:     []string{"./..."},
+		except: []string{"./internal/verify/...", "./loadtest"}, // the load generator has a command that injects faults
+		never:  []string{"./internal/verify/..."},
+		reason: "internal/verify has the test rigs; the node, the commands and the SDKs ship without them",
+		bites:  sample{"cmd/node/main.go", "github.com/ringfleet/ringfleet/internal/verify/fleet"},
 	},
 }
 

@@ -1,0 +1,58 @@
+package apiserver
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
+)
+
+// endPoll is the interval for polling an invitation that is about to end.
+const endPoll = 50 * time.Millisecond
+
+// answerAnywhere accepts or refuses an invitation for its callee, and returns it after its end. do calls a method on
+// the owner of a shard. If the invitation has ended otherwise, or a device of the callee has accepted it, the error is
+// ALREADY_END.
+func answerAnywhere(
+	ctx context.Context, do func(context.Context, invitation.Shard, string, proto.Message) (proto.Message, error),
+	id invitation.ID, response string, accept bool,
+) (*apipb.Invitation, error) {
+	want := apipb.Outcome_OUTCOME_REFUSED
+	if accept {
+		want = apipb.Outcome_OUTCOME_ACCEPTED
+	}
+	for answered := false; ; {
+		got, err := do(ctx, id.Shard(), rpc.GetInvitation, &apipb.GetInvitationRequest{InvitationId: id.String()})
+		if err != nil {
+			return nil, err
+		}
+		r, _ := got.(*apipb.GetInvitationResponse)
+		switch found := r.GetInvitation(); {
+		case found.GetStage() == apipb.Stage_STAGE_ENDED &&
+			(found.GetOutcome() != want || accept && found.GetCalleeDevice() != string(invitation.Agent)):
+			return found, apierror.Ended(found)
+		case found.GetStage() == apipb.Stage_STAGE_ENDED:
+			return found, nil
+		case answered || found.GetCalleeDevice() == string(invitation.Agent): // the caller's device is about to confirm
+			select {
+			case <-time.After(endPoll):
+			case <-ctx.Done():
+				return nil, context.Cause(ctx)
+			}
+		default:
+			shard := invitation.ShardOf(invitation.User(found.GetCallee()))
+			if _, err := do(ctx, shard, rpc.Answer, &peerpb.AnswerRequest{
+				Caller: found.GetCaller(), Callee: found.GetCallee(), InvitationId: id[:], Accept: accept, Response: response,
+			}); err != nil {
+				return nil, err
+			}
+			answered = true
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package rpc
+
+// The names of the methods are part of the peer protocol, so they must not change.
+
+// These methods are procedures of the API, with the same names, requests and responses.
+const (
+	GetInvitation       = "GetInvitation"
+	SendInvitation      = "SendInvitation"
+	CancelInvitation    = "CancelInvitation"
+	SendGroup           = "SendGroup"
+	GetGroup            = "GetGroup"
+	ChangeGroup         = "ChangeGroup"
+	CancelGroup         = "CancelGroup"
+	SetUserBusy         = "SetUserBusy"
+	GetUser             = "GetUser"
+	ListUserInvitations = "ListUserInvitations"
+	ListUserOutcomes    = "ListUserOutcomes"
+	EndSession          = "EndSession"
+	EndDevice           = "EndDevice"
+	GetNode             = "GetNode"
+	DrainNode           = "DrainNode"
+)
+
+// Only nodes call these methods.
+const (
+	// Answer accepts or refuses for a callee in that node's part of the directory. Its request is a
+	// peerpb.AnswerRequest.
+	Answer = "Answer"
+
+	// LookHome queries the home of a device, on the node that the device is connected to. SayFor passes a message to
+	// the home as if the device had sent it. Their requests are a peerpb.HomeLookRequest and a peerpb.SayForRequest.
+	LookHome = "LookHome"
+	SayFor   = "SayFor"
+
+	// GetPresence returns the presence of users in a node's part of the directory. Its request is a
+	// peerpb.PresenceRequest.
+	GetPresence = "GetPresence"
+
+	// GetBusy returns a user's do-not-disturb as an apipb.BusyState. Its request is an apipb.GetUserRequest.
+	GetBusy = "GetBusy"
+
+	// TakeEvents moves undelivered events from a node that shuts down. Its request is a peerpb.TakeEventsRequest.
+	TakeEvents = "TakeEvents"
+
+	// GetStatus returns a node's status for the operators' page. Its request is a peerpb.StatusRequest.
+	GetStatus = "GetStatus"
+)
+
+// These methods serve clusters with older members.
+const (
+	// These do the same as the methods without "Here", but with the API's device that is logged in on that node. An
+	// older member does not hand that device over to the user's new owner.
+	SendHere        = "SendHere"
+	CancelHere      = "CancelHere"
+	AnswerHere      = "AnswerHere"
+	SendGroupHere   = "SendGroupHere"
+	ChangeGroupHere = "ChangeGroupHere"
+	CancelGroupHere = "CancelGroupHere"
+
+	// Remember sends outcomes to the node that has their users. Its request is a peerpb.Outcomes.
+	Remember = "Remember"
+
+	// KeepBusy and CopyBusy set a user busy on one node. Their requests are an apipb.SetUserBusyRequest.
+	KeepBusy = "KeepBusy"
+	CopyBusy = "CopyBusy"
+)
