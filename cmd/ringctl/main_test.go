@@ -165,11 +165,9 @@ func startPhone(t *testing.T, ctx context.Context, args ...string) *testPhone { 
 }
 
 // startPhoneNoLogin does not wait for the login.
-func startPhoneNoLogin(
-	t *testing.T,
-	ctx context.Context,
-	args ...string,
-) *testPhone { //nolint:revive // the test comes first
+//
+//nolint:revive // the test comes first
+func startPhoneNoLogin(t *testing.T, ctx context.Context, args ...string) *testPhone {
 	t.Helper()
 	in, keys := io.Pipe()
 	h := &testPhone{t: t, ctx: ctx, in: keys, done: make(chan int, 1), more: make(chan struct{})}

@@ -15,7 +15,8 @@ func TestTerms(t *testing.T) {
 		return r
 	}
 	first, code := Terms(request(func(*apipb.SendInvitationRequest) {}))
-	if code != invitation.OK || first.ID != invitation.NewID("alice", invitation.Agent, "k") || first.Device != invitation.Agent {
+	if code != invitation.OK || first.ID != invitation.NewID("alice", invitation.Agent, "k") ||
+		first.Device != invitation.Agent {
 		t.Fatalf("%+v, %v", first, code)
 	}
 	again, _ := Terms(request(func(r *apipb.SendInvitationRequest) { r.Callee, r.Content = "carol", "other" }))

@@ -140,9 +140,10 @@ func (w *World) ms(from, to int) time.Duration {
 
 func (w *World) log(format string, a ...any) {
 	if w.trace != nil {
+		//nolint:errcheck // a trace is for people
 		fmt.Fprintf(
 			w.trace,
 			"%9.4f "+format+"\n",
-			append([]any{float64(w.now-begin) / 1e9}, a...)...) //nolint:errcheck // a trace is for people
+			append([]any{float64(w.now-begin) / 1e9}, a...)...)
 	}
 }

@@ -59,11 +59,11 @@ type Actor[M Machine, K comparable] struct {
 	Timer invitation.Time
 }
 
-// The two kinds of actors.
-type (
-	Home       = Actor[*home.Home, facts.Device]
-	Invitation = Actor[*home.Invitation, invitation.ID]
-)
+// Home is the actor of a home.
+type Home = Actor[*home.Home, facts.Device]
+
+// Invitation is the actor of an invitation.
+type Invitation = Actor[*home.Invitation, invitation.ID]
 
 // Node is the machines of one process. Set the fields up to Directory before use. The explorer copies and compares
 // nodes by reflection, so a node holds only data.
