@@ -24,6 +24,8 @@
 // Only hashes of tokens are kept, and each request is compared with all of them, so that its duration reveals nothing
 // about them. No error and no log line has a token or a part of one. There is no limit on attempts: a token should have
 // 128 random bits or more.
+//
+// It is not below internal/files, because package api exposes [Tokens], and so its path has to stay.
 package tokenfile
 
 import (

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/files/filereload"
-	"github.com/ringfleet/ringfleet/internal/files/tokenfile"
+	"github.com/ringfleet/ringfleet/internal/tokenfile"
 )
 
 // The tokens of the tests.
