@@ -37,7 +37,7 @@ func (s answers) RefuseInvitation(
 
 // answer accepts or refuses an invitation for its callee, and returns it after its end.
 func (s answers) answer(ctx context.Context, text, response string, accept bool) (*apipb.Invitation, error) {
-	id, err := parseID(text)
+	id, err := parseIDField(text)
 	if err != nil {
 		return nil, err
 	}

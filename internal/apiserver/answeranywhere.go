@@ -2,7 +2,6 @@ package apiserver
 
 import (
 	"context"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -12,9 +11,6 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
-
-// endPoll is the interval for polling an invitation that is about to end.
-const endPoll = 50 * time.Millisecond
 
 // answerAnywhere accepts or refuses an invitation for its callee, and returns it after its end. do calls a method on
 // the owner of a shard. If the invitation has ended otherwise, or a device of the callee has accepted it, the error is
@@ -40,10 +36,8 @@ func answerAnywhere(
 		case found.GetStage() == apipb.Stage_STAGE_ENDED:
 			return found, nil
 		case answered || found.GetCalleeDevice() == string(invitation.Agent): // the caller's device is about to confirm
-			select {
-			case <-time.After(endPoll):
-			case <-ctx.Done():
-				return nil, context.Cause(ctx)
+			if err := rpc.WaitToPoll(ctx); err != nil {
+				return nil, err
 			}
 		default:
 			shard := invitation.ShardOf(invitation.User(found.GetCallee()))

@@ -57,7 +57,8 @@ func ParseID(text string) (invitation.ID, error) {
 	return invitation.ParseID(text)
 }
 
-func parseID(text string) (invitation.ID, error) {
+// parseIDField is [ParseID] with the error for the field invitation_id of a request.
+func parseIDField(text string) (invitation.ID, error) {
 	id, err := ParseID(text)
 	if err != nil {
 		return id, invalid("invitation_id: want %d characters of 0-9 and a-v, or the invitation's uuid", invitation.IDLength)
@@ -68,7 +69,7 @@ func parseID(text string) (invitation.ID, error) {
 // targetOfInvitation returns the owner of an invitation. It replaces a UUID by the id, as older nodes do not accept
 // UUIDs.
 func targetOfInvitation(id *string) (Target, error) {
-	parsed, err := parseID(*id)
+	parsed, err := parseIDField(*id)
 	if err != nil {
 		return Target{}, err
 	}

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"context"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -33,5 +34,16 @@ func Timers(t *clientpb.Timers) invitation.Timers {
 	return invitation.Timers{
 		NoResponse: ms(t.GetNoResponseMs()), Expire: ms(t.GetExpireMs()), AcceptWindow: ms(t.GetAcceptWindowMs()),
 		Grace: ms(t.GetGraceMs()), Linger: ms(t.GetLingerMs()),
+	}
+}
+
+// WaitToPoll waits for 50 ms, the interval for polling an invitation that is about to end. If ctx is done first, it
+// returns the cause.
+func WaitToPoll(ctx context.Context) error {
+	select {
+	case <-time.After(50 * time.Millisecond):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
 }

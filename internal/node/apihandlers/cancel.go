@@ -3,8 +3,8 @@ package apihandlers
 import (
 	"context"
 	"slices"
-	"time"
 
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -41,18 +41,8 @@ func (h *Handlers) cancelOfDevice(
 		case found.GetStage() == apipb.Stage_STAGE_ENDED, found.GetStage() == apipb.Stage_STAGE_CONFIRMED:
 			return nil, apierror.Call(invitation.AlreadyEnd, "it was answered before it could be canceled")
 		}
-		if err := awaitEnd(ctx); err != nil {
+		if err := rpc.WaitToPoll(ctx); err != nil {
 			return nil, err
 		}
-	}
-}
-
-// awaitEnd waits for 50 ms, the interval for polling an invitation that is about to end.
-func awaitEnd(ctx context.Context) error {
-	select {
-	case <-time.After(50 * time.Millisecond):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
 	}
 }
