@@ -34,7 +34,7 @@ type Config struct {
 	// other one.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
 	// MultiDevice allows a user several devices: all of them ring, and the first one to accept has the call. By default a
-	// new login ends that of the user's other device.
+	// new login logs the user's other device out.
 	MultiDevice bool
 	// Timers are the defaults for invitations. A zero timer is that of [invitation.DefaultTimers].
 	Timers invitation.Timers

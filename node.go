@@ -147,7 +147,7 @@ func (n *Node) Dial(ctx context.Context, login invitation.Login, receiver client
 
 // InvitationStatus returns whether an invitation still waits for an answer, so that a late push does not ring. Any node
 // of the cluster can answer. InvitationStatus retries until ctx is done, which should have a deadline. The error is
-// [ErrStatusUnknown], joined with that of ctx.
+// [ErrStatusUnknown], joined with the error of ctx.
 func (n *Node) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
 	return n.node.InvitationStatus(ctx, id)
 }
@@ -175,7 +175,7 @@ func (n *Node) EnableSink(name string) bool {
 }
 
 // Drain moves the node's shards and devices to other nodes. After that the node is not ready, and idle until Shutdown.
-// The error is [ErrNotClustered], [ErrLastNode], or that of ctx.
+// The error is [ErrNotClustered], [ErrLastNode], or the error of ctx.
 func (n *Node) Drain(ctx context.Context) error { return n.node.Drain(ctx) }
 
 // AcceptMembers makes the members that the node sees now the whole cluster, so that the node no longer needs the

@@ -86,7 +86,7 @@ func NewRouter(config Config) (*Router, error) {
 }
 
 // SetView sets the view, and the peers of the link. A view that is older than the current one is ignored. The error is
-// that of too many members; the view then stays. It takes some 7 µs for each member.
+// that of too many members; the view then stays. It takes about 7 µs for each member.
 func (r *Router) SetView(view View) error {
 	r.views.Lock()
 	defer r.views.Unlock()

@@ -58,8 +58,9 @@ type Data struct {
 	RingMs     *int64 `json:"ring_ms,omitempty"`
 	DurationMs *int64 `json:"duration_ms,omitempty"`
 
-	// Group_ended: the outcome for each callee. The fields above are those of the callee who accepted or, if there is
-	// none, of the last invitation to end. nil for other events. It is a pointer, so that Data stays comparable.
+	// Callees has the outcome for each callee of a group_ended event, and is nil for other events. The fields above
+	// describe the invitation that was accepted or, if none was, the last one to end. It is a pointer, so that Data stays
+	// comparable.
 	Callees *[]CalleeData `json:"callees,omitempty"`
 }
 

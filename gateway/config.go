@@ -39,10 +39,10 @@ type Config struct {
 	Authenticator Authenticator
 	// MayInvite, if set, decides whether caller may invite callee. It is called for every Send, repeated ones included;
 	// for false the caller receives FORBIDDEN. It is also called for each user of a presence query, by up to 32 goroutines
-	// at once, as a caller may only see the presence of users that it may invite. It may block until ctx is done, after
-	// HookTimeout; the device's other calls do not wait for it. An error that is or wraps an [*invitation.Refusal] refuses
-	// as well, and the caller receives its cause and message. For any other error the caller receives UNAVAILABLE, unless
-	// AllowUndecided is set.
+	// at once, because a caller may only see the presence of users that it may invite. It may block until ctx is done,
+	// after HookTimeout; the device's other calls do not wait for it. An error that is or wraps an [*invitation.Refusal]
+	// refuses as well, and the caller receives its cause and message. For any other error the caller receives UNAVAILABLE,
+	// unless AllowUndecided is set.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
 	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries.
 	AllowUndecided bool
@@ -134,7 +134,7 @@ type Config struct {
 	FrameRate    int // frames per second of one WebSocket connection; default 100
 	FrameBurst   int // frames at once; default 3,000
 	// LocalRate bounds the calls per second of one in-process connection; the burst is two seconds' worth. The default is
-	// no bound, as the program is trusted.
+	// no bound, because the program is trusted.
 	LocalRate int
 
 	// MaxDelay is the queueing delay above which the node is overloaded: then it answers new sends with UNAVAILABLE, while

@@ -204,7 +204,7 @@ func (c *conn) countOut(n int) {
 }
 
 // queueLocked has a flusher write the queue, unless a write is going on or the socket is full. A closing connection
-// always goes to the flusher, as that also calls Detach.
+// always goes to the flusher, because that also calls Detach.
 func (c *conn) queueLocked() {
 	if !c.queued && !c.dead && (c.closing || !c.writing && !c.stalled) {
 		c.queued = true
@@ -213,8 +213,8 @@ func (c *conn) queueLocked() {
 }
 
 // finish ends the connection with an Ending frame and a close frame. Only the first call has an effect. text is the
-// message for people; "" stands for that of e.Refusal, or of the table of ends. Any goroutine may call finish; it does
-// not block, and a flusher calls Detach.
+// message for people; if it is "", the message comes from e.Refusal or from the table of ends. Any goroutine may call
+// finish; it does not block, and a flusher calls Detach.
 func (c *conn) finish(e invitation.Ending, text string) {
 	e.Refusal = endRefusal(e, text)
 	c.mu.Lock()
@@ -322,7 +322,7 @@ func (c *conn) tearDown() {
 // abort ends the connection without a close frame.
 func (c *conn) abort() { c.tearDown() }
 
-// releaseLocked closes the file descriptor of a dead connection when it has neither a reader nor a writer, as the
+// releaseLocked closes the file descriptor of a dead connection when it has neither a reader nor a writer, because the
 // system reuses the number at once.
 func (c *conn) releaseLocked() {
 	if !c.dead || c.reading || c.writing {

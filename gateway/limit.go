@@ -53,8 +53,8 @@ type keyedRates[K comparable] struct {
 	swept   invitation.Time // when full buckets were last removed
 }
 
-// maxKeys bounds the keys that have a bucket of their own. Over it, those whose bucket is full are removed, as they
-// count like new ones; if that does not make room, new keys share one bucket.
+// maxKeys bounds the keys that have a bucket of their own. Over it, those whose bucket is full are removed, because
+// they count like new ones; if that does not make room, new keys share one bucket.
 const maxKeys = 1 << 16
 
 // sourceBurst is the burst of a key, in seconds of its rate.

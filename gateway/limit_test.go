@@ -53,8 +53,8 @@ func TestFrameRate(t *testing.T) {
 	})
 }
 
-// TestReportsAreNotRefused: the backend receives a device's report even over the rate limit, as a lost report costs
-// more.
+// TestReportsAreNotRefused: the backend receives a device's report even over the rate limit, because a lost report
+// costs more.
 func TestReportsAreNotRefused(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.FrameRate, c.FrameBurst = 5, 1 }, func(w *world) {
 		c := w.online("alice")

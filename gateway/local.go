@@ -32,8 +32,8 @@ type Local struct {
 const maxLocalHooks = 1024
 
 // Receiver is an in-process device's end of its connection. Its methods are called one at a time, by the actor of the
-// device's home or by a goroutine of the gateway. They must not block, as all else of that user waits for them; they
-// may call Say and Close.
+// device's home or by a goroutine of the gateway. They must not block, because all else of that user waits for them;
+// they may call Say and Close.
 type Receiver interface {
 	// Receive is called for each message to the device. An Ending is the last one. A call that has begun before Close may
 	// still go on after it.

@@ -23,8 +23,8 @@ func (c *client) missed(id uint64) *wire.Missed {
 	return m
 }
 
-// TestMissedIsBounded: the answer has 100 calls of the device itself at most, and the rate limit is that of presence
-// queries.
+// TestMissedIsBounded: the answer has at most 100 of the device's own calls, and the query shares its rate limit
+// with presence queries.
 func TestMissedIsBounded(t *testing.T) {
 	bubble(t, func(c *gateway.Config) {
 		c.PresenceRate = -1 // the default holds for missed calls

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/net/idna"
 )
 
-// An origin is that of a web page (RFC 6454), as browsers send it in the Origin header: lower case, without the default
-// port of its scheme.
+// An origin identifies a web page (RFC 6454), in the form that browsers send in the Origin header: lower case, without
+// the default port of its scheme.
 type origin struct {
 	scheme, host, port string
 }

@@ -100,9 +100,9 @@ func (s *shedder) probeReturned(now invitation.Time) {
 	s.probing.Store(false)
 }
 
-// Busy reports whether to reject a call with UNAVAILABLE, as it is a new send and the queueing delay exceeds
-// Config.MaxDelay. A repeated send is never rejected, as the first one may have been accepted. Call it once for each
-// call, as it counts rejections; calls that do not come from a connection of this gateway need it, too.
+// Busy reports whether to reject a call with UNAVAILABLE, because it is a new send and the queueing delay exceeds
+// Config.MaxDelay. A repeated send is never rejected, because the first one may have been accepted. Call it once for
+// each call, because it counts rejections; calls that do not come from a connection of this gateway need it, too.
 func (g *Gateway) Busy(call *invitation.Call) bool {
 	return call.Request == invitation.Send && call.Resumed == nil && g.shed.rejects(g.now())
 }

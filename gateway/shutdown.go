@@ -20,9 +20,9 @@ func (g *Gateway) StartAccepting() { g.draining.Store(false) }
 func (g *Gateway) EndAll(ctx context.Context) error { return g.drain(ctx) }
 
 // Shutdown refuses new connections, ends the existing ones with invitation.EndShutdown, and returns when the last one
-// has closed. It spreads the ends over time (Config.DrainTime and DrainRate), as all clients reconnect to the other
-// nodes, but takes at most two thirds of the time until the deadline of ctx for that. When ctx is done it drops the
-// remaining connections and returns the cause. Another call waits as well.
+// has closed. It spreads the ends over time (Config.DrainTime and DrainRate), because all clients reconnect to the
+// other nodes, but takes at most two thirds of the time until the deadline of ctx for that. When ctx is done it drops
+// the remaining connections and returns the cause. Another call waits as well.
 func (g *Gateway) Shutdown(ctx context.Context) error {
 	g.draining.Store(true)
 	err := g.drain(ctx)

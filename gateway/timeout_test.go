@@ -36,7 +36,7 @@ func TestLoginNeverSent(t *testing.T) {
 	})
 }
 
-// TestNodeIsNeverSilent: the node sends something every 25 s, whatever the client sends, as a proxy may close a
+// TestNodeIsNeverSilent: the node sends something every 25 s, whatever the client sends, because a proxy may close a
 // connection without data from the node.
 func TestNodeIsNeverSilent(t *testing.T) {
 	number := uint64(7)

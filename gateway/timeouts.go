@@ -13,8 +13,8 @@ import (
 // timeoutTick is by how much a timeout may be late.
 const timeoutTick = 100 * time.Millisecond
 
-// checkDue checks the connections whose timer has expired. The wheel calls it without its lock, as a check may end a
-// connection.
+// checkDue checks the connections whose timer has expired. The wheel calls it without its lock, because a check may end
+// a connection.
 func (g *Gateway) checkDue() bool {
 	for i, c := range g.due {
 		if again := c.checkTimeouts(g.now()); again != 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// timing measures the time from requests to their answers. Pending requests are in a hash table of fixed size, as a
-// request may never be answered. A request has a few possible slots; if none is free, it replaces the oldest request
+// timing measures the time from requests to their answers. Pending requests are in a hash table of fixed size, because
+// a request may never be answered. A request has a few possible slots; if none is free, it replaces the oldest request
 // there, which is then not measured.
 //
 // It neither locks nor allocates: two requests that use a slot at the same moment lose a measurement.

@@ -76,8 +76,8 @@ func (c *conn) warnTokenExpiryLocked(now invitation.Time) {
 	c.queueLocked()
 }
 
-// renew has the authenticator check a new token. That takes a goroutine, as it may have to fetch the issuer's keys. A
-// connection has one at a time.
+// renew has the authenticator check a new token. That takes a goroutine, because it may have to fetch the issuer's
+// keys. A connection has one at a time.
 func (c *conn) renew(token string) {
 	state, ok := c.beginRenewal()
 	if !ok {

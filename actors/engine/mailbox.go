@@ -79,8 +79,8 @@ func popAll(stack *atomic.Pointer[item]) *item {
 	return oldest
 }
 
-// PostUserMessage implements actor.Mailbox. It has no limit, as it cannot return an error: [Directory.Tell] checks the
-// limit first.
+// PostUserMessage implements actor.Mailbox. It has no limit, because it cannot return an error: [Directory.Tell] checks
+// the limit first.
 func (m *mailbox) PostUserMessage(msg any) {
 	m.waiting.Add(1)
 	push(&m.user, msg)

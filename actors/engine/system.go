@@ -20,8 +20,8 @@ import (
 type Options struct {
 	// Logger gets panics, and the messages of protoactor. The default discards.
 	Logger *slog.Logger
-	// Clock is the node's time. The default is NewClock. Another clock must run at the same speed, as the wheel sleeps by
-	// the process's own time.
+	// Clock is the node's time. The default is NewClock. Another clock must run at the same speed, because the wheel
+	// sleeps by the process's own time.
 	Clock Clock
 	// Workers is how many goroutines run the actors. The default is 4 × GOMAXPROCS.
 	Workers int
@@ -133,8 +133,8 @@ func (s *System) Contain(where string, f func()) {
 	f()
 }
 
-// WillFlush reports whether Options.Flush will be called soon, as a goroutine runs actors. That call sends all that was
-// queued before this one.
+// WillFlush reports whether Options.Flush will be called soon, because a goroutine runs actors. That call sends all
+// that was queued before this one.
 func (s *System) WillFlush() bool { return s.pool.willFlush() }
 
 // ActorSystem returns protoactor's system, in which all actors of the directories are spawned. Its event stream reports

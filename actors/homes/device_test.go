@@ -71,8 +71,8 @@ func (m *mute) call(c invitation.Call) *invitation.Answer {
 	return &m.answers[len(m.answers)-1]
 }
 
-// TestMuteDevice: a phone that is connected and reports nothing, as its system has suspended it, does not keep a call
-// from ending in time. It receives the end.
+// TestMuteDevice: a phone that is connected and reports nothing, because its system has suspended it, does not keep a
+// call from ending in time. It receives the end.
 func TestMuteDevice(t *testing.T) {
 	for _, noResponse := range []time.Duration{time.Second, 2 * time.Second} { // the offer is repeated after a second
 		testMuteDevice(t, noResponse)

@@ -113,7 +113,7 @@ func New(options Options) *Host {
 	return h
 }
 
-// Suspended is to be called when the process was resumed. Devices may have connected to other nodes meanwhile: devices
+// Suspended must be called when the process was resumed. Devices may have connected to other nodes meanwhile: devices
 // whose login was waiting have to connect again, and the node makes no phone ring for [home.QuietAfterPause].
 func (h *Host) Suspended() {
 	h.resumedAt.Store(int64(h.system.Now()))
@@ -153,12 +153,12 @@ func (h *Host) updateView() {
 	h.view.Store(&v)
 }
 
-// ClusterStarted is to be called on a node that is alone or the first of its cluster: users without a connection are
+// ClusterStarted must be called on a node that is alone or the first of its cluster: users without a connection are
 // offline, not unknown.
 func (h *Host) ClusterStarted() { h.directory.started() }
 
-// BeforeTakeover is to be called before this node's part of the directory gets more users, because it joins a cluster
-// or another node gives up its part. Their devices are yet to register here.
+// BeforeTakeover must be called before this node's part of the directory gets more users, because it joins a cluster
+// or another node gives up its part. Their devices have not registered here.
 func (h *Host) BeforeTakeover() { h.directory.membersChanged() }
 
 // updateAll makes every machine look at the new view. If a mailbox is full, its next input does that.

@@ -174,7 +174,7 @@ func TestSuspended(t *testing.T) {
 	})
 }
 
-// TestLoginDuringAStandstill: a device that was about to log in while the process stood still has to connect again, and
+// TestLoginDuringAStandstill: a device that was about to log in while the process was paused has to connect again, and
 // leaves no home behind.
 func TestLoginDuringAStandstill(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {

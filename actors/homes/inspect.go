@@ -28,7 +28,7 @@ type Invitation struct {
 }
 
 // Device returns the state of the home of a device on this node; nil: there is none. An actor must not call it. The
-// error is that of ctx.
+// error comes from ctx.
 func (h *Host) Device(ctx context.Context, d facts.Device) (*home.Device, error) {
 	l := inspect[home.Device]{make(chan *home.Device, 1)}
 	if !h.homes.TellLive(d, l) {
@@ -38,7 +38,7 @@ func (h *Host) Device(ctx context.Context, d facts.Device) (*home.Device, error)
 }
 
 // Invitation returns an invitation that a device on this node has sent; nil: there is none. An actor must not call it.
-// The error is that of ctx.
+// The error comes from ctx.
 func (h *Host) Invitation(ctx context.Context, id invitation.ID) (*Invitation, error) {
 	l := inspect[Invitation]{make(chan *Invitation, 1)}
 	if !h.invitations.TellLive(id, l) {

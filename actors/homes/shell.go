@@ -30,8 +30,8 @@ func (h *Host) step(now invitation.Time, input func(*home.Step)) {
 	s.Now, s.View = now, h.view.Load()
 	input(s)
 	out := s.Out
-	// The order matters. The directory gets a login before the device gets its Welcome, as the device may then query its
-	// own presence. Invitations come last: they send to the device from other goroutines, and must not overtake the
+	// The order matters. The directory gets a login before the device gets its Welcome, because the device may then query
+	// its own presence. Invitations come last: they send to the device from other goroutines, and must not overtake the
 	// Welcome.
 	for i := range out {
 		if out[i].ToDevice == nil && out[i].ToInvitation == nil {

@@ -88,8 +88,8 @@ func (r *request) register() {
 	}
 }
 
-// evictDisconnected makes room for a device: at most limit disconnected devices are kept, as all places are sent to
-// every caller. It removes the one with the oldest registration.
+// evictDisconnected makes room for a device: at most limit disconnected devices are kept, because all places are sent
+// to every caller. It removes the one with the oldest registration.
 func (e *entry) evictDisconnected(limit int) {
 	away, first := 0, 0
 	for i := range e.devices {
@@ -114,7 +114,7 @@ func (r *request) sendHome(d *device, m facts.Registered) {
 }
 
 // callersAtOnce is how many callers are sent a place at once, the oldest first. The home asks for the others every 300
-// ms: some 1,000 a second, so that a user with very many callers overloads neither the node nor the device's
+// ms: about 1,000 a second, so that a user with very many callers overloads neither the node nor the device's
 // connection.
 const callersAtOnce = 300
 
@@ -129,7 +129,7 @@ func (e *entry) nextCallers() []*caller {
 	return e.callers[from:e.informed]
 }
 
-// callers returns the invitations that wait for the user, and those that are yet to be sent the place, at most
+// callers returns the invitations that wait for the user, and those that have not been sent the place, at most
 // callersAtOnce.
 func (r *request) callers() (ids []invitation.ID) {
 	all, informed := r.entry.callers, int(r.entry.informed)

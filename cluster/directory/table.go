@@ -87,7 +87,7 @@ func New(now Time, config Config) *Table {
 // ClusterStarted notes that the cluster has just started: users without a connection are offline, not unknown.
 func (t *Table) ClusterStarted() { t.started = true }
 
-// MembersChanged is to be called when homes may have to register here again: after a change of members, and after the
+// MembersChanged must be called when homes may have to register here again: after a change of members, and after the
 // process was suspended.
 func (t *Table) MembersChanged(now Time) { t.completeAt, t.started = now.Add(registrationTime), false }
 

@@ -63,8 +63,8 @@ func (o *clockOffset) observe(now, stamp ticks) time.Duration {
 	return min(o.lowest, o.lowestBefore)
 }
 
-// offset returns the clock offset of a peer. It is kept when a connection ends, as the first stamp on a new one may be
-// delayed, too.
+// offset returns the clock offset of a peer. It is kept when a connection ends, because the first stamp on a new one
+// may be delayed, too.
 func (s *Stream) offset(node string, boot uint64) *clockOffset {
 	s.mu.Lock()
 	defer s.mu.Unlock()

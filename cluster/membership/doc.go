@@ -28,7 +28,7 @@
 //
 // memberlist probes members: with the default timing a lost node is removed within some seconds. Other sources can be
 // faster, like a link whose connection was refused or broke. They call [Membership.Evidence]: then the member is probed
-// at once, directly and through three others, and removed from the view if none reaches it, after some 600 ms. This
+// at once, directly and through three others, and removed from the view if none reaches it, after about 600 ms. This
 // result applies to this node only, until memberlist agrees. The member is probed again every second, and returns to
 // the view when it answers.
 //

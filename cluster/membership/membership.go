@@ -353,8 +353,8 @@ func (m *Membership) KeyIDs() []string {
 }
 
 // Leave informs the others that this node leaves, so that they need not detect it, and stops. It waits until gossip has
-// sent the news often enough, usually some 0.6 s, and at most until the deadline of ctx or some 3 s. If ctx is canceled
-// already, it does not wait. After an error the node has stopped, too, but others may not know.
+// sent the news often enough, usually about 0.6 s, and at most until the deadline of ctx or about 3 s. If ctx is
+// canceled already, it does not wait. After an error the node has stopped, too, but others may not know.
 func (m *Membership) Leave(ctx context.Context) error {
 	if err := m.setLifecycle(cluster.Left, timeLeft(ctx, updateTimeout)); err != nil {
 		return err

@@ -139,8 +139,8 @@ func TestCrash(t *testing.T) {
 }
 
 // TestEvidence: a broken connection is checked by a probe, and a death is acted on after two rounds of probes, or up to
-// four by a node that doubts itself, as it has just missed the answer to a probe of memberlist's; a false alarm changes
-// nothing.
+// four by a node that doubts itself, because it has just missed the answer to a probe of memberlist's; a false alarm
+// changes nothing.
 func TestEvidence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -24,7 +24,7 @@ type Table struct {
 }
 
 // New returns the table for the names of members, in any order; repeated names count once. It takes O(shards ×
-// members), some 7 µs for each member. The error wraps [ErrMembers]: an empty name, or more than [MaxMembers]. New
+// members), about 7 µs for each member. The error wraps [ErrMembers]: an empty name, or more than [MaxMembers]. New
 // keeps no reference to names.
 func New(names []string) (*Table, error) {
 	t := &Table{names: slices.Clone(names)}

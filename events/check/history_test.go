@@ -27,7 +27,7 @@ import (
 // database is a PostgreSQL server on a socket in a folder of its own.
 type database struct{ dir string }
 
-// command returns a command of PostgreSQL. If the test runs as root, it runs as the user postgres, as the server
+// command returns a command of PostgreSQL. If the test runs as root, it runs as the user postgres, because the server
 // refuses root. Without PostgreSQL the test is skipped.
 func (d *database) command(t *testing.T, name string, args ...string) *exec.Cmd {
 	t.Helper()

@@ -2,7 +2,7 @@
 //
 //	go run ./examples/helpline
 //
-// What to look at: the type helpline. It is a program that is logged in as "help", so a caller sees the call ring. It
+// The type helpline is a program that is logged in as "help", so a caller sees the call ring. It
 // rings one agent after the other, with the caller's channel, and accepts the call once an agent has. If nobody does in
 // time it accepts to record a message. A helpline of your own does the same with a client.WebSocket, beside any node.
 package main

@@ -7,7 +7,7 @@
 //
 //	go run ./examples/push --listen 127.0.0.1:8000 --secret-file webhook-secret
 //
-// What to look at: [backEnd] receives the events, which are signed, and sends pushes by a [provider], here a mock in
+// [backEnd] receives the events, which are signed, and sends pushes by a [provider], here a mock in
 // the place of Apple's and Google's; [phone] is what the app does when it is woken: it asks the signed link whether the
 // invitation still waits, and only then connects and rings. Its app may be closed, or suspended by the phone's system a
 // moment ago: then its connection stands, and reads nothing.

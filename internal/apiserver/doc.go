@@ -6,7 +6,7 @@
 //
 // It checks the token and its scope, the rate limit, and the request, and routes that to the node that has the user or
 // the invitation, or to a node by its name, through the [Backend]. Package rpc carries the request to that node,
-// where the packages below internal/node handle it, most of all apihandlers. Package apierror has the errors. Each
+// where a package below internal/node handles it, usually apihandlers. Package apierror has the errors. Each
 // request is counted, timed and logged with its caller, procedure, subject and result, but without content.
 //
 // # Guarantees

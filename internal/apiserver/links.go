@@ -55,7 +55,7 @@ func (l *Links) Register(mux *http.ServeMux) {
 }
 
 // InvitationStatus returns the status of an invitation. It retries until ctx is done, which should have a deadline. The
-// error is [ErrStatusUnknown], joined with that of ctx.
+// error is [ErrStatusUnknown], joined with the error of ctx.
 func (l *Links) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
 	defer l.pending.Add(-1)
 	if l.pending.Add(1) > maxStatusRequests {
@@ -115,7 +115,7 @@ func (l *Links) checkLink(
 }
 
 // serveDecline refuses the invitation of a signed link. The request's body is the response for the caller. The answer
-// is the status after that, as the invitation may have been answered before.
+// is the status after that, because the invitation may have been answered before.
 func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost { // link previews must not decline calls
 		w.Header().Set("Allow", http.MethodPost)

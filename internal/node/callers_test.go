@@ -14,7 +14,7 @@ import (
 )
 
 // TestManyCallers: a user logs in while 10,000 others are calling. The node offers the calls over some seconds, the
-// oldest first, as all at once would fill the queue of the connection.
+// oldest first, because all at once would fill the queue of the connection.
 func TestManyCallers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -19,7 +19,7 @@ var ErrLastNode = errors.New("ringfleet: no other node serves, so this one canno
 const drainTimeout = 5 * time.Minute
 
 // Drain moves the node's shards and devices to other nodes. After that the node is not ready, and idle until Shutdown.
-// The error is [peers.ErrNotClustered], [ErrLastNode], or that of ctx.
+// The error is [peers.ErrNotClustered], [ErrLastNode], or the error of ctx.
 func (n *Node) Drain(ctx context.Context) error {
 	if err := n.checkDrain(); err != nil {
 		return err

@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestNotFoundWhereItWasLost: for the grace after the loss of a node a query is not answered NOT_FOUND, as the caller's
-// phone may bring the call back.
+// TestNotFoundWhereItWasLost: for the grace after the loss of a node a query is not answered NOT_FOUND, because the
+// caller's phone may bring the call back.
 func TestNotFoundWhereItWasLost(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		a, b, _ := f.start("a"), f.start("b"), f.start("c")

@@ -30,8 +30,8 @@ import (
 //   - B/user: the memory of the process before the kill, per user, clients included,
 //   - MB/peak: the most memory that the process was seen to have, before and after the kill,
 //   - ms/set-up: how long the slowest of the calls made meanwhile took to be accepted, whomever the loss hit,
-//   - calls-late: of these calls, those that were not accepted, as a side was away for longer than their timers allow,
-//     or the machine too busy; how they ended is printed.
+//   - calls-late: of these calls, those that were not accepted, because a side was away for longer than their timers
+//     allow, or the machine too busy; how they ended is printed.
 func BenchmarkRecoveryStorm(b *testing.B) {
 	users := 9_000
 	if n, err := strconv.Atoi(os.Getenv("STORM")); err == nil {

@@ -179,8 +179,8 @@ func TestOtherDevicesCanBeWoken(t *testing.T) {
 	})
 }
 
-// TestSuspendedCallerIsWoken: the callee accepts, and the caller's phone does not confirm, as it is suspended. Within 2
-// s the back end receives caller_offline. After a push the phone confirms.
+// TestSuspendedCallerIsWoken: the callee accepts, and the caller's phone does not confirm, because it is suspended.
+// Within 2 s the back end receives caller_offline. After a push the phone confirms.
 func TestSuspendedCallerIsWoken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, c := range []struct {

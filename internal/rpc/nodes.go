@@ -59,7 +59,7 @@ func New(config Config) *Nodes {
 // Close cancels the requests of other nodes.
 func (n *Nodes) Close() { n.asker.Close() }
 
-// DoAtOwner sends a request to the node that owns a shard, and returns the response. The errors are those of package
+// DoAtOwner sends a request to the node that owns a shard, and returns the response. The errors come from package
 // apierror.
 func (n *Nodes) DoAtOwner(
 	ctx context.Context, shard invitation.Shard, method string, request proto.Message,

@@ -70,8 +70,8 @@ var (
 )
 
 // sanitizeJSON returns the message with its invalid texts replaced, and whether there were any. Fields that this
-// version does not know are dropped, as they may have such a text, too. Timers that are not numbers of milliseconds are
-// replaced by ones out of bounds.
+// version does not know are dropped, because they may have such a text, too. Timers that are not numbers of
+// milliseconds are replaced by ones out of bounds.
 func sanitizeJSON(message protoreflect.MessageDescriptor, data json.RawMessage) (clean json.RawMessage, found bool) {
 	var values map[string]json.RawMessage
 	if json.Unmarshal(data, &values) != nil || len(values) > maxSanitized {

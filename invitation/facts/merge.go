@@ -34,8 +34,8 @@ func (f *Facts) Merge(o *Facts) bool {
 	return !f.equal(&before)
 }
 
-// merge merges the facts about one device. A later login has reported nothing that an earlier one did, so it replaces
-// all facts but "accepted", which the caller may have been sent.
+// merge merges the facts about one device. A new login starts without the reports of the previous login, so it
+// replaces all facts except "accepted", which the caller may already have received.
 func (r Recipient) merge(o Recipient) Recipient {
 	if c := cmp.Compare(r.Place.Login(), o.Place.Login()); c != 0 {
 		earlier, later := o, r
@@ -45,7 +45,7 @@ func (r Recipient) merge(o Recipient) Recipient {
 		later.End = acceptedOr(earlier.End, later.End)
 		return later
 	}
-	// the home's facts hold for one connection: those of the latest count
+	// The home's facts are valid for one connection, so the values of the newest connection win.
 	switch c := cmp.Compare(r.Place.Number, o.Place.Number); {
 	case c < 0:
 		r.Skipped, r.Full, r.HomeReason = o.Skipped, o.Full, o.HomeReason

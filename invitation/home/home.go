@@ -30,7 +30,7 @@ type Home struct {
 	closed        bool // one of incoming is closed
 	queued        bool // some of incoming are shown later: the device has too many to answer
 	awaitsInvites bool // some of incoming were reported by the device only
-	newPlace      bool // outgoing invitations are yet to be sent the place
+	newPlace      bool // outgoing invitations have not been sent the place
 	registration  registration
 
 	incoming    []*incoming // copies of invitations to the user, by id

@@ -67,8 +67,8 @@ func (c *incoming) notice(now Time) invitation.Notice {
 	return c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
 }
 
-// reconnect resets the copy for a new connection: the device reports its state, as the home may have missed the end
-// while the device was connected to another node.
+// reconnect resets the copy for a new connection: the device reports its state, because the home may have missed the
+// end while the device was connected to another node.
 func (c *incoming) reconnect() {
 	c.display, c.retry, c.unanswered, c.unreported = display{}, retry{}, 0, false
 	c.facts.Set(facts.Recipient{Name: c.home.device.Name, Place: c.home.place})
@@ -152,7 +152,7 @@ func (c *incoming) update(s *Step, in *facts.Message) {
 	h.awaitsInvites = h.awaitsInvites || c.awaitsInvite()
 }
 
-// awaitsInvite reports whether only the device has reported the invitation, and the caller's side is still to send it.
+// awaitsInvite reports whether only the device has reported the invitation, and the caller's side has not sent it yet.
 func (c *incoming) awaitsInvite() bool { return c.facts.Invite == nil && !c.closed }
 
 // completeFacts adds the facts that the home itself knows: the device's place, and the deadlines of the stages that the
@@ -336,7 +336,8 @@ func (c *incoming) connectedAfterAccept() bool {
 }
 
 // pollDue reports whether to ask the invitation for its state while the device shows it: rarely, and often in the last
-// seconds before the home would end it. An invitation on this node is asked only then, as its messages are never lost.
+// seconds before the home would end it. An invitation on this node is asked only then, because its messages are never
+// lost.
 func (c *incoming) pollDue(s *Step) bool {
 	now := s.Now
 	end, _ := c.expiry()

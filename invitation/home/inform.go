@@ -9,7 +9,7 @@ import (
 )
 
 // The messages of an invitation to the homes of its recipients. Each home is sent what is new to it, and again what it
-// has not answered. Repeated messages go to the directory, too, as a device may have connected to another node.
+// has not answered. Repeated messages go to the directory, too, because a device may have connected to another node.
 
 // topic is the subject of a message to a recipient's home.
 type topic uint8
@@ -212,7 +212,7 @@ func (v *Invitation) awaits(s *Step, mayRing bool) bool {
 		return true
 	case v.awaitsAccept():
 		return true
-	case v.state.Stage <= invitation.Ringing && !v.reached(s): // devices that connect are to ring, too
+	case v.state.Stage <= invitation.Ringing && !v.reached(s): // devices that connect must ring, too
 		return true
 	case len(f.Recipients) == 0 && !(c.offline && v.state.Stage == invitation.Ended):
 		return true

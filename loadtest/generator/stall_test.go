@@ -14,7 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// stalling is the way to a node that takes a millisecond for whatever it is told, and can stand still: what is said to
+// stalling is the way to a node that takes a millisecond for whatever it is told, and can pause: what is said to
 // it meanwhile it takes when it goes on.
 type stalling struct {
 	door
@@ -103,7 +103,7 @@ func above(run *figures.Run, step string, d time.Duration) int {
 	return 0
 }
 
-// TestOmissionIsCorrected lets a node stand still for two of ten seconds. At 100 calls a second a fifth of all users
+// TestOmissionIsCorrected lets a node pause for two of ten seconds. At 100 calls a second a fifth of all users
 // wait, a tenth of all for a second or more, and so the open loop must say. The closed loop makes no calls meanwhile,
 // and says that hardly anybody waits: what it cannot see is what the open loop is for.
 func TestOmissionIsCorrected(t *testing.T) {
@@ -133,7 +133,7 @@ func TestOmissionIsCorrected(t *testing.T) {
 	}
 }
 
-// TestLateGeneratorIsCorrected makes a call long after it was due, as a generator that stood still itself: its
+// TestLateGeneratorIsCorrected makes a call long after it was due, as a generator that was paused itself: its
 // latencies count from when it was due.
 func TestLateGeneratorIsCorrected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

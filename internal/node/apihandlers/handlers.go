@@ -27,7 +27,7 @@ type Config struct {
 	Carrier client.Carrier
 }
 
-// Users looks up the users in this node's part of the directory, and their invitations. Its errors are those of package
+// Users looks up the users in this node's part of the directory, and their invitations. Its errors come from package
 // apierror.
 type Users interface {
 	// User returns a user's devices and their invitations.

@@ -57,7 +57,7 @@ func New(config Config) (*Source, error) {
 	return s, err
 }
 
-// Connect sets the other nodes, and registers the handler for their events. A nil Source drops these, too.
+// Connect sets the other nodes, and registers the handler for their events. If s is nil, the handler drops them.
 func (s *Source) Connect(p *peers.Peers, r *rpc.Nodes, g *replication.Group) {
 	rpc.Handle(r, rpc.TakeEvents, s.takeEvents)
 	if s == nil {

@@ -328,7 +328,7 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 
 // Answer returns the answer to a device's query for an invitation that its home does not know. It looks the invitation
 // up at the homes of the user's other devices, and returns a if they do not know it either. For the grace after the
-// loss of a node it returns UNAVAILABLE instead, as a phone may bring the invitation back.
+// loss of a node it returns UNAVAILABLE instead, because a phone may bring the invitation back.
 func (u *Users) Answer(d facts.Device, a *invitation.Answer) *invitation.Answer {
 	ctx, cancel := context.WithTimeout(context.Background(), rpc.Timeout)
 	defer cancel()

@@ -13,7 +13,7 @@ import (
 
 const (
 	// presenceAttempt bounds the wait for the other nodes. The next attempt looks up the owners of the missing users
-	// again, as they may have changed.
+	// again, because they may have changed.
 	presenceAttempt = 400 * time.Millisecond
 	presenceRetry   = 100 * time.Millisecond // the pause between two attempts
 )

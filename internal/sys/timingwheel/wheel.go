@@ -24,7 +24,7 @@ const (
 // many rounds as it takes. While no timer is armed nothing runs. After a stall, of the process or of the machine, every
 // timer that came due meanwhile fires at once.
 //
-// There is one lock: it is held for some 50 ns, and sixteen wheels side by side, each with a lock of its own, were no
+// There is one lock: it is held for about 50 ns, and sixteen wheels side by side, each with a lock of its own, were no
 // faster on two cores (0.5 to 1.0 times, for the slots no longer fit the cache). Only timers that are due at the same
 // tick hold it longer: 10 to 20 ms for a million.
 type Wheel[T any] struct {
@@ -52,7 +52,7 @@ type Config[T any] struct {
 	// Between is called without the lock after each batch of timers that have fired, never twice at a time. While it
 	// returns true, the wheel waits, so that the owners can catch up.
 	Between func() bool
-	// Stall is called when the process stood still for StallAfter or longer, before the timers that came due meanwhile
+	// Stall is called when the process was paused for StallAfter or longer, before the timers that came due meanwhile
 	// fire. A stall that is up to four ticks shorter may cause a call, too. nil: no call.
 	Stall      func(time.Duration)
 	StallAfter time.Duration

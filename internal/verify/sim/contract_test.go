@@ -548,8 +548,8 @@ func TestGarbledMessages(*testing.T) {
 	}
 }
 
-// TestInventedReports: a device may report invitations that nobody knows, as its node was lost. Of those that it makes
-// up the node keeps few, and for the grace at most.
+// TestInventedReports: a device may report invitations that nobody knows, because its node was lost. Of those that it
+// makes up the node keeps few, and for the grace at most.
 func TestInventedReports(t *testing.T) {
 	w := quietWorld()
 	liar := w.open(0, "liar", "l", invitation.Login{})

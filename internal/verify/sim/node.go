@@ -19,7 +19,7 @@ type node struct {
 	owners int // how many members in its view have a part of the directory
 
 	up         bool
-	refuses    bool      // it accepts no clients, as it starts or drains
+	refuses    bool      // it accepts no clients, because it starts or drains
 	draining   bool      // it has given up its part of the directory
 	cutOff     bool      // it reaches less than half of the members
 	suspended  bool      // its process is paused

@@ -11,8 +11,8 @@ import (
 )
 
 // TestWorkAfterLoss: a node is lost that 60 callers are connected to, and the callees may be, too. Where one side's
-// phone is back at once and the other one's after 20 s, as the nodes that are left have much to do, what is repeated
-// meanwhile is little, or they would have ever more to do. Each call can be accepted then.
+// phone is back at once and the other one's after 20 s, because the nodes that are left have much to do, what is
+// repeated meanwhile is little, or they would have ever more to do. Each call can be accepted then.
 func TestWorkAfterLoss(t *testing.T) {
 	for _, test := range []struct {
 		what        string

@@ -41,7 +41,7 @@ func TestFinal(t *testing.T) {
 	}
 }
 
-// TestConfirmOfAnother: the caller's device confirms another accept than the invitation has chosen, as a lost node
+// TestConfirmOfAnother: the caller's device confirms another accept than the invitation has chosen, because a lost node
 // asked it first. The device that it names gets the call.
 func TestConfirmOfAnother(t *testing.T) {
 	w := quietWorld()

@@ -167,7 +167,7 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// TestSuspendedUntilAfterTheEnd: the node of the caller's phone stands still, the phone connects elsewhere, and bob
+// TestSuspendedUntilAfterTheEnd: the node of the caller's phone is paused, the phone connects elsewhere, and bob
 // accepts. When the node continues, the time to answer is over, and it finds no other end.
 func TestSuspendedUntilAfterTheEnd(t *testing.T) {
 	for seed := range uint64(50) {

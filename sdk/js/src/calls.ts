@@ -634,8 +634,8 @@ export function newCalls(host: Host) {
     },
 
     /**
-     * Ends all live invitations on this side, as the node cannot any more. reason is why those are canceled that this
-     * device sent; without one the session may go on, and nothing is known of any.
+     * Ends all live invitations on this side, because the node cannot any more. The invitations that this
+     * device has sent are canceled with `reason`. Without a reason the session may go on, and all outcomes are unknown.
      */
     endAll(reason?: string) {
       live.forEach((c) => {

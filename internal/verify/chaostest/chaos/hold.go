@@ -29,8 +29,8 @@ type holding struct {
 	faultBegan time.Time        // when the fault began
 
 	mu       sync.Mutex
-	held     []generator.Held // invitations that are to be answered
-	expiring []generator.Held // invitations that are to expire
+	held     []generator.Held // invitations that will be answered
+	expiring []generator.Held // invitations that will expire
 	// for each invitation, the time from the begin of the fault until the node knew it again
 	answeredAfter []time.Duration
 	lost          map[string]int64

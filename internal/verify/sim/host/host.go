@@ -111,8 +111,8 @@ func drop[M Machine, K comparable](actors []*Actor[M, K], a *Actor[M, K]) []*Act
 	return slices.DeleteFunc(actors, func(other *Actor[M, K]) bool { return other == a })
 }
 
-// Connect passes a login to the device's home, and creates the home if there is none. The arguments are those of
-// [home.Home.Connect].
+// Connect passes a login to the device's home, and creates the home if there is none. [home.Home.Connect] describes
+// the arguments.
 func (n *Node) Connect(d facts.Device, wallClock, conn uint64, age time.Duration, login *invitation.Login) {
 	h := n.Home(d)
 	if h == nil {
