@@ -199,7 +199,7 @@ linters:
     rules:
       # The rules of the pure packages are for the pure packages: everything else may know the time.
       - linters: [forbidigo]
-        path-except: ^(invitation|cluster/placement|cluster/directory)/
+        path-except: ^(invitation|internal/call|cluster/placement|cluster/directory)/
       # Tests of the core may use rand with a seed and print what they found.
       - linters: [forbidigo]
         path: _test\.go$

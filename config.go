@@ -1,6 +1,7 @@
 package ringfleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,6 +39,12 @@ type Config struct {
 	MultiDevice bool
 	// Timers are the defaults for invitations. A zero timer is that of [invitation.DefaultTimers].
 	Timers invitation.Timers
+	// CallGrace is how long a call that was answered waits for a device that is not connected, before it ends as lost:
+	// 1 s to 10 min. The default is [invitation.DefaultCallGrace]. All nodes of a cluster need the same.
+	CallGrace time.Duration
+	// PeerMessages lets users send each other texts without a call, if one of them may invite the other. The default is
+	// that only the two sides of a call can.
+	PeerMessages bool
 	// OnOutcome, if set, is called on the caller's node when an invitation ends, by several goroutines at once. It must
 	// not block, as other invitations wait for it. If that node is lost, the call may be missing or come again on another
 	// node: use Events for records.
@@ -148,7 +155,7 @@ func (c Config) withDefaults() Config {
 	if c.WallClock == nil {
 		c.WallClock = time.Now
 	}
-	c.Session = c.Session.WithDefaults()
+	c.Session, c.CallGrace = c.Session.WithDefaults(), cmp.Or(c.CallGrace, invitation.DefaultCallGrace)
 	c.Gateway.WallClock = c.WallClock
 	c.Gateway.Node, c.Gateway.Timers, c.Gateway.Logger = c.Name, c.Session.Timers, c.Logger
 	c.Gateway = c.Gateway.WithDefaults()
@@ -184,6 +191,8 @@ func (c Config) Check() error {
 		want(t.value >= invitation.MinTimer && t.value <= invitation.MaxTimer,
 			"Session.Timers.%s is %v: want %v to %v", t.name, t.value, invitation.MinTimer, invitation.MaxTimer)
 	}
+	want(c.CallGrace >= invitation.MinTimer && c.CallGrace <= invitation.MaxTimer, "CallGrace is %v: want %v to %v",
+		c.CallGrace, invitation.MinTimer, invitation.MaxTimer)
 	if _, development := c.Authenticator.(auth.Development); c.DemoPage {
 		want(development, "DemoPage is for nodes with auth.Development only: its phones log in without tokens")
 	}

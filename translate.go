@@ -21,6 +21,7 @@ func (c Config) resolve() (Config, error) {
 	errs := []error{
 		same("Authenticator", &c.Authenticator, "Gateway.Authenticator", &c.Gateway.Authenticator),
 		same("MayInvite", &c.MayInvite, "Gateway.MayInvite", &c.Gateway.MayInvite),
+		same("PeerMessages", &c.PeerMessages, "Gateway.PeerMessages", &c.Gateway.PeerMessages),
 		same("Origins", &c.Origins, "Gateway.Origins", &c.Gateway.Origins),
 		same("Timers", &c.Timers, "Session.Timers", &c.Session.Timers),
 	}
@@ -62,7 +63,7 @@ func (c Config) node() node.Config {
 		},
 		Gateway: c.Gateway, Session: c.Session, Events: c.Events, Trace: c.tracing(), Metrics: c.Metrics,
 		MaxHomes: c.MaxSessions, MaxInvitations: c.MaxInvitations, MaxOutcomes: c.MaxOutcomes, Logger: c.Logger,
-		WallClock: c.WallClock, Status: func(s node.State) any { return statusOf(c.Name, s) },
+		CallGrace: c.CallGrace, WallClock: c.WallClock, Status: func(s node.State) any { return statusOf(c.Name, s) },
 	}
 	if c.Cluster != nil {
 		out.Cluster, out.Balance = c.Cluster.peers(c.Name, boot), !c.Cluster.NoBalance

@@ -20,6 +20,8 @@ const (
 	// FeatureLocations says that the member tells the owner of an invitation's shard when it has the invitation. A
 	// member without the API and without links in events does not announce it.
 	FeatureLocations
+	// FeatureCalls says that the member relays the legs of calls, and messages between devices.
+	FeatureCalls
 
 	endOfFeatures
 )

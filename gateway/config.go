@@ -22,6 +22,8 @@ type Authenticator = auth.Authenticator
 //
 // A backend may also have a method Ready() error. While that returns an error, /readyz and upgrades that come through
 // a proxy are answered with 503, so that a load balancer chooses another node.
+//
+// A backend that knows calls has a method Talk, which is like Say but takes an *[invitation.Talk]. Say never gets one.
 type Backend interface {
 	// Attach is called for each authenticated login. The backend answers with a Welcome or an Ending, by Deliver. An error
 	// that is an invitation.End ends the connection with it; any other ends it with invitation.EndOverloaded.
@@ -46,6 +48,9 @@ type Config struct {
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
 	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries.
 	AllowUndecided bool
+	// PeerMessages lets a device send texts to a user without a call, if MayInvite allows one of the two users to invite
+	// the other. The default is that only the two sides of a call can send each other texts.
+	PeerMessages bool
 	// Presence, if set, returns which of the users are online. A user that is missing in the result is
 	// [invitation.PresenceUnknown]. It must return soon after ctx is done, after a second at most. Without it clients
 	// cannot query presence; a [ringfleet.Node] sets it.

@@ -57,7 +57,7 @@ type conn struct {
 		attached, detached bool
 	}
 	pendingHooks atomic.Int32 // Sends that wait for MayInvite
-	expectedAcks atomic.Int32 // invitations that the device has yet to acknowledge
+	expectedAcks atomic.Int32 // invitations and messages that the device has yet to acknowledge
 
 	mu            sync.Mutex
 	outBuffered   int32          // queued bytes that are counted in Gateway.buffered, while stalled
@@ -135,6 +135,9 @@ func (c *conn) enqueue(f wire.ServerFrame) (slow bool, err error) {
 	if c.closing || c.dead {
 		return false, nil
 	}
+	if droppable(f.Down.Talk) && (c.stalled || c.backlog != nil || c.halfFullLocked()) {
+		return false, nil
+	}
 	if c.mustWaitLocked(&f) {
 		return c.addBacklogLocked(&f) || c.queueFullLocked(), nil
 	}
@@ -163,6 +166,9 @@ func (c *conn) appendFrame(f wire.ServerFrame) error {
 	}
 	c.g.stats.framesOut.Add(1)
 	if n := f.Down.Notice; n != nil && n.Remote == invitation.RemoteInvitationReceived {
+		c.expectedAcks.Add(1)
+	}
+	if needsAck(f.Down.Talk) && int(c.expectedAcks.Load()) < c.g.config.FrameBurst {
 		c.expectedAcks.Add(1)
 	}
 	if c.stalled {

@@ -21,6 +21,7 @@ import (
 type Gateway struct {
 	config     Config
 	backend    Backend
+	talks      talkBackend // the same as backend; nil: it does not know calls
 	log        *slog.Logger
 	sampledLog *logsample.Logger // for records that clients can cause at any rate
 	originLog  *logsample.Logger // refused pages, sampled by origin
@@ -34,6 +35,7 @@ type Gateway struct {
 	timing     timing
 	queries    atomic.Int64 // that are being answered, for presence, missed calls and do-not-disturb
 	lookups    atomic.Int64 // that are in progress; see LookUp
+	callChecks atomic.Int64 // that wait for MayInvite; see CheckCall
 	heldBusy   heldBusy
 	inOrder    requestOrder // of do-not-disturb requests
 	refusals   atomic.Int64 // connections that only carry a refusal, see refuseByEnding
@@ -86,6 +88,7 @@ func New(config Config, backend Backend) (*Gateway, error) {
 			busy:    keyedRates[invitation.User]{rate: busyRate},
 		},
 	}
+	g.talks, _ = backend.(talkBackend)
 	g.origins, g.anyOrigin = parseOrigins(config.Origins)
 	switch config.Authenticator.(type) {
 	case auth.Development, *auth.Development:
@@ -175,6 +178,7 @@ func (c *conn) welcomeInfo() *wire.Info {
 		Busy:           true,
 		MaxMissed:      maxMissed,
 		DoNotDisturb:   g.config.DoNotDisturb != nil,
+		MaxMessage:     uint32(g.maxMessage()),
 	}
 }
 

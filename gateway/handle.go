@@ -45,7 +45,7 @@ func (c *conn) handle(h ws.Header, payload []byte, now invitation.Time) func() {
 }
 
 // countFrame counts a frame against the connection's rate limit, and returns by how much it is too early. It returns
-// false if it has ended the connection for that. The acknowledgement of each invitation is not counted.
+// false if it has ended the connection for that. The acknowledgement of an invitation or a message is not counted.
 func (c *conn) countFrame(now invitation.Time) (over time.Duration, ok bool) {
 	if c.expectedAcks.Load() > 0 {
 		c.expectedAcks.Add(-1)
@@ -156,6 +156,8 @@ func (c *conn) beforeLogin(up invitation.Up) {
 	switch {
 	case up.Logout:
 		c.finish(invitation.Ending{End: invitation.EndLoggedOut}, "")
+	case up.Talk != nil:
+		c.badFrame("a leg or a message before the login")
 	case up.Call == nil:
 		c.badFrame("a word before the login")
 	case up.Call.Request == invitation.Send:
@@ -173,6 +175,10 @@ func (c *conn) beforeLogin(up invitation.Up) {
 func (c *conn) handleUp(up invitation.Up, over time.Duration) func() {
 	if up.Busy != nil {
 		c.forwardBusy(up.Busy)
+		return nil
+	}
+	if up.Talk != nil {
+		c.talk(up.Talk, over)
 		return nil
 	}
 	call := up.Call

@@ -104,6 +104,10 @@ func (l *Local) Say(up invitation.Up) error {
 	if err := l.err(); err != nil {
 		return err
 	}
+	if up.Talk != nil {
+		l.talk(up.Talk)
+		return nil
+	}
 	if up.Call != nil {
 		l.g.timing.begin(l.id, up.Call.RequestID, l.g.now())
 	}

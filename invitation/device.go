@@ -41,6 +41,8 @@ type Welcome struct {
 	// Tell requests the word about every invitation that the device keeps, as on a resume. Only nodes of earlier versions
 	// set it, in a Welcome that may come at any time after the first.
 	Tell bool
+	// CallGrace is how long a call waits for a device that is not connected; 0: the node does not know [Talk].
+	CallGrace time.Duration
 }
 
 // Retell requests the state of one invitation, which the server may have lost: the device that sent a live invitation
@@ -63,6 +65,7 @@ type Up struct {
 	Word   *Word
 	Logout bool
 	Busy   *Busy
+	Talk   *Talk // only to a node whose Welcome has a CallGrace
 }
 
 // Down is a message to a device. One field is set.
@@ -72,4 +75,5 @@ type Down struct {
 	Notice  *Notice
 	Retell  *Retell
 	Ending  *Ending
+	Talk    *Talk
 }

@@ -78,6 +78,15 @@ const (
 	ClientLimit    Cause = "CLIENT_LIMIT"
 )
 
+// The causes of a refused message.
+const (
+	MessageText     Cause = "MESSAGE_TEXT"
+	MessagePeer     Cause = "MESSAGE_PEER"
+	MessageRate     Cause = "MESSAGE_RATE"
+	MessageBacklog  Cause = "MESSAGE_BACKLOG"
+	PeerMessagesOff Cause = "PEER_MESSAGES_OFF"
+)
+
 // The causes of refused logins and requests.
 const (
 	NodeBusy       Cause = "NODE_BUSY"
@@ -183,6 +192,23 @@ var Causes = []CauseRow{
 		ClientLimit, "LIMIT_EXCEEDED",
 		"this client has as many live invitations, or unread events, as its options allow; raised by the SDK",
 		"end some, or raise MaxInvitations",
+	},
+	{
+		MessageText, "INVALID_ARGUMENT", "the message has more than 32,768 bytes, is not UTF-8 or has U+0000",
+		"shorten or correct it",
+	},
+	{MessagePeer, "INVALID_ARGUMENT", "the receiver is not a user id, or is the sender", "correct the receiver"},
+	{
+		MessageRate, "LIMIT_EXCEEDED", "this client sends messages too fast; raised by the SDK",
+		"send less, or use a data channel of WebRTC",
+	},
+	{
+		MessageBacklog, "LIMIT_EXCEEDED", "too many messages wait for the other side; raised by the SDK",
+		"wait until earlier ones have arrived",
+	},
+	{
+		PeerMessagesOff, "FORBIDDEN", "the node does not carry messages outside of calls",
+		"start it with `--peer-messages`",
 	},
 	{NodeBusy, "OVERLOADED or UNAVAILABLE", "the node has too much to do", "retry after the given time"},
 	{HookUndecided, "UNAVAILABLE", "the deployment's check of who may invite whom failed", "retry after the given time"},

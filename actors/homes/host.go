@@ -52,6 +52,8 @@ type Options struct {
 	Busy func(invitation.User) facts.Busy
 	// Overloaded reports whether the node rejects new sends; see [home.Senders]. It must not block. nil: never.
 	Overloaded func() bool
+	// Calls makes the homes keep calls, and relay messages between devices. nil: they do not.
+	Calls *CallOptions
 	// Pool makes the messages of the machines, and gets back all that were handled, including those passed to
 	// [Host.Receive]. It must be safe for concurrent use. nil: no message is reused.
 	Pool *facts.Pool
@@ -73,6 +75,7 @@ type Host struct {
 	invitations *engine.Directory[invitation.ID]
 	senders     *home.Senders
 	directory   directoryParts
+	talking     talking
 	steps       sync.Pool // of *home.Step
 	connects    sync.Pool // of *connect
 	halted      chan struct{}
@@ -182,7 +185,7 @@ func (h *Host) Connect(conn uint64, age time.Duration, login *invitation.Login) 
 
 // FromDevice handles a message of a device. Messages that the device does not repeat are never refused.
 func (h *Host) FromDevice(d facts.Device, conn uint64, up invitation.Up) error {
-	if up.Word != nil || up.Busy != nil {
+	if up.Word != nil || up.Busy != nil || up.Talk != nil && up.Talk.Leg != nil {
 		return h.homes.TellAlways(d, &deviceInput{conn, up})
 	}
 	return h.homes.Tell(d, &deviceInput{conn, up})

@@ -2,6 +2,7 @@ package homes
 
 import (
 	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -71,6 +72,9 @@ func (h *Host) carryOut(e *home.Effect) {
 	case e.Unknown != nil && h.options.Query != nil:
 		h.options.Query(*e.Unknown, e.Conn, e.ToDevice.Answer)
 	case e.ToDevice != nil:
+		if w := e.ToDevice.Welcome; w != nil && h.options.Calls != nil {
+			w.CallGrace = h.options.Calls.Config.Grace
+		}
 		h.options.Network.Device(e.Conn, e.ToDevice)
 	case e.ToInvitation != nil:
 		h.toInvitation(e.ToInvitation)
@@ -92,9 +96,9 @@ func (h *Host) toInvitation(m *home.ToInvitation) {
 // rejectInvitation rejects an invitation for which the node has no room.
 func (h *Host) rejectInvitation(m *home.ToInvitation) {
 	if m.FromDevice != nil && m.FromDevice.Call != nil {
-		call := m.FromDevice.Call
+		send := m.FromDevice.Call
 		h.options.Network.Device(m.Caller.Conn, &invitation.Down{Answer: &invitation.Answer{
-			Request: call.Request, RequestID: call.RequestID, Error: invitation.Unavailable,
+			Request: send.Request, RequestID: send.RequestID, Error: invitation.Unavailable,
 			Refusal: invitation.NodeBusy.Refusal(),
 		}})
 	}
@@ -105,6 +109,7 @@ func (h *Host) rejectInvitation(m *home.ToInvitation) {
 type homeActor struct {
 	host    *Host
 	machine home.Home
+	calls   *calls // nil: the device has no calls
 	timer   invitation.Time
 }
 
@@ -135,6 +140,14 @@ func (h *Host) noHome(_ facts.Device, msg any) {
 		m.reply <- nil
 	case move:
 		m.reply <- false
+	case *call.Envelope:
+		if next := call.WithoutHome(h.view.Load(), m); next != nil {
+			h.sendCall(next)
+		}
+	case inspect[[]call.Summary]:
+		m.reply <- nil
+	case hangUp:
+		m.reply <- nil
 	case *deviceInput: // the home was lost: the device is to connect again and report its state
 		h.endInternal(m.conn)
 	}
@@ -182,14 +195,15 @@ func (a *homeActor) Receive(c *engine.Context, msg any) {
 	case *home.ToInvitation:
 		input = func(s *home.Step) { m.Undelivered(s, msg) }
 	}
-	a.host.step(now, input)
+	a.step(now, input, msg)
 	if moved && !m.Moving() {
 		a.host.options.MoveDone(m.Connected())
 	}
 	if m.Done(now) {
+		a.dropCalls()
 		c.Leave()
 	} else {
-		arm(c, &a.timer, m.Deadline(), msg)
+		arm(c, &a.timer, a.deadline(), msg)
 	}
 	a.host.release(msg) // last, as OnPanic reads msg
 }
@@ -205,6 +219,7 @@ func arm(c *engine.Context, timer *invitation.Time, deadline invitation.Time, ms
 // OnPanic implements engine.Behavior.
 func (a *homeActor) OnPanic(c *engine.Context, _ any, _ []byte, msg any) {
 	a.machine.RemoveOutgoing()
+	a.dropCalls()
 	conn := a.machine.Conn()
 	if m, ok := msg.(*connect); ok {
 		conn = m.conn

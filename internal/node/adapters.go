@@ -6,6 +6,7 @@ import (
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -28,6 +29,7 @@ func (n *Node) newHomes() *homes.Host {
 		Overloaded: func() bool { return n.gateway.Overloaded() },
 		Busy:       func(u invitation.User) facts.Busy { return n.busy.Busy(u) },
 		Pool:       facts.NewPool(func() facts.Store { return new(sync.Pool) }),
+		Calls:      n.callOptions(),
 		MaxHomes:   n.config.MaxHomes, MaxInvitations: n.config.MaxInvitations,
 	}
 	if n.events != nil {
@@ -144,6 +146,8 @@ func (n *Node) receive(e cluster.Envelope) error {
 	switch p := e.Payload.(type) {
 	case *facts.Message:
 		return n.homes.Receive(p)
+	case *call.Envelope:
+		n.homes.ReceiveCall(p)
 	case *peerwire.Events:
 		n.events.Receive(p)
 	case *peerwire.Replicas:

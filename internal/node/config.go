@@ -35,6 +35,8 @@ type Config struct {
 	Events  events.Config
 	Trace   tracing.Config
 
+	CallGrace time.Duration
+
 	MaxHomes, MaxInvitations int
 	MaxOutcomes              int // 0: the default; negative: the node stores none
 

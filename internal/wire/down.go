@@ -38,6 +38,10 @@ func encodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 		}}
 	case f.Down.Ending != nil:
 		s.frame.Frame = &clientpb.ServerFrame_Ending{Ending: endingMessage(f.Down.Ending)}
+	case f.Down.Talk != nil:
+		if err := setTalkDown(&s.frame, f.Down.Talk); err != nil {
+			return buf, err
+		}
 	case f.Pong != nil:
 		s.frame.Frame = &clientpb.ServerFrame_Pong{Pong: &clientpb.Pong{Number: *f.Pong}}
 	case f.Token != nil:
@@ -66,6 +70,7 @@ func encodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m := &clientpb.Welcome{
 		Stamp: f.Down.Welcome.Stamp, Tell: f.Down.Welcome.Tell, ServerTimeMs: unixMilliseconds(f.Time),
+		CallGraceMs: milliseconds(f.Down.Welcome.CallGrace),
 	}
 	if f.Info == nil {
 		return m
@@ -83,6 +88,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m.Busy = f.Info.Busy
 	m.MaxMissedCalls = f.Info.MaxMissed
 	m.DoNotDisturb = f.Info.DoNotDisturb
+	m.MaxMessageBytes = f.Info.MaxMessage
 	return m
 }
 
@@ -162,6 +168,9 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 		return missedFrame(m.Missed)
 	case *clientpb.ServerFrame_DoNotDisturb:
 		return doNotDisturbStateFrame(m.DoNotDisturb)
+	case *clientpb.ServerFrame_Leg, *clientpb.ServerFrame_CallMessage, *clientpb.ServerFrame_PeerMessage,
+		*clientpb.ServerFrame_PeerReceipt, *clientpb.ServerFrame_MessageError:
+		return talkDown(&f)
 	case *clientpb.ServerFrame_Heartbeat:
 		return ServerFrame{Heartbeat: true}, nil
 	}
@@ -170,7 +179,9 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 
 func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 	return ServerFrame{
-		Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: m.GetStamp(), Tell: m.GetTell()}},
+		Down: invitation.Down{Welcome: &invitation.Welcome{
+			Stamp: m.GetStamp(), Tell: m.GetTell(), CallGrace: duration(m.GetCallGraceMs()),
+		}},
 		Info: &Info{
 			Version:      m.GetVersion(),
 			User:         invitation.User(m.GetUser()),
@@ -186,6 +197,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 			Busy:           m.GetBusy(),
 			MaxMissed:      m.GetMaxMissedCalls(),
 			DoNotDisturb:   m.GetDoNotDisturb(),
+			MaxMessage:     m.GetMaxMessageBytes(),
 		},
 		Time: wallClock(m.GetServerTimeMs()),
 	}

@@ -95,6 +95,8 @@ type Info struct {
 	MaxMissed uint32
 	// DoNotDisturb: the node knows the request [DoNotDisturb].
 	DoNotDisturb bool
+	// MaxMessage is the largest [invitation.MessageSize] of a text for another device; 0: the node carries none.
+	MaxMessage uint32
 }
 
 // milliseconds rounds d up to whole milliseconds, limited to 0 and the largest 32-bit number.

@@ -72,6 +72,9 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 		return missedQueryFrame(m.QueryMissed)
 	case *clientpb.ClientFrame_DoNotDisturb:
 		return doNotDisturbFrame(m.DoNotDisturb)
+	case *clientpb.ClientFrame_Leg, *clientpb.ClientFrame_CallMessage, *clientpb.ClientFrame_PeerMessage,
+		*clientpb.ClientFrame_PeerReceipt:
+		return talkUp(&f)
 	case *clientpb.ClientFrame_Busy:
 		busy := parseBusy(m.Busy)
 		return ClientFrame{Up: invitation.Up{Busy: &busy}}, nil
@@ -254,6 +257,10 @@ func EncodeUp(buf []byte, codec Codec, f ClientFrame) ([]byte, error) {
 		m.Frame = &clientpb.ClientFrame_Word{Word: word}
 	case f.Up.Busy != nil:
 		m.Frame = &clientpb.ClientFrame_Busy{Busy: busyMessage(f.Up.Busy)}
+	case f.Up.Talk != nil:
+		if err := setTalkUp(&m, f.Up.Talk); err != nil {
+			return buf, err
+		}
 	case f.Up.Logout:
 		m.Frame = &clientpb.ClientFrame_Logout{Logout: &clientpb.Logout{}}
 	case f.Ping != nil:

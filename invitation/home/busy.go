@@ -39,7 +39,7 @@ func (h *Home) setBusy(now Time, b facts.Busy) {
 
 // refuseIfBusy refuses an invitation that was in flight when the user became busy.
 func (c *incoming) refuseIfBusy(now Time) {
-	r, b := c.recipient(), &c.home.readLazy().busy
+	r, b := c.recipient(), c.home.currentBusy(now)
 	if b.Refuses(now, &c.facts) && !r.Seen && !c.display.shown.any && r.End == invitation.RemoteIdle {
 		r.HomeReason, r.Response = invitation.CalleeBusy, b.Response
 		c.facts.Set(r)

@@ -27,6 +27,7 @@ type Home struct {
 	// why the login has ended: the connection stays until the device has sent its last reports; 0: logged in
 	logout        invitation.End
 	left          bool // the device is connected to another node
+	replaced      bool // with left: another program is connected there
 	closed        bool // one of incoming is closed
 	queued        bool // some of incoming are shown later: the device has too many to answer
 	awaitsInvites bool // some of incoming were reported by the device only
@@ -165,7 +166,7 @@ const (
 // Move sends the device to another node if it has no invitations, and reports whether it did. Until it connects there,
 // or moveTime is over, the device counts as connected.
 func (h *Home) Move(s *Step) bool {
-	if h.place.Lost || h.Moving() || h.logout != 0 || h.agent() || h.Invitations() > 0 ||
+	if h.place.Lost || h.Moving() || h.logout != 0 || h.agent() || h.Invitations() > 0 || h.hasCalls() ||
 		s.Now < h.connectedAt.Add(moveAfter) {
 		return false
 	}
@@ -243,7 +244,7 @@ func (h *Home) leave(s *Step, sameLogin bool) {
 		h.leaveOutgoing(s)
 	}
 	h.RemoveOutgoing()
-	h.incoming, h.left = nil, true
+	h.incoming, h.left, h.replaced = nil, true, !sameLogin
 	h.endMove()
 }
 
@@ -304,7 +305,7 @@ func (h *Home) finish(s *Step) {
 	if s.View.CutOff && h.place.Lost { // the device was sent to another node
 		h.leaveOutgoing(s)
 	}
-	if empty := h.place.Lost && len(h.incoming)+len(h.outgoing) == 0; empty && !h.place.Empty {
+	if empty := h.place.Lost && len(h.incoming)+len(h.outgoing) == 0 && !h.hasCalls(); empty && !h.place.Empty {
 		h.place.Empty = true
 		h.registration.start(s.Now)
 	}
@@ -373,7 +374,7 @@ func (h *Home) Deadline() Time {
 	d := invitation.Earliest(invitation.Earliest(h.registration.retry.at, h.readLazy().movesUntil), h.incomingDue)
 	d = invitation.Earliest(d, h.heldDeadline())
 	switch {
-	case h.place.Lost && len(h.outgoing) == 0:
+	case h.place.Lost && len(h.outgoing) == 0 && !h.hasCalls():
 		d = invitation.Earliest(d, h.since.Add(h.config.Timers.Linger))
 	case !h.place.Lost && h.logout != 0:
 		d = invitation.Earliest(d, h.readLazy().logoutAt.Add(h.config.Timers.Grace))
@@ -383,7 +384,7 @@ func (h *Home) Deadline() Time {
 
 // Done reports whether the host can drop the home.
 func (h *Home) Done(now Time) bool {
-	return h.left || h.place.Lost && len(h.outgoing) == 0 &&
+	return h.left || h.place.Lost && len(h.outgoing) == 0 && !h.hasCalls() &&
 		(h.place.Empty && h.registration.done() || h.since.Add(h.config.Timers.Linger) <= now)
 }
 

@@ -15,6 +15,7 @@ type lazyState struct {
 	reportsUntil Time
 	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
 	held         []heldRequest   // the oldest first
+	calls        calls
 }
 
 // emptyLazyState is what readLazy returns for a home without a lazyState. It is never written.
@@ -39,7 +40,7 @@ func (h *Home) writeLazy() *lazyState {
 // freeLazy frees the lazy state if none of it is in use.
 func (h *Home) freeLazy(now Time) {
 	if l := h.lazy; l != nil && l.raised == 0 && l.logoutAt == 0 && l.movesUntil == 0 && l.busy == (facts.Busy{}) &&
-		l.reportsUntil <= now && len(l.awaitedCalls)+len(l.held) == 0 {
+		l.reportsUntil <= now && len(l.awaitedCalls)+len(l.held) == 0 && l.calls == (calls{}) {
 		h.lazy = nil
 	}
 }

@@ -76,7 +76,7 @@ func (h *Home) register(s *Step) {
 	r.retry.due(s.Now, 0)
 	s.send(h.address(s), s.directory(h.device.User), s.Pool.NewRegister(&facts.Register{
 		Place: h.place, Round: uint64(r.round), ConnectedAt: h.connectedAt, LoginAt: h.loginAt, FindCallers: callers,
-		Busy: h.readLazy().busy, RaisedFrom: h.readLazy().raised, ReleaseBusy: r.releaseBusy,
+		Busy: h.currentBusy(s.Now), RaisedFrom: h.readLazy().raised, ReleaseBusy: r.releaseBusy,
 	}))
 }
 

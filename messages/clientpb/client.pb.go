@@ -465,6 +465,70 @@ func (Side) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{6}
 }
 
+// CallEndReason is why a call has ended.
+type CallEndReason int32
+
+const (
+	CallEndReason_CALL_END_REASON_UNSPECIFIED CallEndReason = 0
+	// A device, or the back end, has hung up.
+	CallEndReason_CALL_END_REASON_HUNG_UP CallEndReason = 1
+	// The login of a device has ended.
+	CallEndReason_CALL_END_REASON_LOGGED_OUT CallEndReason = 2
+	// A device was not connected for the call grace, or its app was started again.
+	CallEndReason_CALL_END_REASON_LOST CallEndReason = 3
+	// The invitation has ended without being accepted.
+	CallEndReason_CALL_END_REASON_NOT_ACCEPTED CallEndReason = 4
+	// The device has too many legs.
+	CallEndReason_CALL_END_REASON_LIMIT_EXCEEDED CallEndReason = 5
+)
+
+// Enum value maps for CallEndReason.
+var (
+	CallEndReason_name = map[int32]string{
+		0: "CALL_END_REASON_UNSPECIFIED",
+		1: "CALL_END_REASON_HUNG_UP",
+		2: "CALL_END_REASON_LOGGED_OUT",
+		3: "CALL_END_REASON_LOST",
+		4: "CALL_END_REASON_NOT_ACCEPTED",
+		5: "CALL_END_REASON_LIMIT_EXCEEDED",
+	}
+	CallEndReason_value = map[string]int32{
+		"CALL_END_REASON_UNSPECIFIED":    0,
+		"CALL_END_REASON_HUNG_UP":        1,
+		"CALL_END_REASON_LOGGED_OUT":     2,
+		"CALL_END_REASON_LOST":           3,
+		"CALL_END_REASON_NOT_ACCEPTED":   4,
+		"CALL_END_REASON_LIMIT_EXCEEDED": 5,
+	}
+)
+
+func (x CallEndReason) Enum() *CallEndReason {
+	p := new(CallEndReason)
+	*p = x
+	return p
+}
+
+func (x CallEndReason) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CallEndReason) Descriptor() protoreflect.EnumDescriptor {
+	return file_ringfleet_client_v1_client_proto_enumTypes[7].Descriptor()
+}
+
+func (CallEndReason) Type() protoreflect.EnumType {
+	return &file_ringfleet_client_v1_client_proto_enumTypes[7]
+}
+
+func (x CallEndReason) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CallEndReason.Descriptor instead.
+func (CallEndReason) EnumDescriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{7}
+}
+
 // ClientFrame is what a device says. The first is a Login; it is said once per connection.
 type ClientFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -486,6 +550,10 @@ type ClientFrame struct {
 	//	*ClientFrame_Busy
 	//	*ClientFrame_QueryMissed
 	//	*ClientFrame_DoNotDisturb
+	//	*ClientFrame_Leg
+	//	*ClientFrame_CallMessage
+	//	*ClientFrame_PeerMessage
+	//	*ClientFrame_PeerReceipt
 	Frame         isClientFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -654,6 +722,42 @@ func (x *ClientFrame) GetDoNotDisturb() *DoNotDisturb {
 	return nil
 }
 
+func (x *ClientFrame) GetLeg() *Leg {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_Leg); ok {
+			return x.Leg
+		}
+	}
+	return nil
+}
+
+func (x *ClientFrame) GetCallMessage() *CallMessage {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_CallMessage); ok {
+			return x.CallMessage
+		}
+	}
+	return nil
+}
+
+func (x *ClientFrame) GetPeerMessage() *PeerMessage {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_PeerMessage); ok {
+			return x.PeerMessage
+		}
+	}
+	return nil
+}
+
+func (x *ClientFrame) GetPeerReceipt() *PeerReceipt {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_PeerReceipt); ok {
+			return x.PeerReceipt
+		}
+	}
+	return nil
+}
+
 type isClientFrame_Frame interface {
 	isClientFrame_Frame()
 }
@@ -714,6 +818,22 @@ type ClientFrame_DoNotDisturb struct {
 	DoNotDisturb *DoNotDisturb `protobuf:"bytes,14,opt,name=do_not_disturb,json=doNotDisturb,proto3,oneof"`
 }
 
+type ClientFrame_Leg struct {
+	Leg *Leg `protobuf:"bytes,15,opt,name=leg,proto3,oneof"`
+}
+
+type ClientFrame_CallMessage struct {
+	CallMessage *CallMessage `protobuf:"bytes,16,opt,name=call_message,json=callMessage,proto3,oneof"`
+}
+
+type ClientFrame_PeerMessage struct {
+	PeerMessage *PeerMessage `protobuf:"bytes,17,opt,name=peer_message,json=peerMessage,proto3,oneof"`
+}
+
+type ClientFrame_PeerReceipt struct {
+	PeerReceipt *PeerReceipt `protobuf:"bytes,18,opt,name=peer_receipt,json=peerReceipt,proto3,oneof"`
+}
+
 func (*ClientFrame_Login) isClientFrame_Frame() {}
 
 func (*ClientFrame_Send) isClientFrame_Frame() {}
@@ -742,6 +862,14 @@ func (*ClientFrame_QueryMissed) isClientFrame_Frame() {}
 
 func (*ClientFrame_DoNotDisturb) isClientFrame_Frame() {}
 
+func (*ClientFrame_Leg) isClientFrame_Frame() {}
+
+func (*ClientFrame_CallMessage) isClientFrame_Frame() {}
+
+func (*ClientFrame_PeerMessage) isClientFrame_Frame() {}
+
+func (*ClientFrame_PeerReceipt) isClientFrame_Frame() {}
+
 // ServerFrame is what a node says. A device ignores a frame it does not know.
 type ServerFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -761,6 +889,11 @@ type ServerFrame struct {
 	//	*ServerFrame_Heartbeat
 	//	*ServerFrame_Missed
 	//	*ServerFrame_DoNotDisturb
+	//	*ServerFrame_Leg
+	//	*ServerFrame_CallMessage
+	//	*ServerFrame_PeerMessage
+	//	*ServerFrame_PeerReceipt
+	//	*ServerFrame_MessageError
 	Frame         isServerFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -911,6 +1044,51 @@ func (x *ServerFrame) GetDoNotDisturb() *DoNotDisturbState {
 	return nil
 }
 
+func (x *ServerFrame) GetLeg() *LegView {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_Leg); ok {
+			return x.Leg
+		}
+	}
+	return nil
+}
+
+func (x *ServerFrame) GetCallMessage() *CallMessage {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_CallMessage); ok {
+			return x.CallMessage
+		}
+	}
+	return nil
+}
+
+func (x *ServerFrame) GetPeerMessage() *PeerMessage {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_PeerMessage); ok {
+			return x.PeerMessage
+		}
+	}
+	return nil
+}
+
+func (x *ServerFrame) GetPeerReceipt() *PeerReceipt {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_PeerReceipt); ok {
+			return x.PeerReceipt
+		}
+	}
+	return nil
+}
+
+func (x *ServerFrame) GetMessageError() *MessageError {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_MessageError); ok {
+			return x.MessageError
+		}
+	}
+	return nil
+}
+
 type isServerFrame_Frame interface {
 	isServerFrame_Frame()
 }
@@ -963,6 +1141,26 @@ type ServerFrame_DoNotDisturb struct {
 	DoNotDisturb *DoNotDisturbState `protobuf:"bytes,12,opt,name=do_not_disturb,json=doNotDisturb,proto3,oneof"`
 }
 
+type ServerFrame_Leg struct {
+	Leg *LegView `protobuf:"bytes,13,opt,name=leg,proto3,oneof"`
+}
+
+type ServerFrame_CallMessage struct {
+	CallMessage *CallMessage `protobuf:"bytes,14,opt,name=call_message,json=callMessage,proto3,oneof"`
+}
+
+type ServerFrame_PeerMessage struct {
+	PeerMessage *PeerMessage `protobuf:"bytes,15,opt,name=peer_message,json=peerMessage,proto3,oneof"`
+}
+
+type ServerFrame_PeerReceipt struct {
+	PeerReceipt *PeerReceipt `protobuf:"bytes,16,opt,name=peer_receipt,json=peerReceipt,proto3,oneof"`
+}
+
+type ServerFrame_MessageError struct {
+	MessageError *MessageError `protobuf:"bytes,17,opt,name=message_error,json=messageError,proto3,oneof"`
+}
+
 func (*ServerFrame_Welcome) isServerFrame_Frame() {}
 
 func (*ServerFrame_Answer) isServerFrame_Frame() {}
@@ -986,6 +1184,16 @@ func (*ServerFrame_Heartbeat) isServerFrame_Frame() {}
 func (*ServerFrame_Missed) isServerFrame_Frame() {}
 
 func (*ServerFrame_DoNotDisturb) isServerFrame_Frame() {}
+
+func (*ServerFrame_Leg) isServerFrame_Frame() {}
+
+func (*ServerFrame_CallMessage) isServerFrame_Frame() {}
+
+func (*ServerFrame_PeerMessage) isServerFrame_Frame() {}
+
+func (*ServerFrame_PeerReceipt) isServerFrame_Frame() {}
+
+func (*ServerFrame_MessageError) isServerFrame_Frame() {}
 
 // Login opens the conversation.
 type Login struct {
@@ -1370,9 +1578,15 @@ type Welcome struct {
 	// How many calls a Missed has at most. 0: the node does not know QueryMissed, and must not be sent one.
 	MaxMissedCalls uint32 `protobuf:"varint,16,opt,name=max_missed_calls,json=maxMissedCalls,proto3" json:"max_missed_calls,omitempty"`
 	// The node knows the request DoNotDisturb.
-	DoNotDisturb  bool `protobuf:"varint,17,opt,name=do_not_disturb,json=doNotDisturb,proto3" json:"do_not_disturb,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	DoNotDisturb bool `protobuf:"varint,17,opt,name=do_not_disturb,json=doNotDisturb,proto3" json:"do_not_disturb,omitempty"`
+	// How long a call waits for a device that is not connected. 0: the node does not know calls, and must not be sent
+	// Leg, CallMessage, PeerMessage or PeerReceipt.
+	CallGraceMs uint32 `protobuf:"varint,18,opt,name=call_grace_ms,json=callGraceMs,proto3" json:"call_grace_ms,omitempty"`
+	// The largest text of a CallMessage or PeerMessage, in bytes of UTF-8. A character below U+0020 other than tab, line
+	// feed and carriage return counts as 6 bytes, as in JSON.
+	MaxMessageBytes uint32 `protobuf:"varint,19,opt,name=max_message_bytes,json=maxMessageBytes,proto3" json:"max_message_bytes,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Welcome) Reset() {
@@ -1515,6 +1729,20 @@ func (x *Welcome) GetDoNotDisturb() bool {
 		return x.DoNotDisturb
 	}
 	return false
+}
+
+func (x *Welcome) GetCallGraceMs() uint32 {
+	if x != nil {
+		return x.CallGraceMs
+	}
+	return 0
+}
+
+func (x *Welcome) GetMaxMessageBytes() uint32 {
+	if x != nil {
+		return x.MaxMessageBytes
+	}
+	return 0
 }
 
 // Renew brings a new token of the same user, which counts from then on instead of the one of the Login. It is
@@ -3597,11 +3825,691 @@ func (x *Ending) GetCause() string {
 	return ""
 }
 
+// Leg is a device's part in the call that belongs to an invitation. It is state, not a command: the device sends all
+// of it after each change and after each Welcome, until a LegView says settled. A field that was set never changes,
+// except talk_ms.
+type Leg struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// Not 0; chosen at random. It tells this leg from one that an earlier run of the app had for the same invitation.
+	LegId uint32 `protobuf:"varint,2,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
+	// This device's side of the invitation.
+	Side Side `protobuf:"varint,3,opt,name=side,proto3,enum=ringfleet.client.v1.Side" json:"side,omitempty"`
+	// The user on the other side.
+	Peer string `protobuf:"bytes,4,opt,name=peer,proto3" json:"peer,omitempty"`
+	// For the caller: the device whose accept it has confirmed, set together with answered. For the callee: the device
+	// that a LegView has listed. Empty: not known yet.
+	PeerDevice string `protobuf:"bytes,5,opt,name=peer_device,json=peerDevice,proto3" json:"peer_device,omitempty"`
+	// A LegView has listed peer_device.
+	PeerSeen bool `protobuf:"varint,6,opt,name=peer_seen,json=peerSeen,proto3" json:"peer_seen,omitempty"`
+	// The invitation has ended as accepted on this device.
+	Answered bool `protobuf:"varint,7,opt,name=answered,proto3" json:"answered,omitempty"`
+	// New invitations to this user are refused with CALLEE_BUSY until the leg ends.
+	Busy bool `protobuf:"varint,8,opt,name=busy,proto3" json:"busy,omitempty"`
+	// With answered: the time since then, or until the end. A node uses it only for the time that it could not measure.
+	TalkMs uint32 `protobuf:"varint,9,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	// Absent: the call goes on. It is the device's own end, or the one that a LegView had.
+	End           *CallEnd `protobuf:"bytes,10,opt,name=end,proto3" json:"end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Leg) Reset() {
+	*x = Leg{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Leg) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Leg) ProtoMessage() {}
+
+func (x *Leg) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Leg.ProtoReflect.Descriptor instead.
+func (*Leg) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *Leg) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *Leg) GetLegId() uint32 {
+	if x != nil {
+		return x.LegId
+	}
+	return 0
+}
+
+func (x *Leg) GetSide() Side {
+	if x != nil {
+		return x.Side
+	}
+	return Side_SIDE_UNSPECIFIED
+}
+
+func (x *Leg) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *Leg) GetPeerDevice() string {
+	if x != nil {
+		return x.PeerDevice
+	}
+	return ""
+}
+
+func (x *Leg) GetPeerSeen() bool {
+	if x != nil {
+		return x.PeerSeen
+	}
+	return false
+}
+
+func (x *Leg) GetAnswered() bool {
+	if x != nil {
+		return x.Answered
+	}
+	return false
+}
+
+func (x *Leg) GetBusy() bool {
+	if x != nil {
+		return x.Busy
+	}
+	return false
+}
+
+func (x *Leg) GetTalkMs() uint32 {
+	if x != nil {
+		return x.TalkMs
+	}
+	return 0
+}
+
+func (x *Leg) GetEnd() *CallEnd {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
+// CallEnd is how a call has ended.
+type CallEnd struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Reason CallEndReason          `protobuf:"varint,1,opt,name=reason,proto3,enum=ringfleet.client.v1.CallEndReason" json:"reason,omitempty"`
+	// The side that has hung up, has logged out or was lost. UNSPECIFIED: the back end has hung up.
+	By Side `protobuf:"varint,2,opt,name=by,proto3,enum=ringfleet.client.v1.Side" json:"by,omitempty"`
+	// At most 256 bytes, for the app on the other side. The node drops a longer one.
+	Text string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	// In a LegView: the time from the accept to the end, without a last absence of a device.
+	TalkMs        uint32 `protobuf:"varint,4,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallEnd) Reset() {
+	*x = CallEnd{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallEnd) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallEnd) ProtoMessage() {}
+
+func (x *CallEnd) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallEnd.ProtoReflect.Descriptor instead.
+func (*CallEnd) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *CallEnd) GetReason() CallEndReason {
+	if x != nil {
+		return x.Reason
+	}
+	return CallEndReason_CALL_END_REASON_UNSPECIFIED
+}
+
+func (x *CallEnd) GetBy() Side {
+	if x != nil {
+		return x.By
+	}
+	return Side_SIDE_UNSPECIFIED
+}
+
+func (x *CallEnd) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *CallEnd) GetTalkMs() uint32 {
+	if x != nil {
+		return x.TalkMs
+	}
+	return 0
+}
+
+// LegView is what the node knows of the other side of a leg: state, not a command. It may come any number of times.
+type LegView struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// The leg_id of this device's leg.
+	LegId uint32 `protobuf:"varint,2,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
+	// The legs of the other side. A caller has one for each device that rings, until it names one in peer_device.
+	Peers []*PeerLeg `protobuf:"bytes,3,rep,name=peers,proto3" json:"peers,omitempty"`
+	// The other side has not opened a leg within 15 s after the accept: it uses invitations only. The call goes on
+	// until this device ends it.
+	Unsupported bool `protobuf:"varint,4,opt,name=unsupported,proto3" json:"unsupported,omitempty"`
+	// The call has ended. The device's own end is here once the node of the other side knows it.
+	End *CallEnd `protobuf:"bytes,5,opt,name=end,proto3" json:"end,omitempty"`
+	// Both devices know the end: the device forgets the leg.
+	Settled       bool `protobuf:"varint,6,opt,name=settled,proto3" json:"settled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LegView) Reset() {
+	*x = LegView{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LegView) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LegView) ProtoMessage() {}
+
+func (x *LegView) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LegView.ProtoReflect.Descriptor instead.
+func (*LegView) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *LegView) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *LegView) GetLegId() uint32 {
+	if x != nil {
+		return x.LegId
+	}
+	return 0
+}
+
+func (x *LegView) GetPeers() []*PeerLeg {
+	if x != nil {
+		return x.Peers
+	}
+	return nil
+}
+
+func (x *LegView) GetUnsupported() bool {
+	if x != nil {
+		return x.Unsupported
+	}
+	return false
+}
+
+func (x *LegView) GetEnd() *CallEnd {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
+func (x *LegView) GetSettled() bool {
+	if x != nil {
+		return x.Settled
+	}
+	return false
+}
+
+// PeerLeg is a leg of the other side.
+type PeerLeg struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	LegId  uint32                 `protobuf:"varint,1,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
+	Device string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
+	// False: the device is reconnecting.
+	Connected     bool `protobuf:"varint,3,opt,name=connected,proto3" json:"connected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeerLeg) Reset() {
+	*x = PeerLeg{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeerLeg) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeerLeg) ProtoMessage() {}
+
+func (x *PeerLeg) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeerLeg.ProtoReflect.Descriptor instead.
+func (*PeerLeg) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *PeerLeg) GetLegId() uint32 {
+	if x != nil {
+		return x.LegId
+	}
+	return 0
+}
+
+func (x *PeerLeg) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *PeerLeg) GetConnected() bool {
+	if x != nil {
+		return x.Connected
+	}
+	return false
+}
+
+// CallMessage carries a text between two legs, or acknowledges texts. Nodes keep nothing of it and may drop it, so
+// devices number, acknowledge and repeat their texts.
+type CallMessage struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// The leg of the other side, from a LegView: the receiver in a ClientFrame, the sender in a ServerFrame.
+	PeerLegId uint32 `protobuf:"varint,2,opt,name=peer_leg_id,json=peerLegId,proto3" json:"peer_leg_id,omitempty"`
+	// The number of text between these two legs in this direction, from 1. 0: the frame only acknowledges.
+	Seq uint32 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	// The sender has received all texts of the other leg up to this number.
+	Ack uint32 `protobuf:"varint,4,opt,name=ack,proto3" json:"ack,omitempty"`
+	// At most max_message_bytes of the Welcome, without U+0000.
+	Text          string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallMessage) Reset() {
+	*x = CallMessage{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallMessage) ProtoMessage() {}
+
+func (x *CallMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallMessage.ProtoReflect.Descriptor instead.
+func (*CallMessage) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *CallMessage) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *CallMessage) GetPeerLegId() uint32 {
+	if x != nil {
+		return x.PeerLegId
+	}
+	return 0
+}
+
+func (x *CallMessage) GetSeq() uint32 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *CallMessage) GetAck() uint32 {
+	if x != nil {
+		return x.Ack
+	}
+	return 0
+}
+
+func (x *CallMessage) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+// PeerMessage carries a text to the connected devices of a user, without a call. Nodes keep nothing of it and may drop
+// it: the sender repeats it until a PeerReceipt or a MessageError comes.
+type PeerMessage struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The receiver in a ClientFrame, the sender in a ServerFrame.
+	Peer string `protobuf:"bytes,1,opt,name=peer,proto3" json:"peer,omitempty"`
+	// Not 0; chosen at random by each run of the sending app.
+	Stream uint32 `protobuf:"varint,2,opt,name=stream,proto3" json:"stream,omitempty"`
+	// Not 0; higher with each new message of the stream. A receiver drops a number that it has passed.
+	Seq uint32 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	// As in CallMessage.
+	Text          string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeerMessage) Reset() {
+	*x = PeerMessage{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeerMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeerMessage) ProtoMessage() {}
+
+func (x *PeerMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeerMessage.ProtoReflect.Descriptor instead.
+func (*PeerMessage) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *PeerMessage) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *PeerMessage) GetStream() uint32 {
+	if x != nil {
+		return x.Stream
+	}
+	return 0
+}
+
+func (x *PeerMessage) GetSeq() uint32 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *PeerMessage) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+// PeerReceipt answers a PeerMessage. The receiving device sends one for each PeerMessage, also for a repeated one.
+type PeerReceipt struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The other user.
+	Peer string `protobuf:"bytes,1,opt,name=peer,proto3" json:"peer,omitempty"`
+	// Those of the PeerMessage.
+	Stream uint32 `protobuf:"varint,2,opt,name=stream,proto3" json:"stream,omitempty"`
+	Seq    uint32 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	// In a ServerFrame: the user has no connected device, and the message was dropped.
+	Offline       bool `protobuf:"varint,4,opt,name=offline,proto3" json:"offline,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeerReceipt) Reset() {
+	*x = PeerReceipt{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeerReceipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeerReceipt) ProtoMessage() {}
+
+func (x *PeerReceipt) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeerReceipt.ProtoReflect.Descriptor instead.
+func (*PeerReceipt) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *PeerReceipt) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *PeerReceipt) GetStream() uint32 {
+	if x != nil {
+		return x.Stream
+	}
+	return 0
+}
+
+func (x *PeerReceipt) GetSeq() uint32 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *PeerReceipt) GetOffline() bool {
+	if x != nil {
+		return x.Offline
+	}
+	return false
+}
+
+// MessageError says that the node has rejected a CallMessage or a PeerMessage of this device.
+type MessageError struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Set for a CallMessage.
+	InvitationId string `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// Set for a PeerMessage.
+	Stream uint32 `protobuf:"varint,2,opt,name=stream,proto3" json:"stream,omitempty"`
+	Seq    uint32 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	// LIMIT_EXCEEDED and UNAVAILABLE: the message may be repeated. INVALID_ARGUMENT, FORBIDDEN and NOT_FOUND: it would be
+	// rejected again.
+	Error InvitationApiCallError `protobuf:"varint,4,opt,name=error,proto3,enum=ringfleet.client.v1.InvitationApiCallError" json:"error,omitempty"`
+	// As in Answer.
+	RetryAfterMs  uint32 `protobuf:"varint,5,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	Cause         string `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
+	Message       string `protobuf:"bytes,7,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessageError) Reset() {
+	*x = MessageError{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageError) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageError) ProtoMessage() {}
+
+func (x *MessageError) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageError.ProtoReflect.Descriptor instead.
+func (*MessageError) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *MessageError) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *MessageError) GetStream() uint32 {
+	if x != nil {
+		return x.Stream
+	}
+	return 0
+}
+
+func (x *MessageError) GetSeq() uint32 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *MessageError) GetError() InvitationApiCallError {
+	if x != nil {
+		return x.Error
+	}
+	return InvitationApiCallError_INVITATION_API_CALL_ERROR_OK_UNSPECIFIED
+}
+
+func (x *MessageError) GetRetryAfterMs() uint32 {
+	if x != nil {
+		return x.RetryAfterMs
+	}
+	return 0
+}
+
+func (x *MessageError) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *MessageError) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 var File_ringfleet_client_v1_client_proto protoreflect.FileDescriptor
 
 const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
-	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\xb1\x06\n" +
+	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\xb4\b\n" +
 	"\vClientFrame\x122\n" +
 	"\x05login\x18\x01 \x01(\v2\x1a.ringfleet.client.v1.LoginH\x00R\x05login\x12/\n" +
 	"\x04send\x18\x02 \x01(\v2\x19.ringfleet.client.v1.SendH\x00R\x04send\x125\n" +
@@ -3617,8 +4525,12 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x0equery_presence\x18\v \x01(\v2\".ringfleet.client.v1.QueryPresenceH\x00R\rqueryPresence\x12/\n" +
 	"\x04busy\x18\f \x01(\v2\x19.ringfleet.client.v1.BusyH\x00R\x04busy\x12E\n" +
 	"\fquery_missed\x18\r \x01(\v2 .ringfleet.client.v1.QueryMissedH\x00R\vqueryMissed\x12I\n" +
-	"\x0edo_not_disturb\x18\x0e \x01(\v2!.ringfleet.client.v1.DoNotDisturbH\x00R\fdoNotDisturbB\a\n" +
-	"\x05frame\"\xd6\x05\n" +
+	"\x0edo_not_disturb\x18\x0e \x01(\v2!.ringfleet.client.v1.DoNotDisturbH\x00R\fdoNotDisturb\x12,\n" +
+	"\x03leg\x18\x0f \x01(\v2\x18.ringfleet.client.v1.LegH\x00R\x03leg\x12E\n" +
+	"\fcall_message\x18\x10 \x01(\v2 .ringfleet.client.v1.CallMessageH\x00R\vcallMessage\x12E\n" +
+	"\fpeer_message\x18\x11 \x01(\v2 .ringfleet.client.v1.PeerMessageH\x00R\vpeerMessage\x12E\n" +
+	"\fpeer_receipt\x18\x12 \x01(\v2 .ringfleet.client.v1.PeerReceiptH\x00R\vpeerReceiptB\a\n" +
+	"\x05frame\"\xa7\b\n" +
 	"\vServerFrame\x128\n" +
 	"\awelcome\x18\x01 \x01(\v2\x1c.ringfleet.client.v1.WelcomeH\x00R\awelcome\x125\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1b.ringfleet.client.v1.AnswerH\x00R\x06answer\x126\n" +
@@ -3632,7 +4544,12 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\theartbeat\x18\n" +
 	" \x01(\v2\x1e.ringfleet.client.v1.HeartbeatH\x00R\theartbeat\x125\n" +
 	"\x06missed\x18\v \x01(\v2\x1b.ringfleet.client.v1.MissedH\x00R\x06missed\x12N\n" +
-	"\x0edo_not_disturb\x18\f \x01(\v2&.ringfleet.client.v1.DoNotDisturbStateH\x00R\fdoNotDisturbB\a\n" +
+	"\x0edo_not_disturb\x18\f \x01(\v2&.ringfleet.client.v1.DoNotDisturbStateH\x00R\fdoNotDisturb\x120\n" +
+	"\x03leg\x18\r \x01(\v2\x1c.ringfleet.client.v1.LegViewH\x00R\x03leg\x12E\n" +
+	"\fcall_message\x18\x0e \x01(\v2 .ringfleet.client.v1.CallMessageH\x00R\vcallMessage\x12E\n" +
+	"\fpeer_message\x18\x0f \x01(\v2 .ringfleet.client.v1.PeerMessageH\x00R\vpeerMessage\x12E\n" +
+	"\fpeer_receipt\x18\x10 \x01(\v2 .ringfleet.client.v1.PeerReceiptH\x00R\vpeerReceipt\x12H\n" +
+	"\rmessage_error\x18\x11 \x01(\v2!.ringfleet.client.v1.MessageErrorH\x00R\fmessageErrorB\a\n" +
 	"\x05frame\"\xff\x02\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
@@ -3664,7 +4581,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xa8\x04\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xf8\x04\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -3682,7 +4599,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\theartbeat\x18\x0e \x01(\bR\theartbeat\x12\x12\n" +
 	"\x04busy\x18\x0f \x01(\bR\x04busy\x12(\n" +
 	"\x10max_missed_calls\x18\x10 \x01(\rR\x0emaxMissedCalls\x12$\n" +
-	"\x0edo_not_disturb\x18\x11 \x01(\bR\fdoNotDisturb\"\x1d\n" +
+	"\x0edo_not_disturb\x18\x11 \x01(\bR\fdoNotDisturb\x12\"\n" +
+	"\rcall_grace_ms\x18\x12 \x01(\rR\vcallGraceMs\x12*\n" +
+	"\x11max_message_bytes\x18\x13 \x01(\rR\x0fmaxMessageBytes\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -3837,7 +4756,60 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause*\xc3\x02\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xbb\x02\n" +
+	"\x03Leg\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
+	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12-\n" +
+	"\x04side\x18\x03 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x12\n" +
+	"\x04peer\x18\x04 \x01(\tR\x04peer\x12\x1f\n" +
+	"\vpeer_device\x18\x05 \x01(\tR\n" +
+	"peerDevice\x12\x1b\n" +
+	"\tpeer_seen\x18\x06 \x01(\bR\bpeerSeen\x12\x1a\n" +
+	"\banswered\x18\a \x01(\bR\banswered\x12\x12\n" +
+	"\x04busy\x18\b \x01(\bR\x04busy\x12\x17\n" +
+	"\atalk_ms\x18\t \x01(\rR\x06talkMs\x12.\n" +
+	"\x03end\x18\n" +
+	" \x01(\v2\x1c.ringfleet.client.v1.CallEndR\x03end\"\x9d\x01\n" +
+	"\aCallEnd\x12:\n" +
+	"\x06reason\x18\x01 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x12)\n" +
+	"\x02by\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x02by\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x17\n" +
+	"\atalk_ms\x18\x04 \x01(\rR\x06talkMs\"\xe5\x01\n" +
+	"\aLegView\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
+	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x122\n" +
+	"\x05peers\x18\x03 \x03(\v2\x1c.ringfleet.client.v1.PeerLegR\x05peers\x12 \n" +
+	"\vunsupported\x18\x04 \x01(\bR\vunsupported\x12.\n" +
+	"\x03end\x18\x05 \x01(\v2\x1c.ringfleet.client.v1.CallEndR\x03end\x12\x18\n" +
+	"\asettled\x18\x06 \x01(\bR\asettled\"V\n" +
+	"\aPeerLeg\x12\x15\n" +
+	"\x06leg_id\x18\x01 \x01(\rR\x05legId\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\x12\x1c\n" +
+	"\tconnected\x18\x03 \x01(\bR\tconnected\"\x8a\x01\n" +
+	"\vCallMessage\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x1e\n" +
+	"\vpeer_leg_id\x18\x02 \x01(\rR\tpeerLegId\x12\x10\n" +
+	"\x03seq\x18\x03 \x01(\rR\x03seq\x12\x10\n" +
+	"\x03ack\x18\x04 \x01(\rR\x03ack\x12\x12\n" +
+	"\x04text\x18\x05 \x01(\tR\x04text\"_\n" +
+	"\vPeerMessage\x12\x12\n" +
+	"\x04peer\x18\x01 \x01(\tR\x04peer\x12\x16\n" +
+	"\x06stream\x18\x02 \x01(\rR\x06stream\x12\x10\n" +
+	"\x03seq\x18\x03 \x01(\rR\x03seq\x12\x12\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"e\n" +
+	"\vPeerReceipt\x12\x12\n" +
+	"\x04peer\x18\x01 \x01(\tR\x04peer\x12\x16\n" +
+	"\x06stream\x18\x02 \x01(\rR\x06stream\x12\x10\n" +
+	"\x03seq\x18\x03 \x01(\rR\x03seq\x12\x18\n" +
+	"\aoffline\x18\x04 \x01(\bR\aoffline\"\xf6\x01\n" +
+	"\fMessageError\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x16\n" +
+	"\x06stream\x18\x02 \x01(\rR\x06stream\x12\x10\n" +
+	"\x03seq\x18\x03 \x01(\rR\x03seq\x12A\n" +
+	"\x05error\x18\x04 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
+	"\x0eretry_after_ms\x18\x05 \x01(\rR\fretryAfterMs\x12\x14\n" +
+	"\x05cause\x18\x06 \x01(\tR\x05cause\x12\x18\n" +
+	"\amessage\x18\a \x01(\tR\amessage*\xc3\x02\n" +
 	"\x14LocalInvitationState\x12+\n" +
 	"'LOCAL_INVITATION_STATE_IDLE_UNSPECIFIED\x10\x00\x12)\n" +
 	"%LOCAL_INVITATION_STATE_SENT_TO_REMOTE\x10\x01\x12-\n" +
@@ -3895,7 +4867,14 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04Side\x12\x14\n" +
 	"\x10SIDE_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSIDE_CALLER\x10\x01\x12\x0f\n" +
-	"\vSIDE_CALLEE\x10\x02B;Z9github.com/ringfleet/ringfleet/messages/clientpb;clientpbb\x06proto3"
+	"\vSIDE_CALLEE\x10\x02*\xcd\x01\n" +
+	"\rCallEndReason\x12\x1f\n" +
+	"\x1bCALL_END_REASON_UNSPECIFIED\x10\x00\x12\x1b\n" +
+	"\x17CALL_END_REASON_HUNG_UP\x10\x01\x12\x1e\n" +
+	"\x1aCALL_END_REASON_LOGGED_OUT\x10\x02\x12\x18\n" +
+	"\x14CALL_END_REASON_LOST\x10\x03\x12 \n" +
+	"\x1cCALL_END_REASON_NOT_ACCEPTED\x10\x04\x12\"\n" +
+	"\x1eCALL_END_REASON_LIMIT_EXCEEDED\x10\x05B;Z9github.com/ringfleet/ringfleet/messages/clientpb;clientpbb\x06proto3"
 
 var (
 	file_ringfleet_client_v1_client_proto_rawDescOnce sync.Once
@@ -3909,8 +4888,8 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 	return file_ringfleet_client_v1_client_proto_rawDescData
 }
 
-var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -3919,106 +4898,131 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(InvitationApiCallError)(0), // 4: ringfleet.client.v1.InvitationApiCallError
 	(Reason)(0),                 // 5: ringfleet.client.v1.Reason
 	(Side)(0),                   // 6: ringfleet.client.v1.Side
-	(*ClientFrame)(nil),         // 7: ringfleet.client.v1.ClientFrame
-	(*ServerFrame)(nil),         // 8: ringfleet.client.v1.ServerFrame
-	(*Login)(nil),               // 9: ringfleet.client.v1.Login
-	(*Busy)(nil),                // 10: ringfleet.client.v1.Busy
-	(*DoNotDisturb)(nil),        // 11: ringfleet.client.v1.DoNotDisturb
-	(*DoNotDisturbState)(nil),   // 12: ringfleet.client.v1.DoNotDisturbState
-	(*Welcome)(nil),             // 13: ringfleet.client.v1.Welcome
-	(*Renew)(nil),               // 14: ringfleet.client.v1.Renew
-	(*TokenState)(nil),          // 15: ringfleet.client.v1.TokenState
-	(*QueryPresence)(nil),       // 16: ringfleet.client.v1.QueryPresence
-	(*Presence)(nil),            // 17: ringfleet.client.v1.Presence
-	(*QueryMissed)(nil),         // 18: ringfleet.client.v1.QueryMissed
-	(*Missed)(nil),              // 19: ringfleet.client.v1.Missed
-	(*MissedCall)(nil),          // 20: ringfleet.client.v1.MissedCall
-	(*Heartbeat)(nil),           // 21: ringfleet.client.v1.Heartbeat
-	(*Retell)(nil),              // 22: ringfleet.client.v1.Retell
-	(*Timers)(nil),              // 23: ringfleet.client.v1.Timers
-	(*Send)(nil),                // 24: ringfleet.client.v1.Send
-	(*Resumed)(nil),             // 25: ringfleet.client.v1.Resumed
-	(*Cancel)(nil),              // 26: ringfleet.client.v1.Cancel
-	(*Accept)(nil),              // 27: ringfleet.client.v1.Accept
-	(*Refuse)(nil),              // 28: ringfleet.client.v1.Refuse
-	(*Query)(nil),               // 29: ringfleet.client.v1.Query
-	(*Word)(nil),                // 30: ringfleet.client.v1.Word
-	(*Sent)(nil),                // 31: ringfleet.client.v1.Sent
-	(*Seen)(nil),                // 32: ringfleet.client.v1.Seen
-	(*Accepting)(nil),           // 33: ringfleet.client.v1.Accepting
-	(*Confirmed)(nil),           // 34: ringfleet.client.v1.Confirmed
-	(*LocalDone)(nil),           // 35: ringfleet.client.v1.LocalDone
-	(*RemoteDone)(nil),          // 36: ringfleet.client.v1.RemoteDone
-	(*Logout)(nil),              // 37: ringfleet.client.v1.Logout
-	(*Ping)(nil),                // 38: ringfleet.client.v1.Ping
-	(*Pong)(nil),                // 39: ringfleet.client.v1.Pong
-	(*Answer)(nil),              // 40: ringfleet.client.v1.Answer
-	(*LocalView)(nil),           // 41: ringfleet.client.v1.LocalView
-	(*RemoteView)(nil),          // 42: ringfleet.client.v1.RemoteView
-	(*Ending)(nil),              // 43: ringfleet.client.v1.Ending
+	(CallEndReason)(0),          // 7: ringfleet.client.v1.CallEndReason
+	(*ClientFrame)(nil),         // 8: ringfleet.client.v1.ClientFrame
+	(*ServerFrame)(nil),         // 9: ringfleet.client.v1.ServerFrame
+	(*Login)(nil),               // 10: ringfleet.client.v1.Login
+	(*Busy)(nil),                // 11: ringfleet.client.v1.Busy
+	(*DoNotDisturb)(nil),        // 12: ringfleet.client.v1.DoNotDisturb
+	(*DoNotDisturbState)(nil),   // 13: ringfleet.client.v1.DoNotDisturbState
+	(*Welcome)(nil),             // 14: ringfleet.client.v1.Welcome
+	(*Renew)(nil),               // 15: ringfleet.client.v1.Renew
+	(*TokenState)(nil),          // 16: ringfleet.client.v1.TokenState
+	(*QueryPresence)(nil),       // 17: ringfleet.client.v1.QueryPresence
+	(*Presence)(nil),            // 18: ringfleet.client.v1.Presence
+	(*QueryMissed)(nil),         // 19: ringfleet.client.v1.QueryMissed
+	(*Missed)(nil),              // 20: ringfleet.client.v1.Missed
+	(*MissedCall)(nil),          // 21: ringfleet.client.v1.MissedCall
+	(*Heartbeat)(nil),           // 22: ringfleet.client.v1.Heartbeat
+	(*Retell)(nil),              // 23: ringfleet.client.v1.Retell
+	(*Timers)(nil),              // 24: ringfleet.client.v1.Timers
+	(*Send)(nil),                // 25: ringfleet.client.v1.Send
+	(*Resumed)(nil),             // 26: ringfleet.client.v1.Resumed
+	(*Cancel)(nil),              // 27: ringfleet.client.v1.Cancel
+	(*Accept)(nil),              // 28: ringfleet.client.v1.Accept
+	(*Refuse)(nil),              // 29: ringfleet.client.v1.Refuse
+	(*Query)(nil),               // 30: ringfleet.client.v1.Query
+	(*Word)(nil),                // 31: ringfleet.client.v1.Word
+	(*Sent)(nil),                // 32: ringfleet.client.v1.Sent
+	(*Seen)(nil),                // 33: ringfleet.client.v1.Seen
+	(*Accepting)(nil),           // 34: ringfleet.client.v1.Accepting
+	(*Confirmed)(nil),           // 35: ringfleet.client.v1.Confirmed
+	(*LocalDone)(nil),           // 36: ringfleet.client.v1.LocalDone
+	(*RemoteDone)(nil),          // 37: ringfleet.client.v1.RemoteDone
+	(*Logout)(nil),              // 38: ringfleet.client.v1.Logout
+	(*Ping)(nil),                // 39: ringfleet.client.v1.Ping
+	(*Pong)(nil),                // 40: ringfleet.client.v1.Pong
+	(*Answer)(nil),              // 41: ringfleet.client.v1.Answer
+	(*LocalView)(nil),           // 42: ringfleet.client.v1.LocalView
+	(*RemoteView)(nil),          // 43: ringfleet.client.v1.RemoteView
+	(*Ending)(nil),              // 44: ringfleet.client.v1.Ending
+	(*Leg)(nil),                 // 45: ringfleet.client.v1.Leg
+	(*CallEnd)(nil),             // 46: ringfleet.client.v1.CallEnd
+	(*LegView)(nil),             // 47: ringfleet.client.v1.LegView
+	(*PeerLeg)(nil),             // 48: ringfleet.client.v1.PeerLeg
+	(*CallMessage)(nil),         // 49: ringfleet.client.v1.CallMessage
+	(*PeerMessage)(nil),         // 50: ringfleet.client.v1.PeerMessage
+	(*PeerReceipt)(nil),         // 51: ringfleet.client.v1.PeerReceipt
+	(*MessageError)(nil),        // 52: ringfleet.client.v1.MessageError
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
-	9,  // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
-	24, // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
-	26, // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
-	27, // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
-	28, // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
-	29, // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
-	30, // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
-	37, // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
-	38, // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
-	14, // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
-	16, // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
-	10, // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
-	18, // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
-	11, // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
-	13, // 14: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	40, // 15: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	41, // 16: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	42, // 17: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	43, // 18: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	39, // 19: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	22, // 20: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
-	15, // 21: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
-	17, // 22: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	21, // 23: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	19, // 24: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
-	12, // 25: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	30, // 26: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
-	10, // 27: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	10, // 28: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
-	4,  // 29: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	23, // 30: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	4,  // 31: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 32: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	20, // 33: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
-	5,  // 34: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 35: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	23, // 36: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	25, // 37: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
-	0,  // 38: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	32, // 39: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	34, // 40: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	35, // 41: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	36, // 42: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	31, // 43: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	33, // 44: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
-	0,  // 45: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	1,  // 46: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	4,  // 47: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	41, // 48: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	42, // 49: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	0,  // 50: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,  // 51: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,  // 52: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,  // 53: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,  // 54: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,  // 55: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	56, // [56:56] is the sub-list for method output_type
-	56, // [56:56] is the sub-list for method input_type
-	56, // [56:56] is the sub-list for extension type_name
-	56, // [56:56] is the sub-list for extension extendee
-	0,  // [0:56] is the sub-list for field type_name
+	10, // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
+	25, // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
+	27, // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
+	28, // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
+	29, // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
+	30, // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
+	31, // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
+	38, // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
+	39, // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
+	15, // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
+	17, // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
+	11, // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
+	19, // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
+	12, // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
+	45, // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
+	49, // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	50, // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	51, // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	14, // 18: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
+	41, // 19: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	42, // 20: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	43, // 21: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	44, // 22: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	40, // 23: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	23, // 24: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	16, // 25: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
+	18, // 26: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
+	22, // 27: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	20, // 28: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	13, // 29: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
+	47, // 30: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	49, // 31: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	50, // 32: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	51, // 33: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	52, // 34: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	31, // 35: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	11, // 36: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
+	11, // 37: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	4,  // 38: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	24, // 39: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	4,  // 40: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 41: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	21, // 42: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	5,  // 43: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
+	6,  // 44: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
+	24, // 45: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	26, // 46: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	0,  // 47: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	33, // 48: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	35, // 49: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	36, // 50: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	37, // 51: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	32, // 52: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	34, // 53: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	0,  // 54: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	1,  // 55: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	4,  // 56: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	42, // 57: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	43, // 58: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	0,  // 59: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,  // 60: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,  // 61: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,  // 62: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,  // 63: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,  // 64: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	6,  // 65: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	46, // 66: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	7,  // 67: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,  // 68: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	48, // 69: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	46, // 70: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	4,  // 71: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	72, // [72:72] is the sub-list for method output_type
+	72, // [72:72] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -4041,6 +5045,10 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ClientFrame_Busy)(nil),
 		(*ClientFrame_QueryMissed)(nil),
 		(*ClientFrame_DoNotDisturb)(nil),
+		(*ClientFrame_Leg)(nil),
+		(*ClientFrame_CallMessage)(nil),
+		(*ClientFrame_PeerMessage)(nil),
+		(*ClientFrame_PeerReceipt)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[1].OneofWrappers = []any{
 		(*ServerFrame_Welcome)(nil),
@@ -4055,6 +5063,11 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ServerFrame_Heartbeat)(nil),
 		(*ServerFrame_Missed)(nil),
 		(*ServerFrame_DoNotDisturb)(nil),
+		(*ServerFrame_Leg)(nil),
+		(*ServerFrame_CallMessage)(nil),
+		(*ServerFrame_PeerMessage)(nil),
+		(*ServerFrame_PeerReceipt)(nil),
+		(*ServerFrame_MessageError)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[23].OneofWrappers = []any{
 		(*Word_Seen)(nil),
@@ -4068,8 +5081,8 @@ func file_ringfleet_client_v1_client_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
-			NumEnums:      7,
-			NumMessages:   37,
+			NumEnums:      8,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -38,6 +38,8 @@ const (
 	Kind_KIND_EVENTS Kind = 8
 	// A Replicas, for a node with the feature Replicas.
 	Kind_KIND_REPLICAS Kind = 9
+	// A CallEnvelope, for a node with the feature Calls.
+	Kind_KIND_CALL Kind = 10
 	// A NodeRequest, for the node, or for the owner of the shard.
 	Kind_KIND_REQUEST Kind = 16
 	// A NodeResponse, for the node.
@@ -51,6 +53,7 @@ var (
 		5:  "KIND_HOME",
 		8:  "KIND_EVENTS",
 		9:  "KIND_REPLICAS",
+		10: "KIND_CALL",
 		16: "KIND_REQUEST",
 		17: "KIND_RESPONSE",
 	}
@@ -59,6 +62,7 @@ var (
 		"KIND_HOME":        5,
 		"KIND_EVENTS":      8,
 		"KIND_REPLICAS":    9,
+		"KIND_CALL":        10,
 		"KIND_REQUEST":     16,
 		"KIND_RESPONSE":    17,
 	}
@@ -4916,6 +4920,610 @@ func (x *Decision) GetGaveUp() bool {
 	return false
 }
 
+// CallEnvelope is what the homes of two devices tell each other about calls and messages.
+type CallEnvelope struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	From  *HomeAddress           `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	// With the route LOOKUP and without a device, it is for all devices of the user.
+	To    *HomeAddress `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	Route HomeRoute    `protobuf:"varint,3,opt,name=route,proto3,enum=ringfleet.peer.v1.HomeRoute" json:"route,omitempty"`
+	// Exactly one is set.
+	//
+	// Types that are valid to be assigned to Message:
+	//
+	//	*CallEnvelope_Sync
+	//	*CallEnvelope_Text
+	//	*CallEnvelope_PeerText
+	//	*CallEnvelope_PeerReceipt
+	Message       isCallEnvelope_Message `protobuf_oneof:"message"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallEnvelope) Reset() {
+	*x = CallEnvelope{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallEnvelope) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallEnvelope) ProtoMessage() {}
+
+func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallEnvelope.ProtoReflect.Descriptor instead.
+func (*CallEnvelope) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *CallEnvelope) GetFrom() *HomeAddress {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *CallEnvelope) GetTo() *HomeAddress {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
+func (x *CallEnvelope) GetRoute() HomeRoute {
+	if x != nil {
+		return x.Route
+	}
+	return HomeRoute_HOME_ROUTE_DIRECT_UNSPECIFIED
+}
+
+func (x *CallEnvelope) GetMessage() isCallEnvelope_Message {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+func (x *CallEnvelope) GetSync() *LegSync {
+	if x != nil {
+		if x, ok := x.Message.(*CallEnvelope_Sync); ok {
+			return x.Sync
+		}
+	}
+	return nil
+}
+
+func (x *CallEnvelope) GetText() *CallText {
+	if x != nil {
+		if x, ok := x.Message.(*CallEnvelope_Text); ok {
+			return x.Text
+		}
+	}
+	return nil
+}
+
+func (x *CallEnvelope) GetPeerText() *PeerText {
+	if x != nil {
+		if x, ok := x.Message.(*CallEnvelope_PeerText); ok {
+			return x.PeerText
+		}
+	}
+	return nil
+}
+
+func (x *CallEnvelope) GetPeerReceipt() *PeerTextReceipt {
+	if x != nil {
+		if x, ok := x.Message.(*CallEnvelope_PeerReceipt); ok {
+			return x.PeerReceipt
+		}
+	}
+	return nil
+}
+
+type isCallEnvelope_Message interface {
+	isCallEnvelope_Message()
+}
+
+type CallEnvelope_Sync struct {
+	Sync *LegSync `protobuf:"bytes,4,opt,name=sync,proto3,oneof"`
+}
+
+type CallEnvelope_Text struct {
+	Text *CallText `protobuf:"bytes,5,opt,name=text,proto3,oneof"`
+}
+
+type CallEnvelope_PeerText struct {
+	PeerText *PeerText `protobuf:"bytes,6,opt,name=peer_text,json=peerText,proto3,oneof"`
+}
+
+type CallEnvelope_PeerReceipt struct {
+	PeerReceipt *PeerTextReceipt `protobuf:"bytes,7,opt,name=peer_receipt,json=peerReceipt,proto3,oneof"`
+}
+
+func (*CallEnvelope_Sync) isCallEnvelope_Message() {}
+
+func (*CallEnvelope_Text) isCallEnvelope_Message() {}
+
+func (*CallEnvelope_PeerText) isCallEnvelope_Message() {}
+
+func (*CallEnvelope_PeerReceipt) isCallEnvelope_Message() {}
+
+// LegSync is the state of a leg, for the home of the other side.
+type LegSync struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId []byte                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// The side and the id of the sender's leg.
+	Side  Side   `protobuf:"varint,2,opt,name=side,proto3,enum=ringfleet.peer.v1.Side" json:"side,omitempty"`
+	LegId uint32 `protobuf:"varint,3,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
+	// The number of the sender's place, and a count of the changes of its leg. Together they order these messages.
+	Number uint64 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`
+	Round  uint32 `protobuf:"varint,5,opt,name=round,proto3" json:"round,omitempty"`
+	// The number and round of the receiver that the sender has seen last; 0: none.
+	SeenNumber uint64 `protobuf:"varint,6,opt,name=seen_number,json=seenNumber,proto3" json:"seen_number,omitempty"`
+	SeenRound  uint32 `protobuf:"varint,7,opt,name=seen_round,json=seenRound,proto3" json:"seen_round,omitempty"`
+	// The receiver must answer.
+	WantReply bool `protobuf:"varint,8,opt,name=want_reply,json=wantReply,proto3" json:"want_reply,omitempty"`
+	// The caller may invite the callee.
+	Permitted bool `protobuf:"varint,9,opt,name=permitted,proto3" json:"permitted,omitempty"`
+	// The sender's device has no such leg. Only invitation_id, side and number are set beside it.
+	Gone bool `protobuf:"varint,10,opt,name=gone,proto3" json:"gone,omitempty"`
+	// Present if the call was answered on the sender's side: for how long.
+	TalkUs *int64 `protobuf:"varint,11,opt,name=talk_us,json=talkUs,proto3,oneof" json:"talk_us,omitempty"`
+	// A home has measured talk_us; otherwise a device has reported it.
+	Measured bool `protobuf:"varint,12,opt,name=measured,proto3" json:"measured,omitempty"`
+	// Present if the sender's device is not connected: for how long.
+	AwayUs *int64 `protobuf:"varint,13,opt,name=away_us,json=awayUs,proto3,oneof" json:"away_us,omitempty"`
+	// Absent: the leg goes on.
+	End *LegEnd `protobuf:"bytes,14,opt,name=end,proto3" json:"end,omitempty"`
+	// The sender's device knows the end, or its login is over.
+	Done bool `protobuf:"varint,15,opt,name=done,proto3" json:"done,omitempty"`
+	// The sender is going to emit the event of the end, or has done so.
+	EventDue      bool `protobuf:"varint,16,opt,name=event_due,json=eventDue,proto3" json:"event_due,omitempty"`
+	EventEmitted  bool `protobuf:"varint,17,opt,name=event_emitted,json=eventEmitted,proto3" json:"event_emitted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LegSync) Reset() {
+	*x = LegSync{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LegSync) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LegSync) ProtoMessage() {}
+
+func (x *LegSync) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LegSync.ProtoReflect.Descriptor instead.
+func (*LegSync) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *LegSync) GetInvitationId() []byte {
+	if x != nil {
+		return x.InvitationId
+	}
+	return nil
+}
+
+func (x *LegSync) GetSide() Side {
+	if x != nil {
+		return x.Side
+	}
+	return Side_SIDE_UNSPECIFIED
+}
+
+func (x *LegSync) GetLegId() uint32 {
+	if x != nil {
+		return x.LegId
+	}
+	return 0
+}
+
+func (x *LegSync) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *LegSync) GetRound() uint32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *LegSync) GetSeenNumber() uint64 {
+	if x != nil {
+		return x.SeenNumber
+	}
+	return 0
+}
+
+func (x *LegSync) GetSeenRound() uint32 {
+	if x != nil {
+		return x.SeenRound
+	}
+	return 0
+}
+
+func (x *LegSync) GetWantReply() bool {
+	if x != nil {
+		return x.WantReply
+	}
+	return false
+}
+
+func (x *LegSync) GetPermitted() bool {
+	if x != nil {
+		return x.Permitted
+	}
+	return false
+}
+
+func (x *LegSync) GetGone() bool {
+	if x != nil {
+		return x.Gone
+	}
+	return false
+}
+
+func (x *LegSync) GetTalkUs() int64 {
+	if x != nil && x.TalkUs != nil {
+		return *x.TalkUs
+	}
+	return 0
+}
+
+func (x *LegSync) GetMeasured() bool {
+	if x != nil {
+		return x.Measured
+	}
+	return false
+}
+
+func (x *LegSync) GetAwayUs() int64 {
+	if x != nil && x.AwayUs != nil {
+		return *x.AwayUs
+	}
+	return 0
+}
+
+func (x *LegSync) GetEnd() *LegEnd {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
+func (x *LegSync) GetDone() bool {
+	if x != nil {
+		return x.Done
+	}
+	return false
+}
+
+func (x *LegSync) GetEventDue() bool {
+	if x != nil {
+		return x.EventDue
+	}
+	return false
+}
+
+func (x *LegSync) GetEventEmitted() bool {
+	if x != nil {
+		return x.EventEmitted
+	}
+	return false
+}
+
+// LegEnd is how a call has ended.
+type LegEnd struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A CallEndReason of the client protocol.
+	Reason        uint32 `protobuf:"varint,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	By            Side   `protobuf:"varint,2,opt,name=by,proto3,enum=ringfleet.peer.v1.Side" json:"by,omitempty"`
+	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	TalkUs        int64  `protobuf:"varint,4,opt,name=talk_us,json=talkUs,proto3" json:"talk_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LegEnd) Reset() {
+	*x = LegEnd{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LegEnd) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LegEnd) ProtoMessage() {}
+
+func (x *LegEnd) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LegEnd.ProtoReflect.Descriptor instead.
+func (*LegEnd) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *LegEnd) GetReason() uint32 {
+	if x != nil {
+		return x.Reason
+	}
+	return 0
+}
+
+func (x *LegEnd) GetBy() Side {
+	if x != nil {
+		return x.By
+	}
+	return Side_SIDE_UNSPECIFIED
+}
+
+func (x *LegEnd) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *LegEnd) GetTalkUs() int64 {
+	if x != nil {
+		return x.TalkUs
+	}
+	return 0
+}
+
+// CallText is a CallMessage of the client protocol on its way between two legs.
+type CallText struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId  []byte                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	FromLegId     uint32                 `protobuf:"varint,2,opt,name=from_leg_id,json=fromLegId,proto3" json:"from_leg_id,omitempty"`
+	ToLegId       uint32                 `protobuf:"varint,3,opt,name=to_leg_id,json=toLegId,proto3" json:"to_leg_id,omitempty"`
+	Seq           uint32                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
+	Ack           uint32                 `protobuf:"varint,5,opt,name=ack,proto3" json:"ack,omitempty"`
+	Text          string                 `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallText) Reset() {
+	*x = CallText{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallText) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallText) ProtoMessage() {}
+
+func (x *CallText) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallText.ProtoReflect.Descriptor instead.
+func (*CallText) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *CallText) GetInvitationId() []byte {
+	if x != nil {
+		return x.InvitationId
+	}
+	return nil
+}
+
+func (x *CallText) GetFromLegId() uint32 {
+	if x != nil {
+		return x.FromLegId
+	}
+	return 0
+}
+
+func (x *CallText) GetToLegId() uint32 {
+	if x != nil {
+		return x.ToLegId
+	}
+	return 0
+}
+
+func (x *CallText) GetSeq() uint32 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *CallText) GetAck() uint32 {
+	if x != nil {
+		return x.Ack
+	}
+	return 0
+}
+
+func (x *CallText) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+// PeerText is a PeerMessage of the client protocol.
+type PeerText struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stream        uint32                 `protobuf:"varint,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Seq           uint32                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeerText) Reset() {
+	*x = PeerText{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeerText) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeerText) ProtoMessage() {}
+
+func (x *PeerText) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeerText.ProtoReflect.Descriptor instead.
+func (*PeerText) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *PeerText) GetStream() uint32 {
+	if x != nil {
+		return x.Stream
+	}
+	return 0
+}
+
+func (x *PeerText) GetSeq() uint32 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *PeerText) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+// PeerTextReceipt is a PeerReceipt of the client protocol.
+type PeerTextReceipt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stream        uint32                 `protobuf:"varint,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Seq           uint32                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Offline       bool                   `protobuf:"varint,3,opt,name=offline,proto3" json:"offline,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeerTextReceipt) Reset() {
+	*x = PeerTextReceipt{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeerTextReceipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeerTextReceipt) ProtoMessage() {}
+
+func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeerTextReceipt.ProtoReflect.Descriptor instead.
+func (*PeerTextReceipt) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *PeerTextReceipt) GetStream() uint32 {
+	if x != nil {
+		return x.Stream
+	}
+	return 0
+}
+
+func (x *PeerTextReceipt) GetSeq() uint32 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *PeerTextReceipt) GetOffline() bool {
+	if x != nil {
+		return x.Offline
+	}
+	return false
+}
+
 var File_ringfleet_peer_v1_peer_proto protoreflect.FileDescriptor
 
 const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
@@ -5286,12 +5894,69 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\banswerer\x18\x02 \x01(\tR\banswerer\x124\n" +
 	"\aoutcome\x18\x03 \x01(\x0e2\x1a.ringfleet.peer.v1.OutcomeR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\x12\x17\n" +
-	"\agave_up\x18\x05 \x01(\bR\x06gaveUp*z\n" +
+	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\x9b\x03\n" +
+	"\fCallEnvelope\x122\n" +
+	"\x04from\x18\x01 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x04from\x12.\n" +
+	"\x02to\x18\x02 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x02to\x122\n" +
+	"\x05route\x18\x03 \x01(\x0e2\x1c.ringfleet.peer.v1.HomeRouteR\x05route\x120\n" +
+	"\x04sync\x18\x04 \x01(\v2\x1a.ringfleet.peer.v1.LegSyncH\x00R\x04sync\x121\n" +
+	"\x04text\x18\x05 \x01(\v2\x1b.ringfleet.peer.v1.CallTextH\x00R\x04text\x12:\n" +
+	"\tpeer_text\x18\x06 \x01(\v2\x1b.ringfleet.peer.v1.PeerTextH\x00R\bpeerText\x12G\n" +
+	"\fpeer_receipt\x18\a \x01(\v2\".ringfleet.peer.v1.PeerTextReceiptH\x00R\vpeerReceiptB\t\n" +
+	"\amessage\"\xa4\x04\n" +
+	"\aLegSync\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
+	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
+	"\x06leg_id\x18\x03 \x01(\rR\x05legId\x12\x16\n" +
+	"\x06number\x18\x04 \x01(\x04R\x06number\x12\x14\n" +
+	"\x05round\x18\x05 \x01(\rR\x05round\x12\x1f\n" +
+	"\vseen_number\x18\x06 \x01(\x04R\n" +
+	"seenNumber\x12\x1d\n" +
+	"\n" +
+	"seen_round\x18\a \x01(\rR\tseenRound\x12\x1d\n" +
+	"\n" +
+	"want_reply\x18\b \x01(\bR\twantReply\x12\x1c\n" +
+	"\tpermitted\x18\t \x01(\bR\tpermitted\x12\x12\n" +
+	"\x04gone\x18\n" +
+	" \x01(\bR\x04gone\x12\x1c\n" +
+	"\atalk_us\x18\v \x01(\x03H\x00R\x06talkUs\x88\x01\x01\x12\x1a\n" +
+	"\bmeasured\x18\f \x01(\bR\bmeasured\x12\x1c\n" +
+	"\aaway_us\x18\r \x01(\x03H\x01R\x06awayUs\x88\x01\x01\x12+\n" +
+	"\x03end\x18\x0e \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
+	"\x04done\x18\x0f \x01(\bR\x04done\x12\x1b\n" +
+	"\tevent_due\x18\x10 \x01(\bR\beventDue\x12#\n" +
+	"\revent_emitted\x18\x11 \x01(\bR\feventEmittedB\n" +
+	"\n" +
+	"\b_talk_usB\n" +
+	"\n" +
+	"\b_away_us\"v\n" +
+	"\x06LegEnd\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\rR\x06reason\x12'\n" +
+	"\x02by\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x02by\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x17\n" +
+	"\atalk_us\x18\x04 \x01(\x03R\x06talkUs\"\xa3\x01\n" +
+	"\bCallText\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x1e\n" +
+	"\vfrom_leg_id\x18\x02 \x01(\rR\tfromLegId\x12\x1a\n" +
+	"\tto_leg_id\x18\x03 \x01(\rR\atoLegId\x12\x10\n" +
+	"\x03seq\x18\x04 \x01(\rR\x03seq\x12\x10\n" +
+	"\x03ack\x18\x05 \x01(\rR\x03ack\x12\x12\n" +
+	"\x04text\x18\x06 \x01(\tR\x04text\"H\n" +
+	"\bPeerText\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\"U\n" +
+	"\x0fPeerTextReceipt\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x18\n" +
+	"\aoffline\x18\x03 \x01(\bR\aoffline*\x89\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tKIND_HOME\x10\x05\x12\x0f\n" +
 	"\vKIND_EVENTS\x10\b\x12\x11\n" +
-	"\rKIND_REPLICAS\x10\t\x12\x10\n" +
+	"\rKIND_REPLICAS\x10\t\x12\r\n" +
+	"\tKIND_CALL\x10\n" +
+	"\x12\x10\n" +
 	"\fKIND_REQUEST\x10\x10\x12\x11\n" +
 	"\rKIND_RESPONSE\x10\x11\"\x04\b\x01\x10\x04*\xec\x01\n" +
 	"\n" +
@@ -5377,7 +6042,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -5440,6 +6105,12 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*Facts)(nil),              // 58: ringfleet.peer.v1.Facts
 	(*Recipient)(nil),          // 59: ringfleet.peer.v1.Recipient
 	(*Decision)(nil),           // 60: ringfleet.peer.v1.Decision
+	(*CallEnvelope)(nil),       // 61: ringfleet.peer.v1.CallEnvelope
+	(*LegSync)(nil),            // 62: ringfleet.peer.v1.LegSync
+	(*LegEnd)(nil),             // 63: ringfleet.peer.v1.LegEnd
+	(*CallText)(nil),           // 64: ringfleet.peer.v1.CallText
+	(*PeerText)(nil),           // 65: ringfleet.peer.v1.PeerText
+	(*PeerTextReceipt)(nil),    // 66: ringfleet.peer.v1.PeerTextReceipt
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -5495,11 +6166,21 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	3,  // 50: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
 	2,  // 51: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
 	5,  // 52: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	53, // [53:53] is the sub-list for method output_type
-	53, // [53:53] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	51, // 53: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	51, // 54: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 55: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
+	62, // 56: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	64, // 57: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	65, // 58: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	66, // 59: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	6,  // 60: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	63, // 61: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	6,  // 62: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	63, // [63:63] is the sub-list for method output_type
+	63, // [63:63] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -5529,13 +6210,20 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 	file_ringfleet_peer_v1_peer_proto_msgTypes[44].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[45].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[47].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[50].OneofWrappers = []any{
+		(*CallEnvelope_Sync)(nil),
+		(*CallEnvelope_Text)(nil),
+		(*CallEnvelope_PeerText)(nil),
+		(*CallEnvelope_PeerReceipt)(nil),
+	}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[51].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   50,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
@@ -117,6 +118,10 @@ func (s *settings) register(f *flag.FlagSet) {
 	f.DurationVar(&u.Timers.Grace, "grace", d.Timers.Grace, "time for a disconnected device to reconnect; 0: the default")
 	f.DurationVar(&u.Timers.Linger, "linger", d.Timers.Linger,
 		"time for which the outcome of an invitation is kept for disconnected devices; 0: the default")
+	f.DurationVar(&n.CallGrace, "call-grace", invitation.DefaultCallGrace,
+		"time for a device in a call to reconnect, before the call ends as lost; 0: the default")
+	f.BoolVar(&n.PeerMessages, "peer-messages", false,
+		"let users who may invite each other send texts without a call; on with auth development, unless it is set")
 	f.IntVar(&s.node.MaxOutcomes, "max-outcomes", 100_000,
 		"ended invitations that the node stores for missed calls and the API; 0: the default; negative: none, so no "+
 			"missed calls")
@@ -192,6 +197,9 @@ func (s *settings) resolve(failed bool) error {
 	s.node.Session.Policy = map[string]session.Policy{"single": session.Single, "multi": session.Multi}[s.policy]
 	var errs []error
 	s.node.DemoPage, s.node.AdminNoPage = s.pages && s.tokens.mode == "development", !s.pages
+	if s.tokens.mode == "development" && s.origins.Origin("peer-messages") == (flagset.Origin{}) {
+		s.node.PeerMessages = true
+	}
 	if s.shutdownTimeout <= 0 {
 		errs = append(errs, fmt.Errorf("shutdown-timeout is %v: want more than 0", s.shutdownTimeout))
 	}

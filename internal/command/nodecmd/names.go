@@ -8,6 +8,7 @@ import (
 
 // fieldSettings maps the fields in errors about a configuration to their settings.
 var fieldSettings = map[string]string{
+	"CallGrace":                         "call-grace",
 	"MaxOutcomes":                       "max-outcomes",
 	"Name":                              "name",
 	"Session.MaxDevices":                "max-devices",

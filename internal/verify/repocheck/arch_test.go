@@ -50,6 +50,12 @@ var rules = []rule{
 		bites: sample{"invitation/home/step.go", "github.com/ringfleet/ringfleet/messages/clientpb"},
 	},
 	{
+		in:     []string{"./internal/call"},
+		only:   []string{"./invitation", "./invitation/facts", "./invitation/home", "cmp", "slices", "time"},
+		reason: "the rules of calls are as pure as those of invitations, so that the simulator runs them, too",
+		bites:  sample{"internal/call/leg.go", "github.com/ringfleet/ringfleet/actors/homes"},
+	},
+	{
 		in:    []string{"./invitation/device"},
 		never: []string{"./invitation/home", "./invitation/facts", "./invitation/session"},
 		reason: "a device and the server know each other by the messages of package invitation only: whatever a device " +
@@ -340,7 +346,7 @@ func matches(pattern, path string) bool {
 }
 
 // pure is where [TestPure] looks.
-var pure = []string{"./invitation/...", "./cluster/placement", "./cluster/directory"}
+var pure = []string{"./invitation/...", "./internal/call", "./cluster/placement", "./cluster/directory"}
 
 // timeWords are the words of package time that tell no time.
 var timeWords = []string{

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -19,6 +20,7 @@ const (
 	KindHome     = cluster.Kind(peerpb.Kind_KIND_HOME)
 	KindEvents   = cluster.Kind(peerpb.Kind_KIND_EVENTS)
 	KindReplicas = cluster.Kind(peerpb.Kind_KIND_REPLICAS)
+	KindCall     = cluster.Kind(peerpb.Kind_KIND_CALL)
 	KindRequest  = cluster.Kind(peerpb.Kind_KIND_REQUEST)
 	KindResponse = cluster.Kind(peerpb.Kind_KIND_RESPONSE)
 )
@@ -79,6 +81,10 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 		if kind == KindHome {
 			return homeMessage(p, c.Now())
 		}
+	case *call.Envelope:
+		if kind == KindCall {
+			return callEnvelopeMessage(p)
+		}
 	case *Events:
 		if kind == KindEvents {
 			return eventsMessage(p)
@@ -127,6 +133,8 @@ func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 			return nil, malformed("not a message about events")
 		}
 		return eventsOf(m)
+	case KindCall:
+		return callEnvelope(data)
 	case KindReplicas:
 		return replicas(data)
 	case KindRequest:

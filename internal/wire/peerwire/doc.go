@@ -7,6 +7,7 @@
 // By kind:
 //
 //	KindHome       *facts.Message    between homes, invitations and the directory
+//	KindCall       *call.Envelope    between homes, about calls and messages
 //	KindEvents     *Events           about copies of events, with older members
 //	KindReplicas   *Replicas         entries of a replicated table
 //	KindRequest    *ask.Request      a request to a node or to the owner of a shard

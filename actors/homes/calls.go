@@ -1,0 +1,203 @@
+package homes
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// CallOptions connect the calls of a host's devices to the rest of a node. All fields are required, and none of the
+// functions may block.
+type CallOptions struct {
+	Config call.Config
+	// Send sends an envelope to the node e.To.Node, which is not this one. It may drop it.
+	Send func(e *call.Envelope)
+	// Check finds out whether caller may invite callee, and calls done on another goroutine. If it cannot decide, it
+	// does not call done.
+	Check func(caller, callee invitation.User, done func(permitted bool))
+	// Ended is called with the end of a call that was answered.
+	Ended func(*call.Ended)
+}
+
+// The inputs of a home about calls, beside *call.Envelope and a *deviceInput with Talk.
+type (
+	checked struct {
+		check     *call.Check
+		permitted bool
+	}
+	hangUp struct {
+		inspect[bool]
+
+		id   invitation.ID
+		text string
+	}
+)
+
+// calls are the calls of a home's device.
+type calls struct {
+	call.Home
+
+	counted call.Counts // its part of Host.talking
+}
+
+// talking counts the legs of a node that are in an answered call.
+type talking struct{ callers, callees atomic.Int64 }
+
+func (t *talking) change(before, now call.Counts) {
+	if before != now {
+		t.callers.Add(int64(now.Callers - before.Callers))
+		t.callees.Add(int64(now.Callees - before.Callees))
+	}
+}
+
+// Talking returns how many calls in progress have their caller on this node, and how many their callee. O(1).
+func (h *Host) Talking() (callers, callees int) {
+	return int(h.talking.callers.Load()), int(h.talking.callees.Load())
+}
+
+// Calls returns the calls in progress of a device on this node. An actor must not call it. The error is that of ctx.
+func (h *Host) Calls(ctx context.Context, d facts.Device) ([]call.Summary, error) {
+	l := inspect[[]call.Summary]{make(chan *[]call.Summary, 1)}
+	if h.options.Calls == nil || !h.homes.TellLive(d, l) {
+		return nil, nil
+	}
+	found, err := l.wait(ctx)
+	if found == nil {
+		return nil, err
+	}
+	return *found, nil
+}
+
+// HangUp ends a call of a device on this node for the back end, and reports whether the device was in that call. Both
+// sides receive text. An actor must not call it. The error is that of ctx.
+func (h *Host) HangUp(ctx context.Context, d facts.Device, id invitation.ID, text string) (bool, error) {
+	m := hangUp{inspect[bool]{make(chan *bool, 1)}, id, text}
+	if h.options.Calls == nil || !h.homes.TellLive(d, m) {
+		return false, nil
+	}
+	ended, err := m.wait(ctx)
+	return ended != nil && *ended, err
+}
+
+// ReceiveCall handles an envelope of another node. It drops it if the mailbox of its home is full.
+func (h *Host) ReceiveCall(e *call.Envelope) {
+	switch user := e.To.Device.User; {
+	case e.To.Node != h.options.Self: // for an earlier process of this node
+	case e.Route == facts.Lookup:
+		for _, next := range call.Forward(h.view.Load(), h.Places(user), h.Presence(user), e) {
+			h.sendCall(next)
+		}
+	default:
+		_ = h.homes.Tell(e.To.Device, e)
+	}
+}
+
+// BroadcastCall sends an envelope for a device to each member, for a node that cannot ask the directory.
+func (h *Host) BroadcastCall(e *call.Envelope) {
+	for _, member := range h.view.Load().Members {
+		next := *e
+		next.Route, next.To.Node = facts.Forwarded, member
+		h.sendCall(&next)
+	}
+}
+
+// sendCall sends an envelope to a home or to the directory, on this node or another one.
+func (h *Host) sendCall(e *call.Envelope) {
+	if e.To.Node == h.options.Self {
+		h.ReceiveCall(e)
+	} else if h.options.Calls != nil {
+		h.options.Calls.Send(e)
+	}
+}
+
+// step passes an input to the home, and then to the device's calls if it has any or msg is about one.
+func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
+	options := a.host.options.Calls
+	if a.calls == nil && (options == nil || !aboutCalls(msg)) {
+		a.host.step(now, input)
+		return
+	}
+	var effects []call.Effect
+	a.host.step(now, func(step *home.Step) {
+		s := &call.Step{Step: step, Config: &options.Config, Home: &a.machine}
+		if a.calls == nil {
+			a.calls = &calls{Home: *call.New(s)}
+		}
+		if !aboutCalls(msg) {
+			input(step)
+		}
+		a.receiveCall(s, msg)
+		effects = s.Effects
+	})
+	counts := a.calls.Counts()
+	a.host.talking.change(a.calls.counted, counts)
+	if a.calls.counted = counts; a.calls.Done() {
+		a.calls = nil
+	}
+	for _, e := range effects {
+		a.host.carryOutCall(a.machine.Session().Device, e)
+	}
+}
+
+// aboutCalls reports whether an input of a home is for its calls only.
+func aboutCalls(msg any) bool {
+	switch m := msg.(type) {
+	case *deviceInput:
+		return m.up.Talk != nil
+	case *call.Envelope, checked, hangUp, inspect[[]call.Summary]:
+		return true
+	}
+	return false
+}
+
+func (a *homeActor) receiveCall(s *call.Step, msg any) {
+	if !aboutCalls(msg) {
+		a.calls.Update(s)
+		return
+	}
+	switch m := msg.(type) {
+	case *deviceInput:
+		a.calls.FromDevice(s, m.conn, m.up.Talk)
+	case *call.Envelope:
+		a.calls.Receive(s, m)
+	case checked:
+		a.calls.Checked(s, m.check, m.permitted)
+	case hangUp:
+		m.reply <- new(a.calls.HangUp(s, m.id, m.text))
+	case inspect[[]call.Summary]:
+		m.reply <- new(a.calls.Calls(s.Now))
+	}
+}
+
+func (h *Host) carryOutCall(d facts.Device, e call.Effect) {
+	switch {
+	case e.Envelope != nil:
+		h.sendCall(e.Envelope)
+	case e.Check != nil:
+		h.options.Calls.Check(e.Check.Caller, e.Check.Callee, func(permitted bool) {
+			h.homes.TellLive(d, checked{e.Check, permitted})
+		})
+	case e.Ended != nil:
+		h.options.Calls.Ended(e.Ended)
+	}
+}
+
+// deadline returns when the home or its calls need an update; 0: never.
+func (a *homeActor) deadline() invitation.Time {
+	if a.calls == nil {
+		return a.machine.Deadline()
+	}
+	return invitation.Earliest(a.machine.Deadline(), a.calls.Deadline())
+}
+
+// dropCalls forgets the calls of a home that is removed. The device reports them to its next home.
+func (a *homeActor) dropCalls() {
+	if a.calls != nil {
+		a.host.talking.change(a.calls.counted, call.Counts{})
+		a.calls = nil
+	}
+}

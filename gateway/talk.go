@@ -1,0 +1,201 @@
+package gateway
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// talkBackend is the optional method of a [Backend] that knows calls.
+type talkBackend interface {
+	Talk(conn uint64, user invitation.User, device invitation.Device, t *invitation.Talk) error
+}
+
+// talker is a connection whose device sends a Talk.
+type talker interface {
+	forwardTalk(t *invitation.Talk)
+	rejectMessage(t *invitation.Talk, why invitation.Answer)
+}
+
+const (
+	// messageOverhead is more than the bytes of a message's frame beside its text.
+	messageOverhead = 1 << 10
+	// maxCallChecks is how many calls of [Gateway.CheckCall] may wait for MayInvite.
+	maxCallChecks = 1024
+)
+
+// maxMessage returns the largest [invitation.MessageSize] whose frame fits in MaxFrame in each encoding; 0 if the
+// backend carries no messages.
+func (g *Gateway) maxMessage() int {
+	if g.talks == nil {
+		return 0
+	}
+	return min(invitation.MaxMessage, (g.config.MaxFrame-messageOverhead)/2)
+}
+
+// textOf returns the text of a message for another device, and whether t is such a message.
+func textOf(t *invitation.Talk) (text string, ok bool) {
+	switch {
+	case t == nil:
+	case t.Message != nil:
+		return t.Message.Text, t.Message.Seq != 0
+	case t.Peer != nil:
+		return t.Peer.Text, true
+	}
+	return "", false
+}
+
+// needsAck reports whether a device has to acknowledge t. Other users decide how often that is, so the acknowledgement
+// does not count for the frame rate.
+func needsAck(t *invitation.Talk) bool {
+	_, ok := textOf(t)
+	return ok
+}
+
+// droppable reports whether t may be dropped when the device reads slowly: devices repeat their messages. So no flood
+// of another user ends a connection.
+func droppable(t *invitation.Talk) bool { return t != nil && t.View == nil && t.Error == nil }
+
+// talk checks a Talk of a device and passes it to the backend. hooks counts the connection's waits for MayInvite, of
+// which maxHooks are allowed.
+func (g *Gateway) talk(c talker, user invitation.User, t *invitation.Talk, hooks *atomic.Int32, maxHooks int32) {
+	if t.Message != nil && t.Message.Seq == 0 {
+		t.Message.Text = ""
+	}
+	if why := g.checkMessage(user, t); why.Error != invitation.OK {
+		c.rejectMessage(t, why)
+		return
+	}
+	if t.Peer == nil || g.config.MayInvite == nil {
+		c.forwardTalk(t)
+		return
+	}
+	if hooks.Add(1) > maxHooks {
+		hooks.Add(-1)
+		c.rejectMessage(t, g.unavailable(nil))
+		return
+	}
+	go g.contain("panic while handling a frame", func() {
+		defer hooks.Add(-1)
+		why := g.mayMessage(user, t.Peer.Peer)
+		if why.Error != invitation.OK {
+			c.rejectMessage(t, why)
+			return
+		}
+		c.forwardTalk(t)
+	})
+}
+
+// checkMessage returns why a message is rejected; its Error is OK if it is not.
+func (g *Gateway) checkMessage(user invitation.User, t *invitation.Talk) invitation.Answer {
+	text, _ := textOf(t)
+	switch limit := g.maxMessage(); {
+	case t.Peer != nil && !g.config.PeerMessages:
+		return invitation.Answer{Error: invitation.Forbidden, Refusal: invitation.PeerMessagesOff.Refusal()}
+	case t.Peer != nil && (!t.Peer.Peer.Valid() || t.Peer.Peer == user):
+		return invitation.Answer{Error: invitation.InvalidArgument, Refusal: invitation.MessagePeer.Refusal()}
+	case !invitation.ValidMessage(text, limit):
+		return invitation.Answer{Error: invitation.InvalidArgument, Refusal: &invitation.Refusal{
+			Cause:   invitation.MessageText,
+			Message: fmt.Sprintf("the message has more than %d bytes, is not UTF-8 or has U+0000", limit),
+		}}
+	}
+	return invitation.Answer{}
+}
+
+// mayMessage asks MayInvite whether one of two users may invite the other: a callee must be able to answer a caller
+// whom it may not call.
+func (g *Gateway) mayMessage(from, to invitation.User) invitation.Answer {
+	a := g.mayInvite(from, to)
+	if a.Error != invitation.Forbidden {
+		return a
+	}
+	if back := g.mayInvite(to, from); back.Error != invitation.Forbidden {
+		return back
+	}
+	return a
+}
+
+// CheckCall asks MayInvite on another goroutine whether caller may invite callee, and calls done with the result. It
+// is for a call whose invitation the backend no longer has. It does not block. If MayInvite fails, or too many checks
+// are waiting, done is not called.
+func (g *Gateway) CheckCall(caller, callee invitation.User, done func(permitted bool)) {
+	if g.callChecks.Add(1) > maxCallChecks {
+		g.callChecks.Add(-1)
+		return
+	}
+	go g.recoverHooks(func() {
+		defer g.callChecks.Add(-1)
+		var a invitation.Answer
+		if g.config.MayInvite != nil {
+			a = g.mayInvite(caller, callee)
+		}
+		if a.Error != invitation.Unavailable {
+			done(a.Error == invitation.OK)
+		}
+	})
+}
+
+// messageError returns the answer to a message that is rejected.
+func messageError(t *invitation.Talk, why invitation.Answer) invitation.Down {
+	e := &invitation.MessageError{Error: why.Error, RetryAfter: why.RetryAfter, Refusal: why.Refusal}
+	if t.Peer != nil {
+		e.Stream, e.Seq = t.Peer.Stream, t.Peer.Seq
+	} else {
+		e.ID, e.Seq = t.Message.ID, t.Message.Seq
+	}
+	return invitation.Down{Talk: &invitation.Talk{Error: e}}
+}
+
+// talk handles a Talk of a WebSocket. over is by how much it exceeds the rate limit. A long text counts as several
+// frames, which bounds the bytes that a connection can make nodes carry.
+func (c *conn) talk(t *invitation.Talk, over time.Duration) {
+	if c.g.talks == nil {
+		c.badFrame("a leg or a message, but the Welcome had no call_grace_ms")
+		return
+	}
+	text, isText := textOf(t)
+	if over > 0 && t.Leg == nil {
+		if isText {
+			c.rejectMessage(t, invitation.Answer{
+				Error: invitation.LimitExceeded, RetryAfter: over, Refusal: invitation.FrameRate.Refusal(),
+			})
+		}
+		return
+	}
+	for range min(invitation.MessageFrames(text)-1, c.g.config.FrameBurst/2) {
+		c.frames.add(c.g.now(), c.g.config.FrameRate, c.g.config.FrameBurst)
+	}
+	c.g.talk(c, c.user, t, &c.pendingHooks, maxPendingHooks)
+}
+
+func (c *conn) forwardTalk(t *invitation.Talk) {
+	c.backend.Lock()
+	defer c.backend.Unlock()
+	if !c.backend.detached && c.g.talks.Talk(c.id, c.user, c.device, t) != nil {
+		c.g.stats.unavailable.Add(1) // the device repeats its message
+	}
+}
+
+func (c *conn) rejectMessage(t *invitation.Talk, why invitation.Answer) {
+	c.send(wire.ServerFrame{Down: messageError(t, why)})
+}
+
+func (l *Local) talk(t *invitation.Talk) {
+	if l.g.talks != nil {
+		l.g.talk(l, l.user, t, &l.hooks, maxLocalHooks)
+	}
+}
+
+func (l *Local) forwardTalk(t *invitation.Talk) {
+	if l.g.talks.Talk(l.id, l.user, l.device, t) != nil {
+		l.g.stats.unavailable.Add(1) // the device repeats its message
+	}
+}
+
+func (l *Local) rejectMessage(t *invitation.Talk, why invitation.Answer) {
+	go l.deliver(messageError(t, why))
+}

@@ -1,0 +1,136 @@
+package call
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+const (
+	// unsupportedAfter is how long after the answer the other side may take to open its leg.
+	unsupportedAfter = 15 * time.Second
+	// ownExtraGrace is how much longer than the grace a home waits for its own device. The device may be connected to
+	// another node, so the other side's home, which would know that, decides first.
+	ownExtraGrace = 15 * time.Second
+	// eventDelay is how long the event of an end waits for the other side's home, which may have an end of its own.
+	eventDelay = 2 * time.Second
+)
+
+// abandoned reports whether the leg is to be dropped without an end, because its device has stayed away. A device that
+// returns while the invitation rings opens the leg again. The devices of a node that is cut off were sent to others.
+func (l *leg) abandoned(s *Step) bool {
+	return l.end == nil && (!l.answered || s.View.CutOff) && l.deviceLost(s)
+}
+
+// deviceLost reports whether the home's own device has stayed away for too long.
+func (l *leg) deviceLost(s *Step) bool {
+	return l.awayAt != 0 && l.reached(s.Now, l.awayAt.Add(s.Config.Grace+ownExtraGrace))
+}
+
+// decide ends a leg whose other side has ended, or one of whose devices is gone. Before the answer it ends none: the
+// invitation has its own timers, and its outcome makes the device end the leg.
+func (l *leg) decide(s *Step) {
+	p := &l.peers[0]
+	if l.end != nil || l.peerDevice == "" && !l.answered {
+		return
+	}
+	if p.end != nil && l.peerEndCounts(s.Now, p) {
+		l.end, l.origin = p.end, endedByPeer
+		l.changed()
+		return
+	}
+	if !l.answered {
+		return
+	}
+	unsupported := !l.peerSeen && !p.heard() &&
+		l.reached(s.Now, max(l.answeredAt.Add(unsupportedAfter), l.reportedAt.Add(settleTime)))
+	if unsupported != l.unsupported {
+		l.unsupported, l.viewDue = unsupported, true
+	}
+	lost := invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.talk(s.Now)}
+	switch {
+	case s.View.CutOff || s.View.Quiet:
+	case l.deviceLost(s) && l.reached(s.Now, l.home.holdUntil):
+		l.endHere(lost)
+	case l.awayAt == 0 && l.peerLostAt(s) != 0 && l.reached(s.Now, l.peerLostAt(s)):
+		lost.By = opposite(l.side)
+		l.endHere(lost)
+	}
+}
+
+// peerEndCounts reports whether the end of the other side's leg ends this one. If the callee's app was started again
+// while the invitation rang, the leg that has ended is not the one that has accepted. So the caller's home waits a
+// moment for a later leg of that device.
+func (l *leg) peerEndCounts(now Time, p *peer) bool {
+	return l.side == invitation.Callee || p.answered || l.answered && l.reached(now, l.answeredAt.Add(settleTime))
+}
+
+// peerLostAt returns when the other side counts as lost; 0: it is not missing.
+func (l *leg) peerLostAt(s *Step) Time {
+	since := l.peers[0].missingSince(s.Now)
+	if since == 0 || !l.peerSeen || !l.answered {
+		return 0
+	}
+	return max(since.Add(s.Config.Grace), l.reportedAt.Add(settleTime), l.home.holdUntil)
+}
+
+// settled reports whether a leg that has ended can be forgotten.
+func (l *leg) settled(s *Step) bool {
+	if l.home.session.Left || l.reached(s.Now, l.endedAt.Add(s.Config.Linger)) {
+		return true
+	}
+	if !l.deviceDone {
+		return false
+	}
+	if !l.answered && l.end.Reason == invitation.CallNotAccepted { // the invitation tells the other side
+		return true
+	}
+	return !slices.ContainsFunc(l.peers, func(p peer) bool {
+		if p.heard() || l.peerSeen {
+			return !p.done
+		}
+		return !p.done && l.answered && !l.reached(s.Now, l.answeredAt.Add(unsupportedAfter))
+	})
+}
+
+// event returns what the other side's home is told about the event.
+func (l *leg) event() Event {
+	switch {
+	case l.emitted:
+		return EventEmitted
+	case l.origin == endedHere && l.emits():
+		return EventDue
+	}
+	return NoEvent
+}
+
+// emits reports whether this home has to emit the event: the home where the call has ended does, or the other one if
+// the first does not. If the call has ended at both, receive leaves it to one of them.
+func (l *leg) emits() bool {
+	p := &l.peers[0]
+	if l.end == nil || l.emitted || !l.answered || !l.permitted || p.event == EventEmitted {
+		return false
+	}
+	return l.origin == endedHere || l.origin == endedByPeer && p.event == NoEvent
+}
+
+// emit emits the event of the end, if this home has to.
+func (l *leg) emit(s *Step) {
+	if !l.emits() {
+		return
+	}
+	l.emitted = true
+	if !l.peers[0].done {
+		l.changed()
+	}
+	e := &Ended{
+		ID: l.id, Caller: l.home.session.Device, Callee: facts.Device{User: l.peerUser, Name: l.peerDevice},
+		End: *l.end, OneSided: !l.peers[0].answered,
+	}
+	if l.side == invitation.Callee {
+		e.Caller, e.Callee = e.Callee, e.Caller
+	}
+	s.Effects = append(s.Effects, Effect{Ended: e})
+}

@@ -1,0 +1,116 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// Envelope is a message between the homes of two devices. It may be lost, duplicated, delayed and reordered, and it
+// does not change after it was sent. It has durations instead of times, so the clocks of nodes need not agree. One of
+// the last four fields is set.
+type Envelope struct {
+	From  facts.Address
+	To    facts.Address // with the route Lookup and without a device name: all devices of the user
+	Route facts.Route
+
+	Sync    *Sync
+	Text    *Text
+	Peer    *PeerText
+	Receipt *Receipt
+}
+
+// Version orders the states of a leg: by the device's connection, then by the changes that the home has made.
+type Version struct {
+	Number uint64 // of the device's place
+	Round  uint32
+}
+
+// Sync is the state of a leg, for the home of the other side.
+type Sync struct {
+	ID        invitation.ID
+	Side      invitation.Side // the sender's
+	LegID     uint32
+	Version   Version
+	Seen      Version // the latest version of the receiver's leg that the sender has; it is the acknowledgement
+	WantReply bool
+	Permitted bool // the caller may invite the callee
+	// Gone is the answer of a home whose device has no such leg. Only ID, Side and Version.Number are set with it.
+	Gone bool
+
+	Answered bool
+	Talk     time.Duration // with Answered: since when
+	Measured bool          // a home has measured Talk; otherwise a device has reported it
+	Away     bool          // the sender's device is not connected
+	AwayFor  time.Duration
+
+	End   *invitation.CallEnd // nil: the leg goes on
+	Done  bool                // the sender's device knows the end, or its login is over
+	Event Event
+}
+
+// Event says whether a home reports the end of a call to the back end.
+type Event uint8
+
+// The states of an event.
+const (
+	NoEvent      Event = 0 // the home is not going to emit one
+	EventDue     Event = 1
+	EventEmitted Event = 2
+)
+
+// Text is an [invitation.CallMessage] on its way between two legs.
+type Text struct {
+	ID       invitation.ID
+	From, To uint32 // leg ids
+	Seq, Ack uint32
+	Text     string
+}
+
+// PeerText is an [invitation.PeerMessage] on its way to a user.
+type PeerText struct {
+	Stream, Seq uint32
+	Text        string
+}
+
+// Receipt is an [invitation.PeerReceipt] on its way to the device that has sent the text.
+type Receipt struct {
+	Stream, Seq uint32
+	Offline     bool
+}
+
+// lookup returns a copy of e for the directory, which forwards it to the device or devices that e.To names.
+func lookup(view *home.View, e Envelope) *Envelope {
+	e.Route, e.To.Node = facts.Lookup, view.Owner(e.To.Device.User)
+	return &e
+}
+
+// Forward is the directory's part: it returns the envelopes that follow from one with the route Lookup. places and
+// presence are what the directory has about the user e.To.
+func Forward(view *home.View, places []facts.Recipient, presence invitation.Presence, e *Envelope) []*Envelope {
+	if e.Peer != nil && presence == invitation.PresenceOffline && view.Owner(e.To.Device.User) == view.Self {
+		return []*Envelope{{From: e.To, To: e.From, Receipt: &Receipt{e.Peer.Stream, e.Peer.Seq, true}}}
+	}
+	var out []*Envelope
+	for _, d := range places {
+		named := e.To.Device.Name == "" || e.To.Device.Name == d.Name
+		keepsLegs := e.Sync != nil && !d.Place.Empty && view.Members.Has(d.Place.Node)
+		if named && (view.Members.Reach(d.Place) || keepsLegs) {
+			next := *e
+			next.Route, next.To.Node, next.To.Device.Name = facts.Forwarded, d.Place.Node, d.Name
+			out = append(out, &next)
+		}
+	}
+	return out
+}
+
+// WithoutHome returns what to send for an envelope to a device that has no home on this node; nil: nothing. The device
+// may be connected to another node.
+func WithoutHome(view *home.View, e *Envelope) *Envelope {
+	if e.Route != facts.Direct {
+		return nil
+	}
+	return lookup(view, *e)
+}

@@ -1,0 +1,307 @@
+package call
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+const (
+	// settleTime is how long a home ends no call after its device has connected, or after the node was cut off or
+	// suspended. What it knows about the other side may be outdated until then.
+	settleTime = 5 * time.Second
+	// busyTime is how long the directory keeps a user busy for a call, so also how long after the loss of the home. The
+	// home renews it after half of that.
+	busyTime = time.Minute
+)
+
+// Home is what the home of a device keeps for calls and messages. Create it with [New].
+type Home struct {
+	session   home.Session // as of the last input
+	view      *home.View   // as of the last input
+	legs      []*leg       // by invitation id
+	due       Time         // no leg needs an update before this time; 0: never
+	holdUntil Time         // see settleTime
+	busyUntil Time         // 0: no leg makes the user busy
+	counts    Counts
+	inbox     inbox
+}
+
+// Counts are numbers of legs that have not ended.
+type Counts struct {
+	Callers, Callees int32 // answered, by the device's side
+	Busy             int32
+}
+
+// New returns the calls of a device that has none.
+func New(s *Step) *Home { return &Home{session: s.Home.Session(), view: s.View} }
+
+// FromDevice handles a message of the device on a connection. The gateway has checked its text, and the permission for
+// a peer message.
+func (h *Home) FromDevice(s *Step, conn uint64, t *invitation.Talk) {
+	h.follow(s)
+	switch {
+	case conn != h.session.Conn || h.session.LoggedOut:
+	case t.Leg != nil:
+		h.report(s, t.Leg)
+	case t.Message != nil:
+		h.sendText(s, t.Message)
+	case t.Peer != nil:
+		h.sendPeerText(s, t.Peer)
+	case t.Receipt != nil:
+		h.sendReceipt(s, t.Receipt)
+	}
+	h.finish(s)
+}
+
+// Receive handles an envelope to the home.
+func (h *Home) Receive(s *Step, e *Envelope) {
+	h.follow(s)
+	switch {
+	case e.Sync != nil:
+		h.receiveSync(s, e)
+	case e.Text != nil:
+		h.receiveText(s, e)
+	case e.Peer != nil:
+		h.receivePeerText(s, e)
+	case e.Receipt != nil:
+		h.receiveReceipt(s, e)
+	}
+	h.finish(s)
+}
+
+// Checked handles the result of the effect Check.
+func (h *Home) Checked(s *Step, c *Check, permitted bool) {
+	h.follow(s)
+	if l := h.find(c.ID); l != nil && l.check() == *c {
+		l.permit(permitted)
+		h.update(s, l)
+	}
+	h.finish(s)
+}
+
+// HangUp ends a call for the back end, and reports whether the device was in that call.
+func (h *Home) HangUp(s *Step, id invitation.ID, text string) bool {
+	h.follow(s)
+	l := h.find(id)
+	talks := l != nil && l.talks()
+	if talks {
+		l.endHere(invitation.CallEnd{Reason: invitation.CallHungUp, Text: text, Talk: l.talk(s.Now)})
+		h.update(s, l)
+	}
+	h.finish(s)
+	return talks
+}
+
+// Update does what is due, and what follows from the last input of the device's home.
+func (h *Home) Update(s *Step) {
+	h.follow(s)
+	h.finish(s)
+}
+
+// follow applies the changes of the device's session and of the members, and updates the legs that are due.
+func (h *Home) follow(s *Step) {
+	before, now := h.session, s.Home.Session()
+	changed := now != before || s.View != h.view
+	if h.view.CutOff || h.view.Quiet || s.View.ResumedAt != h.view.ResumedAt {
+		h.holdUntil = s.Now.Add(settleTime)
+	}
+	h.session, h.view = now, s.View
+	if !changed && (h.due == 0 || h.due > s.Now) {
+		return
+	}
+	if now.Conn != before.Conn {
+		h.inbox.answered()
+	}
+	h.due = 0
+	for _, l := range slices.Clone(h.legs) { // update removes legs
+		if changed {
+			l.sessionChanged(s, before)
+		}
+		if changed || l.due != 0 && l.due <= s.Now {
+			h.update(s, l)
+		} else {
+			h.due = invitation.Earliest(h.due, l.due)
+		}
+	}
+}
+
+// report handles the device's report of a leg.
+func (h *Home) report(s *Step, r *invitation.Leg) {
+	l := h.find(r.ID)
+	if l != nil && l.legID != r.LegID {
+		if l.answered {
+			return
+		}
+		h.remove(l) // the app was started again while the invitation rang
+		l = nil
+	}
+	if l == nil {
+		if l = h.open(s, r); l == nil {
+			return
+		}
+	}
+	l.report(s, r)
+	h.update(s, l)
+}
+
+// open adds a leg. It returns nil if it has ended the leg instead.
+func (h *Home) open(s *Step, r *invitation.Leg) *leg {
+	l := newLeg(s, h, r)
+	refuse := func(why invitation.CallEndReason) *leg {
+		s.toDevice(h.session.Conn, &invitation.Talk{View: &invitation.LegView{
+			ID: r.ID, LegID: r.LegID, End: &invitation.CallEnd{Reason: why, By: r.Side}, Settled: true,
+		}})
+		return nil
+	}
+	if c := l.check(); c.Caller == c.Callee || r.ID.Shard() != invitation.ShardOf(c.Caller) { // no such invitation
+		return refuse(invitation.CallNotAccepted)
+	}
+	if len(h.legs) >= s.Config.MaxLegs && !h.removeOldestEnded(s) {
+		return refuse(invitation.CallLimitExceeded)
+	}
+	i, _ := h.search(r.ID)
+	h.legs = slices.Insert(h.legs, i, l)
+	return l
+}
+
+// removeOldestEnded makes room for a leg, and reports whether it could.
+func (h *Home) removeOldestEnded(s *Step) bool {
+	var oldest *leg
+	for _, l := range h.legs {
+		if l.end != nil && (oldest == nil || l.endedAt < oldest.endedAt) {
+			oldest = l
+		}
+	}
+	if oldest != nil {
+		oldest.emit(s)
+		h.remove(oldest)
+	}
+	return oldest != nil
+}
+
+// receiveSync handles the state of the other side's leg.
+func (h *Home) receiveSync(s *Step, e *Envelope) {
+	in := e.Sync
+	l := h.find(in.ID)
+	if l != nil && l.receive(s, e) {
+		h.update(s, l)
+		return
+	}
+	// After the device has connected it needs a moment to report its legs.
+	reported := h.session.Conn != 0 && s.Now >= h.session.ConnectedAt.Add(settleTime)
+	if reported && in.WantReply && in.Permitted {
+		s.send(&Envelope{From: h.address(s), To: e.From, Sync: &Sync{
+			ID: in.ID, Side: opposite(in.Side), Version: Version{Number: h.session.Number}, Gone: true,
+		}})
+	}
+}
+
+// update advances a leg after an input, and removes it if it is over.
+func (h *Home) update(s *Step, l *leg) {
+	if over := l.advance(s); over {
+		h.remove(l)
+		return
+	}
+	h.count(l, l.counts())
+	h.due = invitation.Earliest(h.due, l.due)
+}
+
+func (h *Home) remove(l *leg) {
+	h.count(l, Counts{})
+	i, _ := h.search(l.id)
+	h.legs = slices.Delete(h.legs, i, i+1)
+}
+
+// count replaces a leg's part of the counts.
+func (h *Home) count(l *leg, now Counts) {
+	h.counts.Callers += now.Callers - l.counted.Callers
+	h.counts.Callees += now.Callees - l.counted.Callees
+	h.counts.Busy += now.Busy - l.counted.Busy
+	l.counted = now
+}
+
+// finish completes the handling of each input.
+func (h *Home) finish(s *Step) {
+	switch {
+	case h.counts.Busy == 0:
+		h.busyUntil = 0
+	case h.busyUntil == 0 || h.renewBusyAt() <= s.Now:
+		h.busyUntil = s.Now.Add(busyTime)
+	}
+	if len(h.legs) == 0 {
+		h.due = 0
+	}
+	h.inbox.expire(s.Now)
+	s.Home.SetCalls(s.Step, len(h.legs) > 0, h.busyUntil)
+}
+
+func (h *Home) renewBusyAt() Time {
+	if h.busyUntil == 0 {
+		return 0
+	}
+	return h.busyUntil.Add(-busyTime / 2)
+}
+
+// Deadline returns when to call Update; 0: never.
+func (h *Home) Deadline() Time {
+	return invitation.Earliest(invitation.Earliest(h.due, h.renewBusyAt()), h.inbox.until)
+}
+
+// Done reports whether the host can drop h. It is dropped together with the device's home, too.
+func (h *Home) Done() bool { return len(h.legs) == 0 && h.inbox.until == 0 }
+
+// Counts returns the numbers of legs. O(1).
+func (h *Home) Counts() Counts { return h.counts }
+
+// Summary is a call in progress, for the API.
+type Summary struct {
+	ID            invitation.ID
+	Side          invitation.Side // the device's
+	Peer          facts.Device    // its name is "" if it is not known
+	Talk          time.Duration
+	Connected     bool // the device is
+	PeerConnected bool
+	Unsupported   bool // the other side uses invitations only
+}
+
+// Calls returns the calls that were answered and have not ended, by id.
+func (h *Home) Calls(now Time) []Summary {
+	var calls []Summary
+	for _, l := range h.legs {
+		if l.talks() {
+			calls = append(calls, Summary{
+				ID: l.id, Side: l.side, Peer: facts.Device{User: l.peerUser, Name: l.peerDevice},
+				Talk: now.Sub(l.answeredAt), Connected: l.awayAt == 0, Unsupported: l.unsupported,
+				PeerConnected: slices.ContainsFunc(l.peers, func(p peer) bool { return p.shown == shownConnected }),
+			})
+		}
+	}
+	return calls
+}
+
+func (h *Home) search(id invitation.ID) (int, bool) {
+	return slices.BinarySearchFunc(h.legs, id, func(l *leg, id invitation.ID) int { return l.id.Compare(id) })
+}
+
+// find returns the leg of an invitation, or nil.
+func (h *Home) find(id invitation.ID) *leg {
+	if i, ok := h.search(id); ok {
+		return h.legs[i]
+	}
+	return nil
+}
+
+func (h *Home) address(s *Step) facts.Address {
+	return facts.Address{Node: s.View.Self, Device: h.session.Device}
+}
+
+func opposite(side invitation.Side) invitation.Side {
+	if side == invitation.Caller {
+		return invitation.Callee
+	}
+	return invitation.Caller
+}

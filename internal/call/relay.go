@@ -1,0 +1,154 @@
+package call
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// sendText passes a message of the device to a leg that is paired with its own.
+func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
+	h.inbox.answered()
+	l := h.find(m.ID)
+	if l == nil {
+		if m.Seq != 0 {
+			s.toDevice(h.session.Conn, &invitation.Talk{Error: &invitation.MessageError{
+				ID: m.ID, Seq: m.Seq, Error: invitation.NotFound,
+			}})
+		}
+		return
+	}
+	p := l.paired(m.PeerLegID)
+	if p == nil || l.end != nil && m.Seq != 0 {
+		return
+	}
+	e := &Envelope{From: h.address(s), To: l.addressOf(p), Text: &Text{
+		ID: m.ID, From: l.legID, To: p.legID, Seq: m.Seq, Ack: m.Ack, Text: m.Text,
+	}}
+	if !s.View.Members.Has(p.node) {
+		e = lookup(s.View, *e)
+	}
+	s.send(e)
+}
+
+// receiveText passes a message of a paired leg to the device.
+func (h *Home) receiveText(s *Step, e *Envelope) {
+	t := e.Text
+	l := h.find(t.ID)
+	if l == nil || l.legID != t.To || l.awayAt != 0 {
+		return
+	}
+	if p := l.paired(t.From); p == nil || l.addressOf(p).Device != e.From.Device {
+		return
+	}
+	if t.Seq == 0 || l.end == nil && h.inbox.admit(s.Now, t.Text) {
+		s.toDevice(h.session.Conn, &invitation.Talk{Message: &invitation.CallMessage{
+			ID: t.ID, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text,
+		}})
+	}
+}
+
+// paired returns the leg of the other side with an id, or nil.
+func (l *leg) paired(legID uint32) *peer {
+	if i := slices.IndexFunc(l.peers, func(p peer) bool { return p.heard() && p.legID == legID }); i >= 0 {
+		return &l.peers[i]
+	}
+	return nil
+}
+
+// sendPeerText passes a message of the device to the directory, which forwards it to the user's devices.
+func (h *Home) sendPeerText(s *Step, m *invitation.PeerMessage) {
+	s.send(lookup(s.View, Envelope{
+		From: h.address(s), To: facts.Address{Device: facts.Device{User: m.Peer}},
+		Peer: &PeerText{Stream: m.Stream, Seq: m.Seq, Text: m.Text},
+	}))
+}
+
+func (h *Home) receivePeerText(s *Step, e *Envelope) {
+	t := e.Peer
+	if h.session.Conn == 0 || h.session.LoggedOut || !h.inbox.admit(s.Now, t.Text) {
+		return
+	}
+	h.inbox.expect(delivery{e.From, t.Stream, t.Seq})
+	s.toDevice(h.session.Conn, &invitation.Talk{Peer: &invitation.PeerMessage{
+		Peer: e.From.Device.User, Stream: t.Stream, Seq: t.Seq, Text: t.Text,
+	}})
+}
+
+// sendReceipt passes the device's receipt to the sender, if the device was given that message. So a receipt needs no
+// permission of its own.
+func (h *Home) sendReceipt(s *Step, r *invitation.PeerReceipt) {
+	h.inbox.answered()
+	if to, ok := h.inbox.take(r); ok {
+		s.send(&Envelope{From: h.address(s), To: to, Receipt: &Receipt{Stream: r.Stream, Seq: r.Seq}})
+	}
+}
+
+func (h *Home) receiveReceipt(s *Step, e *Envelope) {
+	s.toDevice(h.session.Conn, &invitation.Talk{Receipt: &invitation.PeerReceipt{
+		Peer: e.From.Device.User, Stream: e.Receipt.Stream, Seq: e.Receipt.Seq, Offline: e.Receipt.Offline,
+	}})
+}
+
+const (
+	// maxUnanswered is how many frames, by [invitation.MessageFrames], a device is sent while it answers none. A flood
+	// would otherwise fill the socket of a device that has paused, and the gateway would end its connection.
+	maxUnanswered = 128
+	// trickle is how often such a device still gets a message, because the gateway may have dropped the earlier ones.
+	trickle = time.Second
+	// inboxTime is how long an inbox is kept after the last message.
+	inboxTime = 15 * time.Second
+)
+
+// inbox counts the messages that a device was sent and has not answered.
+type inbox struct {
+	unanswered int32
+	until      Time       // 0: the inbox is empty
+	deliveries []delivery // peer messages without a receipt, the oldest first
+}
+
+type delivery struct {
+	from        facts.Address
+	stream, seq uint32
+}
+
+// admit reports whether the device is sent a text now, and counts it.
+func (b *inbox) admit(now Time, text string) bool {
+	if b.unanswered >= maxUnanswered && now < b.until.Add(trickle-inboxTime) {
+		return false
+	}
+	b.unanswered = min(b.unanswered+int32(invitation.MessageFrames(text)), maxUnanswered)
+	b.until = now.Add(inboxTime)
+	return true
+}
+
+// answered notes that the device reads what it is sent.
+func (b *inbox) answered() { b.unanswered = 0 }
+
+func (b *inbox) expect(d delivery) {
+	if len(b.deliveries) >= 2*maxUnanswered {
+		b.deliveries = b.deliveries[1:]
+	}
+	b.deliveries = append(b.deliveries, d)
+}
+
+// take removes the delivery that a receipt answers, and returns its sender.
+func (b *inbox) take(r *invitation.PeerReceipt) (facts.Address, bool) {
+	i := slices.IndexFunc(b.deliveries, func(d delivery) bool {
+		return d.seq == r.Seq && d.stream == r.Stream && d.from.Device.User == r.Peer
+	})
+	if i < 0 {
+		return facts.Address{}, false
+	}
+	from := b.deliveries[i].from
+	b.deliveries = slices.Delete(b.deliveries, i, i+1)
+	return from, true
+}
+
+func (b *inbox) expire(now Time) {
+	if b.until <= now {
+		*b = inbox{}
+	}
+}

@@ -1,0 +1,64 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// Time is a point on the clock of the node that runs the machine.
+type Time = invitation.Time
+
+// Config has the deployment's limits and policies. None of the numbers may be 0.
+type Config struct {
+	Grace    time.Duration // how long a call waits for a device that is not connected
+	Linger   time.Duration // how long an end is kept for a device that is not connected
+	MaxLegs  int           // of a device, ended ones included
+	MaxPeers int           // legs of the callee's devices that a caller's leg pairs with
+	// Restricted is set if the deployment decides who may invite whom. Without it there is no effect Check.
+	Restricted bool
+}
+
+// Step is the context of one input. Messages to the device are appended to the effects of the embedded step.
+type Step struct {
+	*home.Step
+
+	Config  *Config
+	Home    *home.Home // the home of the device
+	Effects []Effect
+}
+
+// Effect is one action of the host. One field is set.
+type Effect struct {
+	Envelope *Envelope // send it to its node, possibly this one; it may be dropped
+	Check    *Check    // find out whether the caller may invite the callee, and call [Home.Checked]; it may be dropped
+	Ended    *Ended    // tell the back end
+}
+
+// Check asks whether the users of a leg may be in a call. It is needed if no home has seen the leg's invitation.
+type Check struct {
+	ID             invitation.ID
+	Caller, Callee invitation.User
+}
+
+// Ended is the end of a call that was answered. Usually one home of the call reports it, once. After a failure both
+// may, and their reports may differ.
+type Ended struct {
+	ID             invitation.ID
+	Caller, Callee facts.Device // the name of the other side's device is "" if it is not known
+	End            invitation.CallEnd
+	// OneSided is set if the other side's device has not said that the call was answered: it uses invitations only, it
+	// was lost together with its node, or this device has made the call up.
+	OneSided bool
+}
+
+func (s *Step) send(e *Envelope) { s.Effects = append(s.Effects, Effect{Envelope: e}) }
+
+// toDevice sends to a connection; 0 drops it.
+func (s *Step) toDevice(conn uint64, t *invitation.Talk) {
+	if conn != 0 {
+		s.Out = append(s.Out, home.Effect{Conn: conn, ToDevice: &invitation.Down{Talk: t}})
+	}
+}

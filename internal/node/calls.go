@@ -1,0 +1,44 @@
+package node
+
+import (
+	"github.com/ringfleet/ringfleet/actors/homes"
+	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// legsPerInvitation is how many legs a device may have for each invitation that its user may have: calls outlast their
+// invitations.
+const legsPerInvitation = 4
+
+// callOptions connects the calls of this node's devices to its other parts; see docs/adr/0018-calls.md.
+func (n *Node) callOptions() *homes.CallOptions {
+	limits := n.config.Session.WithDefaults()
+	return &homes.CallOptions{
+		Config: call.Config{
+			Grace: n.config.CallGrace, Linger: limits.Timers.Linger,
+			MaxLegs: legsPerInvitation * (limits.MaxIncoming + limits.MaxOutgoing), MaxPeers: limits.MaxDevices,
+			Restricted: n.config.Gateway.MayInvite != nil,
+		},
+		Send: n.sendCall, Check: n.gateway.CheckCall, Ended: n.callEnded,
+	}
+}
+
+// sendCall sends an envelope to another node, if that knows calls. The homes and devices repeat what is lost.
+func (n *Node) sendCall(e *call.Envelope) {
+	if node := e.To.Node.Name(); n.peers.Supports(node, cluster.FeatureCalls) {
+		_ = n.peers.Send(node, peerwire.KindCall, e)
+	} else if e.Route == facts.Lookup && e.To.Device.Name != "" {
+		n.homes.BroadcastCall(e) // an older node has this user in its part of the directory
+	}
+}
+
+// callEnded is called with the end of a call that was answered.
+func (n *Node) callEnded(*call.Ended) {}
+
+// Talk is the optional method of gateway.Backend for calls.
+func (b backend) Talk(conn uint64, user invitation.User, device invitation.Device, t *invitation.Talk) error {
+	return b.node.homes.FromDevice(facts.Device{User: user, Name: device}, conn, invitation.Up{Talk: t})
+}

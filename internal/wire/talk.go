@@ -1,0 +1,233 @@
+package wire
+
+import (
+	"errors"
+	"math"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
+)
+
+// The frames of calls and messages.
+
+// talkUp decodes a frame of a device about a call or with a message. Texts and users are unchecked.
+func talkUp(f *clientpb.ClientFrame) (ClientFrame, error) {
+	var t invitation.Talk
+	var err error
+	switch {
+	case f.GetLeg() != nil:
+		t.Leg, err = parseLeg(f.GetLeg())
+	case f.GetCallMessage() != nil:
+		t.Message, err = parseCallMessage(f.GetCallMessage())
+	case f.GetPeerMessage() != nil:
+		t.Peer, err = parsePeerMessage(f.GetPeerMessage())
+	default:
+		t.Receipt = parsePeerReceipt(f.GetPeerReceipt())
+	}
+	if err != nil {
+		return ClientFrame{}, err
+	}
+	return ClientFrame{Up: invitation.Up{Talk: &t}}, nil
+}
+
+// talkDown decodes a frame of a node about a call or with a message.
+func talkDown(f *clientpb.ServerFrame) (ServerFrame, error) {
+	var t invitation.Talk
+	var err error
+	switch {
+	case f.GetLeg() != nil:
+		t.View, err = parseLegView(f.GetLeg())
+	case f.GetCallMessage() != nil:
+		t.Message, err = parseCallMessage(f.GetCallMessage())
+	case f.GetPeerMessage() != nil:
+		t.Peer, err = parsePeerMessage(f.GetPeerMessage())
+	case f.GetMessageError() != nil:
+		t.Error, err = parseMessageError(f.GetMessageError())
+	default:
+		t.Receipt = parsePeerReceipt(f.GetPeerReceipt())
+	}
+	if err != nil {
+		return ServerFrame{}, err
+	}
+	return ServerFrame{Down: invitation.Down{Talk: &t}}, nil
+}
+
+var errNoTalk = errors.New("wire: encode a Talk without a field for this direction")
+
+func setTalkUp(f *clientpb.ClientFrame, t *invitation.Talk) error {
+	switch {
+	case t.Leg != nil:
+		f.Frame = &clientpb.ClientFrame_Leg{Leg: legMessage(t.Leg)}
+	case t.Message != nil:
+		f.Frame = &clientpb.ClientFrame_CallMessage{CallMessage: callMessage(t.Message)}
+	case t.Peer != nil:
+		f.Frame = &clientpb.ClientFrame_PeerMessage{PeerMessage: peerMessage(t.Peer)}
+	case t.Receipt != nil:
+		f.Frame = &clientpb.ClientFrame_PeerReceipt{PeerReceipt: peerReceipt(t.Receipt)}
+	default:
+		return errNoTalk
+	}
+	return nil
+}
+
+func setTalkDown(f *clientpb.ServerFrame, t *invitation.Talk) error {
+	switch {
+	case t.View != nil:
+		f.Frame = &clientpb.ServerFrame_Leg{Leg: legViewMessage(t.View)}
+	case t.Message != nil:
+		f.Frame = &clientpb.ServerFrame_CallMessage{CallMessage: callMessage(t.Message)}
+	case t.Peer != nil:
+		f.Frame = &clientpb.ServerFrame_PeerMessage{PeerMessage: peerMessage(t.Peer)}
+	case t.Receipt != nil:
+		f.Frame = &clientpb.ServerFrame_PeerReceipt{PeerReceipt: peerReceipt(t.Receipt)}
+	case t.Error != nil:
+		f.Frame = &clientpb.ServerFrame_MessageError{MessageError: messageError(t.Error)}
+	default:
+		return errNoTalk
+	}
+	return nil
+}
+
+func legMessage(l *invitation.Leg) *clientpb.Leg {
+	return &clientpb.Leg{
+		InvitationId: l.ID.String(), LegId: l.LegID, Side: clientpb.Side(l.Side), Peer: string(l.Peer),
+		PeerDevice: string(l.PeerDevice), PeerSeen: l.PeerSeen, Answered: l.Answered, Busy: l.Busy,
+		TalkMs: milliseconds(l.Talk), End: callEndMessage(l.End),
+	}
+}
+
+func parseLeg(m *clientpb.Leg) (*invitation.Leg, error) {
+	id, err := invitation.ParseID(m.GetInvitationId())
+	l := &invitation.Leg{
+		ID: id, LegID: m.GetLegId(), Side: invitation.Side(m.GetSide()), Peer: invitation.User(m.GetPeer()),
+		PeerDevice: invitation.Device(m.GetPeerDevice()), PeerSeen: m.GetPeerSeen(), Answered: m.GetAnswered(),
+		Busy: m.GetBusy(), Talk: duration(m.GetTalkMs()),
+	}
+	switch {
+	case err != nil:
+		return nil, badFrame("leg of a malformed invitation id")
+	case l.LegID == 0:
+		return nil, badFrame("leg without a leg id")
+	case m.GetSide() != clientpb.Side_SIDE_CALLER && m.GetSide() != clientpb.Side_SIDE_CALLEE:
+		return nil, badFrame("leg of unknown side %d", m.GetSide())
+	case !l.Peer.Valid():
+		return nil, badFrame("leg whose peer is not a user id")
+	case l.PeerDevice != "" && !l.PeerDevice.Valid():
+		return nil, badFrame("leg with a malformed device id")
+	}
+	l.End, err = parseCallEnd(m.GetEnd())
+	return l, err
+}
+
+// callEndMessage returns nil for nil.
+func callEndMessage(e *invitation.CallEnd) *clientpb.CallEnd {
+	if e == nil {
+		return nil
+	}
+	return &clientpb.CallEnd{
+		Reason: clientpb.CallEndReason(e.Reason), By: clientpb.Side(e.By), Text: e.Text, TalkMs: milliseconds(e.Talk),
+	}
+}
+
+// parseCallEnd returns nil for nil. A reason that this version does not name is kept.
+func parseCallEnd(m *clientpb.CallEnd) (*invitation.CallEnd, error) {
+	if m == nil {
+		return nil, nil //nolint:nilnil // a call without an end is no error
+	}
+	reason, by := m.GetReason(), m.GetBy()
+	if reason <= 0 || reason > math.MaxUint8 || by < 0 || by > clientpb.Side_SIDE_CALLEE {
+		return nil, badFrame("end of a call with reason %d by side %d", reason, by)
+	}
+	return &invitation.CallEnd{
+		Reason: invitation.CallEndReason(reason), By: invitation.Side(by), Text: m.GetText(), Talk: duration(m.GetTalkMs()),
+	}, nil
+}
+
+func legViewMessage(v *invitation.LegView) *clientpb.LegView {
+	m := &clientpb.LegView{
+		InvitationId: v.ID.String(), LegId: v.LegID, Unsupported: v.Unsupported, End: callEndMessage(v.End),
+		Settled: v.Settled,
+	}
+	for _, p := range v.Peers {
+		m.Peers = append(m.Peers, &clientpb.PeerLeg{LegId: p.LegID, Device: string(p.Device), Connected: p.Connected})
+	}
+	return m
+}
+
+func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
+	id, err := invitation.ParseID(m.GetInvitationId())
+	if err != nil {
+		return nil, badFrame("leg view of a malformed invitation id")
+	}
+	v := &invitation.LegView{ID: id, LegID: m.GetLegId(), Unsupported: m.GetUnsupported(), Settled: m.GetSettled()}
+	for _, p := range m.GetPeers() {
+		v.Peers = append(v.Peers, invitation.PeerLeg{
+			LegID: p.GetLegId(), Device: invitation.Device(p.GetDevice()), Connected: p.GetConnected(),
+		})
+	}
+	v.End, err = parseCallEnd(m.GetEnd())
+	return v, err
+}
+
+func callMessage(m *invitation.CallMessage) *clientpb.CallMessage {
+	return &clientpb.CallMessage{
+		InvitationId: m.ID.String(), PeerLegId: m.PeerLegID, Seq: m.Seq, Ack: m.Ack, Text: m.Text,
+	}
+}
+
+func parseCallMessage(m *clientpb.CallMessage) (*invitation.CallMessage, error) {
+	id, err := invitation.ParseID(m.GetInvitationId())
+	if err != nil {
+		return nil, badFrame("call message of a malformed invitation id")
+	}
+	return &invitation.CallMessage{
+		ID: id, PeerLegID: m.GetPeerLegId(), Seq: m.GetSeq(), Ack: m.GetAck(), Text: m.GetText(),
+	}, nil
+}
+
+func peerMessage(m *invitation.PeerMessage) *clientpb.PeerMessage {
+	return &clientpb.PeerMessage{Peer: string(m.Peer), Stream: m.Stream, Seq: m.Seq, Text: m.Text}
+}
+
+func parsePeerMessage(m *clientpb.PeerMessage) (*invitation.PeerMessage, error) {
+	if m.GetStream() == 0 || m.GetSeq() == 0 {
+		return nil, badFrame("peer message without a stream or a number")
+	}
+	return &invitation.PeerMessage{
+		Peer: invitation.User(m.GetPeer()), Stream: m.GetStream(), Seq: m.GetSeq(), Text: m.GetText(),
+	}, nil
+}
+
+func peerReceipt(r *invitation.PeerReceipt) *clientpb.PeerReceipt {
+	return &clientpb.PeerReceipt{Peer: string(r.Peer), Stream: r.Stream, Seq: r.Seq, Offline: r.Offline}
+}
+
+func parsePeerReceipt(m *clientpb.PeerReceipt) *invitation.PeerReceipt {
+	return &invitation.PeerReceipt{
+		Peer: invitation.User(m.GetPeer()), Stream: m.GetStream(), Seq: m.GetSeq(), Offline: m.GetOffline(),
+	}
+}
+
+func messageError(e *invitation.MessageError) *clientpb.MessageError {
+	m := &clientpb.MessageError{
+		Stream: e.Stream, Seq: e.Seq, Error: clientpb.InvitationApiCallError(e.Error),
+		RetryAfterMs: milliseconds(e.RetryAfter),
+	}
+	if !e.ID.IsZero() {
+		m.InvitationId = e.ID.String()
+	}
+	if r := e.Refusal; r != nil {
+		m.Cause, m.Message = string(r.Cause), r.Text()
+	}
+	return m
+}
+
+func parseMessageError(m *clientpb.MessageError) (*invitation.MessageError, error) {
+	if code := m.GetError(); code < 0 || code > math.MaxUint8 {
+		return nil, badFrame("message error %d", code)
+	}
+	return &invitation.MessageError{
+		ID: callID(m.GetInvitationId()), Stream: m.GetStream(), Seq: m.GetSeq(), Error: invitation.CallError(m.GetError()),
+		RetryAfter: duration(m.GetRetryAfterMs()), Refusal: refusal(m.GetCause(), m.GetMessage()),
+	}, nil
+}

@@ -1,0 +1,72 @@
+package home
+
+import (
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// The rules of calls are not in this package. A host that keeps calls beside a home connects the two with these
+// methods.
+
+// Session is the login of a home's device.
+type Session struct {
+	Device      facts.Device
+	Conn        uint64 // 0: the device is not connected here
+	ConnectedAt Time   // when its last connection here was opened
+	Number      uint64 // of its place
+	LoggedOut   bool
+	Left        bool // the device is connected to another node, and the home is done
+	Replaced    bool // with Left: that is another login
+}
+
+// Session returns the login of the device.
+func (h *Home) Session() Session {
+	return Session{
+		Device: h.device, Conn: h.connection(), ConnectedAt: h.connectedAt, Number: h.place.Number,
+		LoggedOut: h.logout != 0, Left: h.left, Replaced: h.replaced,
+	}
+}
+
+// CallerOf returns the home of the caller of an invitation to the device, if this home has that invitation.
+func (h *Home) CallerOf(id invitation.ID) (caller facts.Address, ok bool) {
+	c := h.find(id)
+	if c == nil || c.facts.Invite == nil {
+		return facts.Address{}, false
+	}
+	terms := c.facts.Invite
+	return facts.Address{Node: c.facts.Caller.Node, Device: facts.Device{User: terms.Caller, Name: terms.Device}}, true
+}
+
+// calls is what a home knows about the calls of its device.
+type calls struct {
+	any       bool
+	busyUntil Time // 0: no call makes the user busy
+}
+
+// SetCalls tells the home whether the device has calls, and until when they make its user busy; 0: they do not. A home
+// with calls is not Done while its device is away, and is not moved.
+func (h *Home) SetCalls(s *Step, hasCalls bool, busyUntil Time) {
+	before, now := h.readLazy().calls, calls{hasCalls, busyUntil}
+	if now == before {
+		return
+	}
+	h.writeLazy().calls = now
+	if now.busyUntil != before.busyUntil {
+		h.registration.start(s.Now)
+	}
+	h.finish(s)
+}
+
+func (h *Home) hasCalls() bool { return h.readLazy().calls.any }
+
+// currentBusy returns until when the user wants no calls, because the device has said so or is in a call.
+func (h *Home) currentBusy(now Time) facts.Busy {
+	l := h.readLazy()
+	switch {
+	case l.calls.busyUntil <= l.busy.Until:
+		return l.busy
+	case now < l.busy.Until:
+		return facts.Busy{Until: l.calls.busyUntil, Response: l.busy.Response}
+	}
+	return facts.Busy{Until: l.calls.busyUntil}
+}

@@ -1,0 +1,141 @@
+package invitation
+
+import "time"
+
+// The messages between a device and its node about calls. A call begins with an invitation, and goes on after that was
+// accepted: docs/calls.md.
+
+const (
+	// MaxMessage is the largest [MessageSize] of a text that devices send each other.
+	MaxMessage = 32 << 10
+	// MaxEndText is the largest text of a [CallEnd], in bytes.
+	MaxEndText = 256
+	// DefaultCallGrace is how long a call waits for a device that is not connected. A phone notices after 40 s that the
+	// machine of its node has died, so the grace of an invitation would be too short.
+	DefaultCallGrace = time.Minute
+)
+
+// Talk is a message about a call, or a text for another user. One field is set.
+type Talk struct {
+	Leg     *Leg          // from a device
+	View    *LegView      // to a device
+	Message *CallMessage  // both ways
+	Peer    *PeerMessage  // both ways
+	Receipt *PeerReceipt  // both ways
+	Error   *MessageError // to a device
+}
+
+// Leg is a device's part in the call that belongs to an invitation. The device sends all of it after each change and
+// after each [Welcome], until a [LegView] is settled. A field that was set never changes, except Talk.
+type Leg struct {
+	ID    ID
+	LegID uint32 // not 0; chosen at random, so that a restarted app has another leg for the same invitation
+	Side  Side   // this device's
+	Peer  User
+	// PeerDevice is, for the caller, the device whose accept it has confirmed, and is set together with Answered. For the
+	// callee it is the device that a LegView has listed. "": not known yet.
+	PeerDevice Device
+	PeerSeen   bool          // a LegView has listed PeerDevice
+	Answered   bool          // the invitation has ended as accepted on this device
+	Busy       bool          // new invitations to this user are refused until the leg ends
+	Talk       time.Duration // with Answered: the time since then, or until the end
+	End        *CallEnd      // the device's own end, or that of a LegView; nil: the call goes on
+}
+
+// CallEndReason is why a call has ended.
+type CallEndReason uint8
+
+// The reasons.
+const (
+	CallHungUp        CallEndReason = 1 // a device, or the back end, has hung up
+	CallLoggedOut     CallEndReason = 2 // the login of a device has ended
+	CallLost          CallEndReason = 3 // a device was not connected for the call grace, or its app was started again
+	CallNotAccepted   CallEndReason = 4 // the invitation has ended without being accepted
+	CallLimitExceeded CallEndReason = 5 // the device has too many legs
+)
+
+// String returns the reason's name.
+func (r CallEndReason) String() string {
+	return name([]string{"NONE", "HUNG_UP", "LOGGED_OUT", "LOST", "NOT_ACCEPTED", "LIMIT_EXCEEDED"}, int(r))
+}
+
+// CallEnd is how a call has ended.
+type CallEnd struct {
+	Reason CallEndReason
+	By     Side          // who has hung up, has logged out or was lost; 0: the back end has hung up
+	Text   string        // for the app on the other side
+	Talk   time.Duration // from the accept to the end, without a last absence of a device
+}
+
+// LegView is what the node knows of the other side of a leg. It is state, and may come any number of times.
+type LegView struct {
+	ID    ID
+	LegID uint32    // of this device's leg
+	Peers []PeerLeg // a caller has one for each device that rings, until it names one
+	// Unsupported is set if the other side uses invitations only. The call goes on until this device ends it.
+	Unsupported bool
+	End         *CallEnd // the device's own end is here once the other side's node knows it; nil: the call goes on
+	Settled     bool     // both devices know the end: forget the leg
+}
+
+// PeerLeg is a leg of the other side.
+type PeerLeg struct {
+	LegID     uint32
+	Device    Device
+	Connected bool
+}
+
+// CallMessage carries a text between two legs, or acknowledges texts. Nodes may drop it.
+type CallMessage struct {
+	ID        ID
+	PeerLegID uint32 // the receiver's in a message of a device, the sender's in a message to a device
+	Seq       uint32 // the number of Text between these two legs, from 1; 0: the message only acknowledges
+	Ack       uint32 // the sender has received all texts of the other leg up to this number
+	Text      string
+}
+
+// PeerMessage carries a text to the connected devices of a user, without a call. Nodes may drop it.
+type PeerMessage struct {
+	Peer   User   // the receiver in a message of a device, the sender in a message to a device
+	Stream uint32 // not 0; chosen at random by each run of the sending app
+	Seq    uint32 // not 0; higher with each new message of the stream
+	Text   string
+}
+
+// PeerReceipt answers a [PeerMessage].
+type PeerReceipt struct {
+	Peer    User // the other user
+	Stream  uint32
+	Seq     uint32
+	Offline bool // to a device: the user has no connected device, and the message was dropped
+}
+
+// MessageError says that the node has rejected a [CallMessage] or a [PeerMessage].
+type MessageError struct {
+	ID         ID     // of a CallMessage
+	Stream     uint32 // of a PeerMessage
+	Seq        uint32
+	Error      CallError
+	RetryAfter time.Duration // with LimitExceeded and Unavailable: when to repeat the message; 0: unknown
+	Refusal    *Refusal      // the exact cause; nil: none beyond Error
+}
+
+// MessageSize returns the size of a text for [MaxMessage]: its bytes, where a control character that JSON has to write
+// as \u00XX counts as 6. So the frame of a text has at most twice this size in each encoding.
+func MessageSize(text string) int {
+	size := len(text)
+	for i := range len(text) {
+		if c := text[i]; c < ' ' && c != '\t' && c != '\n' && c != '\r' {
+			size += 5
+		}
+	}
+	return size
+}
+
+// ValidMessage reports whether a text may be sent to a node whose limit of [MessageSize] is limit.
+func ValidMessage(text string, limit int) bool {
+	return ValidText(text, limit) && MessageSize(text) <= limit
+}
+
+// MessageFrames returns how many frames a text counts as for the frame rate of a connection.
+func MessageFrames(text string) int { return 1 + len(text)/2048 }
