@@ -52,6 +52,8 @@ func (s sample) proto() proto.Message {
 	switch s.kind {
 	case peerwire.KindHome:
 		return new(peerpb.HomeMessage)
+	case peerwire.KindCall:
+		return new(peerpb.CallEnvelope)
 	case peerwire.KindEvents:
 		return new(peerpb.Events)
 	case peerwire.KindReplicas:

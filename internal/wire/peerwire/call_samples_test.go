@@ -1,0 +1,40 @@
+package peerwire_test
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// callSamples are what homes send each other about calls: each kind, and each field set at least once.
+var callSamples = map[string]*call.Envelope{
+	"sync": {From: aliceHome, To: bobEntry, Route: facts.Lookup, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Caller, LegID: 7, Version: call.Version{Number: 1 << 61, Round: 1},
+		WantReply: true, Permitted: true, Event: call.EventDue,
+	}},
+	"sync_ended": {From: bobHome, To: aliceHome, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, LegID: 4_000_000_000, Version: call.Version{Number: 5, Round: 3},
+		Seen: call.Version{Number: 1 << 61, Round: 2}, Answered: true, Talk: time.Hour, Measured: true, Away: true,
+		AwayFor: 5 * time.Second, Done: true, Event: call.EventEmitted,
+		End: &invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee, Text: "再见", Talk: time.Hour},
+	}},
+	"sync_gone": {From: bobHome, To: aliceHome, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 6}, Gone: true,
+	}},
+	"text": {
+		From: aliceHome, To: bobHome, Text: &call.Text{ID: sampleID, From: 7, To: 8, Seq: 3, Ack: 2, Text: "v=0\r\n好"},
+	},
+	"peer_text": {
+		From: aliceHome, To: bobHome, Route: facts.Forwarded, Peer: &call.PeerText{Stream: 11, Seq: 9, Text: "EndCall"},
+	},
+	"peer_receipt": {From: bobEntry, To: aliceHome, Receipt: &call.Receipt{Stream: 11, Seq: 9, Offline: true}},
+}
+
+func init() {
+	for name, e := range callSamples {
+		samples["call_"+name] = sample{peerwire.KindCall, e}
+	}
+}
