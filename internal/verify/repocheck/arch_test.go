@@ -56,6 +56,12 @@ var rules = []rule{
 		bites:  sample{"internal/call/leg.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{
+		in:     []string{"./internal/call/side"},
+		only:   []string{"./invitation", "slices", "time"},
+		reason: "a device's rules for calls are pure, too, and know the node by the messages of package invitation only",
+		bites:  sample{"internal/call/side/leg.go", "github.com/ringfleet/ringfleet/internal/call"},
+	},
+	{
 		in:    []string{"./invitation/device"},
 		never: []string{"./invitation/home", "./invitation/facts", "./invitation/session"},
 		reason: "a device and the server know each other by the messages of package invitation only: whatever a device " +
@@ -346,7 +352,7 @@ func matches(pattern, path string) bool {
 }
 
 // pure is where [TestPure] looks.
-var pure = []string{"./invitation/...", "./internal/call", "./cluster/placement", "./cluster/directory"}
+var pure = []string{"./invitation/...", "./internal/call/...", "./cluster/placement", "./cluster/directory"}
 
 // timeWords are the words of package time that tell no time.
 var timeWords = []string{

@@ -1,0 +1,300 @@
+package side
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+const (
+	// hangUpWait is how long a device waits for the node's view of its own hang-up.
+	hangUpWait = time.Second
+	// keepEnded is how long a device keeps a leg that has ended and is not settled.
+	keepEnded = 5 * time.Minute
+)
+
+// PeerState is what a device knows of the other side of a leg.
+type PeerState uint8
+
+// The states of the other side.
+const (
+	PeerUnknown      PeerState = iota // no view has listed it yet
+	PeerConnected                     // the last view lists it as connected
+	PeerReconnecting                  // it was listed, and is not connected now
+	PeerUnsupported                   // it uses invitations only, or the node does not know calls
+)
+
+// String returns the state's name.
+func (p PeerState) String() string {
+	return [...]string{"UNKNOWN", "CONNECTED", "RECONNECTING", "UNSUPPORTED"}[p]
+}
+
+// stage is how far a leg has come. It only advances.
+type stage uint8
+
+const (
+	ringing   stage = iota // the invitation has not ended
+	talking                // it has ended as accepted
+	hangingUp              // the leg has ended by the app's hang-up, and waits for the node's view of that
+	ended                  // the app was told the end
+)
+
+// Leg is the device's part in the call that belongs to one invitation. Create it with [Device.NewLeg].
+type Leg struct {
+	// Owner is for the host, which finds its own state for the leg of an event by it.
+	Owner any
+
+	device     *Device
+	id         invitation.ID // zero until Open
+	peer       invitation.User
+	peerDevice invitation.Device
+	legID      uint32
+	side       invitation.Side
+	stage      stage
+
+	peerSeen    bool
+	busy        bool
+	reported    bool // the leg was sent to a node
+	settled     bool // no node needs the leg any more
+	unsupported bool // by the last view
+	peerState   PeerState
+
+	answeredAt Time // 0: the invitation has not ended as accepted
+	endedAt    Time
+	// end is the first end that the device has. While the invitation rings it is only kept, because a leg ends after its
+	// invitation.
+	end *invitation.CallEnd
+
+	texts texts
+}
+
+// NewLeg returns the leg for an invitation. legID is a random number other than 0. The device keeps the leg from Open
+// on, but a caller can send texts before.
+func (d *Device) NewLeg(legID uint32, side invitation.Side, peer invitation.User) *Leg {
+	return &Leg{device: d, legID: legID, side: side, peer: peer}
+}
+
+// Open opens the leg when the send of its invitation is answered, or when its invitation rings. It does nothing the
+// second time.
+func (l *Leg) Open(s *Step, id invitation.ID) {
+	if !l.id.IsZero() || id.IsZero() || l.stage != ringing {
+		return
+	}
+	l.id = id
+	l.device.add(l)
+	l.report(s)
+	l.finish(s)
+}
+
+// Accepting makes the user busy when the device asks to accept. An app that wants call waiting does not call it.
+func (l *Leg) Accepting(s *Step) {
+	if l.stage == ringing && !l.busy {
+		l.busy = true
+		l.report(s)
+	}
+}
+
+// Accepted handles an invitation that has ended as accepted, after Open. A caller passes the device that it has
+// confirmed, and a callee "". busy is false if the app wants call waiting.
+func (l *Leg) Accepted(s *Step, confirmed invitation.Device, busy bool) {
+	if l.stage != ringing {
+		return
+	}
+	l.stage, l.answeredAt, l.busy = talking, s.Now, l.busy || busy
+	if l.side == invitation.Caller {
+		l.peerDevice = confirmed
+		l.peerSeen = l.texts.answered(confirmed)
+	}
+	switch {
+	case l.end == nil:
+		l.report(s)
+	case l.end.Reason == invitation.CallHungUp && l.end.By == l.side:
+		l.endWith(s, hangingUp)
+	default:
+		l.endWith(s, ended)
+	}
+	l.finish(s)
+}
+
+// NotAccepted handles an invitation that has ended in another way, or whose send was rejected.
+func (l *Leg) NotAccepted(s *Step) {
+	if l.stage == ringing {
+		l.end = &invitation.CallEnd{Reason: invitation.CallNotAccepted, By: l.side}
+		l.endWith(s, ended)
+		l.finish(s)
+	}
+}
+
+// HangUp ends the leg for the app, with a text of at most [invitation.MaxEndText] bytes for the other side. While the
+// invitation has not ended, the hang-up is kept for the case that it ends as accepted.
+func (l *Leg) HangUp(s *Step, text string) {
+	if l.end != nil {
+		return
+	}
+	l.end = &invitation.CallEnd{Reason: invitation.CallHungUp, By: l.side, Text: text, Talk: l.Talk(s.Now)}
+	if l.stage == talking {
+		l.endWith(s, hangingUp)
+		l.finish(s)
+	}
+}
+
+// endWith reports l.end to the node, and goes on to the stage hangingUp or ended.
+func (l *Leg) endWith(s *Step, next stage) {
+	l.endedAt = s.Now
+	l.report(s)
+	l.texts.discard()
+	if next == hangingUp && l.reported && !l.settled {
+		l.stage = hangingUp
+		l.device.hangingUp++
+		return
+	}
+	l.tellEnd(s)
+}
+
+func (l *Leg) tellEnd(s *Step) {
+	if l.stage == hangingUp {
+		l.device.hangingUp--
+	}
+	l.stage = ended
+	s.emit(Event{Kind: Ended, Leg: l})
+}
+
+// report sends the whole leg, if a node can take it and needs it.
+func (l *Leg) report(s *Step) {
+	if !l.device.online || l.id.IsZero() || l.settled {
+		return
+	}
+	r := &invitation.Leg{
+		ID: l.id, LegID: l.legID, Side: l.side, Peer: l.peer, PeerDevice: l.peerDevice, PeerSeen: l.peerSeen,
+		Answered: l.Answered(), Busy: l.busy, Talk: l.Talk(s.Now),
+	}
+	if l.endedAt != 0 {
+		r.End = l.end
+	}
+	l.reported = true
+	s.send(invitation.Talk{Leg: r})
+}
+
+func (l *Leg) receiveView(s *Step, v *invitation.LegView) {
+	l.settled = l.settled || v.Settled
+	switch {
+	case v.End == nil && l.stage <= talking:
+		l.unsupported = v.Unsupported
+		l.receivePeers(s, v.Peers)
+	case v.End == nil:
+	case l.stage == hangingUp:
+		end := *l.end // a frame has l.end, and frames do not change
+		end.Talk = v.End.Talk
+		l.end = &end
+		l.tellEnd(s)
+	case l.end == nil:
+		if l.end = v.End; l.stage == talking {
+			l.endWith(s, ended)
+		}
+	}
+}
+
+func (l *Leg) welcome(s *Step) {
+	l.report(s)
+	if l.device.online {
+		l.texts.resume(s.Now)
+	}
+}
+
+func (l *Leg) sessionEnded(s *Step) {
+	l.settled = true
+	switch l.stage {
+	case ringing, talking:
+		l.end = &invitation.CallEnd{Reason: invitation.CallLoggedOut, By: l.side, Talk: l.Talk(s.Now)}
+		l.endWith(s, ended)
+	case hangingUp:
+		l.tellEnd(s)
+	case ended:
+	}
+}
+
+func (l *Leg) tick(s *Step) {
+	l.repeat(s)
+	if at := l.stageEndsAt(); at == 0 || at > s.Now {
+		return
+	}
+	switch l.stage {
+	case talking:
+		l.end = &invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.Talk(l.device.offlineAt)}
+		l.endWith(s, ended)
+	case hangingUp:
+		l.tellEnd(s)
+	case ended:
+		l.settled = true
+	case ringing:
+	}
+}
+
+// stageEndsAt returns when the stage ends by itself; 0: never.
+func (l *Leg) stageEndsAt() Time {
+	switch d := l.device; {
+	case l.stage == talking && l.reported && d.offlineAt != 0:
+		return d.offlineAt.Add(2 * d.grace)
+	case l.stage == hangingUp:
+		return l.endedAt.Add(hangUpWait)
+	case l.stage == ended:
+		return l.endedAt.Add(keepEnded)
+	}
+	return 0
+}
+
+// finish completes the handling of an input.
+func (l *Leg) finish(s *Step) {
+	if l.stage == ended && (l.settled || !l.reported) {
+		l.device.forget(l)
+		return
+	}
+	if state := l.currentPeer(); state != l.peerState && l.stage <= talking {
+		l.peerState = state
+		s.emit(Event{Kind: PeerChanged, Leg: l})
+	}
+	l.device.due = invitation.Earliest(l.device.due, invitation.Earliest(l.stageEndsAt(), l.texts.deadline()))
+}
+
+func (l *Leg) currentPeer() PeerState {
+	switch {
+	case l.device.unsupported && !l.reported, l.unsupported:
+		return PeerUnsupported
+	case !l.device.unsupported && l.texts.connected():
+		return PeerConnected
+	case len(l.texts.streams) > 0:
+		return PeerReconnecting
+	}
+	return PeerUnknown
+}
+
+// ID returns the id of the invitation; zero before Open.
+func (l *Leg) ID() invitation.ID { return l.id }
+
+// Peer returns the state of the other side, as of the last event PeerChanged.
+func (l *Leg) Peer() PeerState { return l.peerState }
+
+// Answered reports whether the invitation has ended as accepted.
+func (l *Leg) Answered() bool { return l.answeredAt != 0 }
+
+// Over reports whether the leg has ended or is going to, so that it sends and receives no more texts.
+func (l *Leg) Over() bool { return l.end != nil }
+
+// End returns how the leg has ended; nil before the event Ended. The host must not change it.
+func (l *Leg) End() *invitation.CallEnd {
+	if l.stage != ended {
+		return nil
+	}
+	return l.end
+}
+
+// Talk returns the time from the answer until now, or until the end.
+func (l *Leg) Talk(now Time) time.Duration {
+	switch {
+	case !l.Answered():
+		return 0
+	case l.end != nil:
+		return l.end.Talk
+	}
+	return max(now.Sub(l.answeredAt), 0)
+}

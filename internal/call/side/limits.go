@@ -1,0 +1,71 @@
+package side
+
+import "time"
+
+const (
+	// MaxBacklog and MaxBacklogBytes bound the texts of a leg that wait for the other side, and those that wait for the
+	// app.
+	MaxBacklog      = 512
+	MaxBacklogBytes = 256 << 10
+
+	// A device sends texts at half the default frame rate of a node, which leaves room for repeats and other frames.
+	frameInterval = time.Second / 50
+	frameBurst    = 1000
+
+	firstRepeat     = time.Second // doubles with each repeat
+	repeatDoublings = 3
+)
+
+// Backlog counts texts that wait. The zero value is empty.
+type Backlog struct{ texts, bytes int32 }
+
+// Fits reports whether there is room for one more text.
+func (b Backlog) Fits(text string) bool {
+	return b.texts < MaxBacklog && int(b.bytes)+len(text) <= MaxBacklogBytes
+}
+
+// Add counts a text.
+func (b *Backlog) Add(text string) { b.texts, b.bytes = b.texts+1, b.bytes+int32(len(text)) }
+
+// Remove undoes Add.
+func (b *Backlog) Remove(text string) { b.texts, b.bytes = b.texts-1, b.bytes-int32(len(text)) }
+
+// rate is a token bucket, kept as the time when it is full again.
+type rate struct{ fullAt Time }
+
+// take takes tokens for frames and returns 0, or returns how long it takes until there are enough.
+func (r *rate) take(now Time, frames int) time.Duration {
+	fullAt := max(r.fullAt, now).Add(time.Duration(min(frames, frameBurst)) * frameInterval)
+	if wait := fullAt.Sub(now) - frameBurst*frameInterval; wait > 0 {
+		return wait
+	}
+	r.fullAt = fullAt
+	return 0
+}
+
+// repeater has the time when frames that are not acknowledged are sent again.
+type repeater struct {
+	at        Time // 0: never
+	doublings uint8
+}
+
+func (r *repeater) start(now Time) { *r = repeater{at: now.Add(firstRepeat)} }
+
+func (r *repeater) stop() { *r = repeater{} }
+
+// due reports whether it is time to repeat, and schedules the next repeat if so.
+func (r *repeater) due(now Time) bool {
+	if r.at == 0 || r.at > now {
+		return false
+	}
+	r.doublings = min(r.doublings+1, repeatDoublings)
+	r.at = now.Add(firstRepeat << r.doublings)
+	return true
+}
+
+// postpone delays a repeat that is scheduled before a time.
+func (r *repeater) postpone(until Time) {
+	if r.at != 0 {
+		r.at = max(r.at, until)
+	}
+}

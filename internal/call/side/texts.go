@@ -1,0 +1,257 @@
+package side
+
+import (
+	"slices"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+const (
+	// A stream has at most window texts without an acknowledgement, and windowBytes beyond the first of them.
+	window      = 32
+	windowBytes = 64 << 10
+	// maxStreams bounds the legs of the other side that a leg remembers. Each restart of a ringing app adds one.
+	maxStreams = 128
+)
+
+// texts are the messages of a leg. All streams carry the same texts with the same numbers, so there is one log.
+type texts struct {
+	log     []string // the texts after the first dropped ones
+	dropped uint32
+	// replayed is how many texts a caller had sent at the answer. It keeps them until a later text is acknowledged,
+	// because the app that has accepted may have been restarted while it rang, and then needs them from the first.
+	replayed uint32
+	acked    uint32 // see Leg.Acknowledged
+	unread   Backlog
+	streams  []stream
+}
+
+// stream has the numbers for one leg of the other side.
+type stream struct {
+	device    invitation.Device
+	legID     uint32
+	sent      uint32 // the highest number that was sent to that leg
+	acked     uint32 // the highest number that it has acknowledged
+	received  uint32 // the highest of its numbers that was handed to the app
+	repeater  repeater
+	listed    bool // by the last view
+	connected bool
+}
+
+// Sent returns the number of the last text that the app has sent. The first has the number 1.
+func (l *Leg) Sent() uint32 { return l.texts.dropped + uint32(len(l.texts.log)) }
+
+// Acknowledged returns the number up to which the texts have arrived. While the invitation rings, that is the highest
+// number of any device of the other side. Afterwards only the device in the call counts, so the number may fall.
+func (l *Leg) Acknowledged() uint32 { return l.texts.acked }
+
+// Read notes that the app has taken a text of an event Received. While too many are unread, none is acknowledged.
+func (l *Leg) Read(text string) { l.texts.unread.Remove(text) }
+
+// backlog returns the texts that wait for the other side. While it rings, all wait for a device that may yet appear.
+func (l *Leg) backlog() (b Backlog) {
+	t := &l.texts
+	waiting := t.log
+	if l.stage == talking {
+		waiting = t.log[max(t.acked, t.dropped)-t.dropped:]
+	}
+	for _, text := range waiting {
+		b.Add(text)
+	}
+	return b
+}
+
+func (l *Leg) send(s *Step, text string) {
+	l.texts.log = append(l.texts.log, text)
+	for i := range l.texts.streams {
+		to := &l.texts.streams[i]
+		l.transmit(s, to, to.sent)
+	}
+}
+
+// transmit sends the texts after a number to a leg of the other side, as far as the window allows.
+func (l *Leg) transmit(s *Step, to *stream, after uint32) {
+	t := &l.texts
+	if !l.device.online || !to.connected || l.Over() || to.acked < t.dropped {
+		return
+	}
+	bytes := 0
+	for i, text := range t.log[to.acked-t.dropped:] {
+		if i > 0 {
+			bytes += len(text)
+		}
+		if i == window || bytes > windowBytes {
+			break
+		}
+		if seq := to.acked + uint32(i) + 1; seq > after {
+			to.sent = max(to.sent, seq)
+			s.send(invitation.Talk{Message: &invitation.CallMessage{
+				ID: l.id, PeerLegID: to.legID, Seq: seq, Ack: to.received, Text: text,
+			}})
+		}
+	}
+	if to.repeater.at == 0 && to.sent > to.acked {
+		to.repeater.start(s.Now)
+	}
+}
+
+func (l *Leg) repeat(s *Step) {
+	for i := range l.texts.streams {
+		if to := &l.texts.streams[i]; to.repeater.due(s.Now) {
+			l.transmit(s, to, to.acked)
+		}
+	}
+}
+
+// receivePeers applies the legs that a view lists, and repeats the unacknowledged texts to those that are connected.
+func (l *Leg) receivePeers(s *Step, peers []invitation.PeerLeg) {
+	t := &l.texts
+	for i := range t.streams {
+		t.streams[i].listed, t.streams[i].connected = false, false
+		t.streams[i].repeater.stop()
+	}
+	for _, p := range peers {
+		if l.side == invitation.Callee && l.peerDevice == "" {
+			l.peerDevice = p.Device
+		}
+		if l.peerDevice != "" && p.Device != l.peerDevice {
+			continue
+		}
+		l.peerSeen = l.peerDevice != ""
+		if to := t.streamFor(p); to != nil {
+			to.listed, to.connected = true, p.Connected
+			l.transmit(s, to, to.acked)
+		}
+	}
+	l.countAcks(s)
+}
+
+// streamFor returns the stream for a leg of the other side, which it adds if needed; nil if there is no room.
+func (t *texts) streamFor(p invitation.PeerLeg) *stream {
+	if known := t.find(p.LegID); known != nil {
+		return known
+	}
+	if len(t.streams) >= maxStreams {
+		i := slices.IndexFunc(t.streams, func(o stream) bool { return !o.listed })
+		if i < 0 {
+			return nil
+		}
+		t.streams = slices.Delete(t.streams, i, i+1)
+	}
+	t.streams = append(t.streams, stream{device: p.Device, legID: p.LegID})
+	return &t.streams[len(t.streams)-1]
+}
+
+func (t *texts) find(legID uint32) *stream {
+	if i := slices.IndexFunc(t.streams, func(o stream) bool { return o.legID == legID }); i >= 0 {
+		return &t.streams[i]
+	}
+	return nil
+}
+
+// receiveMessage handles a text or an acknowledgement. It drops those of a leg that no view has listed, because the
+// device of that leg is not known. The sender repeats them.
+func (l *Leg) receiveMessage(s *Step, m *invitation.CallMessage) {
+	t := &l.texts
+	from := t.find(m.PeerLegID)
+	if from == nil || l.stage == ended {
+		return
+	}
+	if m.Seq == from.received+1 && !l.Over() && t.unread.Fits(m.Text) {
+		from.received++
+		t.unread.Add(m.Text)
+		s.emit(Event{Kind: Received, Leg: l, User: l.peer, Device: from.device, Text: m.Text})
+	}
+	if m.Seq != 0 {
+		s.send(invitation.Talk{Message: &invitation.CallMessage{ID: l.id, PeerLegID: from.legID, Ack: from.received}})
+	}
+	if ack := min(m.Ack, from.sent); ack > from.acked {
+		from.acked = ack
+		from.repeater.stop()
+		l.transmit(s, from, from.sent)
+		l.countAcks(s)
+	}
+}
+
+// countAcks updates Acknowledged, and drops the texts that no leg of the other side is going to need.
+func (l *Leg) countAcks(s *Step) {
+	t := &l.texts
+	before := t.acked
+	if t.recount(); t.acked > before {
+		s.emit(Event{Kind: Acknowledged, Leg: l})
+	}
+	mayBeReplayed := l.side == invitation.Caller && (l.stage == ringing || t.acked <= t.replayed)
+	if t.acked > t.dropped && !mayBeReplayed {
+		n := t.acked - t.dropped
+		clear(t.log[:n])
+		if t.log, t.dropped = t.log[n:], t.acked; len(t.log) == 0 {
+			t.log = nil
+		}
+	}
+}
+
+// recount sets acked. A leg that is no longer listed counts only if none is, because a restarted app has replaced it.
+func (t *texts) recount() {
+	anyListed := slices.ContainsFunc(t.streams, func(o stream) bool { return o.listed })
+	t.acked = 0
+	for _, o := range t.streams {
+		if o.listed || !anyListed {
+			t.acked = max(t.acked, o.acked)
+		}
+	}
+}
+
+// receiveError handles a text that the node has rejected. The text stays in its stream, because a gap would block all
+// later ones.
+func (l *Leg) receiveError(s *Step, e *invitation.MessageError) {
+	first := false
+	for i := range l.texts.streams {
+		to := &l.texts.streams[i]
+		to.repeater.postpone(s.Now.Add(e.RetryAfter))
+		first = first || e.Seq == to.acked+1
+	}
+	if e.Error == invitation.NotFound && first { // the frame of the leg was lost
+		l.report(s)
+	}
+}
+
+// answered makes a caller use only the legs of one device, and reports whether a view has listed one.
+func (t *texts) answered(device invitation.Device) bool {
+	t.replayed = t.dropped + uint32(len(t.log))
+	t.streams = slices.DeleteFunc(t.streams, func(o stream) bool { return o.device != device })
+	t.recount()
+	return len(t.streams) > 0
+}
+
+// pause stops the repeats.
+func (t *texts) pause() {
+	for i := range t.streams {
+		t.streams[i].repeater.stop()
+	}
+}
+
+// resume starts the repeats on a new connection. Usually a view comes earlier.
+func (t *texts) resume(now Time) {
+	for i := range t.streams {
+		if to := &t.streams[i]; to.connected && len(t.log) > 0 && to.acked < t.dropped+uint32(len(t.log)) {
+			to.repeater.start(now)
+		}
+	}
+}
+
+// discard drops the texts of a leg that has ended.
+func (t *texts) discard() {
+	t.dropped, t.log = t.dropped+uint32(len(t.log)), nil
+	t.pause()
+}
+
+func (t *texts) connected() bool {
+	return slices.ContainsFunc(t.streams, func(o stream) bool { return o.connected })
+}
+
+func (t *texts) deadline() (at Time) {
+	for i := range t.streams {
+		at = invitation.Earliest(at, t.streams[i].repeater.at)
+	}
+	return at
+}
