@@ -40,14 +40,15 @@ func (h *Home) setBusy(now Time, b facts.Busy) {
 // refuseIfBusy refuses an invitation that was in flight when the user became busy.
 func (c *incoming) refuseIfBusy(now Time) {
 	r, b := c.recipient(), c.home.currentBusy(now)
-	if b.Refuses(now, &c.facts) && !r.Seen && !c.display.shown.any && r.End == invitation.RemoteIdle {
-		r.HomeReason, r.Response = invitation.CalleeBusy, b.Response
+	if b.Refuses(now, &c.facts) && c.unseen() && r.End == invitation.RemoteIdle {
+		r.HomeReason = invitation.CalleeBusy
+		r.Response = b.Response
 		c.facts.Set(r)
 	}
 }
 
 // notifyRefused informs the device of a call that was refused while its user was busy. Clients of earlier versions
-// ignore it, as any settled invitation that they have not shown.
+// ignore the notice, like every notice of a settled invitation that they have not shown.
 func (c *incoming) notifyRefused(s *Step) {
 	name := c.home.device.Name
 	if c.state.Reason == invitation.CalleeBusy {

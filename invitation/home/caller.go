@@ -22,78 +22,105 @@ func (v *Invitation) report(w *invitation.Word) {
 
 // request handles a request of the device's user. senders is set if the home has not counted a send for the send rate.
 func (v *Invitation) request(s *Step, call *invitation.Call, senders *Senders) {
-	f, d := &v.facts, &v.display
-	a := invitation.Answer{ID: v.id}
 	switch call.Request {
 	case invitation.Send:
-		if f.Invite == nil {
-			v.send(s.Now, call)
-			if senders != nil {
-				v.writeClaims().senders = senders
-			}
-		} else if again := (invitation.Terms{Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID}); !again.Repeats(f.Invite) {
-			reject(s, v.caller.Conn, call, invitation.Answer{Error: invitation.AlreadySent})
-			return
-		}
-		d.addPending(call)
-		return
+		v.requestSend(s, call, senders)
 	case invitation.Cancel:
-		if f.Cancel == invitation.NoReason && v.state.Stage < invitation.Ended {
-			f.Cancel, d.firstID = invitation.CallerCanceled, call.RequestID
-			if call.Elsewhere {
-				f.Cancel = invitation.AnsweredElsewhere
-			}
-		}
-		if f.Invite == nil || d.isRepeat(call) {
-			d.addPending(call)
-			return
-		}
-		a.Error = invitation.AlreadyEnd
+		v.requestCancel(s, call)
 	case invitation.Query:
-		if f.Invite == nil { // answered once the device has sent it again
-			d.addPending(call)
+		if v.facts.Invite == nil { // the query is answered once the device has repeated its send
+			v.exchange.addPending(call)
 			return
 		}
+		v.answerWithNotice(s, call, invitation.OK)
 	default:
-		reject(s, v.caller.Conn, call, invitation.Answer{Error: invitation.NotFound})
-		return
+		answerNow(s, v.caller.Conn, call, invitation.Answer{Error: invitation.NotFound})
 	}
-	n := v.notice(s.Now)
-	a.Notice = &n
-	reject(s, v.caller.Conn, call, a)
 }
 
-// send initializes the invitation. If the device sent it to a lost node before, the recipients are asked for their
-// state first.
+// requestSend handles the first send, or a repetition, which must have the same terms. show answers it.
+func (v *Invitation) requestSend(s *Step, call *invitation.Call, senders *Senders) {
+	terms := invitation.Terms{Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID}
+	switch {
+	case v.facts.Invite == nil:
+		v.send(s.Now, call)
+		if senders != nil {
+			v.writeClaims().senders = senders
+		}
+	case !terms.Repeats(v.facts.Invite):
+		answerNow(s, v.caller.Conn, call, invitation.Answer{Error: invitation.AlreadySent})
+		return
+	}
+	v.exchange.addPending(call)
+}
+
+// requestCancel records a cancel. decide finds out whether it is in time, and show answers it.
+func (v *Invitation) requestCancel(s *Step, call *invitation.Call) {
+	f := &v.facts
+	if f.Cancel == invitation.NoReason && v.state.Stage < invitation.Ended {
+		f.Cancel = invitation.CallerCanceled
+		if call.Elsewhere {
+			f.Cancel = invitation.AnsweredElsewhere
+		}
+		v.exchange.firstID = call.RequestID
+	}
+	if f.Invite == nil || v.exchange.isRepeat(call) {
+		v.exchange.addPending(call)
+		return
+	}
+	v.answerWithNotice(s, call, invitation.AlreadyEnd)
+}
+
+// answerWithNotice answers a request at once, with the current state.
+func (v *Invitation) answerWithNotice(s *Step, call *invitation.Call, err invitation.CallError) {
+	n := v.notice(s.Now)
+	answerNow(s, v.caller.Conn, call, invitation.Answer{ID: v.id, Error: err, Notice: &n})
+}
+
+// send initializes the invitation from the device's send.
 func (v *Invitation) send(now Time, call *invitation.Call) {
-	f, d, t := &v.facts, v.caller.Device, call.Timers.Or(v.config.Timers)
+	f := &v.facts
 	f.Invite = &invitation.Terms{
-		ID: v.id, Caller: d.User, Device: d.Name, Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID,
-		Timers: t, Group: call.Group,
+		ID:        v.id,
+		Caller:    v.caller.Device.User,
+		Device:    v.caller.Device.Name,
+		Callee:    call.Callee,
+		Content:   call.Content,
+		ChannelID: call.ChannelID,
+		Timers:    call.Timers.Or(v.config.Timers),
+		Group:     call.Group,
 		Important: call.Important,
 	}
-	v.begun, v.retry = now, retry{}
-	f.Deadlines[invitation.Offering] = now.Add(t.NoResponse)
-	r := call.Resumed
-	if v.sentHere = r == nil && len(f.Recipients) == 0; v.sentHere {
-		return
-	}
-	if r == nil { // the callee's side knows it already
-		r = new(invitation.Resumed)
-	}
-	if skipRecovery {
+	f.Deadlines[invitation.Offering] = now.Add(f.Invite.Timers.NoResponse)
+	v.begun = now
+	v.retry = retry{}
+	v.sentHere = call.Resumed == nil && len(f.Recipients) == 0
+	switch {
+	case v.sentHere:
+	case skipRecovery:
 		f.Cancel = invitation.CallerGone
-		return
+	case call.Resumed == nil: // the device does not say so, but the callee's side knows the invitation already
+		v.resume(now, &invitation.Resumed{})
+	default:
+		v.resume(now, call.Resumed)
 	}
+}
+
+// resume continues an invitation that the device first sent to another node, from the state r that the device reports.
+// The invitation asks the recipients' homes for their facts before it decides anything.
+func (v *Invitation) resume(now Time, r *invitation.Resumed) {
+	f, t := &v.facts, &v.facts.Invite.Timers
 	v.callee = callee{unconfirmed: true}
-	v.askUntil, v.retry = now.Add(askTime), retry{at: now}
+	v.askUntil = now.Add(askTime)
+	v.retry = retry{at: now}
 	v.confirm(r.Confirmed)
 	switch {
 	case r.Remaining == 0:
 	case r.Local == invitation.LocalSentToRemote:
 		f.Deadlines[invitation.Offering] = now.Add(min(r.Remaining, t.NoResponse))
 	case r.Local == invitation.LocalReceivedByRemote:
-		f.Deadlines[invitation.Ringing], v.writeClaims().rang = now.Add(min(r.Remaining, t.Expire)), true
+		f.Deadlines[invitation.Ringing] = now.Add(min(r.Remaining, t.Expire))
+		v.writeClaims().rang = true
 	}
 	if r.Local != invitation.LocalReceivedByRemote {
 		v.askUntil = min(v.askUntil, max(f.Deadlines[invitation.Offering], now.Add(leastAskTime)))
@@ -113,10 +140,13 @@ func (v *Invitation) notice(now Time) invitation.Notice {
 	n := v.facts.Notice(v.state, invitation.Caller, "", now)
 	n.Settled = v.settled
 	n.CalleeOffline = n.Local == invitation.LocalSentToRemote && v.calleeOffline()
-	switch claimed := v.readClaims().confirmed; { // for the device its own claim holds
+	switch claimed := v.readClaims().confirmed; { // the device has confirmed, whatever the facts say
 	case claimed == "":
 	case !n.Local.Terminal():
-		n.Local, n.Confirm, n.Remaining, n.CalleeOffline = invitation.LocalReceivedByRemote, claimed, 0, false
+		n.Local = invitation.LocalReceivedByRemote
+		n.Confirm = claimed
+		n.Remaining = 0
+		n.CalleeOffline = false
 	case !v.awaitsAccept():
 		n.Verdict = true
 		if n.Reason == invitation.OutcomeForgotten {
@@ -133,17 +163,19 @@ func (v *Invitation) show(s *Step) {
 		return
 	}
 	n := v.notice(s.Now)
-	v.display.answer(s, conn, &n, func(request invitation.Request) (invitation.CallError, bool) {
-		if request == invitation.Send {
+	v.exchange.answer(s, conn, &n, func(request invitation.Request) (invitation.CallError, bool) {
+		switch {
+		case request == invitation.Send:
 			return invitation.OK, v.admitted
-		}
-		if request == invitation.Query || v.state.Stage == invitation.Ended && v.state.Outcome == invitation.Canceled {
+		case request == invitation.Query:
+			return invitation.OK, true
+		case v.state.Outcome == invitation.Canceled: // the request is a cancel, and it was in time
 			return invitation.OK, true
 		}
 		return invitation.AlreadyEnd, v.state.Stage >= invitation.Confirmed
 	})
 	if v.admitted { // the device learns the invitation's id from the answer to its send
-		v.display.show(s, conn, &n)
+		v.exchange.show(s, conn, &n)
 	}
 }
 
@@ -156,12 +188,14 @@ func (v *Invitation) canAnswerSend(now Time) bool {
 	return now >= v.begun.Add(maxAnswerDelay) || !v.calleeSilent()
 }
 
-// awaitInvite asks the caller's device to repeat its send, as the home that had the invitation is lost.
+// awaitInvite asks the caller's device to repeat its send. The device has reported an invitation that this node does
+// not have, because it was sent to another node.
 func (v *Invitation) awaitInvite(s *Step) {
 	conn := v.connection()
-	ended, n := v.facts.CallerEnd != invitation.LocalIdle, invitation.ForgottenNotice(v.id, invitation.Caller)
+	ended := v.facts.CallerEnd != invitation.LocalIdle
+	n := invitation.ForgottenNotice(v.id, invitation.Caller)
 	v.closed = v.begun.Add(v.config.Timers.Grace) <= s.Now
-	v.display.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) {
+	v.exchange.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) {
 		return invitation.AlreadyEnd, ended || v.closed
 	})
 	if v.closed {
@@ -178,14 +212,15 @@ func (v *Invitation) awaitInvite(s *Step) {
 
 // rejectSend rejects the send because the callee has too many incoming invitations.
 func (v *Invitation) rejectSend(s *Step) {
-	for i, request := range v.display.requests {
+	for i, request := range v.exchange.requests {
 		if request == invitation.NoRequest {
 			continue
 		}
 		s.toDevice(v.connection(), &invitation.Down{Answer: &invitation.Answer{
-			Request: request, RequestID: v.display.requestIDs[i], ID: v.id, Error: invitation.LimitExceeded,
-			Refusal: &invitation.Refusal{Cause: invitation.IncomingLimit},
+			Request: request, RequestID: v.exchange.requestIDs[i], ID: v.id,
+			Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.IncomingLimit},
 		}})
 	}
-	v.closed, v.rejected = true, true
+	v.closed = true
+	v.rejected = true
 }

@@ -49,10 +49,11 @@ func (v *Invitation) writeClaims() *claims {
 }
 
 // confirm handles the report of the caller's device that it has confirmed the accept of a device. Only the first report
-// counts.
+// is valid. It becomes the fact Confirmed if that device is known to have accepted, and a claim otherwise.
 func (v *Invitation) confirm(name invitation.Device) {
+	repeated := v.facts.Confirmed != "" || v.readClaims().confirmed != ""
 	switch {
-	case name == "" || v.facts.Confirmed != "" || v.readClaims().confirmed != "":
+	case name == "" || repeated:
 	case v.hasAccepted(name):
 		v.facts.Confirmed = name
 	default:
@@ -63,8 +64,8 @@ func (v *Invitation) confirm(name invitation.Device) {
 // hasAccepted reports whether the callee's side has said that this device accepts.
 func (v *Invitation) hasAccepted(name invitation.Device) bool {
 	r, d := v.facts.Recipient(name), &v.facts.Decision
-	return r.Reply == invitation.Accept || r.End == invitation.RemoteAccepted ||
-		d.Answerer == name && d.Outcome != invitation.Refused
+	acceptWon := d.Answerer == name && d.Outcome != invitation.Refused
+	return r.Reply == invitation.Accept || r.End == invitation.RemoteAccepted || acceptWon
 }
 
 // checkClaims turns the claims that the callee's side supports into facts, and does what is due for the others.
@@ -113,18 +114,22 @@ func (v *Invitation) checkConfirm(s *Step) {
 		c.confirmed = ""
 	case !v.awaitsAccept(): // the device has reported another end, or the invitation has given up
 	case !c.asked:
-		c.asked, v.callee.unconfirmed = true, true
-		v.askUntil, v.retry = s.Now.Add(f.Invite.Timers.Grace), retry{at: s.Now}
+		c.asked = true
+		v.callee.unconfirmed = true
+		v.askUntil = s.Now.Add(f.Invite.Timers.Grace)
+		v.retry = retry{at: s.Now}
 		return
 	case s.Now < v.askUntil:
 		return
-	default:
+	default: // the grace is over
 		if f.Decision.Outcome == invitation.NoOutcome {
 			f.Decision = forgotten
 		}
-		f.Decision.Number, f.Decision.GaveUp, v.retry = f.Caller.Number, true, retry{}
+		f.Decision.Number = f.Caller.Number
+		f.Decision.GaveUp = true
+		v.retry = retry{}
 	}
-	if v.askUntil != 0 {
+	if v.asking() {
 		v.askUntil = min(v.askUntil, s.Now.Add(askTime))
 	}
 }
@@ -146,7 +151,8 @@ func (v *Invitation) uncounted() bool { return v.readClaims().senders != nil }
 func (v *Invitation) supportedFacts() facts.Facts {
 	f := v.facts
 	if v.readClaims().rang {
-		f.Deadlines[invitation.Offering], f.Deadlines[invitation.Ringing] = f.Deadlines[invitation.Ringing], 0
+		f.Deadlines[invitation.Offering] = f.Deadlines[invitation.Ringing]
+		f.Deadlines[invitation.Ringing] = 0
 	}
 	return f
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// decide makes the decision that is due, and reports whether it made one. The first of these causes counts:
+// decide makes the decision that is due, and reports whether it made one. The first of these causes wins:
 //
 //  1. the recipients' reports: one has reported the end "refused", or all that have seen the invitation have ended;
 //  2. the caller canceled;
@@ -20,10 +20,11 @@ func (v *Invitation) decide(s *Step) bool {
 	f := &v.facts
 	v.updateWait(s)
 	v.heldUntil = 0
-	if v.state.Stage == invitation.Ended || v.askUntil != 0 {
+	if v.state.Stage == invitation.Ended || v.asking() {
 		return false
 	}
-	d, due := facts.Decision{}, false
+	var d facts.Decision
+	due := false
 	if v.state.Stage < invitation.Confirmed {
 		d, due = v.cause()
 	}
@@ -43,7 +44,8 @@ func (v *Invitation) decide(s *Step) bool {
 	if d == f.Decision { // already made
 		return false
 	}
-	f.Decision, v.retry = d, retry{}
+	f.Decision = d
+	v.retry = retry{}
 	if !v.reached(s) {
 		v.retry.at = s.Now // no recipient is reachable: only the directory knows where the callee is
 	}
@@ -73,7 +75,8 @@ func (v *Invitation) holdUntil(s *Step) (until Time) {
 // accept at another node. A device that has canceled confirms none.
 func (v *Invitation) mayContradict(d facts.Decision) bool {
 	byDevice := v.facts.Cancel == invitation.CallerCanceled || v.facts.Cancel == invitation.AnsweredElsewhere
-	return d.GaveUp || d.Outcome != invitation.NoOutcome && !byDevice
+	hasOutcome := d.Outcome != invitation.NoOutcome
+	return d.GaveUp || hasOutcome && !byDevice
 }
 
 func canceled(r invitation.Reason) facts.Decision {
@@ -91,22 +94,30 @@ func (v *Invitation) cause() (facts.Decision, bool) {
 		return canceled(f.Cancel), true
 	case f.CallerEnd != invitation.LocalIdle: // the device has ended the invitation by itself
 		return canceled(invitation.CallerGone), true
-	case v.readClaims().confirmed != "": // that device has reported another end, and the caller's device confirms no other
+	case v.readClaims().confirmed != "":
+		// The claimed device has reported another end, and the caller's device will confirm no other device.
 		return forgotten, true
 	case v.full():
 		return facts.Decision{Outcome: invitation.Undelivered, Reason: invitation.NoResponse}, true
 	case f.Decision.Answerer != "":
 		return facts.Decision{}, false
 	}
-	for _, r := range f.Recipients { // a message brings at most one that is new
-		if r.Reply == invitation.Accept && (r.End == invitation.RemoteIdle || r.End == invitation.RemoteAccepted) {
-			return facts.Decision{Answerer: r.Name}, true
-		}
+	// A message brings at most one new reply, so the reply that arrives first wins.
+	if i := slices.IndexFunc(f.Recipients, accepts); i >= 0 {
+		return facts.Decision{Answerer: f.Recipients[i].Name}, true
 	}
-	return v.refused(func(r facts.Recipient) bool {
-		return r.Reply == invitation.Refuse && (r.End == invitation.RemoteIdle || r.End == invitation.RemoteRefused) ||
-			r.HomeReason == invitation.CalleeBusy
-	})
+	return v.refused(refuses)
+}
+
+// accepts reports whether a device has accepted, and has reported no other end since.
+func accepts(r facts.Recipient) bool {
+	return r.Reply == invitation.Accept && (r.End == invitation.RemoteIdle || r.End == invitation.RemoteAccepted)
+}
+
+// refuses reports whether a device has refused and has reported no other end since, or whether its user is busy.
+func refuses(r facts.Recipient) bool {
+	refused := r.Reply == invitation.Refuse && (r.End == invitation.RemoteIdle || r.End == invitation.RemoteRefused)
+	return refused || r.HomeReason == invitation.CalleeBusy
 }
 
 // refused returns the decision "refused" if a recipient matches: it has refused, or its user is busy.
@@ -129,19 +140,23 @@ func (v *Invitation) reportedEnd() (facts.Decision, bool) {
 	if d, told := v.refused(func(r facts.Recipient) bool { return r.End == invitation.RemoteRefused }); told {
 		return d, true
 	}
-	why, ended := invitation.OutcomeForgotten, false
+	why := invitation.OutcomeForgotten // of several reasons the lowest wins, so that their order does not matter
+	ended := false
 	answerer := v.facts.Decision.Answerer
 	for _, r := range v.facts.Recipients {
+		otherAnswered := answerer != "" && answerer != r.Name
+		hasEnd := r.End != invitation.RemoteIdle
+		skippedAfterEnd := r.Skipped && r.HomeReason != invitation.NoReason
 		switch {
-		case r.End == invitation.RemoteCanceled && answerer != "" && answerer != r.Name:
-			continue // another device has answered
+		case r.End == invitation.RemoteCanceled && otherAnswered:
+			continue
 		case r.HomeReason == invitation.CalleeBusy:
 			continue
 		case v.unfounded(&r):
 			return facts.Decision{}, false
-		case r.End == invitation.RemoteIdle && r.Seen && !r.Skipped:
+		case !hasEnd && r.Seen && !r.Skipped: // the device still shows the invitation
 			return facts.Decision{}, false
-		case r.End == invitation.RemoteIdle && (!r.Skipped || r.HomeReason == invitation.NoReason):
+		case !hasEnd && !skippedAfterEnd: // the device knows nothing about an end
 			continue
 		case r.HomeReason != invitation.NoReason:
 			why = min(why, r.HomeReason)
@@ -166,15 +181,19 @@ func (v *Invitation) unfounded(r *facts.Recipient) bool {
 	return r.Seen && (r.End == invitation.RemoteAccepted || canceled && v.sentHere)
 }
 
-// full reports whether the callee has as many incoming invitations as a user may have.
+// full reports whether the callee has as many incoming invitations as a user may have: the homes of all connected
+// devices say so or, if no device is connected, the directory does.
 func (v *Invitation) full() bool {
 	full := v.callee.full
 	for i := range v.facts.Recipients {
-		if r := &v.facts.Recipients[i]; !r.Place.Lost {
-			if full = r.Full; !full {
-				break
-			}
+		r := &v.facts.Recipients[i]
+		if r.Place.Lost {
+			continue
 		}
+		if !r.Full {
+			return false
+		}
+		full = true
 	}
 	return full
 }
@@ -182,15 +201,18 @@ func (v *Invitation) full() bool {
 // updateWait updates since when the report of the confirmed device is awaited. The time starts again when that device
 // connects, disconnects or logs out.
 func (v *Invitation) updateWait(s *Step) {
-	r := v.facts.Recipient(v.state.Answerer)
-	now, away := wait{r.Place.Number, v.wait.since}, r.Skipped || !s.View.Members.Reach(r.Place)
-	switch {
-	case v.state.Stage != invitation.Confirmed:
-		now, away = wait{}, false
-	case now != v.wait || away != v.awaitedAway || now.since == 0:
-		now.since = s.Now
+	if v.state.Stage != invitation.Confirmed {
+		v.wait = wait{}
+		v.awaitedAway = false
+		return
 	}
-	v.wait, v.awaitedAway = now, away
+	r := v.facts.Recipient(v.state.Answerer)
+	away := r.Skipped || !s.View.Members.Reach(r.Place)
+	changed := r.Place.Number != v.wait.number || away != v.awaitedAway
+	if changed || v.wait.since == 0 {
+		v.wait = wait{number: r.Place.Number, since: s.Now}
+		v.awaitedAway = away
+	}
 }
 
 // expiry returns when the invitation ends without further input, and with which decision; 0: never.
@@ -215,9 +237,10 @@ func (v *Invitation) expiry() (Time, facts.Decision) {
 	case invitation.Ended:
 		return 0, facts.Decision{}
 	}
-	at, d := v.state.Deadline, facts.Decision{Answerer: f.Decision.Answerer, Outcome: facts.OutcomeOf(why), Reason: why}
-	if gone := v.caller.Since.Add(grace); v.facts.Caller.Lost && gone < at {
-		at, d.Outcome, d.Reason = gone, invitation.Canceled, invitation.CallerGone
+	at := v.state.Deadline
+	if gone := v.caller.Since.Add(grace); f.Caller.Lost && gone < at {
+		at = gone
+		why = invitation.CallerGone
 	}
-	return at, d
+	return at, facts.Decision{Answerer: f.Decision.Answerer, Outcome: facts.OutcomeOf(why), Reason: why}
 }

@@ -8,7 +8,69 @@
 // facts and all timers of the contract; it makes the decisions that no device reports. If the caller's node is lost or
 // silent, the Home ends the invitation for its device. Neither accesses the other's memory.
 //
-// The host's duties:
+// Both machines work in the same way. An input only records facts. Then one function, Invitation.update or
+// incoming.update, derives the state from the facts and sends whatever is missing: show sends to the device, and inform
+// sends to the other side. Facts merge in any order, so a lost message is simply repeated, and a duplicate does no
+// harm.
+//
+// # Words
+//
+//	request    what a user asks for: send, cancel, accept, refuse or query ([invitation.Call])
+//	report     what a device says by itself: seen, confirmed or done ([invitation.Word])
+//	notice     the state of an invitation, as it is sent to one device ([invitation.Notice])
+//	recipient  a device of the callee
+//	place      the node of a device, with a number that orders the device's logins and connections ([facts.Place])
+//	grace      how long others wait for a device that is away
+//	linger     how long an ended invitation is kept for a device that has not reported its end
+//
+// # An accepted call
+//
+// Alice calls Bob. The type incoming is the copy of the invitation in Bob's home.
+//
+//  1. Send. [Home.FromDevice] gets Alice's request. Home.checkSend checks the limits, and Home.forward passes the
+//     request to a new Invitation. Invitation.send records the terms, and Invitation.informDirectory sends the offer to
+//     the directory, which forwards it to the homes of Bob's devices.
+//  2. Ring. Home.receiveSync creates an incoming, and incoming.show sends a notice to Bob's device. The device reports
+//     "seen" (incoming.report), and incoming.inform passes that fact to [Invitation.Receive]. The stage is Ringing, and
+//     Invitation.show answers Alice's send.
+//  3. Accept. incoming.requestReply records Bob's accept, and incoming.inform passes it on. Invitation.decide makes
+//     his device the answerer, unless a cancel or another reply came first. The stage is Accepting. Invitation.show
+//     asks Alice's device to confirm. Bob's device has no answer yet.
+//  4. Confirm. Alice's device reports "confirmed", unless Alice has asked it to cancel. Invitation.confirm records the
+//     fact Confirmed, and Invitation.informHome sends it to Bob's home. The stage is Confirmed.
+//  5. Accepted. [invitation.View.Remote] maps that stage to ACCEPTED, so incoming.show now answers the accept and tells
+//     Bob's device "accepted". The device reports "done", and incoming.inform passes that on. The stage is Ended, and
+//     Invitation.show tells Alice's device "accepted".
+//  6. Settle. Alice's device reports "done", so Invitation.allReported is true. The invitation tells both sides that it
+//     is settled, and closes. Each home keeps a tombstone, so that a late message cannot start the call again.
+//
+// Bob is told "accepted" only after the confirm, because Alice's cancel may be on its way while the invitation handles
+// his accept. No node can know that; only Alice's device can. It confirms or cancels, never both (device.Local), so
+// after the confirm no cancel can follow, even if nodes are lost. Likewise, Alice is told "accepted" only after the
+// report of Bob's device, because that device may have failed before the confirm arrived.
+//
+// # A recovery
+//
+// Alice's node is lost while Bob's device rings. Nothing is handed over: the devices and Bob's home repeat what they
+// know.
+//
+//  1. Bob's home sees that the node is gone (incoming.expire). It repeats its facts, and [View.Redirect] sends them to
+//     the directory, which forwards them to Alice's next home.
+//  2. Alice's device connects to another node, and its login reports the invitation. [Home.Connect] gives the device a
+//     higher place, and Home.report creates an Invitation without terms. Invitation.awaitInvite asks the device to
+//     repeat its send.
+//  3. Invitation.resume restores the deadline from that send. What the device says about Bob's side is only a claim
+//     until that side supports it (claims.go). The invitation asks the directory and Bob's homes for their facts, and
+//     decides nothing meanwhile, because Bob may have replied already.
+//  4. incoming.receive merges the caller's higher place, and incoming.inform answers. Invitation.finishAsking ends the
+//     question, and the call continues like any other.
+//
+// If Alice does not come back, incoming.expire ends the invitation for Bob's device after the grace, or at the deadline
+// of its stage if that is earlier.
+//
+// # The host's duties
+//
+// Package actors/homes is the host in production, and internal/verify/sim/host is the host in tests.
 //
 //  1. Create a [Home] for the first connection of a device, and an [Invitation] for a [ToInvitation] with Create, if it
 //     does not exist.

@@ -6,56 +6,73 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// display is what a device was sent about one invitation on its current connection, and the device's requests there.
-// After a reconnect the device repeats its unanswered requests.
-type display struct {
-	shown shown // the zero value: nothing yet
-	// that are answered later; NoRequest: none. A device has three kinds of requests at most
+// exchange is what a device was sent about one invitation on its current connection, and the device's unanswered
+// requests there. It is reset for a new connection, because the device then repeats its unanswered requests.
+type exchange struct {
+	last digest // of the last notice; the zero value: the device was sent none
+
+	// requests are answered later, with the ids in requestIDs. A free slot is NoRequest. Three slots are enough, because
+	// each side has only three kinds of request.
 	requests   [3]invitation.Request
 	requestIDs [3]uint64
 
-	// The id of the request that took effect, to recognize its repetitions; 0: none, or another home received it.
+	// firstID is the id of the accept, refuse or cancel that took effect. A repetition of that request gets the same
+	// answer, and any other request gets an error. It is 0 if there was none, or if another home received it.
 	firstID uint64
 }
 
-// shown is the content of a notice without the remaining time.
-type shown struct {
-	local              invitation.LocalState
-	remote             invitation.RemoteState
-	code               uint8
-	reason             invitation.Reason
-	final, settled     bool
-	calleeOffline, any bool
-	hasResponse        bool // the text changes only together with the state or with confirm
-	confirm            invitation.Device
+// digest is the part of a notice whose change the device must be told. The remaining time is not part of it.
+type digest struct {
+	valid         bool // false in the zero value only
+	local         invitation.LocalState
+	remote        invitation.RemoteState
+	code          uint8
+	reason        invitation.Reason
+	verdict       bool
+	settled       bool
+	calleeOffline bool
+	hasResponse   bool // the text changes only together with the state or with confirm
+	confirm       invitation.Device
 }
 
-func shownBy(n *invitation.Notice) shown {
-	return shown{
-		local: n.Local, remote: n.Remote, code: n.Code, reason: n.Reason, final: n.Verdict, settled: n.Settled,
-		calleeOffline: n.CalleeOffline, any: true, hasResponse: n.Response != "", confirm: n.Confirm,
+func digestOf(n *invitation.Notice) digest {
+	return digest{
+		valid:         true,
+		local:         n.Local,
+		remote:        n.Remote,
+		code:          n.Code,
+		reason:        n.Reason,
+		verdict:       n.Verdict,
+		settled:       n.Settled,
+		calleeOffline: n.CalleeOffline,
+		hasResponse:   n.Response != "",
+		confirm:       n.Confirm,
 	}
 }
+
+// notified reports whether the device was sent a notice on this connection.
+func (e *exchange) notified() bool { return e.last.valid }
 
 // addPending adds a request that is answered later.
-func (d *display) addPending(c *invitation.Call) {
-	i := slices.Index(d.requests[:], c.Request)
+func (e *exchange) addPending(c *invitation.Call) {
+	i := slices.Index(e.requests[:], c.Request)
 	if i < 0 {
-		i = slices.Index(d.requests[:], invitation.NoRequest)
+		i = slices.Index(e.requests[:], invitation.NoRequest)
 	}
-	d.requests[i], d.requestIDs[i] = c.Request, c.RequestID
+	e.requests[i] = c.Request
+	e.requestIDs[i] = c.RequestID
 }
 
 // isRepeat reports whether a request repeats the one that took effect.
-func (d *display) isRepeat(c *invitation.Call) bool {
-	return d.firstID == 0 || d.firstID == c.RequestID
+func (e *exchange) isRepeat(c *invitation.Call) bool {
+	return e.firstID == 0 || e.firstID == c.RequestID
 }
 
 // answer answers the pending requests for which judge returns true, with the error that judge returns.
-func (d *display) answer(
+func (e *exchange) answer(
 	s *Step, conn uint64, n *invitation.Notice, judge func(invitation.Request) (invitation.CallError, bool),
 ) {
-	for i, request := range d.requests {
+	for i, request := range e.requests {
 		if request == invitation.NoRequest {
 			continue
 		}
@@ -63,24 +80,25 @@ func (d *display) answer(
 		if !judged {
 			continue
 		}
-		s.answer(conn, &invitation.Answer{Request: request, RequestID: d.requestIDs[i], Error: err, ID: n.ID}, n)
-		if d.requestIDs[i] != 0 { // 0 is a request of the API: the device still gets a notice
-			d.shown = shownBy(n)
+		s.answer(conn, &invitation.Answer{Request: request, RequestID: e.requestIDs[i], Error: err, ID: n.ID}, n)
+		if e.requestIDs[i] != 0 { // 0 is a request of the API: the device still gets a notice
+			e.last = digestOf(n)
 		}
-		d.requests[i] = invitation.NoRequest
+		e.requests[i] = invitation.NoRequest
 	}
 }
 
 // show sends a notice if more than the remaining time has changed.
-func (d *display) show(s *Step, conn uint64, n *invitation.Notice) {
-	if now := shownBy(n); now != d.shown {
-		d.shown = now
+func (e *exchange) show(s *Step, conn uint64, n *invitation.Notice) {
+	if now := digestOf(n); now != e.last {
+		e.last = now
 		s.notify(conn, n)
 	}
 }
 
-// reject answers a request at once. notice may be nil.
-func reject(s *Step, conn uint64, c *invitation.Call, a invitation.Answer) {
-	a.Request, a.RequestID = c.Request, c.RequestID
+// answerNow answers a request at once, with or without an error. It fills in which request a answers.
+func answerNow(s *Step, conn uint64, c *invitation.Call, a invitation.Answer) {
+	a.Request = c.Request
+	a.RequestID = c.RequestID
 	s.toDevice(conn, &invitation.Down{Answer: &a})
 }

@@ -51,7 +51,7 @@ func (h *Home) arrivalEnd(id invitation.ID) Time {
 
 // mustHold reports whether a request is about an incoming invitation that the home does not know yet.
 func (h *Home) mustHold(now Time, call *invitation.Call) bool {
-	byCallee := call.Request == invitation.Accept || call.Request == invitation.Refuse || call.Request == invitation.Query
+	byCallee := isReply(call.Request) || call.Request == invitation.Query
 	return byCallee && !h.agent() && now < h.arrivalEnd(call.ID) && !h.knows(call.ID)
 }
 
@@ -69,7 +69,7 @@ func (h *Home) hold(s *Step, call *invitation.Call) {
 }
 
 func (h *Home) askToRepeat(s *Step, call *invitation.Call) {
-	reject(s, h.conn, call, invitation.Answer{Error: invitation.Unavailable, ID: call.ID, RetryAfter: heldRetryAfter})
+	answerNow(s, h.conn, call, invitation.Answer{Error: invitation.Unavailable, ID: call.ID, RetryAfter: heldRetryAfter})
 }
 
 // releaseHeld handles the held requests that can be answered, in the order in which they arrived.
@@ -83,7 +83,7 @@ func (h *Home) releaseHeld(s *Step) {
 		switch {
 		case !h.mustHold(s.Now, &r.call):
 			h.request(s, &invitation.Up{Call: &r.call})
-			if h.closed { // a closed copy would not answer the next request
+			if h.hasClosed { // a closed copy would not answer the next request
 				h.dropClosed()
 			}
 		case r.until <= s.Now:

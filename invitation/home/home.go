@@ -17,38 +17,48 @@ type Home struct {
 	senders *Senders        // shared by the homes of the node
 	device  facts.Device
 
-	conn        uint64
+	conn uint64 // the last connection, even if that has ended
+	// place is the device's location: this node, and a number that grows with each login and connection. All nodes use
+	// the number to tell the device's latest home from earlier ones. place.Lost is set while the device is disconnected.
 	place       facts.Place
 	since       Time // when the device connected or disconnected
 	connectedAt Time // when the connection was opened
 	loginAt     Time // 0: the device logged in at another home, and the directory has not returned the time yet
-	offersUntil Time // calls that waited for this connection may arrive until then; 0: the directory has not answered yet
+	// offersUntil is until when calls that have waited for this connection may arrive. Requests about unknown invitations
+	// are held until then; see held.go. It is 0 until the directory has answered.
+	offersUntil Time
 
-	// why the login has ended: the connection stays until the device has sent its last reports; 0: logged in
-	logout        invitation.End
-	left          bool // the device is connected to another node
-	replaced      bool // with left: another program is connected there
-	closed        bool // one of incoming is closed
-	queued        bool // some of incoming are shown later: the device has too many to answer
-	awaitsInvites bool // some of incoming were reported by the device only
-	newPlace      bool // outgoing invitations have not been sent the place
-	registration  registration
+	// logout is why the login has ended; 0: the device is logged in. The connection stays open after a logout until the
+	// device has sent the reports that others wait for; see endConnection.
+	logout   invitation.End
+	left     bool // the device is connected to another node, and the home is done
+	replaced bool // with left: another program is connected there
+
+	// These flags leave work for finish, so that it need not look at every invitation after each input.
+	hasClosed     bool // one of incoming is closed
+	queued        bool // one of incoming is not shown yet, because the device has too many to answer
+	awaitsInvites bool // one of incoming may have been reported by the device only
+	newPlace      bool // the outgoing invitations have not been sent the current place
+
+	registration registration
 
 	incoming    []*incoming // copies of invitations to the user, by id
 	incomingDue Time        // the earliest deadline of incoming; 0: none
-	view        *View       // the view at the last update of all incoming; nil: all need an update
-	outgoing    []outgoing  // the invitations that the device has sent, by id
-	live        int32       // how many of outgoing have not ended; part of senders
-	unanswered  int32       // how many of incoming, by weight, the device was shown and has not answered
-	tombstones  *tombstones // nil: none
-	lazy        *lazyState  // nil: all zero
+	// view is the View with which all of incoming were last updated. While it is current, Update visits only the copies
+	// whose deadline is due. Setting it to nil makes the next Update visit all.
+	view       *View
+	outgoing   []outgoing  // the invitations that the device has sent, by id
+	live       int32       // how many of outgoing have not ended; part of senders
+	unanswered int32       // how many of incoming, by weight, the device was shown and has not answered
+	tombstones *tombstones // nil: none
+	lazy       *lazyState  // nil: all zero
 }
 
 // outgoing is a home's record of an invitation that its device has sent.
 type outgoing struct {
 	id        invitation.ID
-	live      bool
-	awaitsEnd bool
+	live      bool // see [ToHome.Live]
+	awaitsEnd bool // see [ToHome.AwaitsEnd]
 	// reportedOnly is set if the record was made for a report of an end. The device did not need a send for it, so it
 	// counts towards the records of the home until the invitation is removed.
 	reportedOnly bool
@@ -84,31 +94,24 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 		return
 	}
 	wallClock -= min(uint64(age.Milliseconds()), wallClock-1) // the wall clock when the connection was opened, at least 1
-	// Nodes may have given numbers to the logins whose Welcome the device has missed.
-	number, before := login.Stamp+1+uint64(min(login.MissedWelcomes, maxMissedWelcomes)), h.place.Login()
-	if h.conn != 0 && !h.place.Lost {
-		last := facts.Place{Number: login.Stamp}.Login()
-		if last != 0 && last == h.readLazy().raised { // the device has not received the raised number
-			last = before
-		}
-		endReplaced(s, h.conn, login.Resume && last == before)
-		if last < before { // another program, or a node whose clock is behind: the device's only connection is to be this one
-			number = facts.LoginNumber(before + 1)
-		}
+	before := h.place.Login()
+	if h.connection() != 0 {
+		endReplaced(s, h.conn, login.Resume && h.lastLogin(login) == before)
 	}
-	if !login.Resume || number > facts.LoginNumber(wallClock+uint64(maxStampAhead/time.Millisecond)) {
-		number = facts.LoginNumber(max(wallClock, before+1))
-	}
-	h.place = facts.Place{Number: max(number, h.place.Number+1), Node: s.View.Self}
-	h.conn, h.since, h.connectedAt, h.logout = conn, s.Now, opened, 0
+	h.place = facts.Place{Number: h.nextNumber(wallClock, login), Node: s.View.Self}
+	newLogin := h.place.Login() != before
+
+	h.conn = conn
+	h.since = s.Now
+	h.connectedAt = opened
+	h.logout = 0
 	h.offersUntil = 0
+	h.unanswered = 0
+	h.queued = false
 	if h.lazy != nil {
 		h.lazy.held = nil
 	}
-	h.endMove()
-	h.setBusy(s.Now, busy(s.Now, &login.Busy))
-	newLogin := h.place.Login() != before
-	if newLogin && h.lazy != nil {
+	if h.lazy != nil && newLogin {
 		h.lazy.raised = 0
 	}
 	if !login.Resume {
@@ -116,19 +119,49 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 	} else if newLogin {
 		h.loginAt = 0
 	}
-	s.toDevice(conn, &invitation.Down{Welcome: &invitation.Welcome{Stamp: h.place.Number}})
-	h.unanswered, h.queued = 0, false
+	h.endMove()
+	h.setBusy(s.Now, busy(s.Now, &login.Busy))
 	h.expectReports(s.Now, login)
+
+	s.toDevice(conn, &invitation.Down{Welcome: &invitation.Welcome{Stamp: h.place.Number}})
 	for _, c := range h.incoming {
 		c.reconnect()
 	}
 	if newLogin {
 		h.cancelAll(s, invitation.LocalFailure)
 	}
-	for i := range login.Words { // before placeChanged: what the device does not report was not shown to it
+	// The reports come before placeChanged, which assumes that the device was not shown what it has not reported.
+	for i := range login.Words {
 		h.report(s, &invitation.Up{Word: &login.Words[i]})
 	}
 	h.placeChanged(s)
+}
+
+// lastLogin returns the login that a connecting device had before. If the device has missed the Welcome with a raised
+// number, that is the raised login.
+func (h *Home) lastLogin(login *invitation.Login) uint64 {
+	last := facts.Place{Number: login.Stamp}.Login()
+	if last != 0 && last == h.readLazy().raised {
+		return h.place.Login()
+	}
+	return last
+}
+
+// nextNumber returns the number of the place for a new connection, which is above the current number. A resumed login
+// counts on from its last connection, and a new login takes its number from the wall clock.
+func (h *Home) nextNumber(wallClock uint64, login *invitation.Login) uint64 {
+	current := h.place.Login()
+	// Nodes may have given numbers to the connections whose Welcome the device has missed.
+	number := login.Stamp + 1 + uint64(min(login.MissedWelcomes, maxMissedWelcomes))
+	if h.connection() != 0 && h.lastLogin(login) < current {
+		// This is another program, or its last node's clock was behind. It replaces the open connection all the same.
+		number = facts.LoginNumber(current + 1)
+	}
+	forged := number > facts.LoginNumber(wallClock+uint64(maxStampAhead/time.Millisecond))
+	if !login.Resume || forged {
+		number = facts.LoginNumber(max(wallClock, current+1))
+	}
+	return max(number, h.place.Number+1)
 }
 
 // endReplaced ends a connection after the same device, or another program with its name, has connected.
@@ -147,9 +180,15 @@ func (h *Home) Disconnect(s *Step, conn uint64) {
 	}
 }
 
-// markLost notes that the device is disconnected.
+// setLost notes that the device is disconnected.
+func (h *Home) setLost(now Time) {
+	h.place.Lost = true
+	h.since = now
+}
+
+// markLost is setLost, and informs the directory and the invitations.
 func (h *Home) markLost(s *Step) {
-	h.place.Lost, h.since = true, s.Now
+	h.setLost(s.Now)
 	h.endMove()
 	h.placeChanged(s)
 }
@@ -166,8 +205,9 @@ const (
 // Move sends the device to another node if it has no invitations, and reports whether it did. Until it connects there,
 // or moveTime is over, the device counts as connected.
 func (h *Home) Move(s *Step) bool {
-	if h.place.Lost || h.Moving() || h.logout != 0 || h.agent() || h.Invitations() > 0 || h.hasCalls() ||
-		s.Now < h.connectedAt.Add(moveAfter) {
+	staying := h.Connected() && !h.Moving() && h.logout == 0
+	justConnected := s.Now < h.connectedAt.Add(moveAfter)
+	if !staying || !h.idle() || justConnected || h.agent() {
 		return false
 	}
 	s.toDevice(h.conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndShutdown, RetryAfter: moveWait}})
@@ -190,7 +230,8 @@ func (h *Home) Connected() bool { return !h.place.Lost }
 // placeChanged sends the new place to the directory and to all invitations.
 func (h *Home) placeChanged(s *Step) {
 	h.registration.start(s.Now)
-	h.view, h.newPlace = nil, true
+	h.view = nil
+	h.newPlace = true
 	h.Update(s)
 }
 
@@ -207,7 +248,8 @@ func (h *Home) logOut(s *Step, why invitation.End) {
 	if h.logout != 0 {
 		return
 	}
-	h.logout, h.writeLazy().logoutAt = why, s.Now
+	h.logout = why
+	h.writeLazy().logoutAt = s.Now
 	h.setBusy(s.Now, facts.Busy{})
 	h.cancelAll(s, invitation.LocalIdle)
 }
@@ -217,17 +259,23 @@ func (h *Home) endConnection(s *Step) {
 	if h.logout == 0 || h.place.Lost {
 		return
 	}
-	awaited := h.awaitsReports(s.Now) || slices.ContainsFunc(h.outgoing, func(o outgoing) bool { return o.awaitsEnd }) ||
-		slices.ContainsFunc(h.incoming, (*incoming).awaitsEnd) || len(h.readLazy().held) > 0
-	if awaited && s.Now < h.readLazy().logoutAt.Add(h.config.Timers.Grace) {
+	if h.needsDevice(s.Now) && s.Now < h.readLazy().logoutAt.Add(h.config.Timers.Grace) {
 		return
 	}
 	s.toDevice(h.conn, &invitation.Down{Ending: &invitation.Ending{End: h.logout}})
-	h.place.Lost, h.since = true, s.Now
+	h.setLost(s.Now)
 	for _, c := range h.incoming {
 		c.skip()
 	}
 	h.placeChanged(s)
+}
+
+// needsDevice reports whether a device that has logged out still owes a report, or waits for an answer.
+func (h *Home) needsDevice(now Time) bool {
+	return h.awaitsReports(now) ||
+		slices.ContainsFunc(h.outgoing, func(o outgoing) bool { return o.awaitsEnd }) ||
+		slices.ContainsFunc(h.incoming, (*incoming).awaitsEnd) ||
+		len(h.readLazy().held) > 0
 }
 
 // leave ends the home because the device is connected to another node. The device keeps the invitations of its login;
@@ -235,7 +283,7 @@ func (h *Home) endConnection(s *Step) {
 func (h *Home) leave(s *Step, sameLogin bool) {
 	if !h.place.Lost {
 		endReplaced(s, h.conn, sameLogin)
-		h.place.Lost, h.since = true, s.Now
+		h.setLost(s.Now)
 	}
 	unregister(s, h.device, h.place.Number)
 	if !sameLogin {
@@ -244,7 +292,9 @@ func (h *Home) leave(s *Step, sameLogin bool) {
 		h.leaveOutgoing(s)
 	}
 	h.RemoveOutgoing()
-	h.incoming, h.left, h.replaced = nil, true, !sameLogin
+	h.incoming = nil
+	h.left = true
+	h.replaced = !sameLogin
 	h.endMove()
 }
 
@@ -276,7 +326,8 @@ func (h *Home) Update(s *Step) {
 		return
 	}
 	all := s.View != h.view
-	h.view, h.incomingDue = s.View, 0
+	h.view = s.View
+	h.incomingDue = 0
 	for _, c := range h.incoming {
 		if all || c.due != 0 && c.due <= s.Now {
 			c.update(s, nil)
@@ -292,7 +343,7 @@ func (h *Home) finish(s *Step) {
 	if h.left {
 		return
 	}
-	if h.closed {
+	if h.hasClosed {
 		h.dropClosed()
 	}
 	if len(h.readLazy().held) > 0 {
@@ -305,7 +356,7 @@ func (h *Home) finish(s *Step) {
 	if s.View.CutOff && h.place.Lost { // the device was sent to another node
 		h.leaveOutgoing(s)
 	}
-	if empty := h.place.Lost && len(h.incoming)+len(h.outgoing) == 0 && !h.hasCalls(); empty && !h.place.Empty {
+	if empty := h.place.Lost && h.idle(); empty && !h.place.Empty {
 		h.place.Empty = true
 		h.registration.start(s.Now)
 	}
@@ -316,7 +367,8 @@ func (h *Home) finish(s *Step) {
 
 // dropClosed removes the closed copies, and remembers how they ended.
 func (h *Home) dropClosed() {
-	h.closed, h.incomingDue = false, 0
+	h.hasClosed = false
+	h.incomingDue = 0
 	h.incoming = slices.DeleteFunc(h.incoming, func(c *incoming) bool {
 		if !c.closed {
 			h.incomingDue = invitation.Earliest(h.incomingDue, c.due)
@@ -324,7 +376,7 @@ func (h *Home) dropClosed() {
 		}
 		c.clearUnanswered()
 		r := c.recipient()
-		h.remember(tombstone{c.id, r.End, r.HomeReason, r.Skipped})
+		h.remember(tombstone{id: c.id, end: r.End, reason: r.HomeReason, skipped: r.Skipped})
 		return true
 	})
 }
@@ -334,7 +386,7 @@ func (h *Home) showQueued(s *Step) {
 	h.queued = false
 	var waiting []*incoming
 	for _, c := range h.incoming {
-		if !c.display.shown.any {
+		if !c.exchange.notified() {
 			waiting = append(waiting, c)
 		}
 	}
@@ -371,10 +423,11 @@ func (h *Home) caller() Caller {
 
 // Deadline returns when to call Update; 0: never.
 func (h *Home) Deadline() Time {
-	d := invitation.Earliest(invitation.Earliest(h.registration.retry.at, h.readLazy().movesUntil), h.incomingDue)
+	d := invitation.Earliest(h.registration.retry.at, h.incomingDue)
+	d = invitation.Earliest(d, h.readLazy().movesUntil)
 	d = invitation.Earliest(d, h.heldDeadline())
 	switch {
-	case h.place.Lost && len(h.outgoing) == 0 && !h.hasCalls():
+	case h.lingers():
 		d = invitation.Earliest(d, h.since.Add(h.config.Timers.Linger))
 	case !h.place.Lost && h.logout != 0:
 		d = invitation.Earliest(d, h.readLazy().logoutAt.Add(h.config.Timers.Grace))
@@ -384,9 +437,22 @@ func (h *Home) Deadline() Time {
 
 // Done reports whether the host can drop the home.
 func (h *Home) Done(now Time) bool {
-	return h.left || h.place.Lost && len(h.outgoing) == 0 && !h.hasCalls() &&
-		(h.place.Empty && h.registration.done() || h.since.Add(h.config.Timers.Linger) <= now)
+	if h.left {
+		return true
+	}
+	if !h.lingers() {
+		return false
+	}
+	unregistered := h.place.Empty && h.registration.done()
+	lingerOver := h.since.Add(h.config.Timers.Linger) <= now
+	return unregistered || lingerOver
 }
+
+// idle reports whether the device has neither invitations nor calls.
+func (h *Home) idle() bool { return h.Invitations() == 0 && !h.hasCalls() }
+
+// lingers reports whether the device is away, and no outgoing invitation or call needs its home any longer.
+func (h *Home) lingers() bool { return h.place.Lost && len(h.outgoing) == 0 && !h.hasCalls() }
 
 // agent reports whether this home serves a request of the API: it is not in the directory and gets no calls.
 func (h *Home) agent() bool { return h.device.Name == invitation.Agent }

@@ -10,28 +10,40 @@ import (
 // incoming is a home's copy of an invitation to its user. It relays between the device and the invitation, and ends the
 // invitation for its device if the caller's side is silent.
 type incoming struct {
-	home    *Home
-	id      invitation.ID
-	facts   facts.Facts
-	state   facts.State
-	display display
-	retry   retry
+	home *Home
+	id   invitation.ID
+	// facts.Invite is nil while only the device has reported the invitation. The home then searches for the caller.
+	facts facts.Facts
+	// state follows from facts. update derives it once for each input. Code that changes more than HomeReason after that
+	// must call deriveState.
+	state    facts.State
+	exchange exchange // with the home's device
+	retry    retry    // of the messages to the invitation
 
-	begun        Time
+	begun        Time // when the copy was created
 	callerGoneAt Time // when the caller's node became unreachable; 0: reachable
-	endedAt      Time // when it ended for this device
-	// the process was suspended, and the home does not end the invitation before this time; see holdTime
-	heldUntil   Time
-	due         Time  // when to call update; 0: never
-	unanswered  int32 // this copy's part of Home.unanswered
-	settled     bool
-	closed      bool
-	acceptKnown bool // the invitation knows that this device has reported "accepted"
+	endedAt      Time // when it ended for this device; 0: not yet
+	// heldUntil is the earliest time at which the home may end the invitation after a pause of the process. The caller's
+	// node may only seem unreachable until this node has joined the cluster again; see holdTime.
+	heldUntil  Time
+	due        Time  // when to call update; 0: never
+	unanswered int32 // this copy's part of Home.unanswered
+	settled    bool  // all devices have reported their end
+	closed     bool  // Home.finish replaces the copy with a tombstone
+	// acceptKnown is set once the invitation has shown that it knows this device's report "accepted". A copy that closes
+	// without it reports the outcome to the back end itself; see reportAccepted.
+	acceptKnown bool
 	unreported  bool // the device may have the invitation, and was asked for its report; see checkReported
 
-	offeredAt  Time             // when the last offer was sent that allows to show it
-	reported   *facts.Recipient // what was sent to the invitation last; nil: nothing
-	reportedTo uint64           // and the number of the caller's place then
+	// offeredAt is the send time of the newest offer that may ring the device. Facts alone never start a device ringing,
+	// because they may be old: the call may have ended while the device was away. See mayStartRinging.
+	offeredAt Time
+
+	// reported is what the invitation was last told about this device, and reportedTo is the number of the caller's place
+	// at that time. The home sends a message when either has changed, because an invitation at a new place has lost the
+	// earlier reports. reported is nil if nothing was sent.
+	reported   *facts.Recipient
+	reportedTo uint64
 }
 
 const (
@@ -70,7 +82,10 @@ func (c *incoming) notice(now Time) invitation.Notice {
 // reconnect resets the copy for a new connection: the device reports its state, because the home may have missed the
 // end while the device was connected to another node.
 func (c *incoming) reconnect() {
-	c.display, c.retry, c.unanswered, c.unreported = display{}, retry{}, 0, false
+	c.exchange = exchange{}
+	c.retry = retry{}
+	c.unanswered = 0
+	c.unreported = false
 	c.facts.Set(facts.Recipient{Name: c.home.device.Name, Place: c.home.place})
 }
 
@@ -90,25 +105,28 @@ func (c *incoming) skip() {
 
 // failAccept records that the program which accepted is gone, and was not sent the confirmation.
 func failAccept(r *facts.Recipient) {
-	r.End, r.HomeReason = invitation.RemoteFailure, invitation.AcceptNotConfirmed
+	r.End = invitation.RemoteFailure
+	r.HomeReason = invitation.AcceptNotConfirmed
 }
 
 // receive handles a message of the invitation, or of an earlier copy of it.
 func (c *incoming) receive(s *Step, m *facts.Message) {
 	f, own, sync := &c.facts, c.recipient(), m.Sync
-	c.acceptKnown = c.acceptKnown ||
-		sync.Facts.Confirmed == own.Name && sync.Facts.Recipient(own.Name).End == invitation.RemoteAccepted
+	if sync.Facts.Confirmed == own.Name && sync.Facts.Recipient(own.Name).End == invitation.RemoteAccepted {
+		c.acceptKnown = true
+	}
+	fromEarlierHome := f.Caller.Node != sync.Facts.Caller.Node && f.Caller.Number > sync.Facts.Caller.Number
 	switch {
 	case sync.Settled && f.Invite != nil && own.End != invitation.RemoteIdle:
 		c.settled = true
 	case sync.Settled:
 		c.endUnawaited(s, &sync.Facts)
 		return
-	case f.Caller.Node != sync.Facts.Caller.Node && f.Caller.Number > sync.Facts.Caller.Number:
-		// the message comes from an earlier home of the caller
+	case fromEarlierHome: // the caller has connected to another node since
 		return
 	}
-	if sync.Ring && !s.View.Quiet && s.Now.Sub(m.SentAt) < maxOfferAge && c.begun.Sub(m.SentAt) < maxFirstOfferAge {
+	fresh := s.Now.Sub(m.SentAt) < maxOfferAge && c.begun.Sub(m.SentAt) < maxFirstOfferAge
+	if sync.Ring && fresh && !s.View.Quiet {
 		c.offeredAt = max(c.offeredAt, m.SentAt)
 	}
 	if f.Invite == nil {
@@ -148,7 +166,7 @@ func (c *incoming) update(s *Step, in *facts.Message) {
 
 	h := c.home
 	h.incomingDue = invitation.Earliest(h.incomingDue, c.due)
-	h.closed = h.closed || c.closed
+	h.hasClosed = h.hasClosed || c.closed
 	h.awaitsInvites = h.awaitsInvites || c.awaitsInvite()
 }
 
@@ -191,7 +209,7 @@ func limitDeadline(at *Time, begun bool, latest Time) {
 // device's report of "accepted" with it.
 func (c *incoming) lingerEnd() Time {
 	linger := c.facts.Invite.Timers.Linger
-	if c.display.shown.remote == invitation.RemoteAccepted && c.recipient().End == invitation.RemoteIdle {
+	if c.exchange.last.remote == invitation.RemoteAccepted && c.recipient().End == invitation.RemoteIdle {
 		linger = max(linger, c.home.config.Timers.Grace)
 	}
 	return c.endedAt.Add(linger)
@@ -200,8 +218,9 @@ func (c *incoming) lingerEnd() Time {
 // hasEnded reports whether the invitation is over for this device. That needs no report, because a device may never
 // send one.
 func (c *incoming) hasEnded() bool {
-	return c.state.Stage == invitation.Ended || c.recipient().End != invitation.RemoteIdle ||
-		c.display.shown.remote.Terminal()
+	return c.state.Stage == invitation.Ended ||
+		c.recipient().End != invitation.RemoteIdle ||
+		c.exchange.last.remote.Terminal()
 }
 
 // reportAccepted reports the outcome if the invitation was accepted and the caller's side may not know that: its node
@@ -229,7 +248,9 @@ func (c *incoming) expire(s *Step) {
 		c.facts.Set(r)
 		if c.callerGoneAt != 0 { // otherwise the invitation reports the outcome
 			v := c.view()
-			v.Stage, v.Outcome, v.Reason = invitation.Ended, facts.OutcomeOf(why), why
+			v.Stage = invitation.Ended
+			v.Outcome = facts.OutcomeOf(why)
+			v.Reason = why
 			s.Out = append(s.Out, Effect{Expired: &v})
 		}
 	}
@@ -237,25 +258,18 @@ func (c *incoming) expire(s *Step) {
 
 // expiry returns when the home ends the invitation for its device, and the reason; 0: never.
 func (c *incoming) expiry() (Time, invitation.Reason) {
-	f, r := &c.facts, c.recipient()
-	if c.state.Stage >= invitation.Confirmed || r.End != invitation.RemoteIdle || r.HomeReason != invitation.NoReason ||
-		c.home.place.Lost {
-		return 0, invitation.NoReason // ended already, only the caller's side can end it, or no device is connected
+	r := c.recipient()
+	ended := r.End != invitation.RemoteIdle || r.HomeReason != invitation.NoReason
+	decided := c.state.Stage >= invitation.Confirmed // the caller's side has ended it, or only that side can
+	if ended || decided || c.home.place.Lost {
+		return 0, invitation.NoReason
 	}
-	at, why := f.Deadlines[invitation.Offering], invitation.NoResponse
-	switch {
-	case r.Reply == invitation.Accept:
-		at, why = f.Deadlines[invitation.Accepting], invitation.AcceptNotConfirmed
-		if c.callerGoneAt != 0 && c.callerGoneAt <= at.Add(-f.Invite.Timers.AcceptWindow) {
-			why = invitation.CallerOffline
-		}
-	case r.Seen:
-		at, why = f.Deadlines[invitation.Ringing], invitation.Expired
-	}
+	at, why := c.stageExpiry(&r)
 	if c.callerGoneAt == 0 {
 		at = at.Add(expiryMargin)
-	} else if gone := c.callerGoneAt.Add(f.Invite.Timers.Grace); gone < at {
-		at, why = gone, invitation.CallerGone
+	} else if gone := c.callerGoneAt.Add(c.facts.Invite.Timers.Grace); gone < at {
+		at = gone
+		why = invitation.CallerGone
 	}
 	if c.unreported {
 		at = max(at, c.home.readLazy().reportsUntil)
@@ -263,6 +277,23 @@ func (c *incoming) expiry() (Time, invitation.Reason) {
 	return max(at, c.home.since.Add(expiryMargin), c.heldUntil), why
 }
 
+// stageExpiry returns the deadline of the stage that the device r has reached, and the reason for its expiry.
+func (c *incoming) stageExpiry(r *facts.Recipient) (Time, invitation.Reason) {
+	f := &c.facts
+	switch {
+	case r.Reply == invitation.Accept:
+		at := f.Deadlines[invitation.Accepting]
+		if acceptedAt := at.Add(-f.Invite.Timers.AcceptWindow); c.callerGoneAt != 0 && c.callerGoneAt <= acceptedAt {
+			return at, invitation.CallerOffline
+		}
+		return at, invitation.AcceptNotConfirmed
+	case r.Seen:
+		return f.Deadlines[invitation.Ringing], invitation.Expired
+	}
+	return f.Deadlines[invitation.Offering], invitation.NoResponse
+}
+
+// deadline returns when to call update; 0: never.
 func (c *incoming) deadline() Time {
 	if c.facts.Invite == nil {
 		return c.callerSearchEnd()
@@ -277,55 +308,78 @@ func (c *incoming) deadline() Time {
 	return invitation.Earliest(c.retry.at, at)
 }
 
-// inform sends the invitation the news of the device, and repeats what was not answered.
+// inform sends the invitation the news of the device, and repeats what was not answered. in is the message that caused
+// it, or nil.
 func (c *incoming) inform(s *Step, in *facts.Message) {
-	f, h, r := &c.facts, c.home, c.recipient()
+	f, h := &c.facts, c.home
 	ringing := c.remoteState() == invitation.RemoteInvitationReceived
-	unseen := !r.Seen && !c.display.shown.any
-	if state := c.state; unseen && !ringing && !c.unreported {
-		r.Skipped = true
-		if r.HomeReason != invitation.CalleeBusy {
-			r.HomeReason = state.Reason
-		}
-		c.notifyRefused(s)
-		// an earlier program of the device has accepted
-		if state.Stage < invitation.Ended && state.Answerer == h.device.Name && c.connectedAfterAccept() {
-			failAccept(&r)
-		}
-		f.Set(r)
-		c.deriveState()
+	unseen := c.unseen()
+	if unseen && !ringing && !c.unreported {
+		c.skipUnseen(s)
 	}
-	// the device needs an offer that is younger than its connection
-	offer := ringing && unseen && !h.place.Lost && !c.mustQueue()
-	reply := ringing && r.Reply != invitation.NoRequest
-	first, due := offer && c.retry.at == 0, false
-	switch {
-	case offer, c.callerGoneAt != 0 && r.End == invitation.RemoteIdle:
-		due = c.retry.due(s.Now, 0)
-	case reply && c.state.Stage == invitation.Accepting: // the accept has won, and waits for the caller's phone
-		due = c.retry.due(s.Now, retryLast)
-	case reply:
-		due = c.retry.due(s.Now, retryReply)
-	case r.Seen && r.End == invitation.RemoteIdle:
-		due = c.pollDue(s)
-	case r.Seen:
-		due = c.retry.due(s.Now, retrySettled)
-	default:
-		c.retry = retry{}
-	}
-	known := c.reportedTo == f.Caller.Number
-	asked := in != nil && in.Sync.WantReply || due
-	if c.reported == nil || r != *c.reported || !known || asked || first {
-		c.reported, c.reportedTo = f.Find(r.Name), f.Caller.Number
-		theirs := *f
-		// the invitation knows the terms, unless it was recreated: then it needs them with the end
-		if known && !asked && r.End == invitation.RemoteIdle {
-			theirs.Invite = nil
+	r := c.recipient()
+
+	needsOffer := ringing && unseen && !h.place.Lost && !c.mustQueue() // show has found no fresh offer
+	firstRequest := needsOffer && c.retry.at == 0
+	repeat := c.repeatDue(s, &r, ringing, needsOffer)
+	asked := repeat || in != nil && in.Sync.WantReply
+	news := c.reported == nil || r != *c.reported
+	callerMoved := c.reportedTo != f.Caller.Number
+	if news || callerMoved || asked || firstRequest {
+		c.reported = f.Find(r.Name)
+		c.reportedTo = f.Caller.Number
+		sync := facts.Sync{ID: c.id, Side: invitation.Caller, Facts: *f, WantReply: repeat || firstRequest}
+		// The invitation knows the terms, unless it was recreated. Then it needs them with the end.
+		if !callerMoved && !asked && r.End == invitation.RemoteIdle {
+			sync.Facts.Invite = nil
 		}
 		to := facts.Address{Node: f.Caller.Node, Device: facts.Device{User: f.Invite.Caller, Name: f.Invite.Device}}
-		s.sendSync(h.address(s), to, &facts.Sync{ID: c.id, Side: invitation.Caller, Facts: theirs, WantReply: due || first})
+		s.sendSync(h.address(s), to, &sync)
 	}
-	c.closed = c.closed || r.Skipped && !ringing
+	if r.Skipped && !ringing {
+		c.closed = true
+	}
+}
+
+// unseen reports whether the device has neither reported the invitation nor been sent it on this connection.
+func (c *incoming) unseen() bool { return !c.exchange.notified() && !c.recipient().Seen }
+
+// skipUnseen records that the device will not be shown the invitation, because it has stopped ringing before the device
+// saw it. The invitation then waits for no report of this device.
+func (c *incoming) skipUnseen(s *Step) {
+	r := c.recipient()
+	r.Skipped = true
+	if r.HomeReason != invitation.CalleeBusy {
+		r.HomeReason = c.state.Reason
+	}
+	c.notifyRefused(s)
+	acceptPending := c.state.Stage < invitation.Ended && c.state.Answerer == r.Name
+	if acceptPending && c.connectedAfterAccept() { // an earlier program of the device has accepted
+		failAccept(&r)
+	}
+	c.facts.Set(r)
+	c.deriveState()
+}
+
+// repeatDue reports whether it is time to repeat the last message to the invitation, and sets the timer of the next
+// repetition. The interval depends on what the device r is waiting for.
+func (c *incoming) repeatDue(s *Step, r *facts.Recipient, ringing, needsOffer bool) bool {
+	live := r.End == invitation.RemoteIdle
+	replied := ringing && r.Reply != invitation.NoRequest
+	switch {
+	case needsOffer, live && c.callerGoneAt != 0:
+		return c.retry.due(s.Now, backoff)
+	case replied && c.state.Stage == invitation.Accepting: // the accept has won, and waits for the caller's phone
+		return c.retry.due(s.Now, retryLast)
+	case replied:
+		return c.retry.due(s.Now, retryReply)
+	case r.Seen && live:
+		return c.pollDue(s)
+	case r.Seen:
+		return c.retry.due(s.Now, retrySettled)
+	}
+	c.retry = retry{}
+	return false
 }
 
 // connectedAfterAccept reports whether the device has connected here after the accept, so that it would have reported
@@ -336,14 +390,14 @@ func (c *incoming) connectedAfterAccept() bool {
 }
 
 // pollDue reports whether to ask the invitation for its state while the device shows it: rarely, and often in the last
-// seconds before the home would end it. An invitation on this node is asked only then, because its messages are never
-// lost.
+// seconds before the home would end it. An invitation on this node is asked only in those seconds, because its
+// messages are never lost.
 func (c *incoming) pollDue(s *Step) bool {
 	now := s.Now
 	end, _ := c.expiry()
 	from := end.Add(-expiryMargin + time.Second)
 	if end != 0 && from <= now {
-		return c.retry.due(now, 0)
+		return c.retry.due(now, backoff)
 	}
 	if end != 0 && c.facts.Caller.Node == s.View.Self {
 		c.retry = retry{at: from}
@@ -360,6 +414,7 @@ func (c *incoming) pollDue(s *Step) bool {
 // side has not received its report yet.
 func (c *incoming) awaitsEnd() bool {
 	end := c.recipient().End
-	return end == invitation.RemoteIdle && c.display.shown.remote == invitation.RemoteAccepted ||
-		end == invitation.RemoteAccepted && !c.settled
+	notReported := end == invitation.RemoteIdle && c.exchange.last.remote == invitation.RemoteAccepted
+	notSettled := end == invitation.RemoteAccepted && !c.settled
+	return notReported || notSettled
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The messages of an invitation to the homes of its recipients. Each home is sent what is new to it, and again what it
-// has not answered. Repeated messages go to the directory, too, because a device may have connected to another node.
+// The messages of an invitation to the homes of its recipients. A home gets a message when there is news for it, and
+// again while it has not answered. Repetitions also go to the directory, because a device may have changed nodes.
 
 // topic is the subject of a message to a recipient's home.
 type topic uint8
@@ -34,7 +34,7 @@ type sentTopic struct {
 // topic returns the subject of the next message to a recipient's home.
 func (v *Invitation) topic(r *facts.Recipient, mayRing bool) topic {
 	switch {
-	case v.askUntil != 0:
+	case v.asking():
 		return aboutQuestion
 	case v.settled:
 		return aboutSettled
@@ -60,7 +60,8 @@ func (v *Invitation) awaited(s *Step, t topic, r *facts.Recipient) bool {
 	case aboutOffer:
 		return !r.Seen && !r.Skipped && !r.Place.Empty
 	case aboutElsewhere, aboutConfirm, aboutEnd:
-		return r.End == invitation.RemoteIdle && !r.Skipped && (r.Seen || !r.Place.Empty)
+		mayShow := r.Seen || !r.Place.Empty
+		return mayShow && r.End == invitation.RemoteIdle && !r.Skipped
 	default:
 		return false
 	}
@@ -78,13 +79,19 @@ func (v *Invitation) finishAsking(s *Step) {
 		return
 	}
 	silent := slices.ContainsFunc(v.facts.Recipients, func(r facts.Recipient) bool { return v.silent(s, &r) })
-	// A back end waits for the answer to its cancel. If its call has never rung, the directory's answer cannot change
-	// that.
-	withdrawn := v.caller.Device.Name == invitation.Agent && v.facts.Cancel != invitation.NoReason &&
-		v.facts.Deadlines[invitation.Ringing] == 0
-	if !silent && (!v.callee.unconfirmed || withdrawn) || s.Now >= v.askUntil {
+	awaitsDirectory := v.callee.unconfirmed && !v.withdrawn()
+	allAnswered := !silent && !awaitsDirectory
+	if allAnswered || s.Now >= v.askUntil {
 		v.askUntil = 0
 	}
+}
+
+// withdrawn reports whether a back end has canceled its call before any phone rang. The back end waits for the answer
+// to its cancel, and the directory's answer could not change the outcome.
+func (v *Invitation) withdrawn() bool {
+	return v.caller.Device.Name == invitation.Agent &&
+		v.facts.Cancel != invitation.NoReason &&
+		v.facts.Deadlines[invitation.Ringing] == 0
 }
 
 // mayRing reports whether phones may ring: the caller's device is connected to this node, the send rate allows the
@@ -108,59 +115,84 @@ func (v *Invitation) allReported(s *Step) bool {
 	if f.CallerEnd == invitation.LocalIdle || v.state.Stage != invitation.Ended {
 		return false
 	}
-	seen := f.Deadlines[invitation.Ringing] != 0
-	if seen && !slices.ContainsFunc(f.Recipients, func(r facts.Recipient) bool {
-		return r.Seen || r.Skipped || r.End != invitation.RemoteIdle
-	}) {
-		return false // a device that shows the invitation is yet to connect
+	rang := f.Deadlines[invitation.Ringing] != 0
+	reported := func(r facts.Recipient) bool { return r.Seen || r.Skipped || r.End != invitation.RemoteIdle }
+	if rang && !slices.ContainsFunc(f.Recipients, reported) {
+		return false // the device that shows the invitation has not reconnected yet
 	}
-	if !v.callee.offline && len(f.Recipients) == 0 {
+	if v.calleeSilent() {
 		return false
 	}
 	return !slices.ContainsFunc(f.Recipients, func(r facts.Recipient) bool { return v.awaited(s, aboutEnd, &r) })
 }
 
-// inform sends the recipients what is new, and repeats what was not answered. in is the message that caused it, or nil.
+// inform sends the callee's side what is new, and repeats what was not answered. in is the message that caused it, or
+// nil.
 func (v *Invitation) inform(s *Step, in *facts.Message) {
-	f, mayRing := v.supportedFacts(), v.mayRing(s)
-	ringing, asking := v.state.Stage <= invitation.Ringing, v.askUntil != 0
-	v.followDirectory(s, ringing && !asking)
-	due := v.due(s, mayRing)
+	mayRing := v.mayRing(s)
+	offers := v.state.Stage <= invitation.Ringing && !v.asking()
+	v.followDirectory(s, offers)
+	repeat := v.repeatDue(s, mayRing)
 	sync := facts.Sync{
-		ID: v.id, Side: invitation.Callee, WantReply: due || asking, Ring: ringing && !asking && mayRing, Settled: v.settled,
+		ID:        v.id,
+		Side:      invitation.Callee,
+		Facts:     v.supportedFacts(),
+		WantReply: repeat || v.asking(),
+		Ring:      offers && mayRing,
+		Settled:   v.settled,
 	}
-	for i := range f.Recipients {
-		r := &f.Recipients[i]
-		was := v.informed.get(r.Name)
-		now := sentTopic{r.Place.Number, v.topic(r, mayRing), was.answered}
-		awaited := v.awaited(s, now.topic, r)
-		wants := in != nil && in.Sync.WantReply && (in.From.Device.Name == r.Name || in.From.Device.Name == "")
-		if !s.View.Members.Reach(r.Place) || r.Skipped && !wants {
-			continue
-		}
-		v.informed.set(r.Name, now)
-		news := now.topic != was.topic && (awaited || now.topic == aboutSettled)
-		if wants || due && awaited || now.number != was.number || news {
-			theirs := sync
-			theirs.Facts = f.For(r.Name)
-			if was.answered && now.number == was.number && !due && !wants { // the home knows the terms
-				theirs.Facts.Invite = nil
-			}
-			s.sendSync(v.address(s), facts.Address{
-				Node: r.Place.Node, Device: facts.Device{User: f.Invite.Callee, Name: r.Name},
-			}, &theirs)
-		}
+	for i := range v.facts.Recipients {
+		r := &v.facts.Recipients[i]
+		v.informHome(s, r, v.topic(r, mayRing), &sync, repeat, wantsReply(in, r.Name))
 	}
-	if ringing && !asking && !mayRing {
+	if offers && !mayRing {
 		return // the directory would forward an offer that makes no phone ring
 	}
-	c, directory := &v.callee, s.directory(f.Invite.Callee)
-	release := v.state.Stage == invitation.Ended && c.counted && !c.released
-	c.released = c.released || release
-	if due || release || ringing && c.directory == (facts.Member{}) {
-		sync.Facts = f
-		s.sendSync(v.address(s), directory, &sync)
+	v.informDirectory(s, &sync, repeat)
+}
+
+// wantsReply reports whether in asks for a message to a recipient's home. The directory asks for all recipients. in may
+// be nil.
+func wantsReply(in *facts.Message, recipient invitation.Device) bool {
+	return in != nil && in.Sync.WantReply && (in.From.Device.Name == recipient || fromDirectory(in))
+}
+
+// informHome sends sync to a recipient's home if that home needs it. repeat is set if it is time to repeat unanswered
+// messages, and asked if the home or the directory has asked for this message.
+func (v *Invitation) informHome(s *Step, r *facts.Recipient, t topic, sync *facts.Sync, repeat, asked bool) {
+	if !s.View.Members.Reach(r.Place) || r.Skipped && !asked {
+		return
 	}
+	was := v.informed.get(r.Name)
+	awaited := v.awaited(s, t, r)
+	v.informed.set(r.Name, sentTopic{number: r.Place.Number, topic: t, answered: was.answered})
+
+	reconnected := r.Place.Number != was.number
+	news := t != was.topic && (awaited || t == aboutSettled)
+	unanswered := repeat && awaited
+	if !asked && !reconnected && !news && !unanswered {
+		return
+	}
+	theirs := *sync
+	theirs.Facts = sync.Facts.For(r.Name)
+	if knowsTerms := was.answered && !reconnected; knowsTerms && !repeat && !asked {
+		theirs.Facts.Invite = nil
+	}
+	to := facts.Address{Node: r.Place.Node, Device: facts.Device{User: v.facts.Invite.Callee, Name: r.Name}}
+	s.sendSync(v.address(s), to, &theirs)
+}
+
+// informDirectory sends sync to the callee's part of the directory: the first offer, each repetition, and the end of an
+// invitation that the directory counts for the callee's limit.
+func (v *Invitation) informDirectory(s *Step, sync *facts.Sync, repeat bool) {
+	c := &v.callee
+	directory := s.directory(v.facts.Invite.Callee)
+	firstOffer := v.state.Stage <= invitation.Ringing && c.directory == (facts.Member{})
+	release := v.state.Stage == invitation.Ended && c.counted && !c.released
+	if firstOffer || repeat || release {
+		s.sendSync(v.address(s), directory, sync)
+	}
+	c.released = c.released || release
 	c.directory = directory.Node
 }
 
@@ -169,38 +201,44 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 func (v *Invitation) followDirectory(s *Step, offers bool) {
 	c := &v.callee
 	moved := c.directory != (facts.Member{}) && c.directory != s.View.Owner(v.facts.Invite.Callee)
-	if (moved || offers && c.offline && s.View.Quiet) && !c.unconfirmed {
-		c.unconfirmed, v.retry = true, retry{at: s.Now}
+	mayHaveMissedLogin := offers && c.offline && s.View.Quiet
+	if !c.unconfirmed && (moved || mayHaveMissedLogin) {
+		c.unconfirmed = true
+		v.retry = retry{at: s.Now}
 	}
 }
 
-// due reports whether to repeat what was not answered.
-func (v *Invitation) due(s *Step, mayRing bool) bool {
-	if !v.awaits(s, mayRing) {
+// repeatDue reports whether it is time to repeat what was not answered, and sets the timer of the next repetition. The
+// interval depends on whose answer is missing.
+func (v *Invitation) repeatDue(s *Step, mayRing bool) bool {
+	if !v.awaitsAnswer(s, mayRing) {
 		v.retry = retry{}
 		return false
 	}
 	c := &v.callee
-	unanswered := len(v.facts.Recipients) == 0 && !c.offline // a home answers only when its phone does
-	urgent := v.state.Stage < invitation.Ended || c.unconfirmed || unanswered
+	live := v.state.Stage < invitation.Ended
+	silent := v.calleeSilent() // a home answers only when its phone does
+	urgent := live || c.unconfirmed || silent
 	for i := range v.facts.Recipients {
 		r := &v.facts.Recipients[i]
 		urgent = urgent || v.awaited(s, v.topic(r, mayRing), r) && s.View.Members.Reach(r.Place)
 	}
+	awaitsNode := v.asking() || c.unconfirmed // a home or the directory should answer at once
 	switch {
-	case urgent && v.askUntil == 0 && !c.unconfirmed && (unanswered || v.reached(s)): // probably only phones are slow
+	case !urgent:
+		return v.retry.due(s.Now, retrySettled)
+	case awaitsNode:
+		return v.retry.due(s.Now, backoff)
+	case silent || v.reached(s): // probably only phones are slow
 		return v.retry.due(s.Now, retryPhone)
-	case c.offline && !c.unconfirmed && v.state.Stage < invitation.Ended && v.askUntil == 0:
-		// the directory reports when a device connects
+	case live && c.offline: // the directory reports when a device connects
 		return v.retry.due(s.Now, retryRinging)
-	case urgent:
-		return v.retry.due(s.Now, 0)
 	}
-	return v.retry.due(s.Now, retrySettled)
+	return v.retry.due(s.Now, backoff)
 }
 
-// awaits reports whether an answer of the callee's side is missing.
-func (v *Invitation) awaits(s *Step, mayRing bool) bool {
+// awaitsAnswer reports whether an answer of the callee's side is missing.
+func (v *Invitation) awaitsAnswer(s *Step, mayRing bool) bool {
 	f, c := &v.facts, &v.callee
 	for i := range f.Recipients {
 		if r := &f.Recipients[i]; v.awaited(s, v.topic(r, mayRing), r) {
@@ -214,7 +252,7 @@ func (v *Invitation) awaits(s *Step, mayRing bool) bool {
 		return true
 	case v.state.Stage <= invitation.Ringing && !v.reached(s): // devices that connect must ring, too
 		return true
-	case len(f.Recipients) == 0 && !(c.offline && v.state.Stage == invitation.Ended):
+	case len(f.Recipients) == 0 && (!c.offline || v.state.Stage < invitation.Ended): // no device is known yet
 		return true
 	}
 	// Only the confirmed device knows how a confirmed invitation ends, wherever it is connected.

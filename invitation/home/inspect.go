@@ -29,8 +29,10 @@ func (h *Home) Inspect() Device {
 
 // view returns the state of the invitation as this home has it. c.facts.Invite must be set.
 func (c *incoming) view() invitation.View {
-	s := c.state
-	v := s.View()
-	v.Terms, v.Response, v.Settled, v.Version = c.facts.Invite, c.facts.Recipient(s.Answerer).Response, c.settled, 1
+	v := c.state.View()
+	v.Version = 1
+	v.Terms = c.facts.Invite
+	v.Response = c.facts.Recipient(c.state.Answerer).Response
+	v.Settled = c.settled
 	return v
 }

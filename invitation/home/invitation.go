@@ -16,31 +16,51 @@ type Invitation struct {
 	config *session.Config
 	id     invitation.ID
 	caller callerDevice
-	facts  facts.Facts // Caller is always the place of this node's home, whatever messages say
-	state  facts.State
 
-	begun       Time
-	endedAt     Time
-	settled     bool // all devices have reported their end
-	closed      bool
-	left        bool // the caller's device is connected to another node
-	awaitedAway bool // the confirmed device is disconnected, or has logged out; see updateWait
-	endedFirst  bool // the caller's device had reported its end when the callee's side brought the terms
+	// facts is all that this node knows about the invitation. facts.Caller is always the place of the home on this node,
+	// whatever messages say.
+	facts facts.Facts
+	// state follows from facts. update derives it once for each input, and again after a decision, so that the rest of
+	// the step and the host can read it. Code that changes the facts after that must call deriveState.
+	state facts.State
+
+	begun   Time // when the send arrived here; before that, when the invitation was created
+	endedAt Time // when the stage Ended was first seen; 0: not yet
+	settled bool // all devices have reported their end
+	closed  bool // the host can drop the invitation
+
+	// left is set if the caller's device is connected to another node. The device recreates a live invitation there, so
+	// this copy closes at once. An ended invitation stays until the recipients know the end.
+	left bool
+	// awaitedAway is set if the confirmed device is disconnected or has logged out; see updateWait.
+	awaitedAway bool
+	// endedFirst is set if the caller's device had already reported its end when the callee's side brought the terms.
+	// Another node has decided the outcome then, and this one can only guess it; see [Summary.Guessed].
+	endedFirst bool
 
 	sentStatus homeStatus // what the caller's home was sent last
-	sentHere   bool       // the device sent it to this home first, not to an earlier one
-	admitted   bool       // the send can no longer be rejected
-	rejected   bool       // the send was rejected
-	display    display    // for the caller's device
+	// sentHere is set if this node received the original send. Otherwise the invitation was recreated after a change of
+	// nodes, and the callee's side may know facts that are missing here.
+	sentHere bool
+	// admitted is set once the send can no longer be rejected for the callee's limit of incoming invitations. The answer
+	// to the send waits for that; see canAnswerSend.
+	admitted bool
+	rejected bool     // the send was rejected for that limit
+	exchange exchange // with the caller's device
 
 	claims *claims // nil: none
 
-	heldUntil Time // a decision is due, and waits until then; see holdTime
-	askUntil  Time // until when recipients are asked for their facts; see finishAsking
-	informed  smallMap[invitation.Device, sentTopic]
-	callee    callee
-	wait      wait
-	retry     retry
+	// heldUntil is set while a decision is due but must wait, because the process was paused; see holdUntil.
+	heldUntil Time
+	// askUntil is set while the invitation asks the recipients' homes for their facts, and is the deadline of that
+	// question. It asks after it was recreated, and after a claimed confirm. Meanwhile it makes no decision and makes no
+	// phone ring, because the call may have been answered already. finishAsking resets it to 0.
+	askUntil Time
+
+	informed smallMap[invitation.Device, sentTopic] // the last message to each recipient's home
+	callee   callee
+	wait     wait
+	retry    retry // of the messages to the callee's side, or of the Retell while the send is missing
 }
 
 // callerDevice is a [Caller] without the place, which is one of the facts.
@@ -50,20 +70,21 @@ type callerDevice struct {
 	Since  Time
 }
 
-// wait describes the connection of the confirmed device, whose report is awaited. The zero value is none.
+// wait is the wait for the report of the confirmed device. The zero value is none.
 type wait struct {
 	number uint64 // the number of the device's place
-	since  Time
+	since  Time   // the grace runs from here
 }
 
 // callee is what the directory has reported about the callee.
 type callee struct {
-	directory facts.Member // the member that owns the callee's part of the directory
-	// the directory must answer: it may not know this call, or the invitation may not know all devices
+	directory facts.Member // the member that owns the callee's part of the directory; zero: nothing was sent to it yet
+	// unconfirmed is set until the directory answers. Without that answer the directory may not know this call, or the
+	// invitation may not know all devices of the callee. It has nothing to do with the confirm of an accept.
 	unconfirmed bool
-	offline     bool
-	counted     bool // the callee was offline once: the directory counts the invitation for the user's limit
-	released    bool // the directory was informed of the end
+	offline     bool // no device of the callee is connected
+	counted     bool // the callee was offline once, so the directory counts the invitation for the user's limit
+	released    bool // the directory was informed of the end, and counts the invitation no longer
 	full        bool // the callee has as many incoming invitations as a user may have
 }
 
@@ -81,27 +102,15 @@ func NewInvitation(now Time, id invitation.ID, config *session.Config) *Invitati
 
 // FromHome handles a message of the caller's home.
 func (v *Invitation) FromHome(s *Step, m *ToInvitation) {
-	// One of two devices names an invitation that is not its own. Only a send proves whose it is, because the id is
-	// derived from the sender. Until then the device that came last is asked for its send.
-	if v.caller.Device != (facts.Device{}) && v.caller.Device != m.Caller.Device {
-		up, stranger := m.FromDevice, m.Caller.Device
-		takesOver := v.facts.Invite == nil && up != nil
-		if takesOver {
-			stranger = v.caller.Device
-		}
-		s.Out = append(s.Out, Effect{ToHome: &ToHome{ID: v.id, Device: stranger, Done: true, Rejected: true}})
-		if !takesOver {
-			if up != nil && up.Call != nil {
-				reject(s, m.Caller.Conn, up.Call, invitation.Answer{Error: invitation.NotFound})
-			}
-			return
-		}
-		*v = *NewInvitation(s.Now, v.id, v.config)
+	contested := v.caller.Device != (facts.Device{}) && v.caller.Device != m.Caller.Device
+	if contested && !v.changeOwner(s, m) {
+		return
 	}
 	if m.Caller.Conn != v.caller.Conn {
-		v.display = display{firstID: v.display.firstID}
+		v.exchange = exchange{firstID: v.exchange.firstID}
 	}
-	v.caller, v.facts.Caller = callerDevice{m.Caller.Device, m.Caller.Conn, m.Caller.Since}, m.Caller.Place
+	v.caller = callerDevice{Device: m.Caller.Device, Conn: m.Caller.Conn, Since: m.Caller.Since}
+	v.facts.Caller = m.Caller.Place
 	v.left = m.Left
 	if v.left && v.state.Stage < invitation.Ended {
 		v.closed = true
@@ -119,32 +128,54 @@ func (v *Invitation) FromHome(s *Step, m *ToInvitation) {
 	v.update(s, nil)
 }
 
+// changeOwner handles a message from a second device that names this invitation, and reports whether the invitation now
+// belongs to that device. Only a send proves whose invitation it is, because the id is derived from the sender. Until a
+// send has arrived, the device that came last takes over, and is asked for its send.
+func (v *Invitation) changeOwner(s *Step, m *ToInvitation) bool {
+	dismiss := func(d facts.Device) {
+		s.Out = append(s.Out, Effect{ToHome: &ToHome{ID: v.id, Device: d, Done: true, Rejected: true}})
+	}
+	up := m.FromDevice
+	if v.facts.Invite == nil && up != nil {
+		dismiss(v.caller.Device)
+		*v = *NewInvitation(s.Now, v.id, v.config)
+		return true
+	}
+	dismiss(m.Caller.Device)
+	if up != nil && up.Call != nil {
+		answerNow(s, m.Caller.Conn, up.Call, invitation.Answer{Error: invitation.NotFound})
+	}
+	return false
+}
+
 // Receive handles a message of a recipient's home or of the directory.
 func (v *Invitation) Receive(s *Step, m *facts.Message) {
-	f, sync := &v.facts, m.Sync
 	if m.To.Device != v.caller.Device { // another device has named this id
 		return
 	}
-	// an earlier program of the device used the same key for another callee
-	if f.Invite != nil && m.From.Device.User != f.Invite.Callee {
+	if terms := v.facts.Invite; terms != nil && m.From.Device.User != terms.Callee {
+		// An earlier program of the device used the same key for another callee.
 		s.sendSync(v.address(s), m.From, &facts.Sync{ID: v.id, Side: invitation.Callee, Settled: true})
 		return
 	}
-	if m.From.Device.Name == "" {
+	if fromDirectory(m) {
 		v.receiveDirectory(m)
 	} else {
-		for _, r := range sync.Facts.Recipients { // the directory has forwarded the offer to them
-			if was := v.informed.get(r.Name); was.number < r.Place.Number {
-				v.informed.set(r.Name, sentTopic{r.Place.Number, aboutOffer, was.answered})
-			}
-		}
-		from := v.informed.get(m.From.Device.Name)
-		from.answered = true
-		v.informed.set(m.From.Device.Name, from)
+		v.receiveHome(m)
 	}
-	place, theirs := f.Caller, sync.Facts
+	v.merge(m.Sync.Facts)
+	v.update(s, m)
+}
+
+// merge adds the facts of the callee's side.
+func (v *Invitation) merge(theirs facts.Facts) {
+	f := &v.facts
 	v.boundDeadlines(&theirs)
-	v.endedFirst = v.endedFirst || f.Invite == nil && f.CallerEnd != invitation.LocalIdle && theirs.Invite != nil
+	bringsTerms := f.Invite == nil && theirs.Invite != nil
+	if bringsTerms && f.CallerEnd != invitation.LocalIdle {
+		v.endedFirst = true
+	}
+	place := f.Caller
 	if f.Merge(&theirs) {
 		v.retry = retry{}
 	}
@@ -152,19 +183,34 @@ func (v *Invitation) Receive(s *Step, m *facts.Message) {
 	for _, name := range f.Trim(maxRecipients(v.config), "") {
 		v.informed.remove(name)
 	}
-	v.update(s, m)
 }
 
 // maxRecipients limits the recipients in the facts. It is more than the directory has, connected and disconnected.
 func maxRecipients(config *session.Config) int { return 4 * config.MaxDevices }
 
+// receiveDirectory notes what the directory says about the callee.
 func (v *Invitation) receiveDirectory(m *facts.Message) {
 	c := &v.callee
 	if m.From.Node != c.directory {
 		return // another member owns the callee's part of the directory
 	}
-	c.unconfirmed, c.offline, c.full = false, m.Sync.CalleeOffline, m.Sync.CalleeFull
+	c.unconfirmed = false
+	c.offline = m.Sync.CalleeOffline
+	c.full = m.Sync.CalleeFull
 	c.counted = c.counted || c.offline
+}
+
+// receiveHome notes that a recipient's home has answered, and that the directory has forwarded the offer to all
+// recipients that the message names.
+func (v *Invitation) receiveHome(m *facts.Message) {
+	for _, r := range m.Sync.Facts.Recipients {
+		if was := v.informed.get(r.Name); was.number < r.Place.Number {
+			v.informed.set(r.Name, sentTopic{number: r.Place.Number, topic: aboutOffer, answered: was.answered})
+		}
+	}
+	from := v.informed.get(m.From.Device.Name)
+	from.answered = true
+	v.informed.set(m.From.Device.Name, from)
 }
 
 // Update does what is due. Call it at Deadline, and when the members have changed.
@@ -239,8 +285,9 @@ var reasonsByCallerEnd = map[invitation.LocalState]invitation.Reason{
 // updateHome sends the home the state if it has changed.
 func (v *Invitation) updateHome(s *Step) {
 	awaitsEnd := v.facts.CallerEnd == invitation.LocalIdle
-	live := v.endedAt == 0 && (awaitsEnd || v.facts.Invite != nil) || v.uncounted()
-	n := homeStatus{live: live, awaitsEnd: awaitsEnd, done: v.closed, rejected: v.rejected}
+	onlyEndKnown := !awaitsEnd && v.facts.Invite == nil // the device has reported the end, and never the send
+	ended := v.endedAt != 0 || onlyEndKnown
+	n := homeStatus{live: !ended || v.uncounted(), awaitsEnd: awaitsEnd, done: v.closed, rejected: v.rejected}
 	if v.left { // the home has dropped it, and assumes firstStatus if the device reconnects there
 		v.sentStatus = firstStatus
 	}
@@ -249,7 +296,8 @@ func (v *Invitation) updateHome(s *Step) {
 	}
 	v.sentStatus = n
 	m := &ToHome{
-		ID: v.id, Device: v.caller.Device, Live: n.live, AwaitsEnd: n.awaitsEnd, Done: n.done, Rejected: n.rejected,
+		ID: v.id, Device: v.caller.Device,
+		Live: n.live, AwaitsEnd: n.awaitsEnd, Done: n.done, Rejected: n.rejected,
 	}
 	switch {
 	case v.settled:
@@ -270,7 +318,7 @@ func (v *Invitation) Deadline() Time {
 		return invitation.Earliest(v.retry.at, v.begun.Add(v.config.Timers.Grace))
 	}
 	at, _ := v.expiry()
-	at = cmp.Or(v.askUntil, v.heldUntil, at)
+	at = cmp.Or(v.askUntil, v.heldUntil, at) // no stage expires while the invitation asks or holds a decision
 	if v.endedAt != 0 {
 		at = invitation.Earliest(at, v.endedAt.Add(f.Invite.Timers.Linger))
 	}

@@ -11,7 +11,7 @@ type lazyState struct {
 	logoutAt   Time       // of the last logout
 	movesUntil Time       // the device was sent to another node, and counts as connected until then; 0: not moving
 	busy       facts.Busy // the zero value: the user takes calls
-	// the Login was incomplete, and the other reports may follow until then; 0: it was complete
+	// reportsUntil is until when the reports may follow that did not fit into the Login; 0: the Login was complete.
 	reportsUntil Time
 	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
 	held         []heldRequest   // the oldest first
@@ -39,8 +39,19 @@ func (h *Home) writeLazy() *lazyState {
 
 // freeLazy frees the lazy state if none of it is in use.
 func (h *Home) freeLazy(now Time) {
-	if l := h.lazy; l != nil && l.raised == 0 && l.logoutAt == 0 && l.movesUntil == 0 && l.busy == (facts.Busy{}) &&
-		l.reportsUntil <= now && len(l.awaitedCalls)+len(l.held) == 0 && l.calls == (calls{}) {
+	if h.lazy != nil && h.lazy.unused(now) {
 		h.lazy = nil
 	}
+}
+
+// unused reports whether every field is zero or has expired.
+func (l *lazyState) unused(now Time) bool {
+	return l.raised == 0 &&
+		l.logoutAt == 0 &&
+		l.movesUntil == 0 &&
+		l.busy == (facts.Busy{}) &&
+		l.reportsUntil <= now &&
+		len(l.awaitedCalls) == 0 &&
+		len(l.held) == 0 &&
+		l.calls == (calls{})
 }

@@ -75,7 +75,9 @@ func (h *Home) receiveSync(s *Step, m *facts.Message) {
 		l.awaitedCalls = slices.DeleteFunc(l.awaitedCalls, func(id invitation.ID) bool { return id == sync.ID })
 	}
 	c := h.find(sync.ID)
-	h.registration.callArrived = h.registration.callArrived || c == nil || c.awaitsInvite()
+	if c == nil || c.awaitsInvite() {
+		h.registration.callArrived = true
+	}
 	if c != nil {
 		c.receive(s, m)
 		return
@@ -93,14 +95,16 @@ func (h *Home) receiveSync(s *Step, m *facts.Message) {
 		h.reply(s, m, facts.Recipient{Skipped: true, Full: true})
 	default:
 		c := h.addIncoming(s, sync.ID)
-		c.reported, c.reportedTo = sync.Facts.Find(h.device.Name), sync.Facts.Caller.Number
+		c.reported = sync.Facts.Find(h.device.Name)
+		c.reportedTo = sync.Facts.Caller.Number
 		c.receive(s, m)
 	}
 }
 
 // reply answers a message about an invitation of which the home has no copy.
 func (h *Home) reply(s *Step, m *facts.Message, r facts.Recipient) {
-	r.Name, r.Place = h.device.Name, h.place
+	r.Name = h.device.Name
+	r.Place = h.place
 	f := m.Sync.Facts // including the user's other devices: the sender has to await them, too
 	f.Set(r)
 	s.sendSync(h.address(s), m.From, &facts.Sync{ID: m.Sync.ID, Side: invitation.Caller, Facts: f})
@@ -131,9 +135,10 @@ func (h *Home) full(id invitation.ID, caller invitation.User) bool {
 // receiveForOutgoing handles a message for an invitation of the device that does not exist on this node.
 func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	sync := m.Sync
-	end, over := h.tombstones.find(sync.ID)
-	// otherwise the device has reported its own call as its callee
-	over = over && end.end == invitation.RemoteIdle && !end.skipped
+	end, remembered := h.tombstones.find(sync.ID)
+	// A device may report its own call as if it were the callee. That tombstone says nothing about the caller's end.
+	ofIncoming := end.end != invitation.RemoteIdle || end.skipped
+	over := remembered && !ofIncoming
 	if !over {
 		end.reason = h.canceledElsewhere(&sync.Facts)
 	}
@@ -144,12 +149,11 @@ func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	case !over && h.awaitsReports(s.Now):
 		h.askReport(s, sync.ID, invitation.Caller)
 	case !over && (h.place.Lost || s.Now < h.since.Add(reportTime)): // the device may still report it
-	case m.From.Device.Name == "": // a recipient has connected that may have missed the end
+	case fromDirectory(m): // a recipient has connected that may have missed the end
 		for _, r := range sync.Facts.Recipients {
 			if s.View.Members.Reach(r.Place) {
-				h.sendSettled(s, sync.ID, end.reason, facts.Address{
-					Node: r.Place.Node, Device: facts.Device{User: m.From.Device.User, Name: r.Name},
-				})
+				to := facts.Address{Node: r.Place.Node, Device: facts.Device{User: m.From.Device.User, Name: r.Name}}
+				h.sendSettled(s, sync.ID, end.reason, to)
 			}
 		}
 	default:
@@ -181,16 +185,20 @@ func ReceiveWithoutHome(s *Step, m *facts.Message) {
 	if m.Sync == nil {
 		return
 	}
-	if r := m.Sync.Facts.Recipient(m.To.Device.Name); m.Sync.Side == invitation.Callee && r.Place.Node == s.View.Self &&
-		!r.Place.Empty {
-		r.Place.Lost, r.Place.Empty = true, true
+	r := m.Sync.Facts.Recipient(m.To.Device.Name)
+	expectedHere := r.Place.Node == s.View.Self && !r.Place.Empty
+	if m.Sync.Side == invitation.Callee && expectedHere { // tell the invitation that the home is gone
+		r.Place.Lost = true
+		r.Place.Empty = true
 		f := m.Sync.Facts.Reply(m.Sync.Facts.Recipients) // the sender has to await the user's other devices
 		f.Set(facts.Recipient{Name: r.Name, Place: r.Place})
 		s.sendSync(m.To, m.From, &facts.Sync{ID: m.Sync.ID, Side: invitation.Caller, Facts: f})
 	}
 	if m.Route == facts.Direct {
 		lookup := s.Pool.NewSync(m.Sync)
-		lookup.From, lookup.Route, lookup.SentAt = m.From, facts.Lookup, m.SentAt
+		lookup.Route = facts.Lookup
+		lookup.SentAt = m.SentAt
+		lookup.From = m.From
 		lookup.To = facts.Address{Node: s.View.Owner(m.To.Device.User), Device: m.To.Device}
 		s.Out = append(s.Out, Effect{Message: lookup})
 	}

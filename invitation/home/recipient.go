@@ -12,7 +12,8 @@ import (
 // report handles a report of the device.
 func (c *incoming) report(s *Step, w *invitation.Word) {
 	c.clearUnanswered()
-	f, r, stage := &c.facts, c.recipient(), invitation.Ringing
+	f, r := &c.facts, c.recipient()
+	stage := invitation.Ringing // the stage that w.Remaining is about
 	r.Seen = true
 	switch w.Kind {
 	case invitation.WordDone:
@@ -22,7 +23,8 @@ func (c *incoming) report(s *Step, w *invitation.Word) {
 	case invitation.WordAccepting:
 		stage = invitation.Accepting
 		if r.Reply == invitation.NoRequest {
-			r.Reply, r.Response = invitation.Accept, w.Response
+			r.Reply = invitation.Accept
+			r.Response = w.Response
 		}
 	default:
 	}
@@ -34,73 +36,74 @@ func (c *incoming) report(s *Step, w *invitation.Word) {
 
 // request handles a request of the device's user.
 func (c *incoming) request(s *Step, call *invitation.Call) {
-	r, d := c.recipient(), &c.display
-	a, known, ended := invitation.Answer{ID: c.id}, c.facts.Invite != nil, false
-	if known {
-		ended = c.remoteState().Terminal()
-	}
-	switch {
-	case call.Request == invitation.Query && !known: // the caller's side is not found yet
-		d.addPending(call)
-		return
-	case call.Request == invitation.Query:
-	case call.Request != invitation.Accept && call.Request != invitation.Refuse:
-		a.Error, a.ID, known = invitation.NotFound, invitation.ID{}, false
-	case !invitation.ValidText(call.Response, invitation.MaxResponse):
-		a.Error = invitation.InvalidArgument
-	case r.Reply == invitation.NoRequest && !ended:
-		r.Seen, r.Reply, r.Response, d.firstID = true, call.Request, call.Response, call.RequestID
-		c.facts.Set(r)
-		d.addPending(call)
-		return
-	case ended || r.Reply == call.Request && d.isRepeat(call):
-		d.addPending(call)
-		return
-	case r.Reply == invitation.Accept:
-		a.Error = invitation.AlreadyAccept
+	switch call.Request {
+	case invitation.Accept, invitation.Refuse:
+		c.requestReply(s, call)
+	case invitation.Query:
+		if c.facts.Invite == nil { // the query is answered once the caller's side is found
+			c.exchange.addPending(call)
+			return
+		}
+		c.answerWithNotice(s, call, invitation.OK)
 	default:
-		a.Error = invitation.AlreadyEnd
+		answerNow(s, c.home.conn, call, invitation.Answer{Error: invitation.NotFound})
 	}
-	if known {
-		n := c.notice(s.Now)
-		a.Notice = &n
+}
+
+// requestReply records an accept or a refuse. Only the invitation can decide whether it wins, so show answers it later.
+func (c *incoming) requestReply(s *Step, call *invitation.Call) {
+	r := c.recipient()
+	ended := c.facts.Invite != nil && c.remoteState().Terminal()
+	repeated := r.Reply == call.Request && c.exchange.isRepeat(call)
+	switch {
+	case !invitation.ValidText(call.Response, invitation.MaxResponse):
+		c.answerWithNotice(s, call, invitation.InvalidArgument)
+	case ended || repeated:
+		c.exchange.addPending(call)
+	case r.Reply == invitation.NoRequest:
+		r.Seen = true
+		r.Reply = call.Request
+		r.Response = call.Response
+		c.facts.Set(r)
+		c.exchange.firstID = call.RequestID
+		c.exchange.addPending(call)
+	case r.Reply == invitation.Accept:
+		c.answerWithNotice(s, call, invitation.AlreadyAccept)
+	default:
+		c.answerWithNotice(s, call, invitation.AlreadyEnd)
 	}
-	reject(s, c.home.conn, call, a)
+}
+
+// answerWithNotice answers a request at once, with the current state if the terms are known.
+func (c *incoming) answerWithNotice(s *Step, call *invitation.Call, err invitation.CallError) {
+	a := invitation.Answer{ID: c.id, Error: err}
+	if c.facts.Invite != nil {
+		a.Notice = new(c.notice(s.Now))
+	}
+	answerNow(s, c.home.conn, call, a)
 }
 
 // show sends the device the current state, and the answers to its requests.
+//
+// The state comes from the facts, never from the device's own request. An accept therefore leads to ACCEPTED only when
+// the fact Confirmed has arrived from the invitation. Before that the caller's device may still cancel, and the callee
+// would join a call that the caller has left.
 func (c *incoming) show(s *Step) {
 	h, conn := c.home, c.home.connection()
 	if conn == 0 {
 		return
 	}
-	n, answerer := c.notice(s.Now), c.state.Answerer
+	n := c.notice(s.Now)
 	n.Settled = c.settled
-	answer := n
-	if n.Remote == invitation.RemoteAccepted { // the answer to the accept comes before the notice that it is confirmed
-		answer.Remote = invitation.RemoteAcceptSentToLocal
-		answer.Remaining = invitation.Left(c.facts.Deadlines[invitation.Accepting], s.Now)
-	}
-	c.display.answer(s, conn, &answer, func(request invitation.Request) (invitation.CallError, bool) {
-		if request == invitation.Query {
-			return invitation.OK, true
-		}
-		won := answerer == h.device.Name && (request == invitation.Refuse) == (n.Remote == invitation.RemoteRefused)
-		if !won {
-			return invitation.AlreadyEnd, n.Remote != invitation.RemoteInvitationReceived
-		}
-		return invitation.OK, true
-	})
-	r := c.recipient()
-	if r.End != invitation.RemoteIdle && !n.Remote.Terminal() {
-		return // ended for this device; the caller's side does not know yet
-	}
-	if !r.Seen && !c.display.shown.any &&
-		(n.Remote != invitation.RemoteInvitationReceived || c.offeredAt < h.since || s.Now.Sub(c.offeredAt) >= maxOfferAge ||
-			h.logout != 0 || h.agent()) {
-		return // only an offer that is younger than the connection makes a device show a new invitation
-	}
-	if !c.display.shown.any && n.Remote == invitation.RemoteInvitationReceived {
+	c.answerPending(s, conn, n)
+
+	ringing := n.Remote == invitation.RemoteInvitationReceived
+	switch {
+	case c.recipient().End != invitation.RemoteIdle && !n.Remote.Terminal():
+		return // the device has ended the invitation, and the caller's side does not know that yet
+	case c.unseen() && !(ringing && c.mayStartRinging(s.Now)):
+		return
+	case ringing && !c.exchange.notified():
 		if c.mustQueue() {
 			h.queued = true
 			return
@@ -108,7 +111,33 @@ func (c *incoming) show(s *Step) {
 		c.unanswered = int32(1 + len(n.Content)/contentUnit)
 		h.unanswered += c.unanswered
 	}
-	c.display.show(s, conn, &n)
+	c.exchange.show(s, conn, &n)
+}
+
+// mayStartRinging reports whether the device may be shown an invitation that is new to it. That takes a recent offer
+// that was sent after the device connected, because the call of an older offer may have ended.
+func (c *incoming) mayStartRinging(now Time) bool {
+	h := c.home
+	freshOffer := c.offeredAt >= h.since && now.Sub(c.offeredAt) < maxOfferAge
+	return freshOffer && h.logout == 0 && !h.agent()
+}
+
+// answerPending answers the pending requests whose result is known from the current notice n.
+func (c *incoming) answerPending(s *Step, conn uint64, n invitation.Notice) {
+	answerer := c.state.Answerer == c.home.device.Name
+	refused := n.Remote == invitation.RemoteRefused
+	ringing := n.Remote == invitation.RemoteInvitationReceived
+	if n.Remote == invitation.RemoteAccepted { // the answer to the accept comes before the notice that it is confirmed
+		n.Remote = invitation.RemoteAcceptSentToLocal
+		n.Remaining = invitation.Left(c.facts.Deadlines[invitation.Accepting], s.Now)
+	}
+	c.exchange.answer(s, conn, &n, func(request invitation.Request) (invitation.CallError, bool) {
+		won := answerer && refused == (request == invitation.Refuse)
+		if won || request == invitation.Query {
+			return invitation.OK, true
+		}
+		return invitation.AlreadyEnd, !ringing
+	})
 }
 
 // The limits on unanswered invitations that a device is shown at once, so that its connection can carry them.
@@ -120,7 +149,7 @@ const (
 // mustQueue reports whether the device has to answer other invitations before it is shown another one.
 func (c *incoming) mustQueue() bool { return c.home.unanswered >= maxUnanswered }
 
-// clearUnanswered notes that the device has answered, or need not.
+// clearUnanswered stops counting this invitation toward maxUnanswered.
 func (c *incoming) clearUnanswered() {
 	c.home.unanswered -= c.unanswered
 	c.unanswered = 0
@@ -201,13 +230,16 @@ func (c *incoming) forget(s *Step) {
 // close ends the invitation for the device, and rejects its pending requests.
 func (c *incoming) close(s *Step, n invitation.Notice) {
 	conn := c.home.connection()
-	c.display.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) {
+	c.exchange.answer(s, conn, &n, func(invitation.Request) (invitation.CallError, bool) {
 		return invitation.AlreadyEnd, true
 	})
 	s.toDevice(conn, &invitation.Down{Notice: &n})
 	if r := c.recipient(); r.End == invitation.RemoteIdle {
-		r.End, r.HomeReason = n.Remote, n.Reason // in case the caller connects again
+		// The tombstone keeps the end, in case the caller connects again.
+		r.End = n.Remote
+		r.HomeReason = n.Reason
 		c.facts.Set(r)
 	}
-	c.closed, c.home.closed = true, true
+	c.closed = true
+	c.home.hasClosed = true
 }

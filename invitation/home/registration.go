@@ -20,11 +20,13 @@ const recheckAfter = 3 * time.Second
 // registration keeps the directory informed of a home's place. Each event after which the directory may disagree starts
 // a new round. The directory's answer names the round, so that answers to earlier rounds are ignored.
 type registration struct {
-	round       uint32
-	confirmed   uint32 // the latest round that the directory has answered
-	owner       facts.Member
-	findCallers bool // the directory is asked for the callers
-	callArrived bool // an invitation has arrived since the last question
+	round     uint32
+	confirmed uint32       // the latest round that the directory has answered
+	owner     facts.Member // the member that owns the user's part of the directory
+	// findCallers is set while the home knows of invitations whose callers have not sent them. Each Register then asks
+	// the directory to make these callers send their invitations here.
+	findCallers bool
+	callArrived bool // an invitation has arrived since the last Register, so the backoff starts again
 	verifying   bool // the node is quiet, and a round was started to verify the place
 	recheck     bool // another round follows when this one is confirmed; see recheckAfter
 	releaseBusy bool // see facts.Register; set until the directory has confirmed the current round
@@ -41,9 +43,12 @@ func (r *registration) done() bool { return r.confirmed == r.round }
 
 // register sends the home's place to the directory when that is due.
 func (h *Home) register(s *Step) {
-	r, callers := &h.registration, h.awaitsCallers()
+	r := &h.registration
+	callers := h.awaitsCallers()
 	if owner := s.View.Owner(h.device.User); owner != r.owner {
-		r.recheck = r.recheck || r.owner != (facts.Member{}) && len(h.outgoing) > 0
+		if moved := r.owner != (facts.Member{}); moved && len(h.outgoing) > 0 {
+			r.recheck = true
+		}
 		r.owner = owner
 		r.start(s.Now)
 	}
@@ -54,13 +59,15 @@ func (h *Home) register(s *Step) {
 	}
 	r.verifying = verifying
 	if callers != r.findCallers {
-		r.findCallers, r.retry = callers, retry{at: s.Now}
+		r.findCallers = callers
+		r.retry = retry{at: s.Now}
 		if !callers && r.done() {
 			r.retry.at = s.Now.Add(registrationInterval)
 		}
 	}
 	if h.agent() && !callers { // the API is not in the directory
-		r.confirmed, r.retry = r.round, retry{}
+		r.confirmed = r.round
+		r.retry = retry{}
 		return
 	}
 	if r.retry.at > s.Now {
@@ -71,12 +78,19 @@ func (h *Home) register(s *Step) {
 		r.start(s.Now)
 	}
 	if r.callArrived { // the directory sends a limited number of callers at a time: there may be more
-		r.callArrived, r.retry.tries = false, 0
+		r.callArrived = false
+		r.retry.tries = 0
 	}
-	r.retry.due(s.Now, 0)
+	r.retry.due(s.Now, backoff) // sets the time of the next attempt
 	s.send(h.address(s), s.directory(h.device.User), s.Pool.NewRegister(&facts.Register{
-		Place: h.place, Round: uint64(r.round), ConnectedAt: h.connectedAt, LoginAt: h.loginAt, FindCallers: callers,
-		Busy: h.currentBusy(s.Now), RaisedFrom: h.readLazy().raised, ReleaseBusy: r.releaseBusy,
+		Place:       h.place,
+		Round:       uint64(r.round),
+		ConnectedAt: h.connectedAt,
+		LoginAt:     h.loginAt,
+		FindCallers: callers,
+		Busy:        h.currentBusy(s.Now),
+		RaisedFrom:  h.readLazy().raised,
+		ReleaseBusy: r.releaseBusy,
 	}))
 }
 
@@ -97,33 +111,39 @@ func (h *Home) receiveRegistered(s *Step, m *facts.Registered) {
 		h.expectOffers(s.Now, m)
 	case m.Place == h.place:
 		h.expectOffers(s.Now, m)
-		r := &h.registration
-		r.confirmed = max(r.confirmed, uint32(m.Round))
-		r.releaseBusy = r.releaseBusy && !r.done()
-		var awaited []invitation.ID
-		if s.Now < h.connectedAt.Add(h.config.Timers.Grace) { // after that no caller can be waiting
-			awaited = slices.DeleteFunc(slices.Clone(m.Callers), h.knows)
-		}
-		if len(awaited) > 0 || h.lazy != nil {
-			h.writeLazy().awaitedCalls = awaited
-		}
-		if len(awaited) > 0 && !r.findCallers { // the callers are about to send their invitations
-			r.findCallers, r.retry = true, retry{at: s.Now.Add(retryFirst)}
-		}
-		if r.done() && !r.findCallers {
-			r.retry = retry{at: s.Now.Add(registrationInterval)}
-			if h.place.Lost && !h.place.Empty { // the device may be connected to another node
-				r.retry.at = s.Now.Add(retryRinging)
-			}
-			if r.recheck {
-				r.retry.at = s.Now.Add(recheckAfter)
-			}
-		}
-		if h.loginAt == 0 {
-			h.loginAt = m.LoginAt
-		}
+		h.confirmRound(s.Now, m)
 	}
 	h.Update(s)
+}
+
+// confirmRound handles the directory's answer to a round, and sets the time of the next Register.
+func (h *Home) confirmRound(now Time, m *facts.Registered) {
+	r := &h.registration
+	r.confirmed = max(r.confirmed, uint32(m.Round))
+	r.releaseBusy = r.releaseBusy && !r.done()
+	if h.loginAt == 0 {
+		h.loginAt = m.LoginAt
+	}
+	var awaited []invitation.ID
+	if now < h.connectedAt.Add(h.config.Timers.Grace) { // after that no caller can be waiting
+		awaited = slices.DeleteFunc(slices.Clone(m.Callers), h.knows)
+	}
+	if len(awaited) > 0 || h.lazy != nil {
+		h.writeLazy().awaitedCalls = awaited
+	}
+	switch {
+	case r.findCallers: // the running backoff continues
+	case len(awaited) > 0: // the callers are about to send their invitations
+		r.findCallers = true
+		r.retry = retry{at: now.Add(retryFirst)}
+	case !r.done(): // a later round is still unanswered
+	case r.recheck:
+		r.retry = retry{at: now.Add(recheckAfter)}
+	case h.place.Lost && !h.place.Empty: // the device may be connected to another node
+		r.retry = retry{at: now.Add(retryRinging)}
+	default:
+		r.retry = retry{at: now.Add(registrationInterval)}
+	}
 }
 
 // unregister informs the directory that a place has no home on this node.
@@ -137,8 +157,10 @@ func unregister(s *Step, d facts.Device, number uint64) {
 // this node is behind, or because the device has not received its last number.
 func (h *Home) raise(s *Step, m *facts.Registered) {
 	sameLogin := h.place.Login() == m.Place.Login()
+	loginsTie := m.End != 0 && sameLogin // another device's login has the same number, so a higher connection is no use
+	highEnough := h.place.Compare(m.Place) > 0 && !loginsTie
 	switch {
-	case h.place.Lost, h.place.Compare(m.Place) > 0 && !(m.End != 0 && sameLogin):
+	case h.place.Lost, highEnough:
 		return
 	case sameLogin && m.End == 0:
 		h.place.Number = m.Place.Number + 1

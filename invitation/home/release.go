@@ -4,8 +4,9 @@ package home
 // has sent. The device reports them to its next home. For phones the directory causes this; the API's device is not in
 // the directory.
 func (h *Home) Release(s *Step) {
-	h.place.Lost, h.since = true, s.Now
+	h.setLost(s.Now)
 	h.leaveOutgoing(s)
-	h.incoming, h.left = nil, true
+	h.incoming = nil
+	h.left = true
 	h.endMove()
 }

@@ -16,7 +16,10 @@ func (h *Home) canAddIncoming() bool {
 	if len(h.incoming) >= limit {
 		for _, c := range h.incoming {
 			end := c.recipient().End
-			c.closed = c.closed || c.endedAt != 0 && end != invitation.RemoteIdle && end != invitation.RemoteAccepted
+			dispensable := end != invitation.RemoteIdle && end != invitation.RemoteAccepted // an accept must reach the caller
+			if c.endedAt != 0 && dispensable {
+				c.closed = true
+			}
 		}
 		h.dropClosed()
 	}
@@ -85,8 +88,8 @@ func (h *Home) report(s *Step, up *invitation.Up) {
 
 // mayBring reports whether the device may report an outgoing invitation that this home does not have.
 func (h *Home) mayBring(w *invitation.Word) bool {
-	return h.mayHaveSent(w.ID) && (w.Kind == invitation.WordDone || int(h.live) < h.config.MaxOutgoing) &&
-		h.canAddOutgoing()
+	withinLimit := w.Kind == invitation.WordDone || int(h.live) < h.config.MaxOutgoing // an ended invitation is not live
+	return h.mayHaveSent(w.ID) && withinLimit && h.canAddOutgoing()
 }
 
 // mayHaveSent reports whether an id can be one of the device's own invitations. Ids begin with the caller's shard.
@@ -104,7 +107,7 @@ func (h *Home) request(s *Step, up *invitation.Up) {
 			side = invitation.Caller
 		}
 		n := invitation.ForgottenNotice(id, side)
-		reject(s, h.conn, call, invitation.Answer{Error: invitation.AlreadyEnd, ID: id, Notice: &n})
+		answerNow(s, h.conn, call, invitation.Answer{Error: invitation.AlreadyEnd, ID: id, Notice: &n})
 		return
 	}
 	_, sent := h.findOutgoing(id)
@@ -113,13 +116,13 @@ func (h *Home) request(s *Step, up *invitation.Up) {
 	case call.Request == invitation.Send && !sent:
 		counted, a := h.checkSend(s.Now, call)
 		if a.Error != invitation.OK {
-			reject(s, h.conn, call, a)
+			answerNow(s, h.conn, call, a)
 			return
 		}
 		h.forward(s, id, up, counted)
 	case sent:
 		h.forward(s, id, up, false)
-	case h.agent() && c == nil && (call.Request == invitation.Accept || call.Request == invitation.Refuse):
+	case h.agent() && c == nil && isReply(call.Request):
 		c = h.addIncoming(s, id) // the API answers for a user: the home searches for the caller
 		fallthrough
 	case c != nil:
@@ -130,27 +133,37 @@ func (h *Home) request(s *Step, up *invitation.Up) {
 	case h.mustHold(s.Now, call):
 		h.hold(s, call)
 	default:
-		reject(s, h.conn, call, invitation.Answer{Error: invitation.NotFound, ID: id})
+		answerNow(s, h.conn, call, invitation.Answer{Error: invitation.NotFound, ID: id})
 		if call.Request == invitation.Query {
 			s.Out[len(s.Out)-1].Unknown = &h.device
 		}
 	}
 }
 
+// isReply reports whether a request is the callee's reply to an invitation.
+func isReply(r invitation.Request) bool { return r == invitation.Accept || r == invitation.Refuse }
+
+// validSend reports whether the fields of a send are valid.
+func (h *Home) validSend(call *invitation.Call) bool {
+	terms := invitation.Terms{
+		Caller: h.device.User, Callee: call.Callee,
+		Content: call.Content, ChannelID: call.ChannelID, Timers: call.Timers,
+	}
+	validGroup := call.Group == "" || invitation.ValidKey(call.Group)
+	return terms.Check() == invitation.OK && invitation.ValidKey(call.Key) && validGroup
+}
+
 // checkSend returns the error with which a send is rejected by the contract's limits. counted is false if the
 // invitation has to count the send for the send rate: it may have been counted before, so it is not rejected for the
 // rate.
 func (h *Home) checkSend(now Time, call *invitation.Call) (counted bool, a invitation.Answer) {
-	terms := invitation.Terms{
-		Caller: h.device.User, Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID, Timers: call.Timers,
-	}
-	if err := terms.Check(); err != invitation.OK || !invitation.ValidKey(call.Key) ||
-		call.Group != "" && !invitation.ValidKey(call.Group) {
+	if !h.validSend(call) {
 		return false, invitation.Answer{Error: invitation.InvalidArgument}
 	}
 	resumes := call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle
-	if int(h.live) >= h.config.MaxOutgoing || !resumes && h.senders.live(h.device.User) >= h.config.MaxOutgoing ||
-		!h.canAddOutgoing() {
+	deviceAtLimit := int(h.live) >= h.config.MaxOutgoing
+	userAtLimit := !resumes && h.senders.live(h.device.User) >= h.config.MaxOutgoing
+	if deviceAtLimit || userAtLimit || !h.canAddOutgoing() {
 		return false, invitation.Answer{
 			Error: invitation.LimitExceeded, Refusal: &invitation.Refusal{Cause: invitation.OutgoingLimit},
 		}

@@ -12,6 +12,9 @@ const (
 	retrySettled = 30 * time.Second       // for messages that only free memory
 )
 
+// backoff is the interval that doubles with each try, from retryFirst to retryLast.
+const backoff time.Duration = 0
+
 // retry is the timer of repeated messages. The zero value is stopped.
 type retry struct {
 	at         Time // 0: stopped
@@ -19,19 +22,21 @@ type retry struct {
 	intervalMs int32 // of the last call of due
 }
 
-// due reports whether to repeat a message, and sets the next time: after the interval, or with 0 after a backoff from
-// retryFirst to retryLast.
+// due reports whether it is time to repeat a message. It restarts the timer with the interval, which may be backoff, if
+// the timer has expired, was stopped, or was running with another interval.
 func (r *retry) due(now Time, interval time.Duration) bool {
-	due, ms := r.at != 0 && r.at <= now, int32(interval.Milliseconds())
+	due := r.at != 0 && r.at <= now
+	ms := int32(interval.Milliseconds())
 	if due || r.at == 0 || r.intervalMs != ms {
 		wait := interval
-		if interval == 0 {
+		if interval == backoff {
 			wait = min(retryFirst<<min(r.tries, 10), retryLast)
 			r.tries++
 		} else {
 			r.tries = 0
 		}
-		r.at, r.intervalMs = now.Add(wait), ms
+		r.at = now.Add(wait)
+		r.intervalMs = ms
 	}
 	return due
 }

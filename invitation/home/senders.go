@@ -17,7 +17,7 @@ type Senders struct {
 
 	lock    Locker
 	users   map[invitation.User]sender
-	sweepAt int // the number of users at which those are removed that count like new ones
+	sweepAt int // at this number of users, allow removes the entries that equal the zero value again
 }
 
 type sender struct {
@@ -44,7 +44,7 @@ type Locker interface {
 	Unlock()
 }
 
-// NewSenders returns an empty Senders. lock protects it, as homes run at the same time.
+// NewSenders returns an empty Senders. lock protects it, because homes run at the same time.
 func NewSenders(lock Locker) *Senders {
 	return &Senders{lock: lock, users: map[invitation.User]sender{}}
 }

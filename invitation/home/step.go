@@ -34,8 +34,10 @@ type View struct {
 // Redirect sends a message for a home on an unreachable node to the directory instead. The host calls it for each
 // message before it sends it, including those of the directory.
 func (v *View) Redirect(m *facts.Message) {
-	if m.Sync != nil && m.Route == facts.Direct && m.To.Device.Name != "" && !v.Members.Has(m.To.Node) {
-		m.Route, m.To.Node = facts.Lookup, v.Owner(m.To.Device.User)
+	syncToHome := m.Sync != nil && m.Route == facts.Direct && m.To.Device.Name != ""
+	if syncToHome && !v.Members.Has(m.To.Node) {
+		m.Route = facts.Lookup
+		m.To.Node = v.Owner(m.To.Device.User)
 	}
 }
 
@@ -59,6 +61,9 @@ func TargetOf(m *facts.Message) Target {
 	}
 	return ForHome
 }
+
+// fromDirectory reports whether the directory has sent a message. Its address has no device name.
+func fromDirectory(m *facts.Message) bool { return m.From.Device.Name == "" }
 
 // Step is the context of one input of a machine: the time, the members, and the effects, which the machine appends.
 type Step struct {
@@ -101,7 +106,7 @@ type ToInvitation struct {
 	Caller     Caller
 	Facts      *facts.Facts   // what the home reports for the device; nil: nothing
 	FromDevice *invitation.Up // nil: nothing
-	// the device is connected to another node and takes the invitation along, unless it has ended
+	// Left is set if the device is connected to another node. It recreates the invitation there, unless that has ended.
 	Left bool
 
 	senders *Senders // set with a send that the home has not counted for the send rate
@@ -145,12 +150,15 @@ func (s *Step) answer(conn uint64, a *invitation.Answer, n *invitation.Notice) {
 		answer invitation.Answer
 		notice invitation.Notice
 	}{answer: *a, notice: *n}
-	m.Answer, m.answer.Notice = &m.answer, &m.notice
+	m.Answer = &m.answer
+	m.answer.Notice = &m.notice
 	s.toDevice(conn, &m.Down)
 }
 
 func (s *Step) send(from, to facts.Address, m *facts.Message) {
-	m.From, m.To, m.SentAt = from, to, s.Now
+	m.From = from
+	m.To = to
+	m.SentAt = s.Now
 	s.Out = append(s.Out, Effect{Message: m})
 }
 

@@ -34,12 +34,13 @@ func (s *Summary) setTimes(v *Invitation) {
 		}
 		return f.Deadlines[stage].Add(-lasts)
 	}
-	s.Rang, s.Accepted = began(invitation.Ringing, t.Expire), began(invitation.Accepting, t.AcceptWindow)
+	s.Sent = began(invitation.Offering, t.NoResponse)
+	s.Rang = began(invitation.Ringing, t.Expire)
+	s.Accepted = began(invitation.Accepting, t.AcceptWindow)
 	if v.readClaims().rang {
 		s.Rang = 0
 	}
-	// the device sent it to an earlier home first, at an unknown time
-	if s.Sent = began(invitation.Offering, t.NoResponse); !v.sentHere && s.Sent == v.begun {
+	if !v.sentHere && s.Sent == v.begun { // the device sent it to an earlier home first, at an unknown time
 		s.Sent = 0
 	}
 }
@@ -57,11 +58,15 @@ func (v *Invitation) calleeSilent() bool { return len(v.facts.Recipients) == 0 &
 // final reports whether the invitation has ended and its outcome can no longer change. An accept that the caller's
 // device may have confirmed can still be reported, until that device or the one that accepted has reported its end.
 func (v *Invitation) final(s *facts.State) bool {
-	if s.Stage != invitation.Ended || v.askUntil != 0 {
+	if s.Stage != invitation.Ended || v.asking() {
 		return s.Outcome == invitation.Accepted
 	}
-	return s.Answerer == "" || s.Final || v.facts.CallerEnd != invitation.LocalIdle ||
-		v.facts.Recipient(s.Answerer).End != invitation.RemoteIdle || v.Done()
+	if s.Answerer == "" || s.Final {
+		return true
+	}
+	callerReported := v.facts.CallerEnd != invitation.LocalIdle
+	answererReported := v.facts.Recipient(s.Answerer).End != invitation.RemoteIdle
+	return callerReported || answererReported || v.Done()
 }
 
 // acceptedElsewhere reports whether to believe a device of the callee that says "accepted" although no confirm has
@@ -77,22 +82,27 @@ func (v *Invitation) acceptedElsewhere() bool {
 
 // Summary returns the current state.
 func (v *Invitation) Summary() Summary {
-	f := &v.facts
 	s := v.supportedState()
+	endedWithoutAccept := s.Stage == invitation.Ended && s.Outcome != invitation.Accepted
 	sum := Summary{
-		View: s.View(), First: v.sentHere, Asking: v.askUntil != 0, Final: v.final(&s), CallerOffline: v.facts.Caller.Lost,
+		View:          s.View(),
+		First:         v.sentHere,
+		Asking:        v.asking(),
+		Final:         v.final(&s),
+		Guessed:       endedWithoutAccept && (v.endedFirst || v.acceptedElsewhere()),
+		CalleeOffline: v.calleeOffline(),
+		CalleeSilent:  v.calleeSilent(),
+		CallerOffline: v.facts.Caller.Lost,
 	}
-	sum.View.Settled, sum.View.Response, sum.View.Version = v.settled, f.Recipient(s.Answerer).Response, 1
-	sum.Guessed = s.Stage == invitation.Ended && s.Outcome != invitation.Accepted &&
-		(v.endedFirst || v.acceptedElsewhere())
-	if v.admitted && !v.uncounted() {
-		sum.View.Terms = f.Invite
-		sum.setTimes(v)
-	}
-	sum.CalleeOffline, sum.CalleeSilent = v.calleeOffline(), v.calleeSilent()
+	sum.View.Version = 1
+	sum.View.Settled = v.settled
 	sum.View.CalleeOffline = s.Stage == invitation.Offering && sum.CalleeOffline
-	if s.Answerer == "" {
-		sum.View.Response = ""
+	if s.Answerer != "" {
+		sum.View.Response = v.facts.Recipient(s.Answerer).Response
+	}
+	if v.admitted && !v.uncounted() {
+		sum.View.Terms = v.facts.Invite
+		sum.setTimes(v)
 	}
 	return sum
 }

@@ -25,7 +25,9 @@ func (e tombstone) notice(side invitation.Side) invitation.Notice {
 	n := invitation.ForgottenNotice(e.id, side)
 	if side == invitation.Callee && e.reason != invitation.NoReason {
 		if ended := endedNotice(e.id, e.reason); ended.Remote == e.end {
-			n.Remote, n.Code, n.Reason = ended.Remote, ended.Code, ended.Reason
+			n.Remote = ended.Remote
+			n.Code = ended.Code
+			n.Reason = ended.Reason
 		}
 	}
 	return n

@@ -37,18 +37,19 @@ func (h *Home) postpone(s *Step, call *invitation.Call) {
 	if call.Request != invitation.Cancel {
 		h.askReport(s, call.ID, invitation.Callee)
 	}
-	if call.Request != invitation.Accept && call.Request != invitation.Refuse && h.mayHaveSent(call.ID) {
+	if !isReply(call.Request) && h.mayHaveSent(call.ID) {
 		h.askReport(s, call.ID, invitation.Caller)
 	}
-	reject(s, h.conn, call, invitation.Answer{Error: invitation.Unavailable, ID: call.ID, RetryAfter: unreportedWait})
+	answerNow(s, h.conn, call, invitation.Answer{Error: invitation.Unavailable, ID: call.ID, RetryAfter: unreportedWait})
 }
 
 // checkReported updates whether the device may have this invitation without having reported it, and asks the device
 // once.
 func (c *incoming) checkReported(s *Step) {
-	h, was := c.home, c.unreported
+	h := c.home
+	askedBefore := c.unreported
 	c.unreported = h.awaitsReports(s.Now) && !c.recipient().Seen && !c.recipient().Skipped
-	if c.unreported && !was {
+	if c.unreported && !askedBefore {
 		h.askReport(s, c.id, invitation.Callee)
 	}
 }
