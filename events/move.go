@@ -7,13 +7,6 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Export removes the undelivered events of some invitations, and passes them to add, for the node that takes over these
-// invitations.
-func (s *Stream) Export(match func(invitation.ID) bool, add func(*Undelivered)) {
-	s.removeEvents(func(e *invitation.Event) bool { return match(e.ID) }, add)
-	s.copies.releaseEarly(match)
-}
-
 // Rest removes the undelivered events, and returns them by the node that should deliver them when this one shuts down.
 // It omits the last events: the other nodes have copies of those of invitations, and the API has the result of a call
 // to several users.

@@ -248,15 +248,6 @@ func (s *Stream) Close() {
 	s.copies.Close()
 }
 
-// Forget drops all undelivered events except outcomes. It is for a node that was suspended or cut off, so that other
-// nodes have taken over its invitations.
-func (s *Stream) Forget() {
-	s.distribute()
-	for _, n := range s.senders {
-		n.forget()
-	}
-}
-
 // ForgetInvitation drops the undelivered events of an invitation, except its outcome, after another node has taken it
 // over: that one sends the events that are still true.
 func (s *Stream) ForgetInvitation(id invitation.ID) {

@@ -2,8 +2,8 @@ package invitation
 
 import "time"
 
-// The types of this file are kept for programs that were written against earlier versions, in which each user had a
-// session and each invitation an arbiter.
+// The names in this file are kept for programs that were written against earlier versions, in which each user had a
+// session and each invitation an arbiter. The unset fields of View and Login have the same origin.
 
 // MessageKind is the kind of a [Message].
 //
@@ -89,7 +89,79 @@ type Reply struct {
 }
 
 // Older adjusts the message to a delay.
+//
+// Deprecated: see [MessageKind].
 func (m *Message) Older(by time.Duration) {
 	m.Remaining = Older(m.Remaining, by)
 	m.Resumed = m.Resumed.older(by)
+}
+
+// Older reduces a remaining time by the delay of its message. 0, which means that it is unknown, stays 0; other values
+// stay above 0.
+//
+// Deprecated: nodes no longer adjust messages to their delay.
+func Older(remaining, by time.Duration) time.Duration {
+	if remaining == 0 {
+		return 0
+	}
+	return max(remaining-by, min(remaining, minRemaining))
+}
+
+// older returns a copy for a delay of by.
+func (r *Resumed) older(by time.Duration) *Resumed {
+	if r == nil {
+		return nil
+	}
+	older := *r
+	older.Remaining = Older(r.Remaining, by)
+	return &older
+}
+
+// Older returns the call as it is after a delay.
+//
+// Deprecated: nodes no longer adjust messages to their delay.
+func (c *Call) Older(by time.Duration) *Call {
+	if c == nil || c.Resumed == nil {
+		return c
+	}
+	older := *c
+	older.Resumed = c.Resumed.older(by)
+	return &older
+}
+
+// Older returns the word as it is after a delay.
+//
+// Deprecated: nodes no longer adjust messages to their delay.
+func (w *Word) Older(by time.Duration) *Word {
+	if w == nil || w.Remaining == 0 {
+		return w
+	}
+	older := *w
+	older.Remaining = Older(w.Remaining, by)
+	return &older
+}
+
+// Older adjusts the notice to a delay. The remaining time of an offer stays: it starts with the device's ack.
+//
+// Deprecated: nodes no longer adjust messages to their delay.
+func (n *Notice) Older(by time.Duration) {
+	if n != nil && n.Remote != RemoteInvitationReceived {
+		n.Remaining = Older(n.Remaining, by)
+	}
+}
+
+// Older returns the login as it is after a delay.
+//
+// Deprecated: nodes no longer adjust messages to their delay.
+func (l *Login) Older(by time.Duration) *Login {
+	if l == nil || by == 0 {
+		return l
+	}
+	older := *l
+	older.Age += by
+	older.Words = make([]Word, len(l.Words))
+	for i := range l.Words {
+		older.Words[i] = *l.Words[i].Older(by)
+	}
+	return &older
 }

@@ -25,6 +25,13 @@ func Earliest(a, b Time) Time {
 	return a
 }
 
+// minRemaining is the remaining time after a deadline: 0 would mean that the remaining time is unknown.
+const minRemaining = time.Microsecond
+
+// Left returns the time until end for a message, at least a microsecond: 0 would mean that it is unknown, and less
+// cannot be encoded.
+func Left(end, now Time) time.Duration { return max(minRemaining, end.Sub(now)) }
+
 // Timers are the time limits of one invitation (docs/spec.md §6). In a request a zero field stands
 // for the deployment's value.
 type Timers struct {
