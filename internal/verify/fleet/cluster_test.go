@@ -53,7 +53,7 @@ var programs struct {
 }
 
 // built returns the programs of this checkout, which are built once.
-func built(t *testing.T) *fleet.Binaries {
+func built(t testing.TB) *fleet.Binaries {
 	t.Helper()
 	programs.once.Do(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
@@ -145,11 +145,17 @@ func (b *testCluster) start(n *fleet.Node, o fleet.StartOptions) {
 // cpu returns the CPU time that all nodes have used.
 func (b *testCluster) cpu() time.Duration {
 	b.Helper()
+	return cpuOf(b.T, b.Fleet)
+}
+
+// cpuOf returns the CPU time that the live nodes of a fleet have used.
+func cpuOf(t testing.TB, f *fleet.Fleet) time.Duration {
+	t.Helper()
 	var sum float64
-	for _, n := range b.Live() {
-		m, err := n.Metrics(b.Context())
+	for _, n := range f.Live() {
+		m, err := n.Metrics(t.Context())
 		if err != nil {
-			b.Fatal(err)
+			t.Fatal(err)
 		}
 		sum += m["process_cpu_seconds_total"]
 	}

@@ -23,7 +23,7 @@ import (
 // limit is the time limit for each step of these tests.
 const limit = 30 * time.Second
 
-func within(t *testing.T, d time.Duration) context.Context {
+func within(t testing.TB, d time.Duration) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	t.Cleanup(cancel)
@@ -31,7 +31,7 @@ func within(t *testing.T, d time.Duration) context.Context {
 }
 
 // newFleet returns a fleet that is closed when the test ends.
-func newFleet(t *testing.T, config fleet.Config) *fleet.Fleet {
+func newFleet(t testing.TB, config fleet.Config) *fleet.Fleet {
 	t.Helper()
 	f, err := fleet.New(config)
 	if err != nil {
@@ -41,7 +41,7 @@ func newFleet(t *testing.T, config fleet.Config) *fleet.Fleet {
 	return f
 }
 
-func add(t *testing.T, f *fleet.Fleet, name string, args ...string) *fleet.Node {
+func add(t testing.TB, f *fleet.Fleet, name string, args ...string) *fleet.Node {
 	t.Helper()
 	n, err := f.Add(within(t, limit), fleet.NodeOptions{Name: name, Args: args})
 	if err != nil {

@@ -7,17 +7,22 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
-// TestIdle prints the CPU time of three nodes without clients: gossip, timers, and two readings of the metrics.
-func TestIdle(t *testing.T) {
-	if *size != "cost" {
-		t.Skip("scripts/measure runs this")
+// BenchmarkIdleCluster measures the CPU time of three nodes without clients: gossip, timers, and two readings of the
+// metrics. An operation is one second, so -benchtime says for how long the nodes are watched.
+func BenchmarkIdleCluster(b *testing.B) {
+	const nodes = 3
+	f := newFleet(b, fleet.Config{Binary: built(b).Path("node"), Seed: *seed})
+	for _, name := range numbered("node-", nodes) {
+		add(b, f, name)
 	}
-	const watched = time.Minute
-	b := startCluster(t, fleet.Config{}, numbered("node-", 3)...)
-	defer b.Close()
-	<-time.After(5 * time.Second) // wait until the nodes have started
-	before := b.cpu()
-	<-time.After(watched)
-	used := b.cpu() - before
-	t.Logf("idle: %.2f %% of a processor for each node", 100*used.Seconds()/3/watched.Seconds())
+	if err := f.Settled(within(b, time.Minute)); err != nil {
+		b.Fatal(err)
+	}
+	time.Sleep(5 * time.Second) // the work of the start is not measured
+	before := cpuOf(b, f)
+	for b.Loop() {
+		time.Sleep(time.Second)
+	}
+	used := cpuOf(b, f) - before
+	b.ReportMetric(100*used.Seconds()/nodes/b.Elapsed().Seconds(), "%cpu/node")
 }
