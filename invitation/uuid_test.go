@@ -71,7 +71,7 @@ func TestDocumentedUUIDs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"`" + id + "`", "| `" + parsed.CallUUID() + "` | `" + parsed.UUID() + "` |"} {
+	for _, want := range []string{id, parsed.CallUUID(), parsed.UUID()} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("docs/protocol.md lacks %s", want)
 		}

@@ -5,7 +5,6 @@ import (
 	"math"
 	"net"
 	"os"
-	"path/filepath"
 	"reflect"
 	"regexp"
 	"strings"
@@ -86,18 +85,18 @@ func strip(object map[string]any) {
 	}
 }
 
-// documented returns the text block of docs/protocol.md that follows a phrase.
-func documented(t *testing.T, phrase string) []string {
+// documented returns the text block of docs/protocol.md that follows the marker <!-- name -->.
+func documented(t *testing.T, name string) []string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "protocol.md"))
+	text, err := os.ReadFile(protocolPage)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, after, found := strings.Cut(string(text), phrase)
+	_, after, found := strings.Cut(string(text), "<!-- "+name+" -->")
 	_, after, open := strings.Cut(after, "```text\n")
 	block, _, closed := strings.Cut(after, "\n```")
 	if !found || !open || !closed {
-		t.Fatalf("docs/protocol.md has no block behind %q", phrase)
+		t.Fatalf("docs/protocol.md has no block after <!-- %s -->", name)
 	}
 	return strings.Split(block, "\n")
 }
@@ -108,7 +107,7 @@ var spoken = regexp.MustCompile(`^(\w*) ?([<>]) (\{.*)$`)
 // TestDocumentedCall plays the call that docs/protocol.md tells frame by frame against a real node:
 // what a person types is sent to the letter, and what the node says is compared.
 func TestDocumentedCall(t *testing.T) {
-	lines := documented(t, "An accepted call: `>`")
+	lines := documented(t, "played: call")
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		terminals := map[string]*terminal{}
 		frames := 0
@@ -137,7 +136,7 @@ func TestDocumentedCall(t *testing.T) {
 
 // TestDocumentedMistakes does the same with what is wrong, each on a connection of its own.
 func TestDocumentedMistakes(t *testing.T) {
-	lines := documented(t, "Mistakes, each on a new connection")
+	lines := documented(t, "played: mistakes")
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		mistakes := 0
 		var c *terminal

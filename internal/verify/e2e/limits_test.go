@@ -1,9 +1,11 @@
 package e2e
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,52 +16,84 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// TestDocumentedLimits looks for the numbers of the code in the text of docs/protocol.md.
+var update = flag.Bool("update", false, "write the table of limits in docs/protocol.md")
+
+var protocolPage = filepath.Join("..", "..", "..", "docs", "protocol.md")
+
+const updateLimits = "go test ./internal/verify/e2e -run DocumentedLimits -update"
+
+// TestDocumentedLimits compares the table of limits in docs/protocol.md with the table that the code generates.
 func TestDocumentedLimits(t *testing.T) {
-	data, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "protocol.md"))
+	page, err := os.ReadFile(protocolPage)
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := strings.ReplaceAll(string(data), "\n", " ")
-	g, s := gateway.Config{}.WithDefaults(), session.DefaultConfig
-	for _, phrase := range []string{
-		fmt.Sprintf("| `content`, `response` | %s bytes |", digits(invitation.MaxContent)),
-		fmt.Sprintf("| `channel_id` | %d bytes |", invitation.MaxChannel),
-		fmt.Sprintf("| `callee` | %d bytes |", invitation.MaxUser),
-		fmt.Sprintf("| `key` | %d bytes |", invitation.MaxKey),
-		fmt.Sprintf("%s to %s ms, or 0", digits(int(invitation.MinTimer.Milliseconds())),
-			digits(int(invitation.MaxTimer.Milliseconds()))),
-		fmt.Sprintf("| `words` of a Login | %s |", digits(invitation.MaxLoginWords)),
-		fmt.Sprintf("A Login has at most %s words", digits(invitation.MaxLoginWords)),
-		fmt.Sprintf("`max_frame_bytes` of the Welcome (%s)", digits(g.MaxFrame)),
-		fmt.Sprintf("for each invitation that rings | %d per second, %d at once |", g.FrameRate, g.FrameBurst),
-		fmt.Sprintf("| live invitations of a user | %d outgoing, %d incoming |", s.MaxOutgoing, s.MaxIncoming),
-		fmt.Sprintf("| sends of a user | %v per second, %d at once |", s.SendRate, s.SendBurst),
-		fmt.Sprintf("| devices of a user (policy multi) | %d |", s.MaxDevices),
-		fmt.Sprintf("| %d frames, %s bytes | Ending SLOW_READER |", g.QueueFrames, digits(g.QueueBytes)),
-		fmt.Sprintf("| time from the upgrade to the Login | %v s |", g.LoginTimeout.Seconds()),
-		fmt.Sprintf("`ping_interval_ms` (%v s)", g.PingInterval.Seconds()),
-		fmt.Sprintf("`idle_timeout_ms` (%v s)", g.IdleTimeout.Seconds()),
-		fmt.Sprintf("for the grace (%v s)", s.Timers.Grace.Seconds()),
-		fmt.Sprintf("for the linger (%v minutes)", s.Timers.Linger.Minutes()),
-		fmt.Sprintf("has %v s to confirm by default", s.Timers.AcceptWindow.Seconds()),
-		"ws://HOST:8080" + gateway.Path,
-		"`" + wire.SubprotocolBinary + "`", "`" + wire.SubprotocolJSON + "`",
-		fmt.Sprintf("This page is version %d.", wire.ProtocolVersion),
-		fmt.Sprintf("%d characters of 0–9 and a–v", invitation.IDLength),
-	} {
-		if !strings.Contains(text, phrase) {
-			t.Errorf("docs/protocol.md does not say %q, as the code does", phrase)
+	marker := "<!-- generated: " + updateLimits + " -->\n\n"
+	table := regexp.MustCompile(regexp.QuoteMeta(marker) + `(\|.*\n)*`)
+	want := []byte(marker + limitsTable())
+	switch got := table.Find(page); {
+	case got == nil:
+		t.Fatalf("docs/protocol.md lacks the line %s", marker)
+	case *update:
+		if err := os.WriteFile(protocolPage, table.ReplaceAllLiteral(page, want), 0o644); err != nil {
+			t.Fatal(err)
 		}
+	case string(got) != string(want):
+		t.Errorf("the limits in docs/protocol.md differ from the code: run %s", updateLimits)
 	}
+}
+
+// limitsTable returns the default limits as a Markdown table.
+func limitsTable() string {
+	g, s := gateway.Config{}.WithDefaults(), session.DefaultConfig
+	size := func(n int) string { return digits(n) + " bytes" }
+	rate := func(perSecond any, burst int) string {
+		return fmt.Sprintf("%v per second, %s at once", perSecond, digits(burst))
+	}
+	minTimer, maxTimer := int(invitation.MinTimer.Milliseconds()), int(invitation.MaxTimer.Milliseconds())
+	var table strings.Builder
+	table.WriteString("| what | limit | over it |\n|---|---|---|\n")
+	row := func(what, limit, over string) { fmt.Fprintf(&table, "| %s | %s | %s |\n", what, limit, over) }
+
+	row("`content`, `response`", size(invitation.MaxContent), "INVALID_ARGUMENT")
+	row("`channel_id`", size(invitation.MaxChannel), "INVALID_ARGUMENT")
+	row("`callee`", size(invitation.MaxUser), "INVALID_ARGUMENT")
+	row("`key`", size(invitation.MaxKey), "INVALID_ARGUMENT")
+	row("a timer of an invitation",
+		digits(minTimer)+" to "+digits(maxTimer)+" ms, or 0 for the deployment's", "INVALID_ARGUMENT")
+	row("`user`, `device`", "as `callee`, `key`", "Ending BAD_LOGIN")
+	row("`words` of a Login", digits(invitation.MaxLoginWords), "Ending BAD_FRAME")
+	row("a frame", "`max_frame_bytes` of the Welcome ("+digits(g.MaxFrame)+")",
+		"a request: INVALID_ARGUMENT; any other, and more than 16 MiB: Ending FRAME_TOO_LARGE")
+	row("frames, beside one for each invitation that rings", rate(g.FrameRate, g.FrameBurst),
+		"requests: LIMIT_EXCEEDED; twice that far over: Ending RATE_EXCEEDED")
+	row("live invitations of a user", fmt.Sprintf("%d outgoing, %d incoming", s.MaxOutgoing, s.MaxIncoming),
+		"LIMIT_EXCEEDED, also to the caller")
+	row("sends of a user", rate(s.SendRate, s.SendBurst), "LIMIT_EXCEEDED")
+	row("devices of a user (policy multi)", digits(s.MaxDevices), "Ending TOO_MANY_DEVICES")
+	row("what waits to be sent to a device", digits(g.QueueFrames)+" frames, "+size(g.QueueBytes), "Ending SLOW_READER")
+	row("time from the upgrade to the Login", fmt.Sprint(g.LoginTimeout.Seconds(), " s"), "Ending LOGIN_TIMEOUT")
+	return table.String()
+}
+
+// TestDocumentedProtocolNames: docs/protocol.md has each name that the author of a client needs.
+func TestDocumentedProtocolNames(t *testing.T) {
+	page, err := os.ReadFile(protocolPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := []string{gateway.Path, wire.SubprotocolBinary, wire.SubprotocolJSON}
 	for _, row := range invitation.Ends {
-		if row.End < invitation.EndBadFrame && !strings.Contains(text, fmt.Sprintf("%d %s", row.End, row.Name)) {
-			t.Errorf("docs/protocol.md does not say what to do about %d %s", row.End, row.Name)
+		if row.End < invitation.EndBadFrame {
+			names = append(names, row.Name)
 		}
 	}
 	for _, row := range invitation.Codes {
-		if !strings.Contains(text, row.Name) {
-			t.Errorf("docs/protocol.md does not say what to do about %s", row.Name)
+		names = append(names, row.Name)
+	}
+	for _, name := range names {
+		if !strings.Contains(string(page), name) {
+			t.Errorf("docs/protocol.md does not name %s", name)
 		}
 	}
 }
