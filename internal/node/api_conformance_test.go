@@ -1,7 +1,6 @@
 package node_test
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -11,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -24,6 +22,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/apiserver"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
@@ -35,24 +34,6 @@ const (
 	callToken  = "call-0123456789abcdef0123456789abcdef"
 	adminToken = "admin-0123456789abcdef0123456789abcde"
 )
-
-// lines is a log that can be read while it is written.
-type lines struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *lines) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-func (l *lines) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
-}
 
 // apiNode starts a node with an API on loopback that needs tokens.
 func apiNode(t *testing.T, log io.Writer) *ringfleet.Node {
@@ -137,7 +118,7 @@ func asConnect(err error, e **connect.Error) bool {
 // TestAPIConformance calls the procedures over gRPC, gRPC-Web, HTTP with JSON, and by hand like curl: the responses are
 // the same, and every error has details.
 func TestAPIConformance(t *testing.T) {
-	log := new(lines)
+	log := new(testnode.Log)
 	node := apiNode(t, log)
 	base := "http://" + node.APIAddress().String()
 	bob := dial(t, node, client.Options{

@@ -1,17 +1,13 @@
 package node_test
 
 import (
-	"context"
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/ringfleet/ringfleet"
-	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 )
 
@@ -36,17 +32,7 @@ var jsonProcedures = []string{
 
 // FuzzAPI posts random JSON to a node. The only 5xx status is the 503 of UNAVAILABLE, and every error has details.
 func FuzzAPI(f *testing.F) {
-	node, err := ringfleet.Start(ringfleet.Config{
-		API: &ringfleet.APIConfig{Rate: 1e9}, Gateway: gateway.Config{Authenticator: auth.Development{}},
-	})
-	if err != nil {
-		f.Fatal(err)
-	}
-	f.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		defer cancel()
-		_ = node.Shutdown(ctx)
-	})
+	node := start(f, ringfleet.Config{API: &ringfleet.APIConfig{Rate: 1e9}})
 	handler := node.APIHandler()
 	for i, body := range []string{
 		`{"invitationId":"0000000000000000000000000g"}`,

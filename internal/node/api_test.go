@@ -16,6 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -71,20 +72,8 @@ func must(t *testing.T, node *ringfleet.Node, procedure string, request, respons
 // threeNodes starts nodes a, b and c with an API, in one process.
 func threeNodes(t *testing.T, sessions session.Config) []*ringfleet.Node {
 	t.Helper()
-	network := peers.NewNetwork(peers.NetworkOptions{})
-	members := []string{"a", "b", "c"}
-	var nodes []*ringfleet.Node
-	for _, name := range members {
-		memory, err := network.Join(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		nodes = append(nodes, start(t, ringfleet.Config{
-			Name: name, Session: sessions, API: &ringfleet.APIConfig{},
-			Cluster: &ringfleet.ClusterConfig{Link: memory, Members: members},
-		}))
-	}
-	return nodes
+	config := ringfleet.Config{Session: sessions, API: &ringfleet.APIConfig{}}
+	return testnode.StartCluster(t, peers.NetworkOptions{}, config, "a", "b", "c")
 }
 
 // userOn returns a user in a node's part of the directory.

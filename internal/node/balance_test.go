@@ -2,9 +2,7 @@ package node_test
 
 import (
 	"context"
-	"errors"
 	"net"
-	"net/http"
 	"slices"
 	"strconv"
 	"sync"
@@ -16,49 +14,24 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
-	"github.com/ringfleet/ringfleet/gateway"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // loadBalancer stands in front of some nodes. Its connections are in memory.
 type loadBalancer struct {
 	mu     sync.Mutex
-	nodes  []*pipes
+	nodes  []*testnode.Server
 	conns  []net.Conn // the clients' ends
 	turn   int
 	pinned bool // all connections go to the first node, else each node gets one in turn
 }
 
-// pipes is a listener of connections in memory.
-type pipes struct {
-	conns  chan net.Conn
-	closed chan struct{}
-}
-
-func (p *pipes) Accept() (net.Conn, error) {
-	select {
-	case c := <-p.conns:
-		return c, nil
-	case <-p.closed:
-		return nil, net.ErrClosed
-	}
-}
-func (p *pipes) Close() error   { close(p.closed); return nil }
-func (p *pipes) Addr() net.Addr { return &net.UnixAddr{Name: "pipe", Net: "pipe"} }
-
 // serve puts a node behind the load balancer until the test ends.
 func (b *loadBalancer) serve(t *testing.T, n *ringfleet.Node) {
-	l := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
-	b.nodes = append(b.nodes, l)
-	server := gateway.NewServer("", n.Handler())
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(l) }()
-	t.Cleanup(func() {
-		_ = server.Close()
-		if err := <-served; !errors.Is(err, http.ErrServerClosed) {
-			t.Error(err)
-		}
-	})
+	server := testnode.Serve(t, n)
+	t.Cleanup(server.Close)
+	b.nodes = append(b.nodes, server)
 }
 
 func (b *loadBalancer) pin(pinned bool) {
@@ -74,11 +47,15 @@ func (b *loadBalancer) dial(context.Context, string, string) (net.Conn, error) {
 		b.turn = 0
 	}
 	node := b.nodes[b.turn]
-	ours, theirs := net.Pipe()
-	b.conns = append(b.conns, ours)
 	b.mu.Unlock()
-	node.conns <- theirs
-	return ours, nil
+	conn, err := node.Dial()
+	if err != nil {
+		return nil, err
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.conns = append(b.conns, conn)
+	return conn, nil
 }
 
 // cut breaks all connections.

@@ -21,8 +21,8 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -30,12 +30,9 @@ import (
 // unlimited is a node whose bounds do not bind.
 func unlimited(b *testing.B, config ringfleet.Config) *ringfleet.Node {
 	b.Helper()
-	config.Gateway = gateway.Config{Authenticator: auth.Development{}, FrameRate: 1e6, FrameBurst: 1e6, LoginRate: 1e6}
+	config.Gateway = gateway.Config{FrameRate: 1e6, FrameBurst: 1e6, LoginRate: 1e6}
 	config.Session.SendRate, config.Session.SendBurst = 1e9, 1e9
-	node, err := ringfleet.Start(config)
-	if err != nil {
-		b.Fatal(err)
-	}
+	node := testnode.StartWithoutCleanup(b, config)
 	b.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()

@@ -8,24 +8,14 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // TestNodesInOneProcess makes calls between users on three nodes of one process. Their link encodes all messages.
 func TestNodesInOneProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		network := peers.NewNetwork(peers.NetworkOptions{})
-		members := []string{"a", "b", "c"}
-		var nodes []*ringfleet.Node
-		for _, name := range members {
-			memory, err := network.Join(name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			nodes = append(nodes, start(t, ringfleet.Config{
-				Name: name, Cluster: &ringfleet.ClusterConfig{Link: memory, Members: members},
-			}))
-		}
+		nodes := testnode.StartCluster(t, peers.NetworkOptions{}, ringfleet.Config{}, "a", "b", "c")
 		const users = 30
 		clients := make([]*client.Client, users)
 		for i := range clients {

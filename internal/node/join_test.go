@@ -12,8 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/cluster/membership"
-	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 )
 
 // onSockets starts a member of a cluster on loopback. change, if not nil, changes its configuration.
@@ -27,12 +26,7 @@ func onSockets(t *testing.T, name string, change func(*ringfleet.ClusterConfig))
 	if change != nil {
 		change(c)
 	}
-	node, err := ringfleet.Start(ringfleet.Config{
-		Name: name, Cluster: c, Gateway: gateway.Config{Authenticator: auth.Development{}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	node := testnode.StartWithoutCleanup(t, ringfleet.Config{Name: name, Cluster: c})
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()

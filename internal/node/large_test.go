@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -92,17 +93,9 @@ func (h *helpline) rings(r *client.RemoteInvitation) {
 func newHelpline(t *testing.T, calls int, outgoing, json bool) *helpline {
 	b := &loadBalancer{}
 	h := &helpline{balancer: b}
-	network, members := peers.NewNetwork(peers.NetworkOptions{}), []string{"a", "b"}
+	config := ringfleet.Config{Session: session.Config{MaxIncoming: 4_000, MaxOutgoing: 4_000, SendBurst: 4_000}}
 	var node *ringfleet.Node
-	for _, name := range members {
-		link, err := network.Join(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		node = start(t, ringfleet.Config{
-			Name: name, Cluster: &ringfleet.ClusterConfig{Link: link, Members: members},
-			Session: session.Config{MaxIncoming: 4_000, MaxOutgoing: 4_000, SendBurst: 4_000},
-		})
+	for _, node = range testnode.StartCluster(t, peers.NetworkOptions{}, config, "a", "b") {
 		b.serve(t, node)
 	}
 	h.line = &muted{Carrier: &client.WebSocket{URLs: []string{"ws://ring.example"}, NetDial: b.slowly, JSON: json}}

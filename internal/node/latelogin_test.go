@@ -69,9 +69,9 @@ func laggingCarrier(t *testing.T, nodes int, halfOpen bool) (f *fleet, carrier c
 	return f, &client.WebSocket{
 		URLs: []string{"ws://ring.example"}, NetDial: func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := b.dial(ctx, network, address)
-			if lag.Swap(false) {
+			if err == nil && lag.Swap(false) {
 				t.Cleanup(func() { _ = conn.Close() })
-				return &laggingConn{Conn: conn, halfOpen: halfOpen}, err
+				return &laggingConn{Conn: conn, halfOpen: halfOpen}, nil
 			}
 			return conn, err
 		},

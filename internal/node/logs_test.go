@@ -1,38 +1,19 @@
 package node_test
 
 import (
-	"bytes"
 	"context"
 	"encoding/hex"
 	"log/slog"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
-
-// logged is what a node has logged.
-type logged struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *logged) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(b)
-}
-
-func (l *logged) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
-}
 
 // secretive accepts one token.
 type secretive struct{}
@@ -48,7 +29,7 @@ func (secretive) Authenticate(_ context.Context, r auth.Request) (auth.Identity,
 // content, no token and no user id.
 func TestLogs(t *testing.T) {
 	for _, level := range []slog.Level{slog.LevelDebug, slog.LevelInfo} {
-		log := new(logged)
+		log := new(testnode.Log)
 		node := start(t, ringfleet.Config{
 			ClientAddress: "127.0.0.1:0", Gateway: gateway.Config{Authenticator: secretive{}},
 			Logger: slog.New(slog.NewJSONHandler(log, &slog.HandlerOptions{Level: level})),

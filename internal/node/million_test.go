@@ -18,8 +18,8 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -42,13 +42,10 @@ func TestMillion(t *testing.T) {
 		t: t, count: count, expire: setting(t, "EXPIRE", 180*time.Second), rang: make([]atomic.Int64, count),
 		late: make([]atomic.Int64, count),
 	}
-	m.node, err = ringfleet.Start(ringfleet.Config{
-		Gateway: gateway.Config{Authenticator: auth.Development{}, LoginRate: 1e6, MaxLocal: 2*count + 10_000},
+	m.node = testnode.StartWithoutCleanup(t, ringfleet.Config{
+		Gateway: gateway.Config{LoginRate: 1e6, MaxLocal: 2*count + 10_000},
 		Session: session.Config{SendRate: 1e6, SendBurst: 1e6},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	t.Logf("%s, %d processors, GOGC %d, GOMEMLIMIT %s", runtime.Version(), runtime.GOMAXPROCS(0), gogc(),
 		cmp.Or(os.Getenv("GOMEMLIMIT"), "off"))
 	began := time.Now()

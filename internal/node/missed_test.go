@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -158,21 +159,12 @@ func TestMissedCallsWithoutAPI(t *testing.T) {
 // fixedNodes starts a cluster with fixed members, or one node that is alone.
 func fixedNodes(
 	t *testing.T, options peers.NetworkOptions, config ringfleet.Config, members ...string,
-) (nodes []*ringfleet.Node) {
+) []*ringfleet.Node {
 	t.Helper()
 	if len(members) == 1 {
 		return []*ringfleet.Node{start(t, config)}
 	}
-	network := peers.NewNetwork(options)
-	for _, name := range members {
-		memory, err := network.Join(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		config.Name, config.Cluster = name, &ringfleet.ClusterConfig{Link: memory, Members: members}
-		nodes = append(nodes, start(t, config))
-	}
-	return nodes
+	return testnode.StartCluster(t, options, config, members...)
 }
 
 // TestUnansweredCalls: after a reload bob's new device lists only the calls that bob did not answer. The device's own

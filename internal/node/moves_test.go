@@ -18,7 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -124,20 +124,15 @@ func (f *fleet) start(name string) *ringfleet.Node {
 		f.t.Fatal(err)
 	}
 	f.starts++
-	n, err := ringfleet.Start(ringfleet.Config{
+	n := testnode.StartWithoutCleanup(f.t, ringfleet.Config{
 		Name: name, API: &ringfleet.APIConfig{},
 		Cluster: &ringfleet.ClusterConfig{
 			Link: memory, Gossip: ringfleet.GossipConfig{Network: f.gossip},
 			GossipAddress: fmt.Sprintf("10.0.0.%d:7946", f.starts), Join: f.seeds(),
 		},
-		Gateway: gateway.Config{
-			Authenticator: auth.Development{}, DrainTime: f.drain, LoginRate: f.logins, MayInvite: f.mayInvite,
-		},
-		Events: f.events,
+		Gateway: gateway.Config{DrainTime: f.drain, LoginRate: f.logins, MayInvite: f.mayInvite},
+		Events:  f.events,
 	})
-	if err != nil {
-		f.t.Fatal(err)
-	}
 	for n.Ready() != nil {
 		time.Sleep(10 * time.Millisecond) // in the bubble
 	}

@@ -4,45 +4,19 @@ import (
 	"context"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// start starts a node that is shut down at the end of the test.
-func start(t *testing.T, config ringfleet.Config) *ringfleet.Node {
-	t.Helper()
-	if config.Gateway.Authenticator == nil {
-		config.Gateway.Authenticator = auth.Development{}
-	}
-	node, err := ringfleet.Start(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		defer cancel()
-		if err := node.Shutdown(ctx); err != nil {
-			t.Error(err)
-		}
-	})
-	return node
-}
-
-// dial logs a user in over a carrier.
-func dial(t *testing.T, carrier client.Carrier, options client.Options) *client.Client {
-	t.Helper()
-	c, err := client.Dial(t.Context(), carrier, options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { c.Close() })
-	return c
-}
+// Almost every test of this package uses these functions of the fixture.
+var (
+	start = testnode.Start
+	dial  = testnode.Dial
+)
 
 func TestInProcessCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet"
 	peers "github.com/ringfleet/ringfleet/cluster/link"
 	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
@@ -80,16 +80,13 @@ func TestProxiesSeeWhoIsNotReady(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		joining, err := ringfleet.Start(ringfleet.Config{
-			Name: "d", Gateway: gateway.Config{Authenticator: auth.Development{}},
+		joining := testnode.StartWithoutCleanup(t, ringfleet.Config{
+			Name: "d",
 			Cluster: &ringfleet.ClusterConfig{
 				Link: link, Gossip: ringfleet.GossipConfig{Network: f.gossip}, GossipAddress: "10.0.0.9:7946",
 				Join: []string{"10.0.0.10:7946"}, JoinTimeout: time.Hour,
 			},
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
 		wantForProxies(t, "joining", joining, false)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()

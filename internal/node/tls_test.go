@@ -76,20 +76,7 @@ func (f *certFiles) write(ends time.Duration) *x509.CertPool {
 
 func startTLS(t *testing.T, c ringfleet.TLS) *ringfleet.Node {
 	t.Helper()
-	node, err := ringfleet.Start(ringfleet.Config{
-		ClientAddress: "127.0.0.1:0", ClientTLS: &c, Gateway: gateway.Config{Authenticator: auth.Development{}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		defer cancel()
-		if err := node.Shutdown(ctx); err != nil {
-			t.Error(err)
-		}
-	})
-	return node
+	return start(t, ringfleet.Config{ClientAddress: "127.0.0.1:0", ClientTLS: &c})
 }
 
 func phone(

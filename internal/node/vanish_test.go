@@ -30,10 +30,13 @@ func (m *machine) dial(ctx context.Context, delay time.Duration) (net.Conn, erro
 		return nil, ctx.Err()
 	}
 	node, err := m.loadBalancer.dial(ctx, "", "")
+	if err != nil {
+		return nil, err
+	}
 	phone, ours := net.Pipe()
 	go m.forward(node, ours, delay)
 	go m.forward(ours, node, delay)
-	return phone, err
+	return phone, nil
 }
 
 func (m *machine) forward(to, from net.Conn, delay time.Duration) {

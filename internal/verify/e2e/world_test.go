@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/http"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -12,8 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
-	"github.com/ringfleet/ringfleet/gateway"
-	"github.com/ringfleet/ringfleet/gateway/auth"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -50,54 +48,23 @@ func loopback(t *testing.T, config ringfleet.Config) *world {
 	t.Helper()
 	config.ClientAddress = "127.0.0.1:0"
 	w := &world{t: t, config: config, patience: 30 * time.Second, seen: map[any]bool{}}
-	w.node = w.startNode()
-	t.Cleanup(func() { shutDown(t, w.node) })
+	w.node = testnode.Start(t, config)
 	w.dial = func() (net.Conn, error) { return net.Dial("tcp", w.node.ClientAddress().String()) }
 	return w
-}
-
-func (w *world) startNode() *ringfleet.Node {
-	w.t.Helper()
-	config := w.config
-	if config.Gateway.Authenticator == nil {
-		config.Gateway.Authenticator = auth.Development{}
-	}
-	node, err := ringfleet.Start(config)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	return node
-}
-
-func shutDown(t *testing.T, node *ringfleet.Node) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	if err := node.Shutdown(ctx); err != nil {
-		t.Error("shut down:", err)
-	}
 }
 
 // startPiped starts a node behind an HTTP server whose connections are in memory.
 func (w *world) startPiped() {
 	w.t.Helper()
-	node := w.startNode()
-	l := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
-	server := gateway.NewServer("", node.Handler())
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(l) }()
+	node := testnode.StartWithoutCleanup(w.t, w.config)
+	server := testnode.Serve(w.t, node)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.node, w.dial = node, l.dial
+	w.node, w.dial = node, server.Dial
 	w.stop = func() {
 		w.t.Helper()
-		shutDown(w.t, node)
-		if err := server.Close(); err != nil {
-			w.t.Error(err)
-		}
-		if err := <-served; !errors.Is(err, http.ErrServerClosed) {
-			w.t.Error("server:", err)
-		}
+		testnode.Shutdown(w.t, node)
+		server.Close()
 	}
 }
 
@@ -108,35 +75,6 @@ func (w *world) connection() (net.Conn, error) {
 	w.mu.Unlock()
 	return dial()
 }
-
-// pipes is a listener whose connections are in memory.
-type pipes struct {
-	conns  chan net.Conn
-	closed chan struct{}
-	once   sync.Once
-}
-
-func (p *pipes) dial() (net.Conn, error) {
-	ours, theirs := net.Pipe()
-	select {
-	case p.conns <- theirs:
-		return ours, nil
-	case <-p.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-func (p *pipes) Accept() (net.Conn, error) {
-	select {
-	case c := <-p.conns:
-		return c, nil
-	case <-p.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-func (p *pipes) Close() error   { p.once.Do(func() { close(p.closed) }); return nil }
-func (p *pipes) Addr() net.Addr { return &net.UnixAddr{Name: "pipe", Net: "pipe"} }
 
 // line is the network of one client of the SDK. It can be cut, and be down.
 type line struct {
