@@ -1,4 +1,4 @@
-package securitytest
+package e2e
 
 import (
 	"math"

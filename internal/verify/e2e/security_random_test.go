@@ -1,4 +1,4 @@
-package securitytest
+package e2e
 
 import (
 	"context"
@@ -139,7 +139,7 @@ func (b *book) closed(who string) {
 	}
 }
 
-type phone struct {
+type randomPhone struct {
 	user   invitation.User
 	device invitation.Device
 	net    *rough
@@ -177,10 +177,10 @@ func chaos(t *testing.T, seed uint64, policy session.Policy) {
 		sessions: map[string][]string{},
 	}
 	ctx := context.Background()
-	var phones []*phone
+	var phones []*randomPhone
 	for u := range 4 {
 		for d := range 2 {
-			p := &phone{user: invitation.User(fmt.Sprintf("u%d", u)), device: invitation.Device(fmt.Sprintf("d%d", d))}
+			p := &randomPhone{user: invitation.User(fmt.Sprintf("u%d", u)), device: invitation.Device(fmt.Sprintf("d%d", d))}
 			p.net = &rough{node: node, delay: 60 * time.Millisecond, rng: rand.New(rand.NewPCG(seed, uint64(u*10+d)))}
 			phones = append(phones, p)
 		}
@@ -298,7 +298,7 @@ func (b *book) judge() {
 	}
 }
 
-func (p *phone) live(ctx context.Context, b *book, rng *rand.Rand, stop time.Time) {
+func (p *randomPhone) live(ctx context.Context, b *book, rng *rand.Rand, stop time.Time) {
 	for time.Now().Before(stop) {
 		time.Sleep(time.Duration(rng.Int64N(int64(300 * time.Millisecond))))
 		p.mu.Lock()
@@ -340,7 +340,7 @@ func (p *phone) live(ctx context.Context, b *book, rng *rand.Rand, stop time.Tim
 	}
 }
 
-func (p *phone) restart(ctx context.Context, b *book, rng *rand.Rand) {
+func (p *randomPhone) restart(ctx context.Context, b *book, rng *rand.Rand) {
 	p.mu.Lock()
 	if p.c != nil {
 		_ = p.c.Close()
@@ -375,4 +375,4 @@ func (p *phone) restart(ctx context.Context, b *book, rng *rand.Rand) {
 	go func() { _ = c.Login(ctx) }()
 }
 
-func (p *phone) who() string { return fmt.Sprintf("%s/%s#%d", p.user, p.device, p.runs) }
+func (p *randomPhone) who() string { return fmt.Sprintf("%s/%s#%d", p.user, p.device, p.runs) }
