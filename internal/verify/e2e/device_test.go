@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gobwas/ws"
@@ -26,10 +27,19 @@ type device struct {
 	code   ws.StatusCode // of the close frame, once gone
 	last   uint64        // the request id
 	write  sync.Mutex
+	noPong atomic.Bool // pings get no answer
 }
 
 // upgrade opens a WebSocket, of which nothing is read.
 func (w *world) upgrade(codec wire.Codec, header http.Header) (net.Conn, io.Reader) {
+	w.t.Helper()
+	conn, r, err := w.tryUpgrade(codec, header)
+	w.must(err)
+	return conn, r
+}
+
+// tryUpgrade is upgrade for a request that the node may refuse. The error is a ws.StatusError then.
+func (w *world) tryUpgrade(codec wire.Codec, header http.Header) (net.Conn, io.Reader, error) {
 	w.t.Helper()
 	conn, err := w.connection()
 	w.must(err)
@@ -37,11 +47,10 @@ func (w *world) upgrade(codec wire.Codec, header http.Header) (net.Conn, io.Read
 	u := &url.URL{Scheme: "ws", Host: "127.0.0.1", Path: gateway.Path}
 	d := ws.Dialer{Protocols: []string{codec.Subprotocol()}, Header: ws.HandshakeHeaderHTTP(header)}
 	early, _, err := d.Upgrade(conn, u)
-	w.must(err)
 	if early != nil {
-		return conn, early
+		return conn, early, err
 	}
-	return conn, conn
+	return conn, conn, err
 }
 
 // connect opens a WebSocket without a login.
@@ -91,7 +100,11 @@ func (d *device) read(r io.Reader) {
 		}
 		switch f.Header.OpCode {
 		case ws.OpPing:
-			d.frame(ws.NewPongFrame(f.Payload))
+			if !d.noPong.Load() {
+				d.frame(ws.NewPongFrame(f.Payload))
+			}
+			continue
+		case ws.OpPong:
 			continue
 		case ws.OpClose:
 			d.code, _ = ws.ParseCloseFrameData(f.Payload)
@@ -155,10 +168,16 @@ func (d *device) seen(id invitation.ID) {
 // request makes a call and waits for its answer. What comes before it is dropped.
 func (d *device) request(call invitation.Call) *invitation.Answer {
 	d.w.t.Helper()
+	return d.answer(d.startRequest(call))
+}
+
+// startRequest makes a call, and returns its request id without waiting for the answer.
+func (d *device) startRequest(call invitation.Call) uint64 {
+	d.w.t.Helper()
 	d.last++
 	call.RequestID = d.last
 	d.say(wire.ClientFrame{Up: invitation.Up{Call: &call}})
-	return d.answer(call.RequestID)
+	return call.RequestID
 }
 
 func (d *device) answer(id uint64) *invitation.Answer {

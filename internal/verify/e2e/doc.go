@@ -5,6 +5,9 @@
 // tested exactly and at their real length. What depends on the kernel (readers that stop, abandoned connections) runs
 // over loopback.
 //
+// The files security_*_test.go check the guards of docs/security.md, and run phones that act at random. Package
+// testnode starts the nodes.
+//
 // Where a client of the SDK would be too well-behaved, a test device speaks the protocol itself, and stays silent when
 // the test wants that.
 package e2e

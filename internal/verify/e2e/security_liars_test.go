@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"strconv"
 	"sync"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
@@ -21,25 +23,25 @@ type liar struct {
 	node *ringfleet.Node
 	user invitation.User
 	rng  *rand.Rand
-	ids  *ids
+	ids  *sharedIDs
 	link client.Link
 	mu   sync.Mutex
 	gone bool
 }
 
-// ids are the ids of invitations that all liars know, including those of other users.
-type ids struct {
+// sharedIDs are the ids of invitations that all liars know, including those of other users.
+type sharedIDs struct {
 	mu  sync.Mutex
 	all []invitation.ID
 }
 
-func (s *ids) add(id invitation.ID) {
+func (s *sharedIDs) add(id invitation.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.all = append(s.all, id)
 }
 
-func (s *ids) pick(rng *rand.Rand) invitation.ID {
+func (s *sharedIDs) pick(rng *rand.Rand) invitation.ID {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.all) == 0 || rng.IntN(20) == 0 {
@@ -131,14 +133,12 @@ func TestLiars(t *testing.T) {
 }
 
 func liars(t *testing.T, seed uint64, policy session.Policy) {
-	panics := &panicLog{}
-	node, err := ringfleet.Start(ringfleet.Config{
-		Gateway: gatewayConfig(), Session: session.Config{Policy: policy, MaxIncoming: 1000}, Logger: panics.logger(),
+	var errorLog testnode.Log
+	node := testnode.Start(t, ringfleet.Config{
+		Session: session.Config{Policy: policy, MaxIncoming: 1000},
+		Logger:  slog.New(slog.NewTextHandler(&errorLog, &slog.HandlerOptions{Level: slog.LevelError})),
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	known := &ids{}
+	known := &sharedIDs{}
 	lasts := 5 * time.Minute
 	if testing.Short() { // it runs with the race detector
 		lasts = 30 * time.Second
@@ -195,10 +195,8 @@ func liars(t *testing.T, seed uint64, policy session.Policy) {
 		s.Invitations["RINGING"]+s.Invitations["ENDED"]+s.Invitations["OFFERING"] != 0 {
 		t.Errorf("left over: %+v", s)
 	}
-	if err := node.Shutdown(ctx); err != nil {
-		t.Error(err)
-	}
-	if n := panics.count(); n != 0 {
-		t.Errorf("%d panics: %s", n, panics.last())
+	testnode.Shutdown(t, node)
+	if logged := errorLog.String(); logged != "" {
+		t.Errorf("the node has logged errors: %s", logged)
 	}
 }

@@ -2,10 +2,9 @@ package e2e
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -13,12 +12,19 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// part is what one run of a device's program was told of one invitation.
-type part struct {
+var (
+	chaosSeeds = flag.Int("chaos.seeds", 2, "how many seeds TestChaos runs")
+	chaosFrom  = flag.Int("chaos.from", 0, "the first seed of TestChaos")
+	chaosTrace = flag.Bool("chaos.trace", false, "list every step of an invitation that fails in TestChaos")
+)
+
+// toldEvents is what one run of a device's program was told of one invitation.
+type toldEvents struct {
 	who    string
 	kinds  []client.EventKind
 	reason invitation.Reason
@@ -27,22 +33,22 @@ type part struct {
 	closed bool      // its program ended before the invitation did
 }
 
-type record struct {
-	caller  []*part
-	callees []*part
+type toldSides struct {
+	caller  []*toldEvents
+	callees []*toldEvents
 }
 
-type book struct {
+type eventBook struct {
 	mu   sync.Mutex
 	t    *testing.T
-	byID map[invitation.ID]*record
-	open map[any]*part
+	byID map[invitation.ID]*toldSides
+	open map[any]*toldEvents
 	hist map[invitation.ID][]string
 
 	sessions map[string][]string
 }
 
-func (b *book) event(who string, ev client.Event) {
+func (b *eventBook) event(who string, ev client.Event) {
 	if ev.Kind == client.RequestRejected || ev.Kind >= client.SessionConnected {
 		return
 	}
@@ -61,7 +67,7 @@ func (b *book) event(who string, ev client.Event) {
 	defer b.mu.Unlock()
 	p := b.open[key]
 	if p == nil {
-		p = &part{who: who}
+		p = &toldEvents{who: who}
 		b.open[key] = p
 	}
 	if len(p.kinds) > 0 && p.kinds[len(p.kinds)-1].Terminal() {
@@ -73,7 +79,7 @@ func (b *book) event(who string, ev client.Event) {
 	b.hist[id] = append(b.hist[id], fmt.Sprintf("%v %s %v %v", ev.At.Format("04:05.000"), who, ev.Kind, reason))
 	r := b.byID[id]
 	if r == nil {
-		r = &record{}
+		r = &toldSides{}
 		b.byID[id] = r
 	}
 	has := false
@@ -90,8 +96,8 @@ func (b *book) event(who string, ev client.Event) {
 }
 
 // observe records a step of the protocol for the history of an invitation.
-func (b *book) observe(who string, o client.Observation) {
-	if os.Getenv("ATTACK_TRACE") == "" {
+func (b *eventBook) observe(who string, o client.Observation) {
+	if !*chaosTrace {
 		return
 	}
 	b.mu.Lock()
@@ -120,14 +126,14 @@ func (b *book) observe(who string, o client.Observation) {
 	b.hist[o.ID] = append(b.hist[o.ID], s)
 }
 
-func (p *part) end() client.EventKind {
+func (p *toldEvents) end() client.EventKind {
 	if n := len(p.kinds); n > 0 && p.kinds[n-1].Terminal() {
 		return p.kinds[n-1]
 	}
 	return client.NoEvent
 }
 
-func (b *book) closed(who string) {
+func (b *eventBook) closed(who string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, p := range b.open {
@@ -149,13 +155,10 @@ type randomPhone struct {
 	locals []*client.LocalInvitation
 }
 
+// TestChaos: eight phones call, cancel, log out, restart and lose their connections at random. Both sides of each
+// invitation must agree on its end, and the node must have no leftovers.
 func TestChaos(t *testing.T) {
-	seeds := 2
-	if s := os.Getenv("ATTACK_SEEDS"); s != "" {
-		seeds, _ = strconv.Atoi(s)
-	}
-	first, _ := strconv.Atoi(os.Getenv("ATTACK_SEED"))
-	for seed := first; seed < first+seeds; seed++ {
+	for seed := *chaosFrom; seed < *chaosFrom+*chaosSeeds; seed++ {
 		for _, policy := range []session.Policy{session.Single, session.Multi} {
 			t.Run(fmt.Sprintf("%d/%d", policy, seed), func(t *testing.T) {
 				t.Parallel()
@@ -166,14 +169,9 @@ func TestChaos(t *testing.T) {
 }
 
 func chaos(t *testing.T, seed uint64, policy session.Policy) {
-	node, err := ringfleet.Start(ringfleet.Config{
-		Gateway: gatewayConfig(), Session: session.Config{Policy: policy, SendRate: 1000, SendBurst: 1000},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := &book{
-		t: t, byID: map[invitation.ID]*record{}, open: map[any]*part{}, hist: map[invitation.ID][]string{},
+	node := testnode.Start(t, ringfleet.Config{Session: session.Config{Policy: policy, SendRate: 1000, SendBurst: 1000}})
+	b := &eventBook{
+		t: t, byID: map[invitation.ID]*toldSides{}, open: map[any]*toldEvents{}, hist: map[invitation.ID][]string{},
 		sessions: map[string][]string{},
 	}
 	ctx := context.Background()
@@ -210,14 +208,12 @@ func chaos(t *testing.T, seed uint64, policy session.Policy) {
 			t.Errorf("invitations left: %s %d", stage, n)
 		}
 	}
-	if err := node.Shutdown(ctx); err != nil {
-		t.Error(err)
-	}
+	testnode.Shutdown(t, node)
 	b.judge()
 }
 
-func (b *book) around(r *record) (s []string) {
-	if os.Getenv("ATTACK_TRACE") == "" {
+func (b *eventBook) around(r *toldSides) (s []string) {
+	if !*chaosTrace {
 		return nil
 	}
 	for _, p := range append(r.callees, r.caller...) {
@@ -226,7 +222,7 @@ func (b *book) around(r *record) (s []string) {
 	return s
 }
 
-func (b *book) judge() {
+func (b *eventBook) judge() {
 	accepted := 0
 	kinds := map[string]int{}
 	for id, r := range b.byID {
@@ -298,7 +294,7 @@ func (b *book) judge() {
 	}
 }
 
-func (p *randomPhone) live(ctx context.Context, b *book, rng *rand.Rand, stop time.Time) {
+func (p *randomPhone) live(ctx context.Context, b *eventBook, rng *rand.Rand, stop time.Time) {
 	for time.Now().Before(stop) {
 		time.Sleep(time.Duration(rng.Int64N(int64(300 * time.Millisecond))))
 		p.mu.Lock()
@@ -340,7 +336,7 @@ func (p *randomPhone) live(ctx context.Context, b *book, rng *rand.Rand, stop ti
 	}
 }
 
-func (p *randomPhone) restart(ctx context.Context, b *book, rng *rand.Rand) {
+func (p *randomPhone) restart(ctx context.Context, b *eventBook, rng *rand.Rand) {
 	p.mu.Lock()
 	if p.c != nil {
 		_ = p.c.Close()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -121,15 +122,9 @@ func (l *roughLink) carry(r *rough) {
 // TestRough: a client reconnects after a cut.
 func TestRough(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		node, err := ringfleet.Start(ringfleet.Config{Gateway: gatewayConfig()})
-		if err != nil {
-			t.Fatal(err)
-		}
+		node := testnode.Start(t, ringfleet.Config{})
 		r := &rough{node: node, delay: time.Second, rng: rand.New(rand.NewPCG(1, 1))}
-		c, err := client.Dial(t.Context(), r, client.Options{User: "ann"})
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := testnode.Dial(t, r, client.Options{User: "ann"})
 		r.cut()
 		if c.Connected() {
 			t.Error("the connection was not cut")
@@ -139,10 +134,6 @@ func TestRough(t *testing.T) {
 			t.Error("the client did not come back")
 		}
 		if err := c.Logout(t.Context()); err != nil {
-			t.Error(err)
-		}
-		_ = c.Close()
-		if err := node.Shutdown(t.Context()); err != nil {
 			t.Error(err)
 		}
 	})

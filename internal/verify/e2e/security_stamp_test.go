@@ -5,30 +5,23 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// heard has the messages that a device has received.
-type heard chan invitation.Down
+// downQueue has the messages that a device has received.
+type downQueue chan invitation.Down
 
-func (h heard) Receive(d invitation.Down) { h <- d }
-func (h heard) Lost(error)                {}
+func (h downQueue) Receive(d invitation.Down) { h <- d }
+func (h downQueue) Lost(error)                {}
 
 // TestForgedStamp: with the policy "single", no device can keep its login the newest one forever by sending a stamp
 // that no node has assigned.
 func TestForgedStamp(t *testing.T) {
-	node, err := ringfleet.Start(ringfleet.Config{Gateway: gatewayConfig()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := node.Shutdown(t.Context()); err != nil {
-			t.Log(err)
-		}
-	})
-	login := func(device invitation.Device, resume bool, stamp uint64) heard {
+	node := testnode.Start(t, ringfleet.Config{})
+	login := func(device invitation.Device, resume bool, stamp uint64) downQueue {
 		t.Helper()
-		h := make(heard, 10)
+		h := make(downQueue, 10)
 		if _, err := node.Dial(t.Context(), invitation.Login{
 			User: "ann", Device: device, Resume: resume, Stamp: stamp,
 		}, h); err != nil {

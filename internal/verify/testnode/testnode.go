@@ -53,7 +53,9 @@ func Shutdown(t testing.TB, node *ringfleet.Node) {
 
 // StartCluster starts one node for each name, as [Start] does. The nodes have fixed members instead of gossip, and
 // their links are in memory.
-func StartCluster(t testing.TB, options link.NetworkOptions, config ringfleet.Config, names ...string) []*ringfleet.Node {
+func StartCluster(
+	t testing.TB, options link.NetworkOptions, config ringfleet.Config, names ...string,
+) []*ringfleet.Node {
 	t.Helper()
 	network := link.NewNetwork(options)
 	var nodes []*ringfleet.Node
