@@ -23,23 +23,26 @@ var (
 	trace  = flag.Bool("homes.trace", false, "print what happens in the first one, and run no other")
 )
 
-// How rare the failures with a known cause are: one world in this many has one (docs/verification.md).
+// How rare failures are: one world in this many has one (docs/verification.md).
 const (
 	worldsPerPhoneFailure = 17_000
 	worldsPerOverwritten  = 3_100
+	worldsPerUnexplained  = 170_000 // see limits.rarelyUnexplained
 )
 
-// maxFailures returns how many of so many worlds may fail with a known cause. That number has a Poisson distribution,
-// and at the expected rate fewer than one in a million sets of seeds exceed this limit.
+// maxFailures returns how many of so many worlds may fail. That number has a Poisson distribution, and at the expected
+// rate fewer than one in a million sets of seeds exceed this limit.
 func maxFailures(worlds, worldsPerFailure uint64) uint64 {
 	expected := float64(worlds) / float64(worldsPerFailure)
 	return uint64(expected + 5*math.Sqrt(expected) + 4)
 }
 
-// TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails for each failure without
-// a known cause, and if too many worlds fail.
+// TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails if too many worlds fail,
+// and for failures without a known cause.
 func TestWorlds(t *testing.T) {
-	testWorlds(t, Run, *worlds, limits{perFailure: worldsPerPhoneFailure, perOverwritten: worldsPerOverwritten})
+	testWorlds(t, Run, *worlds, limits{
+		perFailure: worldsPerPhoneFailure, perOverwritten: worldsPerOverwritten, rarelyUnexplained: []Kind{OldLogin, NotRung},
+	})
 }
 
 // TestSleep is TestWorlds for worlds in which a device sleeps. No cause excuses a phone that rings because of that.
@@ -70,6 +73,10 @@ func TestSleepNeedsTheWallClock(t *testing.T) {
 type limits struct {
 	perFailure, perOverwritten uint64 // one world in this many may have one
 	unexplained                []Kind // these need no known cause
+
+	// rarelyUnexplained are the kinds for which evidence.go misses the cause in one of worldsPerUnexplained worlds. Only
+	// that rate is checked, because otherwise almost every second set of 100,000 new seeds would fail by chance.
+	rarelyUnexplained []Kind
 }
 
 func testWorlds(t *testing.T, run func(uint64, Mutant, io.Writer) Result, worlds uint64, allowed limits) {
@@ -90,15 +97,23 @@ func testWorlds(t *testing.T, run func(uint64, Mutant, io.Writer) Result, worlds
 		})
 	}
 	workers.Wait()
+	var unexplained uint64
 	for _, e := range slices.SortedFunc(maps.Keys(all.rows), explained.compare) {
 		r, report := all.rows[e], t.Logf
-		if e.cause == "" && !slices.Contains(allowed.unexplained, e.kind) {
+		switch {
+		case e.cause != "" || slices.Contains(allowed.unexplained, e.kind):
+		case slices.Contains(allowed.rarelyUnexplained, e.kind):
+			unexplained += uint64(len(r.seeds))
+		default:
 			report = t.Errorf
 		}
 		slices.Sort(r.seeds)
 		report("%s; %s: %d worlds, %d of them without lost messages, %d of these with at most one fault (-homes.trace "+
 			"-homes.from %v)",
 			e.kind, cmp.Or(e.cause, "NO KNOWN CAUSE"), len(r.seeds), r.lossless, r.mild, r.seeds[:min(len(r.seeds), 10)])
+	}
+	if limit := maxFailures(worlds, worldsPerUnexplained); unexplained > limit {
+		t.Errorf("%d worlds have failed without a known cause: want at most %d", unexplained, limit)
 	}
 	if limit := maxFailures(worlds, allowed.perFailure); all.failed > limit {
 		t.Errorf("%d worlds have failed for phones: want at most %d", all.failed, limit)
