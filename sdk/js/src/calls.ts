@@ -82,6 +82,8 @@ export interface Call extends Machine {
   late?: boolean | undefined;
   /** Caller: called at once when this device has confirmed an accept. */
   confirm?: (() => void) | undefined;
+  /** Called after each step, also after one that the application does not see. */
+  stepped?: () => void;
 }
 
 interface Pending {
@@ -261,6 +263,7 @@ export function newCalls(host: Host) {
       c.outcome = outcomeOf(c, answer);
     }
     show(c);
+    c.stepped?.();
   };
 
   /** Keeps an ended invitation, so that its report can be repeated, and a late offer does not ring. */
@@ -452,7 +455,10 @@ export function newCalls(host: Host) {
     /** The live invitations, in the order in which they began. */
     live,
 
-    /** Sends an invitation. The frame goes out in a later microtask: one that is canceled before that never rings. */
+    /**
+     * Sends an invitation. The frame goes out in a later microtask, or when `after` resolves. An invitation that is
+     * canceled before that never rings.
+     */
     invite(
       callee: string,
       content: string,
@@ -461,6 +467,7 @@ export function newCalls(host: Host) {
       sendFor: number,
       error = "",
       group?: string,
+      after: Promise<unknown> = Promise.resolve(),
     ) {
       host.checkSleep(); // a sleep that came before this call must not count for it
       const terms = {
@@ -478,9 +485,9 @@ export function newCalls(host: Host) {
       c.sendUntil = now() + sendFor;
       host.wakeAt(c.sendUntil);
       const p = request("send", c, terms);
-      void Promise.resolve().then(() => {
+      void after.then(() => {
         if (error) applyOutput(c, fail(c, error, ""));
-        else if (!ended(c)) transmit(p);
+        else if (!ended(c) && !p.sent) transmit(p);
       });
       show(c);
       return c;
@@ -670,3 +677,6 @@ export function randomKey(): string {
   else bytes.forEach((_, i) => (bytes[i] = Math.random() * 256));
   return Array.from(bytes, (b) => (b + 256).toString(16).slice(1)).join("");
 }
+
+/** A random number of 32 bits that is not 0. */
+export const randomId = (): number => parseInt(randomKey().slice(0, 8), 16) || 1;

@@ -1,7 +1,8 @@
 import { countDown, doNotDisturbRequests } from "./availability.js";
 import type { DoNotDisturb, TurnedAway } from "./availability.js";
+import type { Call, CallOptions, IncomingCall } from "./call.js";
 import { randomKey } from "./calls.js";
-import type { Call, CallState } from "./calls.js";
+import type { Call as InvitationRecord, CallState as InvitationState } from "./calls.js";
 import { checkDevice, checkId, checkText, checkTimer, checkUrls, invalid, maxChannel, maxText } from "./check.js";
 import { newCrossing } from "./crossing-calls.js";
 import { emitter } from "./emitter.js";
@@ -13,6 +14,8 @@ import type { Handle, IncomingInvitation, Invitation, InviteOptions, OutgoingInv
 import { queryMissed } from "./missed-calls.js";
 import type { MissedCall } from "./missed-calls.js";
 import { RingfleetError } from "./outcome.js";
+import { newPeerMessages } from "./peer-messages.js";
+import { newPhone } from "./phone.js";
 import type { Query } from "./queries.js";
 import { newSession } from "./session.js";
 import type { ConnectionState, SocketConstructor } from "./session.js";
@@ -22,7 +25,7 @@ export type Step =
   | { readonly type: "sent"; readonly frame: ClientFrame }
   | { readonly type: "received"; readonly frame: ServerFrame }
   | { readonly type: "connection"; readonly state: ConnectionState; readonly error: RingfleetError | undefined }
-  | { readonly type: "invitation"; readonly invitation: Invitation; readonly state: CallState };
+  | { readonly type: "invitation"; readonly invitation: Invitation; readonly state: InvitationState };
 
 export interface ClientOptions {
   /**
@@ -36,6 +39,11 @@ export interface ClientOptions {
   device?: string;
   /** The class to connect with, where there is no global one, as in Node.js before 22. */
   WebSocket?: SocketConstructor;
+  /**
+   * Lets calls ring while the user is in a call. Without it the user is busy from the accept to the end of a call, and
+   * other calls that ring are declined at the accept.
+   */
+  callWaiting?: boolean;
   /** Called with every frame and every change of state. */
   observe?: (step: Step) => void;
 }
@@ -43,12 +51,16 @@ export interface ClientOptions {
 /** The events of a client and the arguments of their listeners. */
 export interface ClientEvents {
   /** A user calls. The first listener also gets the calls that came before it and still ring. */
+  call: [call: IncomingCall];
+  /** The same for an application that uses only invitations: nothing follows the accept. */
   invitation: [invitation: IncomingInvitation];
   /** A call was refused without ringing, because the user is busy or does not want to be disturbed. */
   turnedAway: [call: TurnedAway];
+  /** A user has sent a text with {@link Client.sendMessage}. */
+  message: [text: string, from: string];
   /** The state of the connection has changed. The error is why it was lost. */
   connection: [state: ConnectionState, error?: RingfleetError];
-  /** `connection`, `invitations`, or the state of one of these has changed. */
+  /** `connection`, `calls`, `invitations`, or the state of one of these has changed. */
   change: [];
 }
 
@@ -59,6 +71,8 @@ export interface Client {
   readonly device: string;
   /** The client reconnects by itself until the session ends; then it is `disconnected`. */
   readonly connection: ConnectionState;
+  /** The calls that have not ended, the oldest first. The array is a new one after each change. */
+  readonly calls: readonly Call[];
   /** The invitations that have not ended. The array is a new one after each change. */
   readonly invitations: readonly Invitation[];
   /**
@@ -75,7 +89,19 @@ export interface Client {
    */
   reconnect(): void;
   /**
-   * Calls a user. Returns at once; the invitation's `ended` resolves to the outcome. Throws only for invalid arguments:
+   * Calls a user, or a team whose first member to accept takes the call. Returns at once, and throws only for invalid
+   * arguments. If a call to the same users is not answered yet, it returns that call. If a call from one of the users
+   * rings here, it accepts and returns that call.
+   */
+  call(callee: string | readonly string[], options?: CallOptions): Call;
+  /**
+   * Sends a text to the connected devices of a user, without a call. Resolves to true when a device has it, and to
+   * false if the user is offline: the text is not stored. Rejects with a {@link RingfleetError} in all other cases, for
+   * example after 10 s without a confirmation.
+   */
+  sendMessage(user: string, text: string): Promise<boolean>;
+  /**
+   * Invites a user. Returns at once; the invitation's `ended` resolves to the outcome. Throws only for invalid arguments:
    * a malformed id, a text that is too long, the client's own user.
    */
   invite(callee: string, options?: InviteOptions): OutgoingInvitation;
@@ -91,8 +117,8 @@ export interface Client {
    */
   joinCrossing(joined: (call: IncomingInvitation, own: OutgoingInvitation) => void): () => void;
   /**
-   * Refuses new calls to the user for a time or until this session ends, whichever is first; 0 ends it. Use it while
-   * the user is in a call. Callers get the response and the reason `CALLEE_BUSY`.
+   * Refuses new calls to the user for a time or until this session ends, whichever is first; 0 ends it. A {@link Call}
+   * does that by itself. Callers get the response and the reason `CALLEE_BUSY`.
    */
   setBusy(ms: number, response?: string): void;
   /**
@@ -110,8 +136,8 @@ export interface Client {
    */
   online(...users: string[]): Promise<Map<string, boolean | undefined>>;
   /**
-   * Adds a listener; returns a function that removes it. While a client has no listener for `invitation` or `change`,
-   * calls wait for one, and callers are not told that it rings.
+   * Adds a listener; returns a function that removes it. While a client has no listener for `call`, `invitation` or
+   * `change`, calls wait for one, and callers are not told that it rings.
    */
   on<E extends keyof ClientEvents>(event: E, listener: (...args: ClientEvents[E]) => void): () => void;
 }
@@ -132,19 +158,24 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   checkDevice(device);
 
   const events = emitter<ClientEvents & { joined: [IncomingInvitation, OutgoingInvitation] }>();
-  const handles = new WeakMap<Call, Handle>();
-  const outgoing = new WeakMap<OutgoingInvitation, Call>();
+  const handles = new WeakMap<InvitationRecord, Handle>();
+  const records = new WeakMap<Invitation, InvitationRecord>();
   const groups = new WeakMap<OutgoingInvitation, Group>();
   /** Calls that ring, and that no listener for `invitation` has got. */
   const unannounced = new Set<IncomingInvitation>();
-  /** Calls that are not shown yet, because they cross an outgoing one. */
+  /** The same for `call`. */
+  const withoutCall = new Set<IncomingInvitation>();
+  /** Calls that are not shown yet, because they cross an outgoing one or the user is in a call. */
   const withheld = new Set<Invitation>();
   let invitations: readonly Invitation[] = [];
   let connection: ConnectionState = "disconnected";
 
-  const handleOf = (call: Call) => {
+  const handleOf = (call: InvitationRecord) => {
     let handle = handles.get(call);
-    if (!handle) handles.set(call, (handle = newHandle(call, session.calls)));
+    if (!handle) {
+      handles.set(call, (handle = newHandle(call, session.calls)));
+      records.set(handle.invitation, call);
+    }
     return handle;
   };
 
@@ -156,6 +187,11 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       unannounced.delete(call);
       events.emit("invitation", call);
     });
+    withoutCall.forEach((invitation) => {
+      if (withheld.has(invitation) || !events.has("call")) return;
+      withoutCall.delete(invitation);
+      events.emit("call", phone.ring(invitation));
+    });
   };
 
   const updateList = () => {
@@ -164,7 +200,8 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
 
   const arrived = (call: IncomingInvitation) => {
     unannounced.add(call);
-    const wait = events.has("joined") && crossing.arrived(call);
+    withoutCall.add(call);
+    const wait = phone.arrived(call) ?? (events.has("joined") && crossing.arrived(call));
     if (!wait) return;
     withheld.add(call);
     void wait.then(() => {
@@ -175,13 +212,14 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     });
   };
 
-  const changed = (call: Call) => {
+  const changed = (call: InvitationRecord) => {
     const state = call.shown!;
     const isNew = !handles.has(call);
     const handle = handleOf(call);
     const { invitation } = handle;
     if (invitation.direction === "incoming" && state !== "ringing") {
       unannounced.delete(invitation);
+      withoutCall.delete(invitation);
       withheld.delete(invitation);
     } else if (invitation.direction === "incoming" && isNew) arrived(invitation);
     updateList();
@@ -201,7 +239,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     observe: (type, frame) => {
       observe({ type, frame } as Step);
     },
-    listening: () => events.has("invitation") || events.has("change"),
+    listening: () => events.has("call") || events.has("invitation") || events.has("change"),
     changed,
     connection(state, error) {
       connection = state;
@@ -215,18 +253,33 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   });
 
   const supersede = (invitation: OutgoingInvitation) => {
-    session.calls.cancel(outgoing.get(invitation)!, true);
+    session.calls.cancel(records.get(invitation)!, true);
     return invitation.ended;
   };
 
+  const crossingHost = { user: session.user, live, groupOf: (own: OutgoingInvitation) => groups.get(own), supersede };
+
+  /** Joins invitations that cross. The phone does the same for those that belong to calls. */
   const crossing = newCrossing({
-    user: session.user,
-    live,
-    groupOf: (own) => groups.get(own),
-    supersede,
-    joined(call, own) {
-      events.emit("joined", call, own);
+    ...crossingHost,
+    live: () => live().filter((invitation) => invitation.direction === "incoming" || !phone.owns(invitation)),
+    async join(call, own) {
+      if ((await call.accept()).outcome === "accepted") events.emit("joined", call, own);
     },
+  });
+
+  const phone = newPhone({
+    ...crossingHost,
+    session,
+    callWaiting: !!options.callWaiting,
+    recordOf: (invitation) => records.get(invitation)!,
+    changed: () => events.emit("change"),
+    turnedAway: (call) => events.emit("turnedAway", call),
+  });
+
+  const messages = newPeerMessages(session, {
+    listening: () => events.has("message"),
+    received: (text, from) => events.emit("message", text, from),
   });
 
   /** Looks for calls that cross, in a later microtask: then a team's call has all its invitations. */
@@ -244,15 +297,14 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     checkTimer("noResponseMs", noResponseMs);
     const wait = noResponseMs || session.timers().noResponseMs || 30000;
     const error = session.open() ? "" : "NOT_LOGGED_IN";
-    const call = session.calls.invite(callee, content, channelId, { expireMs, noResponseMs }, wait, error, group);
+    const timers = { expireMs, noResponseMs };
+    const call = session.calls.invite(callee, content, channelId, timers, wait, error, group, phone.hangingUp());
     call.confirm = confirm;
     whenAborted(signal, () => {
       session.calls.cancel(call);
     });
     findCrossing();
-    const invitation = handleOf(call).invitation as OutgoingInvitation;
-    outgoing.set(invitation, call);
-    return invitation;
+    return handleOf(call).invitation as OutgoingInvitation;
   };
 
   const needLogin = (method: string) => {
@@ -292,6 +344,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     get connection() {
       return connection;
     },
+    get calls() {
+      return phone.calls();
+    },
     get invitations() {
       return invitations;
     },
@@ -304,6 +359,16 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     },
     logout: session.logout,
     reconnect: session.reconnect,
+    call(callee, { content, channelId, expireMs, noResponseMs, signal } = {}) {
+      const terms = { content, channelId, expireMs, noResponseMs };
+      const users = ([] as string[]).concat(callee).filter((id) => id !== session.user());
+      const call = phone.call(users, () =>
+        Array.isArray(callee) ? client.inviteGroup(callee, terms).invitations : [invite(callee as string, terms)],
+      );
+      whenAborted(signal, () => void call.hangUp());
+      return call;
+    },
+    sendMessage: messages.send,
     invite,
     inviteGroup(callees, { open = false, ...terms } = {}) {
       const inviteMember = (callee: string, group: Group) => {

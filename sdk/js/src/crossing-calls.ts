@@ -18,7 +18,10 @@ export interface CrossingHost {
   groupOf(own: OutgoingInvitation): Group | undefined;
   /** Cancels an invitation with the reason ANSWERED_ELSEWHERE, so that it is no missed call. */
   supersede(own: OutgoingInvitation): Promise<Outcome>;
-  joined(call: IncomingInvitation, own: OutgoingInvitation): void;
+  /** Called before `own` is canceled for a call that crosses it. `decided` resolves after `join`, or instead of it. */
+  joining?(own: OutgoingInvitation, decided: Promise<void>): void;
+  /** Accepts the call that goes on instead of `own`. */
+  join(call: IncomingInvitation, own: OutgoingInvitation): void | Promise<void>;
 }
 
 export function newCrossing(host: CrossingHost) {
@@ -40,12 +43,15 @@ export function newCrossing(host: CrossingHost) {
     await Promise.resolve(); // the client is still handling the call's arrival
     const ends = await Promise.all((host.groupOf(own)?.call.invitations ?? [own]).map((i) => host.supersede(i)));
     if (own.state !== "canceled" || ends.some(({ outcome }) => outcome === "accepted")) return;
-    if ((await call.accept()).outcome === "accepted") host.joined(call, own);
+    await host.join(call, own);
   };
 
   /** Begins to join a call if that is this side's part. A conference is never given up for it. */
   const joinIfDue = (call: IncomingInvitation, own: OutgoingInvitation) => {
-    if (host.user() > call.peer && !host.groupOf(own)?.open && !joins.has(call)) joins.set(call, join(call, own));
+    if (host.user() <= call.peer || host.groupOf(own)?.open || joins.has(call)) return;
+    const decided = join(call, own);
+    joins.set(call, decided);
+    host.joining?.(own, decided);
   };
 
   return {

@@ -2,6 +2,8 @@
 export interface Emitter<E> {
   on<K extends keyof E>(event: K, listener: (...args: E[K] & unknown[]) => void): () => void;
   emit<K extends keyof E>(event: K, ...args: E[K] & unknown[]): void;
+  /** Calls the listeners at once. Use it only at the start of a microtask, because they may call the client. */
+  emitNow<K extends keyof E>(event: K, ...args: E[K] & unknown[]): void;
   has(event: keyof E): boolean;
 }
 
@@ -30,6 +32,11 @@ export function emitter<E>(): Emitter<E> {
             if (listeners.has(entry)) entry(...args);
           });
         });
+    },
+    emitNow(event, ...args) {
+      const listeners = all[event];
+      // The promise turns an error of a listener into an unhandled rejection.
+      for (const entry of Array.from(listeners ?? [])) void new Promise(() => listeners!.has(entry) && entry(...args));
     },
     has: (event) => !!all[event] && all[event].size > 0,
   };

@@ -83,6 +83,8 @@ export interface Welcome {
   busy?: boolean;
   doNotDisturb?: boolean;
   maxMissedCalls?: number;
+  callGraceMs?: number;
+  maxMessageBytes?: number;
 }
 
 export interface TokenState {
@@ -123,6 +125,66 @@ export interface BusyFrame {
 
 export interface DoNotDisturbState extends QueryAnswer, Partial<BusyFrame> {}
 
+/** The message CallEnd. Without `by` the back end has hung up. */
+export interface LegEnd {
+  reason?: string;
+  by?: string;
+  text?: string;
+  talkMs?: number;
+}
+
+/** The message Leg: this device's part in a call (docs/protocol-calls.md). */
+export interface LegFrame {
+  invitationId: string;
+  legId: number;
+  side: string;
+  peer: string;
+  peerDevice?: string;
+  peerSeen?: boolean;
+  answered?: boolean;
+  busy?: boolean;
+  talkMs?: number;
+  end?: LegEnd;
+}
+
+export interface LegView {
+  invitationId?: string;
+  legId?: number;
+  peers?: { legId?: number; device?: string; connected?: boolean }[];
+  unsupported?: boolean;
+  end?: LegEnd;
+  settled?: boolean;
+}
+
+export interface CallMessage {
+  invitationId?: string;
+  peerLegId?: number;
+  seq?: number;
+  ack?: number;
+  text?: string;
+}
+
+export interface PeerMessage {
+  peer?: string;
+  stream?: number;
+  seq?: number;
+  text?: string;
+}
+
+export interface PeerReceipt extends Omit<PeerMessage, "text"> {
+  offline?: boolean;
+}
+
+export interface MessageError {
+  invitationId?: string;
+  stream?: number;
+  seq?: number;
+  error?: string;
+  retryAfterMs?: number;
+  cause?: string;
+  message?: string;
+}
+
 /** A frame of the node. Exactly one field is set; one that this client does not know is ignored. */
 export interface ServerFrame {
   welcome?: Welcome;
@@ -137,6 +199,11 @@ export interface ServerFrame {
   heartbeat?: object;
   missed?: MissedAnswer;
   doNotDisturb?: DoNotDisturbState;
+  leg?: LegView;
+  callMessage?: CallMessage;
+  peerMessage?: PeerMessage;
+  peerReceipt?: PeerReceipt;
+  messageError?: MessageError;
 }
 
 export interface Login {
@@ -165,4 +232,8 @@ export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   queryMissed?: { requestId: string; byUser?: boolean };
   busy?: BusyFrame;
   doNotDisturb?: { requestId: string; set?: BusyFrame };
+  leg?: LegFrame;
+  callMessage?: CallMessage;
+  peerMessage?: PeerMessage;
+  peerReceipt?: PeerReceipt;
 }

@@ -1,5 +1,5 @@
 /**
- * Call invitations with a ringfleet server: one client is one device of one user.
+ * Calls and call invitations with a ringfleet server: one client is one device of one user.
  *
  * @module
  */
@@ -13,6 +13,19 @@ export type {
   InviteOptions,
   OutgoingInvitation,
 } from "./invitation.js";
+export type {
+  Call,
+  CallBase,
+  CallEnd,
+  CallEndReason,
+  CallEvents,
+  CallOptions,
+  CallOutcome,
+  CallState,
+  IncomingCall,
+  OutgoingCall,
+  PeerState,
+} from "./call.js";
 export type { GroupInvitation, GroupOptions } from "./group-calls.js";
 export type { DoNotDisturb, TurnedAway } from "./availability.js";
 export type { MissedCall } from "./missed-calls.js";

@@ -61,6 +61,9 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
   const pongTimeout = () =>
     activeAt ? Math.min((Time.ActivePong + 4 * roundTrip) * 2 ** silences, Time.Pong) : Time.Pong;
 
+  /** The silence after which an idle client pings. */
+  const idleTime = (w?: Welcome) => (w?.heartbeat ? (w.pingIntervalMs || 0) + Time.HeartbeatSlack : Time.Silence);
+
   const ping = (number: number, timeout: number) => {
     pingedAt = now();
     pongUntil = wakeAt(pingedAt + timeout);
@@ -71,6 +74,9 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
   return {
     /** When the last frame came. */
     heardAt: () => heardAt,
+
+    /** When a running client has at the latest noticed the loss of the connection that had this Welcome. */
+    noticedBy: (w?: Welcome) => heardAt + idleTime(w) + Time.Pong,
 
     /** Whether the last check found the client active. */
     active: () => activeAt > 0,
@@ -118,7 +124,7 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
       const before = activeAt;
       activeAt = host.active() ? activeAt || now() : 0;
       if (!pingedAt) {
-        const idle = welcome.heartbeat ? (welcome.pingIntervalMs || 0) + Time.HeartbeatSlack : Time.Silence;
+        const idle = idleTime(welcome);
         if (due(activeAt ? Math.max(heardAt, activeAt) + Time.ActiveSilence : heardAt + idle)) ping(1, pongTimeout());
         return;
       }

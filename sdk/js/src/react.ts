@@ -4,7 +4,8 @@
  * @module
  */
 
-import { useCallback, useMemo, useSyncExternalStore } from "react";
+import { useCallback, useEffect, useMemo, useSyncExternalStore } from "react";
+import type { Call, IncomingCall } from "./call.js";
 import type { Client } from "./client.js";
 import type { IncomingInvitation, Invitation, OutgoingInvitation } from "./invitation.js";
 import type { ConnectionState } from "./session.js";
@@ -15,10 +16,63 @@ export interface RingfleetState {
   readonly incoming: readonly IncomingInvitation[];
   /** The invitations of this client that have not ended. */
   readonly outgoing: readonly OutgoingInvitation[];
+  /** The call in progress, as in {@link CallsState}. */
+  readonly call?: Call | undefined;
 }
+
+export interface CallsState {
+  readonly connection: ConnectionState;
+  /** The calls that ring here, the oldest first. */
+  readonly ringing: readonly IncomingCall[];
+  /** The call in progress: the newest one that the user has made or accepted, until it has ended. */
+  readonly call: Call | undefined;
+  /** All calls that have not ended, the oldest first. */
+  readonly calls: readonly Call[];
+}
+
+/** The fields of a call that change. */
+export type CallSnapshot = Pick<Call, "state" | "peer" | "peerState" | "outcome" | "end">;
 
 /** The fields of an invitation that change. */
 export type InvitationSnapshot = Pick<OutgoingInvitation, "state" | "calleeOffline" | "outcome">;
+
+const rings = (call: Call): call is IncomingCall => call.direction === "incoming" && call.state === "ringing";
+
+/** An incoming call that is being refused is not in progress. */
+const isTaken = (call: Call) =>
+  call.direction === "outgoing" || call.invitation.state === "accepting" || call.invitation.state === "accepted";
+
+const inProgress = (calls: readonly Call[]) => calls.filter(isTaken).pop();
+
+/** Returns a value, and renders again when it has changed. */
+const useValue = <T>(subscribe: (changed: () => void) => () => void, read: () => T) =>
+  useSyncExternalStore(subscribe, read, read);
+
+/**
+ * Renders a component again whenever the connection or a call of the client changes. While it is mounted, each
+ * invitation that rings becomes a call, as with a listener for `call`.
+ */
+export function useCalls(client: Client): CallsState {
+  const subscribe = useCallback((changed: () => void) => client.on("change", changed), [client]);
+  useEffect(() => client.on("call", () => undefined), [client]);
+  const connection = useValue(subscribe, () => client.connection);
+  const calls = useValue(subscribe, () => client.calls);
+  return useMemo(
+    () => ({ connection, ringing: calls.filter(rings), call: inProgress(calls), calls }),
+    [connection, calls],
+  );
+}
+
+/** Renders a component again whenever a call changes, and returns its state. A component under `memo` needs it. */
+export function useCall(call: Call): CallSnapshot {
+  const subscribe = useCallback((changed: () => void) => call.on("change", changed), [call]);
+  const state = useValue(subscribe, () => call.state);
+  const peer = useValue(subscribe, () => call.peer);
+  const peerState = useValue(subscribe, () => call.peerState);
+  const outcome = useValue(subscribe, () => call.outcome);
+  const end = useValue(subscribe, () => call.end);
+  return useMemo(() => ({ state, peer, peerState, outcome, end }), [state, peer, peerState, outcome, end]);
+}
 
 /**
  * Renders a component again whenever the connection or an invitation of the client changes. Make the client outside of
@@ -26,23 +80,17 @@ export type InvitationSnapshot = Pick<OutgoingInvitation, "state" | "calleeOffli
  */
 export function useRingfleet(client: Client): RingfleetState {
   const subscribe = useCallback((changed: () => void) => client.on("change", changed), [client]);
-  const connection = useSyncExternalStore(
-    subscribe,
-    () => client.connection,
-    () => client.connection,
-  );
-  const invitations = useSyncExternalStore(
-    subscribe,
-    () => client.invitations,
-    () => client.invitations,
-  );
+  const connection = useValue(subscribe, () => client.connection);
+  const invitations = useValue(subscribe, () => client.invitations);
+  const calls = useValue(subscribe, () => client.calls);
   return useMemo(
     () => ({
       connection,
       incoming: invitations.filter((call) => call.direction === "incoming"),
       outgoing: invitations.filter((call) => call.direction === "outgoing"),
+      call: inProgress(calls),
     }),
-    [connection, invitations],
+    [connection, invitations, calls],
   );
 }
 
@@ -52,9 +100,7 @@ export function useRingfleet(client: Client): RingfleetState {
  */
 export function useInvitation(invitation: Invitation): InvitationSnapshot {
   const subscribe = useCallback((changed: () => void) => invitation.on("change", changed), [invitation]);
-  const readState = () => invitation.state;
-  const readOffline = () => invitation.direction === "outgoing" && invitation.calleeOffline;
-  const state = useSyncExternalStore(subscribe, readState, readState);
-  const calleeOffline = useSyncExternalStore(subscribe, readOffline, readOffline);
+  const state = useValue(subscribe, () => invitation.state);
+  const calleeOffline = useValue(subscribe, () => invitation.direction === "outgoing" && invitation.calleeOffline);
   return useMemo(() => ({ state, calleeOffline, outcome: invitation.outcome }), [invitation, state, calleeOffline]);
 }

@@ -15,6 +15,7 @@ import { emitter } from "./emitter.js";
 import { cannotOpen, End, endName, isEndCode, unreachable } from "./endings.js";
 import type { ClientFrame, Login, Presence, ServerFrame, TokenState, Welcome } from "./frames.js";
 import { newLiveness } from "./liveness.js";
+import { newMessageLimits } from "./message-limits.js";
 import { RingfleetError } from "./outcome.js";
 import { watchPage } from "./page-events.js";
 import { newQueries, timeout } from "./queries.js";
@@ -58,6 +59,25 @@ export interface SessionHost {
   changed(call: Call): void;
   /** The connection has changed. The error says why, where there was a fault. */
   connection(state: ConnectionState, error?: RingfleetError): void;
+}
+
+/** A part of a client that has frames of its own beside invitations, such as calls. */
+export interface Extension {
+  /** Whether it waits for the node. Then a silent connection is noticed within seconds. */
+  active(): boolean;
+  /** Called with each frame that the session does not handle itself. */
+  receive(frame: ServerFrame): void;
+  /** Called after each Welcome. A tick follows. */
+  welcomed(welcome: Welcome): void;
+  /**
+   * Called, perhaps repeatedly, while there is no connection. It was lost at `since`. The device has slept for
+   * sleptMs since the last call, with a clock that paused.
+   */
+  disconnected?(since: number, sleptMs: number): void;
+  /** Does what is due, and asks the clock for a tick for the rest. */
+  tick(): void;
+  /** The login has ended, and all its invitations have. */
+  ended(error: RingfleetError): void;
 }
 
 /** Times in milliseconds. */
@@ -138,6 +158,9 @@ export function newSession(host: SessionHost) {
   let resumable = false;
   /** The wall clock has jumped, and the probe that tells sleep from a change of the clock is unanswered. */
   let maybeSlept = false;
+  /** The milliseconds of possible sleep that the extensions have not been told of. */
+  let slept = 0;
+  const extensions: Extension[] = [];
 
   let failures = 0;
   /** Tokens that were refused since the last Welcome. */
@@ -179,15 +202,20 @@ export function newSession(host: SessionHost) {
     changed(call) {
       host.changed(call);
       sendLogout();
-      if (state !== "disconnected" && !liveness.active()) wakeAt(now()); // so that the next tick sees the call
+      checkLiveness();
     },
   });
+
+  /** Asks for a tick, which finds out whether the client waits for the node now. */
+  const checkLiveness = () => {
+    if (state !== "disconnected" && !liveness.active()) wakeAt(now());
+  };
 
   const queries = newQueries(clock, send, () => tick());
 
   const busy = newBusyState(() => welcome, send);
 
-  const active = () => calls.active() || queries.active() || !!logout;
+  const active = () => calls.active() || queries.active() || !!logout || extensions.some((e) => e.active());
 
   const liveness = newLiveness(clock, {
     active,
@@ -199,6 +227,7 @@ export function newSession(host: SessionHost) {
     alive() {
       if (!maybeSlept) return;
       maybeSlept = false;
+      slept = 0;
       calls.ignoreSleep();
       calls.showKept();
     },
@@ -372,6 +401,7 @@ export function newSession(host: SessionHost) {
     busy.clear();
     calls.endAll(leaving || code === End.RemoteLogin || code === End.LoggedOut ? "CALLER_LOGGED_OUT" : "CALLER_GONE");
     queries.failAll(error);
+    extensions.forEach((e) => e.ended(error));
     clock.stop();
     setState("disconnected", leaving ? undefined : error);
     if (entering) entering.reject(error);
@@ -409,6 +439,7 @@ export function newSession(host: SessionHost) {
       login = undefined;
     }
     calls.welcomed(first, !!w.tell);
+    extensions.forEach((e) => e.welcomed(w));
     if (w.tell) logoutSent = false;
     sendLogout();
     tick();
@@ -450,14 +481,25 @@ export function newSession(host: SessionHost) {
       if (renewed) renewed(token);
       else (host.expiring || fetchAndRenew)();
     } else if (answer) queries.receive(answer);
-    else calls.receive(frame);
+    else {
+      calls.receive(frame);
+      extensions.forEach((e) => e.receive(frame));
+    }
     liveness.check();
+  };
+
+  const markSleep = (ms: number) => {
+    slept += ms;
+    calls.markSleep(ms);
   };
 
   /** Counts the time that the device has slept as time without a connection. */
   const countSleep = () => {
-    calls.markSleep(clock.gap());
+    markSleep(clock.gap());
     calls.disconnected(liveness.heardAt(), lingerTime());
+    const since = Math.min(now(), liveness.noticedBy(lastWelcome)); // earlier if the program was suspended
+    extensions.forEach((e) => e.disconnected?.(since, slept));
+    slept = 0;
   };
 
   /**
@@ -466,7 +508,7 @@ export function newSession(host: SessionHost) {
   const checkSleep = () => {
     const gap = clock.gap();
     if (!gap) return;
-    calls.markSleep(gap);
+    markSleep(gap);
     if (welcome) {
       maybeSlept = true;
       liveness.probe();
@@ -503,6 +545,7 @@ export function newSession(host: SessionHost) {
     liveness.check();
     queries.tick(welcome);
     calls.tick(!!welcome);
+    extensions.forEach((e) => e.tick());
   };
 
   /** Makes sure that there is a working connection, without the usual waits. */
@@ -530,7 +573,9 @@ export function newSession(host: SessionHost) {
     resumable = false;
     retryAt = forgetAt = 0;
     calls.endAll("CALLER_LOGGED_OUT");
-    if (!login) setState("reconnecting", new RingfleetError("HIDDEN", "the page was left"));
+    const error = new RingfleetError("HIDDEN", "the page was left");
+    extensions.forEach((e) => e.ended(error));
+    if (!login) setState("reconnecting", error);
   };
 
   const returnToPage = () => {
@@ -564,6 +609,17 @@ export function newSession(host: SessionHost) {
     busy,
     events,
     reconnect,
+    clock,
+    send,
+    checkLiveness,
+    limits: newMessageLimits(now, () => lastWelcome?.maxMessageBytes),
+
+    extend(extension: Extension) {
+      extensions.push(extension);
+    },
+
+    /** The Welcome of the connection; undefined while there is none. */
+    welcome: () => welcome,
 
     state: () => state,
 

@@ -15,9 +15,17 @@ import { createInstance } from "../src/rtm.js";
 import type { RtmClient } from "../src/rtm.js";
 import { TestNode } from "./node.js";
 import { logout, phone, until } from "./phone.js";
+import { talker } from "./talker.js";
 
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
-const pages = ["docs/javascript.md", "docs/agora.md", "docs/recipes.md", "sdk/js/README.md", "README.md"];
+const pages = [
+  "docs/javascript.md",
+  "docs/calls.md",
+  "docs/agora.md",
+  "docs/recipes.md",
+  "sdk/js/README.md",
+  "README.md",
+];
 const text = (page: string) => readFileSync(join(root, page), "utf8");
 
 /** The code blocks of a page in one language. */
@@ -109,6 +117,25 @@ test("the first call of docs/javascript.md rings, and answers", async () => {
   await bob.client.invite("alice", { channelId: "room-8" }).ended;
   await until(() => rooms.length === 2);
   assert.deepEqual([rooms[1], asked], ["room-8", ["bob calls"]]);
+  await Promise.all([alice.logout(), logout(bob)]);
+});
+
+test("the call of docs/calls.md is answered, has messages, and ends", async () => {
+  const bob = await talker(node, "bob");
+  const toasts: string[] = [];
+  let alice!: Client;
+  await run(blocks("docs/calls.md", "ts")[0]!, {
+    Client: function (_url: string, options: ClientOptions) {
+      return (alice = new Client(node.url, { ...options, WebSocket }));
+    },
+    toast: (toast: string) => toasts.push(toast),
+  });
+  const call = await bob.next();
+  await call.accept();
+  await call.send(`${await new Promise<string>((resolve) => call.on("message", resolve))} back`);
+  await call.hangUp();
+  await until(() => toasts.length === 3);
+  assert.match(toasts.join(), /^bob is connected,bob: hello back,HUNG_UP by peer after \d+ ms$/);
   await Promise.all([alice.logout(), logout(bob)]);
 });
 

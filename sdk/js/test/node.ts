@@ -59,6 +59,28 @@ export class TestNode {
     return node;
   }
 
+  /** Starts nodes that form a cluster, and waits until each of them knows all. */
+  static async cluster(size: number, ...flags: string[]): Promise<TestNode[]> {
+    const gossip: string[] = [];
+    while (gossip.length < size) gossip.push(`127.0.0.1:${await freePort()}`);
+    const nodes: TestNode[] = [];
+    for (const [i, address] of gossip.entries()) {
+      const join = i ? ["--join", gossip[0]!] : [];
+      nodes.push(await TestNode.start("--name", `node-${i}`, "--gossip-address", address, ...join, ...flags));
+    }
+    const deadline = Date.now() + 60_000;
+    while ((await Promise.all(nodes.map((node) => node.members()))).some((members) => members < size)) {
+      if (Date.now() > deadline) throw new Error("the nodes form no cluster");
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    }
+    return nodes;
+  }
+
+  private async members(): Promise<number> {
+    const response = await fetch(`http://127.0.0.1:${this.admin}/status`);
+    return ((await response.json()) as { cluster: { members: unknown[] } }).cluster.members.length;
+  }
+
   get url(): string {
     return `ws://127.0.0.1:${this.port}`;
   }

@@ -15,7 +15,7 @@ export interface Phone {
   cut(): void;
 }
 
-export function phone(node: { url: string }, user: string, options: ClientOptions = {}): Phone {
+export function phone(node: { url: string | string[] }, user: string, options: ClientOptions = {}): Phone {
   const sockets: WebSocket[] = [];
   class Recorded extends WebSocket {
     constructor(url: string, protocol: string) {

@@ -5,10 +5,10 @@ import { afterEach, beforeEach, mock, test } from "node:test";
 import { act, createElement, memo, StrictMode, useEffect } from "react";
 import { create } from "react-test-renderer";
 import type { ReactTestRenderer } from "react-test-renderer";
-import type { Client, Invitation } from "../src/index.js";
-import { useInvitation, useRingfleet } from "../src/react.js";
+import type { Call, Client, IncomingCall, Invitation } from "../src/index.js";
+import { useCall, useCalls, useInvitation, useRingfleet } from "../src/react.js";
 import { createInstance } from "../src/rtm.js";
-import { FakeSocket, settled, stopClock, world } from "./fake.js";
+import { FakeSocket, offer, settled, stopClock, world } from "./fake.js";
 
 beforeEach(() => {
   stopClock();
@@ -159,4 +159,31 @@ test("an application on the interface of agora-rtm-sdk logs in and out in effect
     await settled();
   });
   assert.deepEqual(socket.take(), [{ logout: {} }]);
+});
+
+test("the hooks have the call that rings and the call in progress", async () => {
+  const { client, login } = world();
+  const socket = await login({ callGraceMs: 60_000 });
+  const Status = memo(({ call }: { call: Call }) => useCall(call).state);
+  function Calls() {
+    const { ringing, call } = useCalls(client);
+    assert.equal(useRingfleet(client).call, call);
+    return call ? createElement(Status, { call }) : ringing.map(({ peer }) => `${peer} calls`).join() || "idle";
+  }
+  let tree!: ReactTestRenderer;
+  const after = async (step: () => unknown) => {
+    await act(async () => {
+      step();
+      await settled();
+    });
+    return tree.toJSON();
+  };
+  assert.equal(await after(() => (tree = create(createElement(StrictMode, null, createElement(Calls))))), "idle");
+  assert.equal(await after(() => socket.say(offer("i"))), "bob calls");
+  const [call] = client.calls as [IncomingCall];
+  assert.equal(await after(call.accept), "accepting");
+  const accepted = { invitationId: "i", state: "REMOTE_INVITATION_STATE_ACCEPTED" };
+  assert.equal(await after(() => socket.say({ remote: accepted })), "active");
+  assert.equal(await after(call.hangUp), "ending");
+  assert.equal(await after(() => socket.say({ ending: { code: 4500 } })), "idle");
 });

@@ -1,0 +1,118 @@
+/**
+ * A call as the application sees it: an invitation and what follows it (docs/calls.md).
+ *
+ * @module
+ */
+
+import type { DeprecatedInviteOptions } from "./deprecated.js";
+import type { Invitation, InviteOptions } from "./invitation.js";
+import type { Accepted, Canceled, Failed, Refused } from "./outcome.js";
+
+export interface CallOptions extends Omit<InviteOptions, keyof DeprecatedInviteOptions> {
+  /** Hangs up when it is aborted. */
+  signal?: AbortSignal;
+}
+
+/**
+ * `sending`, `ringing` and `accepting` are the states of the invitation. A call is `active` from the answer on, and
+ * `ending` while this side has hung up and waits for the server.
+ */
+export type CallState = "sending" | "ringing" | "accepting" | "active" | "ending" | "ended";
+
+/**
+ * The other side of an active call. `unsupported` means that it, or the server, knows only invitations: messages do not
+ * arrive, and the call lasts until this side hangs up.
+ */
+export type PeerState = "connected" | "reconnecting" | "unsupported";
+
+/** The outcome of a call's invitation. Each variant has `reason`, so that it can be destructured. */
+export type CallOutcome = (Accepted & { readonly reason?: undefined }) | Refused | Canceled | Failed;
+
+export type CallEndReason = "HUNG_UP" | "LOGGED_OUT" | "LOST" | "NOT_ACCEPTED" | "LIMIT_EXCEEDED";
+
+/** How a call has ended. */
+export interface CallEnd {
+  /** With `NOT_ACCEPTED` the call's `outcome` has the details. */
+  readonly reason: CallEndReason;
+  /** Who has hung up, has logged out or was lost. `server` is your back end, or a time limit of the invitation. */
+  readonly by: "self" | "peer" | "server";
+  /** The text that was passed to `hangUp`; empty if there was none. */
+  readonly text: string;
+  /** The time from the answer to the end, without a last absence of a device. */
+  readonly talkMs: number;
+}
+
+/** The events of a call and the arguments of their listeners. */
+export interface CallEvents {
+  /**
+   * A text of the other side. The first listener also gets the texts that came before it. Until the answer they may
+   * come from each device that rings; `from` is its user.
+   */
+  message: [text: string, from: string];
+  /** `peerState` has changed. */
+  peer: [state: PeerState];
+  /** A property of the call has changed, other than `talkMs`. */
+  change: [state: CallState];
+}
+
+/** The part of a call that is the same on both sides. */
+export interface CallBase {
+  /** The id of `invitation`. */
+  readonly id: string;
+  /** The id as a UUID, for CallKit and the like. */
+  readonly callUuid: string;
+  /** Unique in this client from the start, and never changes. Use it as the key of a row in a list. */
+  readonly key: string;
+  /** The other user. In a call to a team it is the first member until one has accepted. */
+  readonly peer: string;
+  readonly content: string;
+  readonly channelId: string;
+  /** The invitation with `peer`. */
+  readonly invitation: Invitation;
+  /** One invitation for each member of a team, otherwise only `invitation`. */
+  readonly invitations: readonly Invitation[];
+  readonly state: CallState;
+  /** Undefined until the call is answered and the server has told about the other side. */
+  readonly peerState: PeerState | undefined;
+  /** Resolves to the outcome of the invitation, also if nobody has accepted. It never rejects. */
+  readonly answered: Promise<CallOutcome>;
+  /** The same, undefined until then. */
+  readonly outcome: CallOutcome | undefined;
+  /** Resolves when the call has ended, after `answered`. It never rejects. */
+  readonly ended: Promise<CallEnd>;
+  /** The same, undefined until then. */
+  readonly end: CallEnd | undefined;
+  /** The time since the answer; 0 before it, and that of `end` afterwards. */
+  readonly talkMs: number;
+  /**
+   * Sends a text of at most 32,768 bytes to the other side, also while it rings. Texts arrive in order and once.
+   * Resolves to true when a device of the other side has the text, and to false if the call ends first or the other
+   * side is `unsupported`. It never rejects, but it throws a `RingfleetError` whose `cause` is `MESSAGE_TEXT`,
+   * `MESSAGE_RATE` or `MESSAGE_BACKLOG`; then the text was not sent.
+   */
+  send(text: string): Promise<boolean>;
+  /**
+   * Cancels, refuses or hangs up, whichever the state asks for, and returns `ended`. The other side gets the first 256
+   * bytes of the text, unless the call is canceled.
+   */
+  hangUp(text?: string): Promise<CallEnd>;
+  /** Adds a listener; returns a function that removes it. */
+  on<E extends keyof CallEvents>(event: E, listener: (...args: CallEvents[E]) => void): () => void;
+}
+
+/**
+ * A call that this client has made. If it crosses a call of the other user and that call goes on, it becomes `incoming`
+ * before the answer. So the two sides of an answered call always have different directions.
+ */
+export interface OutgoingCall extends CallBase {
+  readonly direction: "outgoing";
+}
+
+/** A call that has rung here. */
+export interface IncomingCall extends CallBase {
+  readonly direction: "incoming";
+  /** Accepts, and returns `answered`. Rejects only if the response is not a text of at most 8,192 bytes. */
+  accept(response?: string): Promise<CallOutcome>;
+}
+
+export type Call = OutgoingCall | IncomingCall;

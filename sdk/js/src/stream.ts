@@ -1,0 +1,124 @@
+/**
+ * The messages of a call: numbers, acknowledgements and repetitions (docs/protocol-calls.md, "Messages in a call").
+ *
+ * Nothing here reads a clock or a socket. Times are milliseconds, and 0 means never.
+ *
+ * @module
+ */
+
+export interface Message {
+  readonly text: string;
+  /** The size of the text as nodes count it. */
+  readonly bytes: number;
+}
+
+/** The messages that the app has sent in one call. All streams of the call share their numbers, which start at 1. */
+export interface Outbox {
+  readonly messages: Message[];
+  /** How many messages were removed from the front. */
+  dropped: number;
+  /**
+   * Messages are removed only when a higher number than this is acknowledged, because until then a new leg may need
+   * them all. It is Infinity while a caller's invitation rings.
+   */
+  keepThrough: number;
+}
+
+/** The exchange of messages with one leg of the other side. */
+export interface Stream {
+  readonly legId: number;
+  /** Whether the last view lists that leg as connected. */
+  connected: boolean;
+  /** The last number that was handed to the app. */
+  received: number;
+  /** The last number that the other leg has acknowledged. */
+  acked: number;
+  /** The last number that was sent. It goes back to `acked` for a repetition. */
+  sent: number;
+  repeatAt: number;
+  /** The interval before the next repetition. */
+  wait: number;
+}
+
+const firstWait = 1_000;
+const maxWait = 8_000;
+const maxUnackedMessages = 32;
+const maxUnackedBytes = 65_536;
+
+export const newOutbox = (caller: boolean): Outbox => ({
+  messages: [],
+  dropped: 0,
+  keepThrough: caller ? Infinity : 0,
+});
+
+export const newStream = (legId: number): Stream => ({
+  legId,
+  connected: false,
+  received: 0,
+  acked: 0,
+  sent: 0,
+  repeatAt: 0,
+  wait: firstWait,
+});
+
+export const bytesOf = (messages: readonly Message[]): number => messages.reduce((sum, m) => sum + m.bytes, 0);
+
+/** The number of the last message. */
+export const lastSeq = (outbox: Outbox): number => outbox.dropped + outbox.messages.length;
+
+/** The messages that wait for a leg. Without a stream these are all messages that are kept. */
+export const backlog = (outbox: Outbox, stream?: Stream): Message[] =>
+  outbox.messages.slice(stream ? Math.max(stream.acked - outbox.dropped, 0) : 0);
+
+/** Frees the messages of a call that has ended. */
+export function discard(outbox: Outbox): void {
+  outbox.dropped += outbox.messages.splice(0).length;
+}
+
+/** Notes whether a view lists the other leg as connected. Its unacknowledged messages are due again. */
+export function setConnected(stream: Stream, connected: boolean): void {
+  stream.connected = connected;
+  stream.sent = stream.acked;
+  stream.repeatAt = 0;
+  stream.wait = firstWait;
+}
+
+/** Goes back to the first unacknowledged message if its time has come. */
+export function repeatIfDue(stream: Stream, now: number): void {
+  if (!stream.repeatAt || now < stream.repeatAt) return;
+  stream.sent = stream.acked;
+  stream.repeatAt = 0;
+  stream.wait = Math.min(2 * stream.wait, maxWait);
+}
+
+/** Returns the message that may be sent now, if any. Its number is `stream.sent + 1`. */
+export function nextMessage(stream: Stream, outbox: Outbox): Message | undefined {
+  const from = stream.acked - outbox.dropped;
+  const unacked = stream.sent - stream.acked;
+  const next = outbox.messages[from + unacked];
+  if (!next || !stream.connected || from < 0 || unacked >= maxUnackedMessages) return undefined;
+  return bytesOf(outbox.messages.slice(from + 1, from + unacked + 1)) <= maxUnackedBytes ? next : undefined;
+}
+
+/** Notes that the result of {@link nextMessage} is sent, and returns its number. */
+export function markSent(stream: Stream, now: number): number {
+  stream.repeatAt = stream.repeatAt || now + stream.wait;
+  return ++stream.sent;
+}
+
+/** Applies an acknowledgement of the other leg. */
+export function acknowledge(stream: Stream, outbox: Outbox, ack: number, now: number): void {
+  if (ack <= stream.acked || ack > lastSeq(outbox)) return;
+  stream.acked = ack;
+  stream.sent = Math.max(stream.sent, ack);
+  stream.wait = firstWait;
+  stream.repeatAt = stream.sent > ack ? now + firstWait : 0;
+  if (ack > outbox.keepThrough) outbox.dropped += outbox.messages.splice(0, ack - outbox.dropped).length;
+}
+
+/** Reports whether a message is the next one for the app, and counts it if so. */
+export function takeIfNext(stream: Stream, seq: number): boolean {
+  if (seq !== stream.received + 1) return false;
+  stream.received = seq;
+  return true;
+}
