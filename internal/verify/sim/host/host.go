@@ -1,6 +1,7 @@
-// Package host runs the pure machines of one node for tests: homes, invitations and a part of the directory. It does
-// the host's duties of package home that are the same in every test: it creates machines, routes inputs to them,
-// carries out their effects, and drops them. Package actors/homes does the same in production.
+// Package host runs the pure machines of one node for tests: homes with their calls, invitations and a part of the
+// directory. It does the host's duties of the packages home and call that are the same in every test: it creates
+// machines, routes inputs to them, carries out their effects, and drops them. Package actors/homes does the same in
+// production.
 //
 // A [Node] has no clock, no network and no goroutine. Its [Environment] decides what time it is and when a message
 // arrives: package sim draws that from a seed or tries every order, and package play follows a script.
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/cluster/directory"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -54,9 +56,18 @@ type Machine interface {
 type Actor[M Machine, K comparable] struct {
 	Machine M
 	Key     K
-	Dropped bool // the machine is done, and the node has removed it
+	Calls   *call.Home // of a home's device; nil: it has none
+	Dropped bool       // the machine is done, and the node has removed it
 	// Timer is free for an environment that sets a timer for each machine instead of calling [Node.Tick].
 	Timer invitation.Time
+}
+
+// Deadline returns when the actor needs an update; 0: never.
+func (a *Actor[M, K]) Deadline() invitation.Time {
+	if a.Calls == nil {
+		return a.Machine.Deadline()
+	}
+	return invitation.Earliest(a.Machine.Deadline(), a.Calls.Deadline())
 }
 
 // Home is the actor of a home.
@@ -74,6 +85,10 @@ type Node struct {
 	Senders   *home.Senders // nil: the limits per user are not checked
 	View      *home.View    // call Update after replacing it
 	Directory *directory.Table
+
+	// Set both of these if devices use calls.
+	CallEnv    CallEnvironment
+	CallConfig *call.Config
 
 	Homes       []*Home       // in the order of their creation
 	Invitations []*Invitation // in the order of their creation
@@ -131,6 +146,9 @@ func (n *Node) Disconnect(d facts.Device, conn uint64) {
 
 // FromDevice passes a message of a device to its home, and reports whether the device has a home here.
 func (n *Node) FromDevice(d facts.Device, conn uint64, up *invitation.Up) bool {
+	if up.Talk != nil {
+		return n.AtCalls(d, func(c *call.Home, s *call.Step) { c.FromDevice(s, conn, up.Talk) })
+	}
 	h := n.Home(d)
 	if h != nil {
 		n.AtHome(h, func(s *home.Step) { h.Machine.FromDevice(s, conn, up) })
@@ -202,33 +220,30 @@ func (n *Node) DropInvitation(id invitation.ID) {
 // Deadline returns the earliest deadline of the machines, or 0 if they have none.
 func (n *Node) Deadline() (next invitation.Time) {
 	for _, h := range n.Homes {
-		next = invitation.Earliest(next, h.Machine.Deadline())
+		next = invitation.Earliest(next, h.Deadline())
 	}
 	for _, v := range n.Invitations {
-		next = invitation.Earliest(next, v.Machine.Deadline())
+		next = invitation.Earliest(next, v.Deadline())
 	}
 	return next
 }
 
 // Tick updates the machines whose deadline is due.
 func (n *Node) Tick() {
-	n.update(func(m Machine) bool {
-		at := m.Deadline()
-		return at != 0 && at <= n.Env.Now()
-	})
+	n.update(func(deadline invitation.Time) bool { return deadline != 0 && deadline <= n.Env.Now() })
 }
 
 // Update updates all machines. Call it when View has changed.
-func (n *Node) Update() { n.update(func(Machine) bool { return true }) }
+func (n *Node) Update() { n.update(func(invitation.Time) bool { return true }) }
 
-func (n *Node) update(selected func(Machine) bool) {
+func (n *Node) update(selected func(deadline invitation.Time) bool) {
 	for _, h := range slices.Clone(n.Homes) {
-		if selected(h.Machine) {
+		if selected(h.Deadline()) {
 			n.AtHome(h, h.Machine.Update)
 		}
 	}
 	for _, v := range slices.Clone(n.Invitations) {
-		if selected(v.Machine) {
+		if selected(v.Deadline()) {
 			n.AtInvitation(v, v.Machine.Update)
 		}
 	}
@@ -236,7 +251,18 @@ func (n *Node) update(selected func(Machine) bool) {
 
 // AtHome gives a home one input, and drops the home if it is done then.
 func (n *Node) AtHome(h *Home, input func(*home.Step)) {
-	n.step(input)
+	if h.Calls == nil {
+		n.step(input)
+	} else {
+		n.stepWithCalls(h, func(s *call.Step) {
+			input(s.Step)
+			h.Calls.Update(s)
+		})
+	}
+	n.afterHome(h)
+}
+
+func (n *Node) afterHome(h *Home) {
 	if h.Machine.Done(n.Env.Now()) {
 		n.Homes = drop(n.Homes, h)
 	}
@@ -266,6 +292,9 @@ func (n *Node) step(input func(*home.Step)) {
 		case e.Message != nil:
 			n.Send(e.Message)
 		case e.ToDevice != nil:
+			if w := e.ToDevice.Welcome; w != nil && n.CallConfig != nil {
+				w.CallGrace = n.CallConfig.Grace
+			}
 			n.Env.SendToDevice(e.Conn, e.ToDevice)
 		case e.ToInvitation != nil:
 			n.Env.SendToInvitation(e.ToInvitation)

@@ -1,0 +1,78 @@
+package host
+
+import (
+	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// The host's duties of package call.
+
+// CallEnvironment carries out the effects of calls. Like an [Environment], it must queue what it passes to a node.
+type CallEnvironment interface {
+	// SendCall passes e to [Node.ReceiveCall] of the node e.To.Node, which may be this node, or loses it.
+	SendCall(e *call.Envelope)
+	// CheckCall passes its result to [Node.Checked], or loses it.
+	CheckCall(d facts.Device, c *call.Check)
+	// CallEnded tells the back end.
+	CallEnded(e *call.Ended)
+}
+
+// ReceiveCall passes an envelope from another node, or from this node, to the directory or to its home.
+func (n *Node) ReceiveCall(e *call.Envelope) {
+	if user := e.To.Device.User; e.Route == facts.Lookup {
+		presence := n.Directory.Presence(n.Env.Now(), n.View.Members, user)
+		for _, next := range call.Forward(n.View, n.Directory.Places(user), presence, e) {
+			n.CallEnv.SendCall(next)
+		}
+		return
+	}
+	if n.AtCalls(e.To.Device, func(c *call.Home, s *call.Step) { c.Receive(s, e) }) {
+		return
+	}
+	if next := call.WithoutHome(n.View, e); next != nil {
+		n.CallEnv.SendCall(next)
+	}
+}
+
+// Checked passes the result of [CallEnvironment.CheckCall] to the device's calls.
+func (n *Node) Checked(d facts.Device, check *call.Check, permitted bool) {
+	n.AtCalls(d, func(c *call.Home, s *call.Step) { c.Checked(s, check, permitted) })
+}
+
+// AtCalls gives the calls of a device one input, and reports whether the device has a home here.
+func (n *Node) AtCalls(d facts.Device, input func(*call.Home, *call.Step)) bool {
+	h := n.Home(d)
+	if h != nil {
+		n.stepWithCalls(h, func(s *call.Step) {
+			if h.Calls == nil {
+				h.Calls = call.New(s)
+			}
+			input(h.Calls, s)
+		})
+		n.afterHome(h)
+	}
+	return h != nil
+}
+
+// stepWithCalls runs one input of a home that has calls afterwards, and carries out its effects.
+func (n *Node) stepWithCalls(h *Home, input func(*call.Step)) {
+	s := call.Step{Config: n.CallConfig, Home: h.Machine}
+	n.step(func(step *home.Step) {
+		s.Step = step
+		input(&s)
+	})
+	if h.Calls.Done() {
+		h.Calls = nil
+	}
+	for _, e := range s.Effects {
+		switch {
+		case e.Envelope != nil:
+			n.CallEnv.SendCall(e.Envelope)
+		case e.Check != nil:
+			n.CallEnv.CheckCall(h.Key, e.Check)
+		case e.Ended != nil:
+			n.CallEnv.CallEnded(e.Ended)
+		}
+	}
+}
