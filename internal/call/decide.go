@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 const (
@@ -14,8 +13,6 @@ const (
 	// ownExtraGrace is how much longer than the grace a home waits for its own device. The device may be connected to
 	// another node, so the other side's home, which would know that, decides first.
 	ownExtraGrace = 15 * time.Second
-	// eventDelay is how long the event of an end waits for the other side's home, which may have an end of its own.
-	eventDelay = 2 * time.Second
 )
 
 // abandoned reports whether the leg is to be dropped without an end, because its device has stayed away. A device that
@@ -38,14 +35,14 @@ func (l *leg) decide(s *Step) {
 	}
 	if p.end != nil && l.peerEndCounts(s.Now, p) {
 		l.end, l.origin = p.end, endedByPeer
+		l.setTalk(l.plausibleTalk(s, p.end.Talk))
 		l.changed()
 		return
 	}
 	if !l.answered {
 		return
 	}
-	unsupported := !l.peerSeen && !p.heard() &&
-		l.reached(s.Now, max(l.answeredAt.Add(unsupportedAfter), l.reportedAt.Add(settleTime)))
+	unsupported := !l.peerSeen && !p.heard() && l.searchIsOver(s.Now)
 	if unsupported != l.unsupported {
 		l.unsupported, l.viewDue = unsupported, true
 	}
@@ -58,6 +55,11 @@ func (l *leg) decide(s *Step) {
 		lost.By = opposite(l.side)
 		l.endHere(lost)
 	}
+}
+
+// searchIsOver reports whether the other side of an answered call has had enough time to open its leg.
+func (l *leg) searchIsOver(now Time) bool {
+	return l.reached(now, max(l.answeredAt.Add(unsupportedAfter), l.reportedAt.Add(settleTime)))
 }
 
 // peerEndCounts reports whether the end of the other side's leg ends this one. If the callee's app was started again
@@ -81,7 +83,7 @@ func (l *leg) settled(s *Step) bool {
 	if l.home.session.Left || l.reached(s.Now, l.endedAt.Add(s.Config.Linger)) {
 		return true
 	}
-	if !l.deviceDone {
+	if !l.deviceDone || l.owesEvent() {
 		return false
 	}
 	if !l.answered && l.end.Reason == invitation.CallNotAccepted { // the invitation tells the other side
@@ -91,46 +93,6 @@ func (l *leg) settled(s *Step) bool {
 		if p.heard() || l.peerSeen {
 			return !p.done
 		}
-		return !p.done && l.answered && !l.reached(s.Now, l.answeredAt.Add(unsupportedAfter))
+		return !p.done && l.answered && !l.searchIsOver(s.Now)
 	})
-}
-
-// event returns what the other side's home is told about the event.
-func (l *leg) event() Event {
-	switch {
-	case l.emitted:
-		return EventEmitted
-	case l.origin == endedHere && l.emits():
-		return EventDue
-	}
-	return NoEvent
-}
-
-// emits reports whether this home has to emit the event: the home where the call has ended does, or the other one if
-// the first does not. If the call has ended at both, receive leaves it to one of them.
-func (l *leg) emits() bool {
-	p := &l.peers[0]
-	if l.end == nil || l.emitted || !l.answered || !l.permitted || p.event == EventEmitted {
-		return false
-	}
-	return l.origin == endedHere || l.origin == endedByPeer && p.event == NoEvent
-}
-
-// emit emits the event of the end, if this home has to.
-func (l *leg) emit(s *Step) {
-	if !l.emits() {
-		return
-	}
-	l.emitted = true
-	if !l.peers[0].done {
-		l.changed()
-	}
-	e := &Ended{
-		ID: l.id, Caller: l.home.session.Device, Callee: facts.Device{User: l.peerUser, Name: l.peerDevice},
-		End: *l.end, OneSided: !l.peers[0].answered,
-	}
-	if l.side == invitation.Callee {
-		e.Caller, e.Callee = e.Callee, e.Caller
-	}
-	s.Effects = append(s.Effects, Effect{Ended: e})
 }

@@ -16,8 +16,8 @@
 //  2. Bob's home has the invitation, so it knows that Alice may call Bob. Its Sync says so, and the legs are paired
 //     (leg.receive). Each device gets a view that lists the other leg (leg.show), and can send messages.
 //  3. Both devices report that the call was answered. The homes keep their users busy (Home.finish).
-//  4. Alice hangs up. Her home sends the end to Bob's, which shows it to his device. When that has reported the end,
-//     too, both homes forget their legs (leg.settled), and Alice's emits the event (leg.emit).
+//  4. Alice hangs up. Her home sends the end to Bob's, which emits the event (leg.emitIfDue) and shows the end to his
+//     device. When that has reported the end, too, both homes forget their legs (leg.settled).
 //
 // If Bob's device stays away for the grace instead, Alice's home ends the call as lost (leg.decide).
 //

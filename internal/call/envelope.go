@@ -24,7 +24,7 @@ type Envelope struct {
 
 // Version orders the states of a leg: by the device's connection, then by the changes that the home has made.
 type Version struct {
-	Number uint64 // of the device's place
+	Number uint64 // of the place where the device has last reported the leg
 	Round  uint32
 }
 
@@ -46,20 +46,10 @@ type Sync struct {
 	Away     bool          // the sender's device is not connected
 	AwayFor  time.Duration
 
-	End   *invitation.CallEnd // nil: the leg goes on
-	Done  bool                // the sender's device knows the end, or its login is over
-	Event Event
+	End     *invitation.CallEnd // nil: the leg goes on
+	Done    bool                // the sender's device knows the end, or its login is over
+	Emitted bool                // a home of either side has emitted the event of the end
 }
-
-// Event says whether a home reports the end of a call to the back end.
-type Event uint8
-
-// The states of an event.
-const (
-	NoEvent      Event = 0 // the home is not going to emit one
-	EventDue     Event = 1
-	EventEmitted Event = 2
-)
 
 // Text is an [invitation.CallMessage] on its way between two legs.
 type Text struct {

@@ -133,7 +133,7 @@ func (h *Home) follow(s *Step) {
 func (h *Home) report(s *Step, r *invitation.Leg) {
 	l := h.find(r.ID)
 	if l != nil && l.legID != r.LegID {
-		if l.answered {
+		if l.answered || l.awayAt == 0 {
 			return
 		}
 		h.remove(l) // the app was started again while the invitation rang

@@ -9,12 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-const (
-	// maxReportedTalk bounds the time of a call that a device reports to a home that has not measured it.
-	maxReportedTalk = 24 * time.Hour
-	// checkAgain is when a home repeats the effect Check that had no result.
-	checkAgain = 6 * time.Second
-)
+// checkAgain is when a home repeats the effect Check that had no result.
+const checkAgain = 6 * time.Second
 
 // leg is a home's record of its device's part in a call.
 type leg struct {
@@ -48,10 +44,10 @@ type leg struct {
 	endedAt    Time
 	origin     origin
 	deviceDone bool // the device has reported an end, or its login is over
-	emitted    bool
+	emitted    bool // this home has emitted the event
 	superseded bool // a later home of the device has the leg
 
-	round       uint32 // counts the changes that the other side has to know
+	version     Version
 	unsupported bool
 	endShown    bool
 	viewDue     bool   // the device needs a view
@@ -72,7 +68,7 @@ const (
 func newLeg(s *Step, h *Home, r *invitation.Leg) *leg {
 	l := &leg{
 		home: h, id: r.ID, legID: r.LegID, side: r.Side, peerUser: r.Peer, peerDevice: r.PeerDevice,
-		permitted: !s.Config.Restricted, reportedAt: s.Now, round: 1,
+		permitted: !s.Config.Restricted, reportedAt: s.Now, version: Version{h.session.Number, 1},
 	}
 	if caller, ok := s.Home.CallerOf(r.ID); ok && r.Side == invitation.Callee && caller.Device.User == r.Peer {
 		l.permitted, l.peerDevice = true, caller.Device.Name
@@ -89,7 +85,7 @@ func newLeg(s *Step, h *Home, r *invitation.Leg) *leg {
 
 // changed notes a change that the other side has to know.
 func (l *leg) changed() {
-	l.round++
+	l.version.Round++
 	for i := range l.peers {
 		l.peers[i].acked, l.peers[i].sendNow = false, true
 	}
@@ -113,7 +109,7 @@ func (l *leg) report(s *Step, r *invitation.Leg) {
 		l.reportEnd(s.Now, r)
 	}
 	if l.awayAt != 0 {
-		l.awayAt, l.reportedAt, l.endShown = 0, s.Now, false
+		l.awayAt, l.reportedAt, l.endShown, l.version.Number = 0, s.Now, false, l.home.session.Number
 		l.viewDue = slices.ContainsFunc(l.peers, func(p peer) bool { return p.shown != notShown }) || l.unsupported
 		l.changed()
 	}
@@ -180,11 +176,15 @@ func (l *leg) sessionChanged(s *Step, before home.Session) {
 	case now.Left:
 		l.superseded = true
 	}
-	if now.Conn != before.Conn && l.awayAt == 0 {
+	switch {
+	case l.awayAt != 0:
+	case reconnected: // the device's report follows at once, so the other side is not told of the short absence
 		l.awayAt = s.Now
-	}
-	// After a reconnect the device's report follows at once, so the other side is not told of the short absence.
-	if (now.Conn != before.Conn || now.Number != before.Number) && !reconnected {
+	case now.Conn == 0:
+		l.awayAt = s.Now
+		l.changed()
+	case now.Number != l.version.Number: // the directory has raised it
+		l.version.Number = now.Number
 		l.changed()
 	}
 	for i := range l.peers {
@@ -203,18 +203,6 @@ func (l *leg) loginEnded(now Time, why invitation.CallEndReason) {
 
 // talks reports whether the call is in progress.
 func (l *leg) talks() bool { return l.answered && l.end == nil }
-
-// talk returns the time from the answer until now, or until one of the devices went away.
-func (l *leg) talk(now Time) time.Duration {
-	if !l.answered {
-		return 0
-	}
-	until := invitation.Earliest(now, l.awayAt)
-	if l.peerSeen {
-		until = invitation.Earliest(until, l.peers[0].missingSince(now))
-	}
-	return max(until.Sub(l.answeredAt), 0)
-}
 
 func (l *leg) counts() (c Counts) {
 	switch {
@@ -264,6 +252,9 @@ func (l *leg) advance(s *Step) (over bool) {
 	l.due = 0
 	if l.superseded || l.abandoned(s) {
 		l.emit(s)
+		if l.home.session.Left { // the device may never report the leg to its next home
+			l.inform(s, true)
+		}
 		return true
 	}
 	l.askPermission(s)
@@ -272,8 +263,8 @@ func (l *leg) advance(s *Step) (over bool) {
 		if l.endedAt == 0 {
 			l.endedAt = s.Now
 		}
-		over = l.settled(s)
-		if over || l.emits() && l.reached(s.Now, l.endedAt.Add(eventDelay)) {
+		l.emitIfDue(s)
+		if over = l.settled(s); over {
 			l.emit(s)
 		}
 	}

@@ -20,7 +20,7 @@ type peer struct {
 	answered bool
 	end      *invitation.CallEnd // nil: the leg goes on
 	done     bool                // its device needs no end from this side
-	event    Event
+	emitted  bool                // see Sync.Emitted
 
 	// The three ways in which the other side can be missing. Each is 0 while it does not apply.
 	awayAt     Time // its home has said that the device is not connected
@@ -90,7 +90,7 @@ func (p *peer) merge(now Time, from facts.Member, in *Sync) {
 	if in.Away {
 		p.awayAt = max(now.Add(-in.AwayFor), 1)
 	}
-	p.answered, p.done, p.event = p.answered || in.Answered, p.done || in.Done, max(p.event, in.Event)
+	p.answered, p.done, p.emitted = p.answered || in.Answered, p.done || in.Done, p.emitted || in.Emitted
 	if p.end == nil {
 		p.end = in.End
 	}

@@ -43,7 +43,7 @@ func (h *Home) receiveText(s *Step, e *Envelope) {
 	if p := l.paired(t.From); p == nil || l.addressOf(p).Device != e.From.Device {
 		return
 	}
-	if t.Seq == 0 || l.end == nil && h.inbox.admit(s.Now, t.Text) {
+	if t.Seq == 0 || l.end == nil && h.inbox.admit(&h.inbox.calls, s.Now, t.Text) {
 		s.toDevice(h.session.Conn, &invitation.Talk{Message: &invitation.CallMessage{
 			ID: t.ID, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text,
 		}})
@@ -68,7 +68,7 @@ func (h *Home) sendPeerText(s *Step, m *invitation.PeerMessage) {
 
 func (h *Home) receivePeerText(s *Step, e *Envelope) {
 	t := e.Peer
-	if h.session.Conn == 0 || h.session.LoggedOut || !h.inbox.admit(s.Now, t.Text) {
+	if h.session.Conn == 0 || h.session.LoggedOut || !h.inbox.admit(&h.inbox.peers, s.Now, t.Text) {
 		return
 	}
 	h.inbox.expect(delivery{e.From, t.Stream, t.Seq})
@@ -104,9 +104,16 @@ const (
 
 // inbox counts the messages that a device was sent and has not answered.
 type inbox struct {
-	unanswered int32
-	until      Time       // 0: the inbox is empty
-	deliveries []delivery // peer messages without a receipt, the oldest first
+	// Peer messages are counted separately. An app that does not listen to them never answers them, so a flood of them
+	// would otherwise keep the messages of its calls out.
+	calls, peers unanswered
+	until        Time       // 0: the inbox is empty
+	deliveries   []delivery // peer messages without a receipt, the oldest first
+}
+
+type unanswered struct {
+	frames int32
+	lastAt Time // when the last one was sent
 }
 
 type delivery struct {
@@ -114,18 +121,18 @@ type delivery struct {
 	stream, seq uint32
 }
 
-// admit reports whether the device is sent a text now, and counts it.
-func (b *inbox) admit(now Time, text string) bool {
-	if b.unanswered >= maxUnanswered && now < b.until.Add(trickle-inboxTime) {
+// admit reports whether the device is sent a text now, and counts it in u.
+func (b *inbox) admit(u *unanswered, now Time, text string) bool {
+	if u.frames >= maxUnanswered && now < u.lastAt.Add(trickle) {
 		return false
 	}
-	b.unanswered = min(b.unanswered+int32(invitation.MessageFrames(text)), maxUnanswered)
+	u.frames, u.lastAt = min(u.frames+int32(invitation.MessageFrames(text)), maxUnanswered), now
 	b.until = now.Add(inboxTime)
 	return true
 }
 
 // answered notes that the device reads what it is sent.
-func (b *inbox) answered() { b.unanswered = 0 }
+func (b *inbox) answered() { b.calls.frames, b.peers.frames = 0, 0 }
 
 func (b *inbox) expect(d delivery) {
 	if len(b.deliveries) >= 2*maxUnanswered {

@@ -70,8 +70,9 @@ func (l *leg) peerFor(s *Step, device invitation.Device, in *Sync) *peer {
 	if !p.heard() || p.legID == in.LegID {
 		return p
 	}
-	// The app on that device was started again. Only an invitation that still rings gets a new leg.
-	if in.Version.Number < p.version.Number || p.answered || l.side == invitation.Callee {
+	// The app on that device was started again, so it has a later connection. Only an invitation that still rings gets
+	// a new leg.
+	if in.Version.Number <= p.version.Number || p.answered || l.side == invitation.Callee {
 		return nil
 	}
 	*p = newPeer(s.Now, device)
@@ -80,7 +81,7 @@ func (l *leg) peerFor(s *Step, device invitation.Device, in *Sync) *peer {
 
 // merge applies the latest Sync of a leg of the other side.
 func (l *leg) merge(now Time, p *peer, e *Envelope) {
-	in, own := e.Sync, l.home.session.Number
+	in, own := e.Sync, l.version.Number
 	if in.Seen.Number > own && l.awayAt != 0 {
 		l.superseded = true
 		return
@@ -89,22 +90,14 @@ func (l *leg) merge(now Time, p *peer, e *Envelope) {
 	l.viewDue = l.viewDue || p.heard() && in.Version.Number != p.version.Number && l.end == nil
 	p.merge(now, e.From.Node, in)
 	l.peerSeen = l.peerSeen || l.peerDevice != ""
-	if in.Seen.Number == own && in.Seen.Round > l.round { // the device had this leg here before
-		l.round = in.Seen.Round
+	if in.Seen.Number == own && in.Seen.Round > l.version.Round { // the device had this leg here before
+		l.version.Round = in.Seen.Round
 		l.changed()
 	}
-	p.acked = in.Seen == Version{own, l.round}
+	p.acked = in.Seen == l.version
 	p.sendNow = p.sendNow && !p.acked || in.WantReply
-	if in.Measured && l.answered && !l.measured {
-		l.answeredAt, l.measured = now.Add(-in.Talk), true
-	}
-	// If both sides have ended the call at the same time, the caller's home emits the event.
-	if l.origin == endedHere && !l.emitted && p.end != nil && p.event == EventDue && l.side == invitation.Callee {
-		l.origin = endedByPeer
-		if p.end.Reason == l.end.Reason {
-			l.end = p.end
-		}
-	}
+	l.mergeBegin(now, in)
+	l.mergeTalk(p)
 }
 
 // receiveGone handles the answer that a device of the other side has no leg.
@@ -190,8 +183,8 @@ func (l *leg) addressOf(p *peer) facts.Address {
 // sync returns the state of the leg for a home of the other side.
 func (l *leg) sync(now Time, p *peer) *Sync {
 	m := &Sync{
-		ID: l.id, Side: l.side, LegID: l.legID, Version: Version{l.home.session.Number, l.round}, Seen: p.version,
-		Permitted: l.permitted, End: l.end, Done: l.deviceDone, Event: l.event(),
+		ID: l.id, Side: l.side, LegID: l.legID, Version: l.version, Seen: p.version,
+		Permitted: l.permitted, End: l.end, Done: l.deviceDone, Emitted: l.emitted || p.emitted,
 	}
 	if l.answered {
 		m.Answered, m.Talk, m.Measured = true, now.Sub(l.answeredAt), l.measured

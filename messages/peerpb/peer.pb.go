@@ -5091,8 +5091,7 @@ type LegSync struct {
 	End *LegEnd `protobuf:"bytes,14,opt,name=end,proto3" json:"end,omitempty"`
 	// The sender's device knows the end, or its login is over.
 	Done bool `protobuf:"varint,15,opt,name=done,proto3" json:"done,omitempty"`
-	// The sender is going to emit the event of the end, or has done so.
-	EventDue      bool `protobuf:"varint,16,opt,name=event_due,json=eventDue,proto3" json:"event_due,omitempty"`
+	// A home of either side has emitted the event of the end.
 	EventEmitted  bool `protobuf:"varint,17,opt,name=event_emitted,json=eventEmitted,proto3" json:"event_emitted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5229,13 +5228,6 @@ func (x *LegSync) GetEnd() *LegEnd {
 func (x *LegSync) GetDone() bool {
 	if x != nil {
 		return x.Done
-	}
-	return false
-}
-
-func (x *LegSync) GetEventDue() bool {
-	if x != nil {
-		return x.EventDue
 	}
 	return false
 }
@@ -5903,7 +5895,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04text\x18\x05 \x01(\v2\x1b.ringfleet.peer.v1.CallTextH\x00R\x04text\x12:\n" +
 	"\tpeer_text\x18\x06 \x01(\v2\x1b.ringfleet.peer.v1.PeerTextH\x00R\bpeerText\x12G\n" +
 	"\fpeer_receipt\x18\a \x01(\v2\".ringfleet.peer.v1.PeerTextReceiptH\x00R\vpeerReceiptB\t\n" +
-	"\amessage\"\xa4\x04\n" +
+	"\amessage\"\x87\x04\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
@@ -5923,8 +5915,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\bmeasured\x18\f \x01(\bR\bmeasured\x12\x1c\n" +
 	"\aaway_us\x18\r \x01(\x03H\x01R\x06awayUs\x88\x01\x01\x12+\n" +
 	"\x03end\x18\x0e \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
-	"\x04done\x18\x0f \x01(\bR\x04done\x12\x1b\n" +
-	"\tevent_due\x18\x10 \x01(\bR\beventDue\x12#\n" +
+	"\x04done\x18\x0f \x01(\bR\x04done\x12#\n" +
 	"\revent_emitted\x18\x11 \x01(\bR\feventEmittedB\n" +
 	"\n" +
 	"\b_talk_usB\n" +

@@ -37,8 +37,7 @@ func legSyncMessage(s *call.Sync) *peerpb.LegSync {
 	p := &peerpb.LegSync{
 		InvitationId: idBytes(s.ID), Side: peerpb.Side(s.Side), LegId: s.LegID, Number: s.Version.Number,
 		Round: s.Version.Round, SeenNumber: s.Seen.Number, SeenRound: s.Seen.Round, WantReply: s.WantReply,
-		Permitted: s.Permitted, Gone: s.Gone, Measured: s.Measured, Done: s.Done, EventDue: s.Event == call.EventDue,
-		EventEmitted: s.Event == call.EventEmitted,
+		Permitted: s.Permitted, Gone: s.Gone, Measured: s.Measured, Done: s.Done, EventEmitted: s.Emitted,
 	}
 	if s.Answered {
 		p.TalkUs = new(microseconds(s.Talk))
@@ -91,13 +90,7 @@ func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
 		Seen:      call.Version{Number: p.GetSeenNumber(), Round: p.GetSeenRound()},
 		WantReply: p.GetWantReply(), Permitted: p.GetPermitted(), Gone: p.GetGone(), Answered: p.TalkUs != nil,
 		Talk: duration(p.GetTalkUs()), Measured: p.GetMeasured(), Away: p.AwayUs != nil, AwayFor: duration(p.GetAwayUs()),
-		Done: p.GetDone(),
-	}
-	switch {
-	case p.GetEventEmitted():
-		s.Event = call.EventEmitted
-	case p.GetEventDue():
-		s.Event = call.EventDue
+		Done: p.GetDone(), Emitted: p.GetEventEmitted(),
 	}
 	var errs [5]error
 	s.ID, errs[0] = parseID(p.GetInvitationId())

@@ -13,12 +13,12 @@ import (
 var callSamples = map[string]*call.Envelope{
 	"sync": {From: aliceHome, To: bobEntry, Route: facts.Lookup, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Caller, LegID: 7, Version: call.Version{Number: 1 << 61, Round: 1},
-		WantReply: true, Permitted: true, Event: call.EventDue,
+		WantReply: true, Permitted: true,
 	}},
 	"sync_ended": {From: bobHome, To: aliceHome, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Callee, LegID: 4_000_000_000, Version: call.Version{Number: 5, Round: 3},
 		Seen: call.Version{Number: 1 << 61, Round: 2}, Answered: true, Talk: time.Hour, Measured: true, Away: true,
-		AwayFor: 5 * time.Second, Done: true, Event: call.EventEmitted,
+		AwayFor: 5 * time.Second, Done: true, Emitted: true,
 		End: &invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee, Text: "再见", Talk: time.Hour},
 	}},
 	"sync_gone": {From: bobHome, To: aliceHome, Sync: &call.Sync{

@@ -1,0 +1,50 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// The event of an end is emitted by the home that receives the end, because that home knows whether its own side has
+// ended the call, too. No home forgets a leg before it has emitted the event, or has been told that the other one has.
+
+// eventDelay is how long the home where a call has ended waits for the other side's home to emit the event.
+const eventDelay = 2 * time.Second
+
+// owesEvent reports whether the back end may not know the end yet. An end that the device repeats from an earlier home
+// is left to the other side, because this home cannot verify it.
+func (l *leg) owesEvent() bool {
+	return l.end != nil && l.answered && !l.denied && l.origin != endedBefore && !l.emitted && !l.peers[0].emitted
+}
+
+// emitIfDue emits the event of the end, unless the other side's home may still do that.
+func (l *leg) emitIfDue(s *Step) {
+	if !l.owesEvent() {
+		return
+	}
+	p := &l.peers[0]
+	endedAtBoth := p.end != nil && l.side == invitation.Caller // the callee's home waits in that case
+	if l.origin == endedByPeer || endedAtBoth || p.missingSince(s.Now) != 0 ||
+		l.reached(s.Now, l.endedAt.Add(eventDelay)) {
+		l.emit(s)
+	}
+}
+
+// emit emits the event of the end, if the back end may not know it yet and the call is known to be permitted.
+func (l *leg) emit(s *Step) {
+	if !l.owesEvent() || !l.permitted {
+		return
+	}
+	l.emitted = true
+	l.changed()
+	e := &Ended{
+		ID: l.id, Caller: l.home.session.Device, Callee: facts.Device{User: l.peerUser, Name: l.peers[0].device},
+		End: *l.end, OneSided: !l.peers[0].answered,
+	}
+	if l.side == invitation.Callee {
+		e.Caller, e.Callee = e.Callee, e.Caller
+	}
+	s.Effects = append(s.Effects, Effect{Ended: e})
+}

@@ -1,0 +1,120 @@
+package node_test
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringfleet/ringfleet"
+	peers "github.com/ringfleet/ringfleet/cluster/link"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
+)
+
+// rawLeg is a device that reports one leg of an answered call.
+type rawLeg struct {
+	*rawDevice
+
+	leg invitation.Leg
+}
+
+// rawCall logs two devices in, which report a call as they do after the loss of their nodes.
+func rawCall(t *testing.T, n int, callerNode, calleeNode *ringfleet.Node) (caller, callee *rawLeg) {
+	t.Helper()
+	from, to := invitation.User(fmt.Sprint("caller", n)), invitation.User(fmt.Sprint("callee", n))
+	leg := invitation.Leg{ID: invitation.NewID(from, "d", "key"), PeerDevice: "d", Answered: true}
+	caller, callee = &rawLeg{openRaw(t, callerNode, from, "d"), leg}, &rawLeg{openRaw(t, calleeNode, to, "d"), leg}
+	caller.leg.LegID, caller.leg.Side, caller.leg.Peer = 1, invitation.Caller, to
+	callee.leg.LegID, callee.leg.Side, callee.leg.Peer = 2, invitation.Callee, from
+	synctest.Wait()
+	caller.report()
+	callee.report()
+	return caller, callee
+}
+
+func (d *rawLeg) report() { d.say(invitation.Up{Talk: &invitation.Talk{Leg: new(d.leg)}}) }
+
+// talk returns the next frame about a call.
+func (d *rawLeg) talk() *invitation.Talk {
+	d.t.Helper()
+	for {
+		if down := d.next(); down.Talk != nil {
+			return down.Talk
+		}
+	}
+}
+
+// wantCall checks that the devices see each other, that a message arrives, and that a hang-up does.
+func wantCall(t *testing.T, caller, callee *rawLeg) {
+	t.Helper()
+	for _, d := range []*rawLeg{caller, callee} {
+		if v := d.talk().View; len(v.Peers) != 1 || !v.Peers[0].Connected {
+			t.Fatalf("the peer of %s has %+v", d.leg.Peer, v)
+		}
+	}
+	caller.say(invitation.Up{Talk: &invitation.Talk{
+		Message: &invitation.CallMessage{ID: caller.leg.ID, PeerLegID: callee.leg.LegID, Seq: 1, Text: "offer"},
+	}})
+	if got := callee.talk(); got.Message == nil || got.Message.Text != "offer" {
+		t.Fatalf("the callee got %+v, want the message", got)
+	}
+	callee.leg.End = &invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee}
+	callee.report()
+	if end := caller.talk().View.End; end == nil || end.Reason != invitation.CallHungUp {
+		t.Errorf("the caller got the end %+v, want the hang-up", end)
+	}
+}
+
+// TestLegsOnDifferentNodes has enough users for each node to have a part of their directory.
+func TestLegsOnDifferentNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a := fleetOfThree(t)
+		defer f.end()
+		for n := range 20 {
+			caller, callee := rawCall(t, n, a, f.nodes[1])
+			wantCall(t, caller, callee)
+		}
+	})
+}
+
+// TestOlderMembersGetNoCallMessages: node a takes b and c for older members, which have most of the directory.
+func TestOlderMembersGetNoCallMessages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := peers.NewNetwork(peers.NetworkOptions{Fault: func(_, _ string, envelope []byte) peers.Fate {
+			if m := new(peerpb.Envelope); proto.Unmarshal(envelope, m) != nil || m.GetKind() == peerpb.Kind_KIND_CALL {
+				t.Errorf("an older member is sent %v", m)
+			}
+			return peers.Fate{}
+		}})
+		members := []string{"a", "b", "c"}
+		var nodes []*ringfleet.Node
+		for _, name := range members {
+			memory, err := network.Join(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			nodes = append(nodes, start(t, ringfleet.Config{
+				Name: name, PeerMessages: true, Cluster: &ringfleet.ClusterConfig{Link: opaqueLink{memory}, Members: members},
+			}))
+		}
+		for n := range 20 {
+			caller, callee := rawCall(t, n, nodes[0], nodes[0])
+			wantCall(t, caller, callee)
+		}
+		for n := range 20 {
+			caller, callee := rawCall(t, 100+n, nodes[0], nodes[1])
+			caller.say(invitation.Up{Talk: &invitation.Talk{
+				Peer: &invitation.PeerMessage{Peer: caller.leg.Peer, Stream: 1, Seq: 1, Text: "hello"},
+			}})
+			time.Sleep(time.Minute)
+			for _, d := range []*rawLeg{caller, callee} {
+				if got := d.talk(); got.View == nil || !got.View.Unsupported || got.View.End != nil {
+					t.Fatalf("the peer of %s got %+v, want a view with Unsupported", d.leg.Peer, got)
+				}
+			}
+		}
+	})
+}
