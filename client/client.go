@@ -42,6 +42,13 @@ type Options struct {
 	// MaxBackoff bounds the random wait before an attempt to reconnect, if the node names no time. The
 	// default is 10 s.
 	MaxBackoff time.Duration
+
+	// OnCall and OnMessage are set as by the methods of the same names.
+	OnCall    func(*Call)
+	OnMessage func(Message)
+	// CallWaiting lets others ring while the user is in a [Call], and lets the device have several calls. Without it
+	// the user is busy from the accept to the end of a call, and other invitations that ring are refused at the accept.
+	CallWaiting bool
 }
 
 var defaults = Options{}.withDefaults()
@@ -49,7 +56,7 @@ var defaults = Options{}.withDefaults()
 // shared returns the options with defaults. Clients with default options share one value, to save memory.
 func (o Options) shared() *Options {
 	if o.Observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 &&
-		o.MaxBackoff == 0 {
+		o.MaxBackoff == 0 && !o.CallWaiting {
 		return &defaults
 	}
 	return new(o.withDefaults())
@@ -147,6 +154,7 @@ type lazyState struct {
 	channel        chan Event         // see Events
 
 	joined func(*RemoteInvitation, *LocalInvitation) // see JoinCrossing
+	phone  *phone                                    // nil: the application has used neither calls nor messages
 }
 
 // emptyLazyState is what readLazy returns for a client without a lazyState. It is never written.
@@ -175,7 +183,7 @@ func (c *Client) freeLazy() {
 		r.unsentReports == nil && r.stale == nil && r.progress == nil && r.closed == nil && r.busy == nil && r.queries == 0 &&
 		r.silences == 0 &&
 		r.refusals == 0 && r.sleep == nil && r.kept == nil &&
-		r.fastRetryUntil == 0 && r.auditAt == 0 && r.channel == nil && r.joined == nil {
+		r.fastRetryUntil == 0 && r.auditAt == 0 && r.channel == nil && r.joined == nil && r.phone == nil {
 		c.lazy = nil
 	}
 }
@@ -207,6 +215,12 @@ func New(carrier Carrier, options Options) *Client {
 	}
 	if c.device == "" {
 		c.device = invitation.Device("go-" + rand.Text())
+	}
+	if options.OnCall != nil {
+		c.OnCall(options.OnCall)
+	}
+	if options.OnMessage != nil {
+		c.OnMessage(options.OnMessage)
 	}
 	return c
 }
@@ -250,7 +264,7 @@ func (c *Client) Connected() bool {
 // for where callbacks run; f may Accept or Refuse.
 //
 // The first function also gets the invitations that already wait, so it may be set after Login. Until the client has
-// this function, OnEvent or Events, it keeps offers, and their callers are not told that it rings.
+// this function, OnCall, OnEvent or Events, it keeps offers, and their callers are not told that it rings.
 func (c *Client) OnRemoteInvitation(f func(*RemoteInvitation)) {
 	c.mu.Lock()
 	defer c.unlockAndFlush()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -33,6 +34,8 @@ type connection struct {
 	next     *connection           // in lazyState.stale
 	flushing bool
 	welcomed bool
+	// callGrace is that of the Welcome in seconds, which fits in the padding. 0: the node does not know calls.
+	callGrace uint16
 
 	// The checks of an active client (liveness.go), guarded by the client's mutex.
 	extended bool          // the wait for the pong was extended, because the check ran late
@@ -73,6 +76,8 @@ func (conn *connection) Receive(down invitation.Down) {
 		c.receiveWelcome(conn, down.Welcome)
 	case down.Retell != nil:
 		c.receiveRetell(down.Retell)
+	case down.Talk != nil && c.readLazy().phone != nil:
+		c.lazy.phone.receive(down.Talk)
 	case down.Ending != nil:
 		c.loseConnection(conn, &EndError{
 			End: down.Ending.End, RetryAfter: down.Ending.RetryAfter, Refusal: down.Ending.Refusal,
@@ -111,6 +116,7 @@ func (c *Client) dropConnection(conn *connection) {
 	c.conn = nil
 	if r := c.lazy; r != nil {
 		r.unsentReports, r.kept = nil, nil
+		r.phone.disconnected()
 	}
 	if conn.link != nil {
 		r := c.writeLazy()
@@ -119,10 +125,11 @@ func (c *Client) dropConnection(conn *connection) {
 }
 
 // send queues a message and reports whether it did. Without a connection, before the Welcome, or with a full queue the
-// message is dropped: requests are repeated, and the node asks for missing reports.
+// message is dropped: requests are repeated, and the node asks for missing reports. A leg is queued all the same,
+// because it is repeated only on the next connection.
 func (c *Client) send(up invitation.Up) bool {
-	conn := c.conn
-	if conn == nil || !conn.welcomed || conn.out.len() >= maxUnsent {
+	conn, isLeg := c.conn, up.Talk != nil && up.Talk.Leg != nil
+	if conn == nil || !conn.welcomed || conn.out.len() >= maxUnsent && !isLeg {
 		return false
 	}
 	upBatches.add(&conn.out, up)
@@ -256,9 +263,11 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	if c.lazy != nil {
 		c.lazy.unwelcomed, c.lazy.refusals = 0, 0
 	}
+	first := !conn.welcomed
 	switch {
-	case !conn.welcomed:
+	case first:
 		conn.welcomed = true
+		conn.callGrace = uint16(min((max(w.CallGrace, 0)+time.Second-1)/time.Second, math.MaxUint16))
 		conn.wake()
 		c.ignoreSleep()
 		c.sendBusy()
@@ -276,6 +285,9 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	}
 	c.reportAll = w.Tell
 	c.sendQueuedReports(reportBurst)
+	if first { // before the requests, so that a hang-up comes before the next call
+		c.readLazy().phone.welcome(conn)
+	}
 	if c.pending.len()+c.live.n > 0 {
 		c.writeLazy().fastRetryUntil = c.now() + fastRetryTime
 	}

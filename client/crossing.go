@@ -22,7 +22,7 @@ const crossingTime = 2 * time.Second
 //
 // Both sides should call JoinCrossing. If only one does, its client may show the other's call up to 2 s later, and a
 // user may still have to accept a call by hand. joined is called like the functions for events. nil turns it off, which
-// is the default.
+// is the default. It is for invitations: a [Call] always joins.
 func (c *Client) JoinCrossing(joined func(call *RemoteInvitation, own *LocalInvitation)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -31,7 +31,7 @@ func (c *Client) JoinCrossing(joined func(call *RemoteInvitation, own *LocalInvi
 
 // findCrossing looks for a call that crosses inv, which has just begun: one with the same peer in the other direction.
 func (c *Client) findCrossing(inv *common) {
-	if c.readLazy().joined == nil {
+	if c.readLazy().joined == nil || inv.branch != nil {
 		return
 	}
 	joins := c.user > inv.peer
@@ -43,7 +43,7 @@ func (c *Client) findCrossing(inv *common) {
 		if inv.local != nil {
 			call, own = other.remote, inv.local
 		}
-		if joins && own.group != nil && own.group.open {
+		if own.branch != nil || joins && own.group != nil && own.group.open { // the phone joins the invitations of a Call
 			continue
 		}
 		call.withheld = call.withheld || inv.remote != nil
@@ -64,17 +64,25 @@ func (inv *common) unanswered() bool {
 	return inv.remote.machine.State() == invitation.RemoteInvitationReceived && !inv.remote.replied
 }
 
-// cancelToJoin cancels own and the rest of its group in one step, so that no callee's accept is confirmed afterwards.
-// It returns the waiter for the node's answer, or nil if an accept of own was confirmed before.
+// cancelToJoin supersedes own and returns the waiter for the node's answer, or nil if it is too late for that.
 func (c *Client) cancelToJoin(own *LocalInvitation) *waiter {
-	if own.withdraw(true) != invitation.OK {
+	if !own.supersede() {
 		return nil
 	}
-	if own.group != nil {
-		own.answeredElsewhere = true
-		own.group.cancelOthers(own)
-	}
 	return c.addWaiter(own.cancel)
+}
+
+// supersede cancels l and the rest of its group in one step, so that no callee's accept is confirmed afterwards. It
+// returns false if an accept of l was confirmed before.
+func (l *LocalInvitation) supersede() bool {
+	if l.withdraw(true) != invitation.OK {
+		return false
+	}
+	if l.group != nil {
+		l.answeredElsewhere = true
+		l.group.cancelOthers(l)
+	}
+	return true
 }
 
 // joinCrossing accepts call in the place of own, once that is canceled. The node's timers bound how long both take.
@@ -104,6 +112,9 @@ func (c *Client) showCrossing(call *RemoteInvitation) {
 	defer c.unlockAndFlush()
 	if call.withheld && call.unanswered() {
 		call.withheld = false
+		if p := c.readLazy().phone; p != nil {
+			p.arrived(call)
+		}
 		c.showLate(call)
 	}
 }

@@ -1,4 +1,21 @@
-// Package client is the Go SDK of ringfleet: it sends and receives call invitations.
+// Package client is the Go SDK of ringfleet: it makes and receives calls, and the invitations with which they begin.
+//
+// # Calls
+//
+// A [Call] lasts from the ringing to the hang-up, and carries the application's messages, such as SDP.
+//
+//	bob.OnCall(func(call *client.Call) { call.Accept(ctx, "") })
+//	...
+//	call, err := alice.Call(ctx, "bob", client.CallOptions{Content: "lunch?"})
+//	answer, err := call.Answered(ctx)
+//	err = call.Send("hello")
+//	message, err := call.Receive(ctx)
+//	call.HangUp("")
+//	end, err := call.Ended(ctx)
+//
+// # Invitations
+//
+// A program that only needs the ringing and its answer uses invitations. They never make a user busy.
 //
 //	c := client.New(&client.WebSocket{URLs: []string{"ws://localhost:8080"}}, client.Options{User: "alice"})
 //	c.OnRemoteInvitation(func(r *client.RemoteInvitation) {

@@ -20,6 +20,15 @@ var (
 	ErrLoggedIn = errors.New("client: logged in already")
 )
 
+// The errors of messages.
+var (
+	// ErrCallEnded is the error of a [Call] that sends or receives no more messages.
+	ErrCallEnded = errors.New("client: the call has ended")
+	// ErrNoReceipt is the error of [Client.SendMessage] if no device has confirmed the message within 10 s. The message
+	// may have arrived. An app that does not listen for messages never confirms one.
+	ErrNoReceipt = errors.New("client: no device has confirmed the message")
+)
+
 // EndError is why the node ended a connection or rejected a login, and when to come back.
 // errors.Is finds the [invitation.End] in it, errors.As an [*invitation.Refusal] where the node gave a cause:
 //

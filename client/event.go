@@ -43,6 +43,9 @@ const (
 	calleeOffline  // only for OnCalleeOffline's function
 	shownLate      // only for OnRemoteInvitation's function
 	crossingJoined // only for JoinCrossing's function
+	callRings      // only for OnCall's function
+	peerChanged    // only for the function of Call.OnPeer
+	messageArrived // only for OnMessage's function
 )
 
 var eventKindNames = [...]string{
@@ -185,6 +188,8 @@ func (c *Client) handlers(
 			on = func(ev Event) { joined(ev.Remote, ev.Local) }
 		}
 		return on, nil, nil, nil
+	case ev.Kind >= callRings:
+		return c.lazy.phone.handler(ev), nil, nil, nil
 	case ev.Local != nil:
 		on = ev.Local.on
 		if on == nil && ev.Local.group != nil {

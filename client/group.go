@@ -152,7 +152,9 @@ func (g *GroupInvitation) Send(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	g.c.mu.Lock()
+	if err := g.c.lockToInvite(ctx); err != nil {
+		return err
+	}
 	if g.sent {
 		g.c.unlockAndFlush()
 		return invitation.AlreadySent
@@ -214,6 +216,7 @@ func (g *GroupInvitation) send(ctx context.Context, members []*LocalInvitation) 
 		g.prepare(l)
 		if waiters[i], errs[i] = l.beginSend(); errs[i] != nil && !l.terminal() {
 			g.drop(l)
+			g.c.followInvitation(&l.common)
 		}
 	}
 	for _, l := range members {
@@ -237,7 +240,7 @@ func (g *GroupInvitation) send(ctx context.Context, members []*LocalInvitation) 
 // prepare gives an invitation the terms of the group, and a key that follows from group, callee and round.
 func (g *GroupInvitation) prepare(l *LocalInvitation) {
 	l.content, l.channelID, l.timers = g.content, g.channelID, &g.timers
-	l.key, l.keySet = invitation.NewID(l.peer, invitation.Device(strconv.Itoa(l.round)), g.name).String(), true
+	l.key, l.keySet = invitation.NewID(l.peer, invitation.Device(strconv.Itoa(int(l.round))), g.name).String(), true
 }
 
 // CalleeError is why one callee of a [GroupInvitation] was not called.

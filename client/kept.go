@@ -23,7 +23,8 @@ func (o *keptOffer) over(now time.Duration) bool {
 // mustKeepOffers reports whether offers have to wait.
 func (c *Client) mustKeepOffers() bool {
 	r := c.readLazy()
-	return c.onRemote == nil && c.onEvent == nil && r.channel == nil || r.sleep != nil
+	wantsCalls := r.phone != nil && r.phone.onCall != nil
+	return c.onRemote == nil && c.onEvent == nil && r.channel == nil && !wantsCalls || r.sleep != nil
 }
 
 // keepOffer keeps an offer, unless MaxInvitations are kept. A repeated offer keeps its place in the order.

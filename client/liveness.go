@@ -62,10 +62,10 @@ func (conn *connection) urgent() bool {
 	return conn.c.active()
 }
 
-// active reports whether the client waits for the node: a request is unanswered, a call is live, or a call has ended
-// within the grace and the node may still lack the final report.
+// active reports whether the client waits for the node: a request, a message or a hang-up is unanswered, an invitation
+// is live, or one has ended within the grace and the node may still lack the final report.
 func (c *Client) active() bool {
-	if c.live.n > 0 || c.pending.len() > 0 || c.loggingOut || c.readLazy().queries > 0 {
+	if c.live.n > 0 || c.pending.len() > 0 || c.loggingOut || c.readLazy().queries > 0 || c.readLazy().phone.waits() {
 		return true
 	}
 	return c.ended.n > 0 && c.now()-c.ended.first.prev.endedAt < invitation.DefaultTimers.Grace

@@ -20,7 +20,7 @@ type LocalInvitation struct {
 	cancel            *pending           // the unanswered cancel
 	resumedSend       *pending           // the unanswered send of resumeSend
 	group             *GroupInvitation   // nil: none
-	round             int                // how often the group has called this callee before
+	round             int32              // how often the group has called this callee before
 	answeredElsewhere bool               // another callee of the group has accepted, or the group has joined a call
 
 	important bool
@@ -141,7 +141,9 @@ func (l *LocalInvitation) Send(ctx context.Context) error {
 		return err
 	}
 	c := l.c
-	c.mu.Lock()
+	if err := c.lockToInvite(ctx); err != nil {
+		return err
+	}
 	w, err := l.beginSend()
 	c.unlockAndFlush()
 	if err == nil {
@@ -325,6 +327,10 @@ func (inv *common) ID() invitation.ID {
 func (inv *common) Reason() invitation.Reason {
 	inv.c.mu.Lock()
 	defer inv.c.mu.Unlock()
+	return inv.reason()
+}
+
+func (inv *common) reason() invitation.Reason {
 	if inv.local != nil {
 		return inv.local.machine.Reason()
 	}

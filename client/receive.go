@@ -34,6 +34,7 @@ func (c *Client) applyOutput(inv *common, out device.Output) {
 	if inv.list == &c.ended && inv.machine().Settled() {
 		c.forget(inv)
 	}
+	c.followInvitation(inv)
 }
 
 // minReportInterval is the least time between equal reports on the same connection. An answer and a notice often ask
@@ -142,6 +143,9 @@ func (c *Client) receiveOffer(n *invitation.Notice) {
 	c.live.push(&r.common)
 	c.findCrossing(&r.common)
 	c.applyNotice(&r.common, n)
+	if p := c.readLazy().phone; p != nil {
+		p.arrived(r)
+	}
 }
 
 // receiveUnknownLocal handles a notice of an invitation that this device sent and the client does not know: an earlier
@@ -319,4 +323,5 @@ func (c *Client) dropUnsent(inv *common) {
 		g.drop(inv.local)
 		g.settle()
 	}
+	c.followInvitation(inv)
 }

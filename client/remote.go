@@ -12,7 +12,7 @@ import (
 type RemoteInvitation struct {
 	common
 	machine  device.Remote
-	withheld bool // it crosses an outgoing call, so it is not passed to OnRemoteInvitation's function yet
+	withheld bool // it is not passed to OnRemoteInvitation's function yet: it crosses a call, or came during one
 	shown    bool // it was passed to that function
 	replied  bool // Accept or Refuse was called
 	response string
@@ -58,7 +58,7 @@ func (r *RemoteInvitation) Response() string {
 // end: then the terminal event follows, or has come. When ctx ends first, the accept may still be
 // recorded: the client repeats the request.
 func (r *RemoteInvitation) Accept(ctx context.Context, response string) error {
-	return r.reply(ctx, invitation.Accept, response, r.machine.Accept)
+	return r.reply(ctx, invitation.Accept, response)
 }
 
 // Refuse refuses the invitation, and returns when the node has recorded it. After nil a RemoteInvitationRefused
@@ -67,13 +67,10 @@ func (r *RemoteInvitation) Accept(ctx context.Context, response string) error {
 // A refusal never fails because of its response: invalid UTF-8 and U+0000 are replaced by U+FFFD, and the text is cut
 // between two characters to [invitation.MaxResponse] bytes. The other errors are those of Accept.
 func (r *RemoteInvitation) Refuse(ctx context.Context, response string) error {
-	return r.reply(ctx, invitation.Refuse, repairResponse(response), r.machine.Refuse)
+	return r.reply(ctx, invitation.Refuse, repairResponse(response))
 }
 
-func (r *RemoteInvitation) reply(
-	ctx context.Context, request invitation.Request, response string,
-	ask func() (device.Output, invitation.CallError),
-) error {
+func (r *RemoteInvitation) reply(ctx context.Context, request invitation.Request, response string) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
@@ -86,9 +83,25 @@ func (r *RemoteInvitation) reply(
 		c.unlockAndFlush()
 		return ErrClosed
 	}
-	if _, err := ask(); err != invitation.OK {
+	p, err := r.beginReply(request, response)
+	if err != nil {
 		c.unlockAndFlush()
 		return err
+	}
+	w := c.addWaiter(p)
+	c.unlockAndFlush()
+	_, err = c.awaitAnswer(ctx, w)
+	return err
+}
+
+// beginReply sends the request to accept or to refuse.
+func (r *RemoteInvitation) beginReply(request invitation.Request, response string) (*pending, error) {
+	ask := r.machine.Accept
+	if request == invitation.Refuse {
+		ask = r.machine.Refuse
+	}
+	if _, err := ask(); err != invitation.OK {
+		return nil, err
 	}
 	r.response, r.replied = response, true
 	if request == invitation.Accept {
@@ -96,9 +109,7 @@ func (r *RemoteInvitation) reply(
 	}
 	p := &pending{inv: &r.common}
 	p.call = invitation.Call{Request: request, ID: r.machine.ID(), Response: response}
-	w := c.addWaiter(p)
-	c.startRequest(p)
-	c.unlockAndFlush()
-	_, err := c.awaitAnswer(ctx, w)
-	return err
+	r.c.startRequest(p)
+	r.c.followInvitation(&r.common)
+	return p, nil
 }

@@ -248,6 +248,7 @@ func (c *Client) onTimer() {
 	c.timerArmed = false
 	c.checkClock()
 	c.checkProbe()
+	c.readLazy().phone.tick()
 	now := c.now()
 	switch c.phase {
 	case online:

@@ -72,7 +72,7 @@ func (s *Saved) add(l *LocalInvitation) {
 	if l.list == nil && !l.terminal() {
 		return
 	}
-	i := SavedInvitation{Callee: l.peer, Round: l.round, State: l.machine.State(), Confirmed: l.machine.Confirmed()}
+	i := SavedInvitation{Callee: l.peer, Round: int(l.round), State: l.machine.State(), Confirmed: l.machine.Confirmed()}
 	if !l.terminal() {
 		i.Remaining = l.remaining()
 	}
@@ -118,7 +118,7 @@ func (c *Client) RestoreGroup(s *Saved) (*GroupInvitation, error) {
 	for i := range s.Invitations {
 		saved := &s.Invitations[i]
 		l := g.invite(saved.Callee)
-		l.round = saved.Round
+		l.round = int32(saved.Round)
 		g.prepare(l)
 		l.restore(saved)
 		g.members = append(g.members, l)

@@ -186,6 +186,7 @@ func (c *Client) Close() error {
 	c.disconnect()
 	c.phase, c.loggingOut = closed, false
 	c.events = nil
+	c.readLazy().phone.wakeAll()
 	if c.timer != nil {
 		c.timer.Stop()
 	}
@@ -243,6 +244,7 @@ func (c *Client) endSession(cause error) {
 	for _, p := range c.sortedPending() { // requests about invitations that have ended
 		c.resolve(p, over)
 	}
+	c.readLazy().phone.sessionEnded()
 	c.emitSession(SessionEnded, cause)
 	c.signalProgress()
 }

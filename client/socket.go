@@ -51,6 +51,7 @@ type socket struct {
 	supportsMissed atomic.Bool   // the node answers queries for missed calls
 	supportsDND    atomic.Bool   // the node knows the request DoNotDisturb
 	maxPresence    atomic.Uint32 // users per presence query; 0: the node answers none
+	maxMessage     atomic.Uint32 // the node's limit for the text of a message
 
 	mu          sync.Mutex
 	out         []byte // frames to be written
@@ -312,6 +313,7 @@ func (l *socket) received(message []byte) error {
 	case frame.Heartbeat: // not requested by this client
 	case frame.Down.Welcome != nil:
 		l.maxPresence.Store(frame.Info.MaxPresence)
+		l.maxMessage.Store(frame.Info.MaxMessage)
 		l.supportsMissed.Store(frame.Info.MaxMissed > 0)
 		l.supportsBusy.Store(frame.Info.Busy)
 		l.supportsDND.Store(frame.Info.DoNotDisturb)

@@ -29,6 +29,7 @@ type common struct {
 
 	content   string
 	channelID string
+	branch    *branch // nil: it does not belong to a Call
 	on        func(Event)
 	done      chan struct{} // made by Done; closed at the end
 	deadline  time.Duration // when the current state ends by itself, on the client's clock; 0: unknown

@@ -43,17 +43,18 @@ func checkTerms(t *invitation.Terms) error {
 	return nil
 }
 
-// repairResponse returns a response that nodes accept: it replaces invalid UTF-8 and U+0000 by U+FFFD, and cuts the
-// text between two characters.
-func repairResponse(response string) string {
+// repairResponse returns a response that nodes accept.
+func repairResponse(response string) string { return repairText(response, invitation.MaxResponse) }
+
+// repairText replaces invalid UTF-8 and U+0000 by U+FFFD, and cuts the text between two characters to limit bytes.
+func repairText(text string, limit int) string {
 	const replacement = string(utf8.RuneError)
-	response = strings.ReplaceAll(strings.ToValidUTF8(response, replacement), "\x00", replacement)
-	if len(response) <= invitation.MaxResponse {
-		return response
+	text = strings.ReplaceAll(strings.ToValidUTF8(text, replacement), "\x00", replacement)
+	if len(text) <= limit {
+		return text
 	}
-	end := invitation.MaxResponse
-	for !utf8.RuneStart(response[end]) {
-		end--
+	for !utf8.RuneStart(text[limit]) {
+		limit--
 	}
-	return response[:end]
+	return text[:limit]
 }

@@ -45,6 +45,10 @@ func (l *Leg) Sent() uint32 { return l.texts.dropped + uint32(len(l.texts.log)) 
 // number of any device of the other side. Afterwards only the device in the call counts, so the number may fall.
 func (l *Leg) Acknowledged() uint32 { return l.texts.acked }
 
+// CopyTexts gives a leg that is not open the texts of a caller's leg that rings. The app's call goes on with it when
+// two calls cross.
+func (l *Leg) CopyTexts(from *Leg) { l.texts.log = slices.Clone(from.texts.log) }
+
 // Read notes that the app has taken a text of an event Received. While too many are unread, none is acknowledged.
 func (l *Leg) Read(text string) { l.texts.unread.Remove(text) }
 

@@ -1,0 +1,290 @@
+package client
+
+import (
+	"slices"
+
+	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// How a Call follows its invitations and their legs. The client's mutex is held in all of this.
+
+// branch is an invitation of a call with its leg.
+type branch struct {
+	call *Call
+	inv  *common
+	leg  *side.Leg
+}
+
+// received is a text that waits for [Call.Receive].
+type received struct {
+	from   *branch
+	device invitation.Device
+	text   string
+}
+
+func (call *Call) phone() *phone { return call.c.lazy.phone }
+
+// newBranch returns a branch that does not follow its invitation yet.
+func (call *Call) newBranch(inv *common) *branch {
+	b := &branch{call: call, inv: inv, leg: call.phone().device.NewLeg(randomID(), inv.side, inv.peer)}
+	b.leg.Owner = b
+	return b
+}
+
+// followInvitation updates the call that an invitation belongs to, if any, after a change of the invitation.
+func (c *Client) followInvitation(inv *common) {
+	b := inv.branch
+	if b == nil {
+		return
+	}
+	p, busy := c.lazy.phone, !c.options.CallWaiting
+	s := p.newStep()
+	switch accepted := b.outcome() == invitation.Accepted; {
+	case accepted && inv.local != nil:
+		b.leg.Open(s, inv.id())
+		b.leg.Accepted(s, inv.local.machine.Confirmed(), busy)
+	case accepted:
+		b.leg.Accepted(s, "", busy)
+	case inv.list != &c.live: // it has ended, or was rejected
+		b.leg.NotAccepted(s)
+	default:
+		b.leg.Open(s, inv.id())
+		if busy && b.accepting() {
+			b.leg.Accepting(s)
+		}
+	}
+	p.apply(s)
+	b.call.update(b)
+}
+
+func (b *branch) accepting() bool {
+	return b.inv.remote != nil && b.inv.remote.machine.State() == invitation.RemoteAcceptSentToLocal
+}
+
+// handle handles an event of the branch's leg.
+func (b *branch) handle(e *side.Event) {
+	call := b.call
+	if e.Kind == side.Received && (call.decider == nil || b == call.main) {
+		call.inbox = append(call.inbox, received{b, e.Device, e.Text})
+	}
+	call.update(b)
+}
+
+// update draws the conclusions from a change of one branch.
+func (call *Call) update(changed *branch) {
+	if call.ended {
+		return
+	}
+	p := call.phone()
+	if call.decider == nil {
+		call.decide(changed)
+	}
+	if call.decider != nil && call.decider.leg.End() != nil {
+		call.ended = true
+		if call.done != nil {
+			close(call.done)
+		}
+		p.remove(call)
+	}
+	call.queuePeerEvent()
+	call.wake()
+	if engaged := call.engaged(); engaged != call.wasEngaged {
+		call.wasEngaged = engaged
+		p.engagedChanged(engaged)
+	}
+}
+
+// decide answers the call if one of its invitations was accepted, or if all have ended.
+func (call *Call) decide(changed *branch) {
+	switch {
+	case changed.leg.Answered():
+		call.main, call.decider, call.branches = changed, changed, []*branch{changed}
+		call.dropOthersTexts()
+		call.giveUpCrossing()
+	case slices.ContainsFunc(call.branches, func(b *branch) bool { return b.leg.End() == nil }):
+	case call.crossing != nil && call.crossing.inv.unanswered() && call.c.sessionError() == nil:
+		call.join()
+	default:
+		call.decider = changed
+		sent := slices.IndexFunc(call.branches, func(b *branch) bool { return b.inv.terminal() })
+		if !changed.inv.terminal() && sent >= 0 {
+			call.decider = call.branches[sent]
+		}
+		call.giveUpCrossing()
+	}
+}
+
+// dropOthersTexts drops the unread texts of the devices that rang and have not taken the call.
+func (call *Call) dropOthersTexts() {
+	own := call.main.inv.local
+	call.inbox = slices.DeleteFunc(call.inbox, func(r received) bool {
+		other := r.from != call.main || own != nil && r.device != own.machine.Confirmed()
+		if other {
+			r.from.leg.Read(r.text)
+		}
+		return other
+	})
+}
+
+// cross cancels the call's invitations, so that it can go on with the invitation of the user whom own calls. It returns
+// false if it is too late for that.
+func (call *Call) cross(own *branch, other *RemoteInvitation) bool {
+	if call.crossing != nil || call.hungUp || !own.inv.local.supersede() {
+		return false
+	}
+	call.crossing = call.newBranch(&other.common)
+	call.crossing.leg.CopyTexts(own.leg)
+	return true
+}
+
+// join accepts the crossing invitation in the place of the call's own.
+func (call *Call) join() {
+	b := call.crossing
+	call.main, call.branches, call.crossing, b.inv.branch = b, []*branch{b}, nil, b
+	_, _ = b.inv.remote.beginReply(invitation.Accept, "") // it only rings, so this cannot fail
+}
+
+// giveUpCrossing lets a crossing invitation ring like any other.
+func (call *Call) giveUpCrossing() {
+	if b := call.crossing; b != nil {
+		call.crossing = nil
+		call.phone().hold(b.inv.remote, 0, false)
+	}
+}
+
+func (call *Call) hangUp(text string) {
+	if call.hungUp || call.ended || call.c.phase == closed {
+		return
+	}
+	call.hungUp = true
+	call.giveUpCrossing()
+	p := call.phone()
+	s := p.newStep()
+	for _, b := range call.branches {
+		b.leg.HangUp(s, text)
+	}
+	p.apply(s)
+	for _, b := range call.branches { // if it is too late for these requests, the leg has the hang-up
+		if b.inv.local != nil {
+			_ = b.inv.local.withdraw(false)
+		} else {
+			_, _ = b.inv.remote.beginReply(invitation.Refuse, text)
+		}
+	}
+	call.update(call.main)
+}
+
+func (call *Call) state() CallState {
+	rings := func(b *branch) bool {
+		return b.inv.remote != nil || b.inv.local.machine.State() == invitation.LocalReceivedByRemote
+	}
+	switch {
+	case call.ended:
+		return CallEnded
+	case call.hungUp:
+		return CallEnding
+	case call.decider != nil:
+		return CallActive
+	case call.main.accepting():
+		return CallAccepting
+	case slices.ContainsFunc(call.branches, rings):
+		return CallRinging
+	}
+	return CallSending
+}
+
+// engaged reports whether the user is in this call, or about to be.
+func (call *Call) engaged() bool {
+	return !call.ended && !call.hungUp && (call.decider != nil || call.main.accepting())
+}
+
+func (call *Call) peerState() PeerState {
+	if !call.main.leg.Answered() {
+		return PeerUnknown
+	}
+	return PeerState(call.main.leg.Peer())
+}
+
+func (call *Call) queuePeerEvent() {
+	if call.onPeer != nil && !call.peerQueued && call.peerState() != call.shownPeer {
+		call.peerQueued = true
+		inv := call.main.inv
+		eventBatches.add(&call.c.events, Event{Kind: peerChanged, Local: inv.local, Remote: inv.remote})
+	}
+}
+
+// peerHandler returns the function for an event peerChanged; nil if the state is the one that was passed last.
+func (call *Call) peerHandler() func(Event) {
+	f, state := call.onPeer, call.peerState()
+	call.peerQueued = false
+	if f == nil || state == call.shownPeer {
+		return nil
+	}
+	call.shownPeer = state
+	return func(Event) { f(state) }
+}
+
+// outcome returns how the invitation has ended; NoOutcome if it has not.
+func (b *branch) outcome() invitation.Outcome {
+	local, remote, reason := invitation.LocalIdle, invitation.RemoteIdle, b.inv.reason()
+	if b.inv.local != nil {
+		local = b.inv.local.machine.State()
+	} else {
+		remote = b.inv.remote.machine.State()
+	}
+	switch {
+	case !b.inv.terminal():
+		return invitation.NoOutcome
+	case local == invitation.LocalAcceptedByRemote, remote == invitation.RemoteAccepted:
+		return invitation.Accepted
+	case local == invitation.LocalRefusedByRemote, remote == invitation.RemoteRefused:
+		return invitation.Refused
+	case local == invitation.LocalCanceled, remote == invitation.RemoteCanceled:
+		return invitation.Canceled
+	case reason == invitation.CalleeOffline, reason == invitation.NoResponse:
+		return invitation.Undelivered
+	case reason == invitation.Expired:
+		return invitation.Unanswered
+	case reason == invitation.CallerOffline, reason == invitation.AcceptNotConfirmed:
+		return invitation.Unconfirmed
+	case reason == invitation.CalleeLost:
+		return invitation.Lost
+	}
+	return invitation.Forgotten
+}
+
+func (b *branch) answer() Answer {
+	a := Answer{Outcome: b.outcome(), Reason: b.inv.reason()}
+	if b.inv.local != nil {
+		a.Response = b.inv.local.machine.Response()
+	} else {
+		a.Response = b.inv.remote.response
+	}
+	return a
+}
+
+// end returns the end of a call that this branch has decided.
+func (b *branch) end() CallEnd {
+	e, a := b.leg.End(), b.answer()
+	end, by := CallEnd{Reason: e.Reason, Text: e.Text, Talk: e.Talk}, e.By
+	elsewhere := a.Reason == invitation.AnsweredElsewhere || a.Reason == invitation.RejectedElsewhere
+	switch {
+	case a.Accepted():
+	case a.Outcome == invitation.Refused:
+		by, end.Text = invitation.Callee, a.Response
+	case a.Outcome == invitation.Canceled && (b.inv.local != nil || !elsewhere):
+		by = invitation.Caller
+	default:
+		by = 0
+	}
+	switch by {
+	case 0:
+		end.By = ByServer
+	case b.inv.side:
+		end.By = BySelf
+	default:
+		end.By = ByPeer
+	}
+	return end
+}

@@ -1,0 +1,280 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// The rules between the calls of one client: a repeated call rings once, two calls that cross become one, and a user in
+// a call refuses others.
+
+// refuseAfter is how long an invitation that arrives during a call waits before it is refused. The node refuses
+// invitations to a busy user, so the call may be over: after a reconnect the offers come before the call's end.
+const refuseAfter = 2 * time.Second
+
+// Call calls a user, and returns when the node has accepted the invitation. The errors are those of
+// [LocalInvitation.Send]. After an error, ctx's included, the call is hung up.
+//
+// If a call to that user is not answered yet, Call returns it, so a double click rings once. If a call of that user
+// rings here, Call accepts and returns it. If the two users call each other at the same time, the call of the user
+// whose id sorts first goes on, and both get it as the answer to their own call.
+func (c *Client) Call(ctx context.Context, callee invitation.User, options CallOptions) (*Call, error) {
+	call, err := c.lockToCall(ctx, callee)
+	if call != nil || err != nil {
+		return call, err
+	}
+	l := c.NewLocalInvitation(callee)
+	l.content, l.channelID = options.Content, options.ChannelID
+	if options.Timers != (invitation.Timers{}) {
+		l.timers = new(options.Timers)
+	}
+	call = c.lazy.phone.add(&l.common)
+	w, err := l.beginSend()
+	c.followInvitation(&l.common)
+	c.unlockAndFlush()
+	if err == nil {
+		_, err = c.awaitAnswer(ctx, w)
+	}
+	return call.afterSend(ctx, err)
+}
+
+// CallTeam calls several users as [Client.Call] calls one: the first to accept takes the call, and the others stop
+// ringing. It leaves out duplicates and the client's own user. It fails only if nobody could be called, with the error
+// of [GroupInvitation.Send]; otherwise an invitation that the node has rejected is IDLE in [Call.Invitations].
+func (c *Client) CallTeam(ctx context.Context, callees []invitation.User, options CallOptions) (*Call, error) {
+	g := c.NewGroupInvitation(callees...)
+	g.content, g.channelID, g.timers = options.Content, options.ChannelID, options.Timers
+	if len(g.members) == 0 {
+		return nil, g.Send(ctx)
+	}
+	users, invitations := make([]invitation.User, len(g.members)), make([]*common, len(g.members))
+	for i, l := range g.members {
+		users[i], invitations[i] = l.peer, &l.common
+	}
+	call, err := c.lockToCall(ctx, users...)
+	if call != nil || err != nil {
+		return call, err
+	}
+	call, g.sent = c.lazy.phone.add(invitations...), true
+	return call.afterSend(ctx, g.send(ctx, slices.Clone(g.members)))
+}
+
+// lockToCall returns the call that the client already has with these users, or an error. If there is neither, it
+// returns with the mutex held.
+func (c *Client) lockToCall(ctx context.Context, users ...invitation.User) (*Call, error) {
+	if err := context.Cause(ctx); err != nil {
+		return nil, err
+	}
+	if err := c.lockToInvite(ctx); err != nil {
+		return nil, err
+	}
+	if err := c.sessionError(); err != nil {
+		c.unlockAndFlush()
+		return nil, err
+	}
+	call := c.usePhone().callWith(users)
+	if call != nil {
+		c.unlockAndFlush()
+	}
+	return call, nil
+}
+
+// lockToInvite takes the mutex once no hang-up waits for the node, because until then the other user may count as busy.
+// After an error the mutex is not held.
+func (c *Client) lockToInvite(ctx context.Context) error {
+	c.mu.Lock()
+	for p := c.readLazy().phone; p != nil && p.device.HangingUp() && c.phase != closed; c.mu.Lock() {
+		progress := c.nextProgress()
+		c.unlockAndFlush()
+		select {
+		case <-progress:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+// afterSend returns the result of Call for the error of sending its invitations.
+func (call *Call) afterSend(ctx context.Context, err error) (*Call, error) {
+	if err == nil {
+		return call, nil
+	}
+	call.c.mu.Lock()
+	defer call.c.unlockAndFlush()
+	gaveUp := ctx.Err() != nil && errors.Is(err, context.Cause(ctx))
+	hasID := func(b *branch) bool { return !b.inv.id().IsZero() }
+	if !gaveUp && slices.ContainsFunc(call.branches, hasID) {
+		return call, nil
+	}
+	call.hangUp("")
+	return nil, err
+}
+
+// OnCall sets the function that is called for each call that rings here. It is called like the functions for events, so
+// it should not wait for the end of the call: start a goroutine for that. It also gets the invitations that already
+// ring, so it may be set after Login.
+//
+// The call's invitation is passed to OnRemoteInvitation's function and has its events all the same.
+func (c *Client) OnCall(f func(*Call)) {
+	c.mu.Lock()
+	defer c.unlockAndFlush()
+	p := c.usePhone()
+	p.onCall = f
+	c.checkClock()
+	for inv := c.live.first; inv != nil; inv = inv.next {
+		if inv.remote != nil {
+			p.ring(inv.remote)
+		}
+	}
+	c.showKeptOffers()
+}
+
+// Calls returns the calls that have not ended, the oldest first.
+func (c *Client) Calls() []*Call {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if p := c.readLazy().phone; p != nil {
+		return slices.Clone(p.calls)
+	}
+	return nil
+}
+
+// add returns a new call of one incoming invitation, or of the outgoing ones to a user or a team.
+func (p *phone) add(invitations ...*common) *Call {
+	call := &Call{c: p.c, branches: make([]*branch, len(invitations))}
+	for i, inv := range invitations {
+		inv.branch = call.newBranch(inv)
+		call.branches[i] = inv.branch
+	}
+	call.main = call.branches[0]
+	p.calls = append(p.calls, call)
+	return call
+}
+
+func (p *phone) remove(call *Call) {
+	if p.calls = slices.DeleteFunc(p.calls, func(o *Call) bool { return o == call }); len(p.calls) == 0 {
+		p.calls = nil
+	}
+	p.c.signalProgress()
+}
+
+// callWith returns the unanswered call to exactly these users, or accepts and returns a call of one of them. nil: there
+// is neither.
+func (p *phone) callWith(users []invitation.User) *Call {
+	toOther := func(b *branch) bool { return !slices.Contains(users, b.inv.peer) }
+	for _, call := range p.calls {
+		if call.decider != nil || call.hungUp || slices.ContainsFunc(call.branches, toOther) {
+			continue
+		}
+		if call.main.accepting() || call.main.inv.local != nil && len(call.branches) == len(users) {
+			return call
+		}
+	}
+	for inv := p.c.live.first; inv != nil; inv = inv.next {
+		if inv.remote == nil || !inv.unanswered() || !slices.Contains(users, inv.peer) {
+			continue
+		}
+		if inv.branch == nil {
+			p.add(inv)
+		}
+		_, _ = inv.remote.beginReply(invitation.Accept, "") // it only rings, so this cannot fail
+		return inv.branch.call
+	}
+	return nil
+}
+
+// heldOffer is an invitation that is withheld from the application for a time.
+type heldOffer struct {
+	r          *RemoteInvitation
+	until      time.Duration
+	duringCall bool // it is refused if the user is still in a call at that time
+}
+
+// arrived handles an invitation that has begun to ring, unless JoinCrossing withholds it.
+func (p *phone) arrived(r *RemoteInvitation) {
+	own := p.crossedBy(r)
+	switch {
+	case r.withheld:
+	case p.busy():
+		p.hold(r, refuseAfter, true)
+	case own == nil:
+		p.ring(r)
+	case p.c.user > r.peer && own.call.cross(own, r):
+		r.withheld = true
+	default: // the other side cancels r, and accepts the own call
+		p.hold(r, crossingTime, false)
+	}
+}
+
+// crossedBy returns the branch of a call that rings the caller of r; nil if there is none.
+func (p *phone) crossedBy(r *RemoteInvitation) *branch {
+	for inv := p.c.live.first; inv != nil && len(p.calls) > 0; inv = inv.next {
+		if inv.local != nil && inv.branch != nil && inv.peer == r.peer && inv.unanswered() {
+			return inv.branch
+		}
+	}
+	return nil
+}
+
+// ring makes a call of an invitation that rings, if the application wants calls.
+func (p *phone) ring(r *RemoteInvitation) {
+	if p.onCall != nil && !r.withheld && r.branch == nil && r.unanswered() {
+		p.add(&r.common)
+		p.c.followInvitation(&r.common)
+		eventBatches.add(&p.c.events, Event{Kind: callRings, Remote: r})
+	}
+}
+
+func (p *phone) hold(r *RemoteInvitation, d time.Duration, duringCall bool) {
+	r.withheld = true
+	p.held = append(p.held, heldOffer{r, p.c.now() + d, duringCall})
+	p.c.armTimer(p.c.now() + d)
+}
+
+// releaseOffers shows or refuses the withheld invitations whose time has come.
+func (p *phone) releaseOffers() {
+	held := p.held
+	p.held = nil
+	for _, o := range held {
+		switch {
+		case !o.r.unanswered():
+		case o.until > p.c.now() && (!o.duringCall || p.busy()):
+			p.held = append(p.held, o)
+			p.c.armTimer(o.until)
+		case p.busy():
+			_, _ = o.r.beginReply(invitation.Refuse, "")
+		case o.duringCall:
+			o.r.withheld = false
+			p.arrived(o.r)
+			p.c.showLate(o.r)
+		default:
+			o.r.withheld = false
+			p.c.showLate(o.r)
+			p.ring(o.r)
+		}
+	}
+}
+
+// busy reports whether the user is in a call and wants no other.
+func (p *phone) busy() bool { return p.engaged > 0 && !p.c.options.CallWaiting }
+
+// engagedChanged handles a call that the user has entered or left.
+func (p *phone) engagedChanged(engaged bool) {
+	if !engaged {
+		if p.engaged--; len(p.held) > 0 {
+			p.c.armTimer(p.c.now()) // for releaseOffers
+		}
+		return
+	}
+	p.engaged++
+	for inv := p.c.live.first; inv != nil && p.busy(); inv = inv.next {
+		if inv.remote != nil && inv.unanswered() {
+			_, _ = inv.remote.beginReply(invitation.Refuse, "")
+		}
+	}
+}
