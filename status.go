@@ -15,9 +15,17 @@ type Status struct {
 	Sessions    int              `json:"sessions"`         // devices that are connected, or may still reconnect
 	Devices     int              `json:"devices"`          // connected to this node and logged in
 	Invitations map[string]int64 `json:"invitations"`      // by stage
+	Calls       CallStatus       `json:"calls"`
 	Recent      RecentStatus     `json:"recent"`
 	Queues      QueueStatus      `json:"queues"`
 	Cluster     *ClusterStatus   `json:"cluster,omitempty"` // nil for a node that is alone
+}
+
+// CallStatus counts the calls in progress on a node. A call has its caller on one node and its callee on one; a side that
+// uses invitations only is not counted.
+type CallStatus struct {
+	Callers int `json:"callers"`
+	Callees int `json:"callees"`
 }
 
 // RecentStatus has statistics of the invitations on a node in the last ten minutes.
@@ -98,7 +106,8 @@ func (n *Node) Status() Status { return statusOf(n.config.Name, n.node.State()) 
 // statusOf converts the state of the node called name.
 func statusOf(name string, state node.State) Status {
 	s := Status{
-		Node: name, Ready: state.Ready == nil, Sessions: state.Homes, Devices: state.Devices, Invitations: state.Invitations,
+		Node: name, Ready: state.Ready == nil, Sessions: state.Homes, Devices: state.Devices,
+		Invitations: state.Invitations, Calls: CallStatus{Callers: state.Callers, Callees: state.Callees},
 		Recent: RecentStatus{Periods: []PeriodStatus{}, Failures: []FailureStatus{}},
 		Queues: QueueStatus{Actors: state.QueuedActors, ClientBytes: state.ClientBytes},
 	}

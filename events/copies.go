@@ -34,10 +34,10 @@ type replicator interface {
 // implements replica.Endpoint.
 type copies struct {
 	config *Config
-	// own has this node's outcomes, by invitation id. Its tombstones have the name of the backup appended to the id, so
+	// own has this node's outcomes, by copyID. Its tombstones have the name of the backup appended to the id, so
 	// that a backup which was replaced while it was paused is told to drop its copy when it comes back.
 	own *replica.Table[*ownCopy]
-	// kept has the outcomes of other nodes, by invitation id and the name of that node.
+	// kept has the outcomes of other nodes, by copyID and the name of that node.
 	kept    *replica.Table[*keptCopy]
 	locks   [64]sync.Mutex // each is held while the entries of some invitations in own are read and then changed
 	dropped atomic.Uint64
@@ -58,6 +58,22 @@ type ownCopy struct {
 type keptCopy struct {
 	event invitation.Event
 	since time.Time // when it was first queued
+}
+
+// isCopied reports whether another node keeps a copy of an event, because no device can make a node send it again.
+// This file calls these events outcomes.
+func isCopied(e *invitation.Event) bool {
+	return e.Kind == invitation.EventEnded || e.Kind == invitation.EventCallEnded
+}
+
+// copyID returns the id under which the tables have an outcome. An invitation and its call can both have one that is
+// undelivered, so the call's has the invitation's id with the last byte inverted.
+func copyID(e *invitation.Event) invitation.ID {
+	id := e.ID
+	if e.Kind == invitation.EventCallEnded {
+		id[idBytes-1] ^= 0xff
+	}
+	return id
 }
 
 func keyOf(id invitation.ID, node string) string { return string(id[:]) + node }
@@ -132,7 +148,7 @@ func (c *copies) replicate(q *queued, early bool) bool {
 	if c.config.Peers == nil {
 		return true
 	}
-	id := q.event.ID
+	id := copyID(q.event)
 	node := c.config.Peers.Backup(q.event)
 	mu := c.lockOf(id)
 	mu.Lock()
@@ -157,9 +173,9 @@ func (c *copies) replicate(q *queued, early bool) bool {
 // id.
 func (c *copies) ownEntry(o *ownCopy) replica.Entry[*ownCopy] {
 	if o.node != "" {
-		c.own.Remove(keyOf(o.event.ID, o.node))
+		c.own.Remove(keyOf(copyID(o.event), o.node))
 	}
-	return replica.Entry[*ownCopy]{Key: keyOf(o.event.ID, ""), Value: o, Expires: o.since.Add(c.config.MaxAge)}
+	return replica.Entry[*ownCopy]{Key: keyOf(copyID(o.event), ""), Value: o, Expires: o.since.Add(c.config.MaxAge)}
 }
 
 // release has a node drop its copy of an outcome.
@@ -181,13 +197,13 @@ func (c *copies) update(id invitation.ID, change func(*ownCopy)) {
 
 // drop removes an outcome from this node and from its backup. The caller holds the lock of the id.
 func (c *copies) drop(o *ownCopy) {
-	c.own.Remove(keyOf(o.event.ID, ""))
-	c.release(o.event.ID, o.node)
+	c.own.Remove(keyOf(copyID(o.event), ""))
+	c.release(copyID(o.event), o.node)
 }
 
 // finished drops the copy of an outcome that all sinks have delivered or dropped.
 func (c *copies) finished(q *queued) {
-	c.update(q.event.ID, func(o *ownCopy) {
+	c.update(copyID(q.event), func(o *ownCopy) {
 		if o.queued == q {
 			c.drop(o)
 		}
@@ -205,7 +221,7 @@ func (c *copies) releaseEarly(match func(invitation.ID) bool) {
 
 // backupOf returns the node that has, or would get, the copy of an invitation's outcome.
 func (c *copies) backupOf(e *invitation.Event) string {
-	if known, ok := c.own.Get(keyOf(e.ID, "")); ok && known.Value.node != "" {
+	if known, ok := c.own.Get(keyOf(copyID(e), "")); ok && known.Value.node != "" {
 		return known.Value.node
 	}
 	return c.config.Peers.Backup(e)
@@ -219,7 +235,7 @@ func (c *copies) moveCopies(lost string, all bool) {
 		c.update(idOf(e.Key), func(o *ownCopy) {
 			switch {
 			case o.node != node:
-				c.release(o.event.ID, o.node)
+				c.release(copyID(o.event), o.node)
 			case o.node != lost || lost == "":
 				return
 			}
@@ -252,7 +268,7 @@ func (s *Stream) Lost(node string) {
 func (c *copies) keptEntry(from string, e *Undelivered) replica.Entry[*keptCopy] {
 	since := time.Now().Add(-e.Age)
 	return replica.Entry[*keptCopy]{
-		Key: keyOf(e.ID, from), Value: &keptCopy{e.Event, since}, Expires: since.Add(c.config.MaxAge),
+		Key: keyOf(copyID(&e.Event), from), Value: &keptCopy{e.Event, since}, Expires: since.Add(c.config.MaxAge),
 	}
 }
 

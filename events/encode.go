@@ -38,6 +38,9 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 		d.setOutcome(e)
 		d.setCallees(e.GroupResult)
 		revision = groupRevision(d)
+	case invitation.EventCallEnded:
+		d.setCallEnd(e)
+		revision = hash(fmt.Appendf(nil, "%s %s %t", d.Reason, d.EndedBy, d.OneSided))
 	default:
 		expires := encodable(m.Time.Add(e.Remaining))
 		d.RemainingMs, d.ExpiresAt = e.Remaining.Milliseconds(), &expires
@@ -66,6 +69,23 @@ func (d *Data) setDurations(e *invitation.Event) {
 		d.RingMs = new(e.Ring.Milliseconds())
 	}
 	d.DurationMs = new(e.Total.Milliseconds())
+}
+
+// setCallEnd sets how a call ended.
+func (d *Data) setCallEnd(e *invitation.Event) {
+	if e.CallEnd == nil {
+		return
+	}
+	d.Reason, d.TalkMs = e.CallEnd.Reason.String(), new(e.CallEnd.Talk.Milliseconds())
+	d.Text, d.OneSided = e.CallEnd.Text, e.OneSided
+	switch e.CallEnd.By {
+	case invitation.Caller:
+		d.EndedBy = "caller"
+	case invitation.Callee:
+		d.EndedBy = "callee"
+	default:
+		d.EndedBy = "backend"
+	}
 }
 
 // setCallees sets how a call to several users ended for each of them.

@@ -13,7 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestEncoding checks the fields of events of all kinds, with texts of all kinds.
+// TestEncoding checks the fields of the events of invitations, with texts of all kinds.
 func TestEncoding(t *testing.T) {
 	got := make(recordingSink, 1)
 	s := stream(t, events.Config{
@@ -26,7 +26,7 @@ func TestEncoding(t *testing.T) {
 			"", "plain", `"quoted"\`, "<a&b>", "\x00\u2028\x7f", "你好",
 		}))
 		e := &invitation.Event{
-			Kind: invitation.EventKind(rapid.IntRange(1, invitation.EventKinds-1).Draw(t, "kind")),
+			Kind: invitation.EventKind(rapid.IntRange(1, int(invitation.EventGroupEnded)).Draw(t, "kind")),
 			ID:   invitation.NewID("alice", "phone", rapid.StringN(1, 8, 8).Draw(t, "key")),
 			At:   rapid.Int64Range(0, 4e15).Draw(t, "at"), Caller: invitation.User(text.Draw(t, "caller")),
 			CallerDevice: invitation.Device(text.Draw(t, "caller device")), Callee: invitation.User(text.Draw(t, "callee")),
@@ -87,6 +87,29 @@ func TestEncoding(t *testing.T) {
 			t.Fatalf("%+v is told as %+v", e, m)
 		}
 	})
+}
+
+// TestCallEndedEncoding: a talk time of 0 is not left out, and a report with another end has another revision.
+func TestCallEndedEncoding(t *testing.T) {
+	got := make(recordingSink, 1)
+	s := stream(t, events.Config{Sinks: []events.SinkConfig{{Name: "paper", Sink: got, Batch: 1}}})
+	revisions := map[string]bool{}
+	for want, end := range map[string]invitation.CallEnd{
+		`"reason":"HUNG_UP","talk_ms":0,"ended_by":"caller"}`: {Reason: invitation.CallHungUp, By: invitation.Caller},
+		`"reason":"LOST","talk_ms":61000,"ended_by":"callee"}`: {
+			Reason: invitation.CallLost, By: invitation.Callee, Talk: 61 * time.Second,
+		},
+		`"reason":"HUNG_UP","talk_ms":0,"ended_by":"backend","text":"\"好\""}`: {Reason: invitation.CallHungUp, Text: `"好"`},
+	} {
+		e := event(0, invitation.EventCallEnded)
+		e.CallEnd = &end
+		s.Emit(e)
+		encoded := <-got
+		if !bytes.Contains(encoded.Body, []byte(want)) || revisions[encoded.Revision] {
+			t.Errorf("got %s with the revision %q, want %s with a new one", encoded.Body, encoded.Revision, want)
+		}
+		revisions[encoded.Revision] = true
+	}
 }
 
 // TestEncodedBytes pins what all versions must agree on: the escaping, the omitted fields, and the revisions, which

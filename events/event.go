@@ -58,6 +58,15 @@ type Data struct {
 	RingMs     *int64 `json:"ring_ms,omitempty"`
 	DurationMs *int64 `json:"duration_ms,omitempty"`
 
+	// Call_ended, whose Reason is HUNG_UP, LOGGED_OUT or LOST: the time from the accept to the end; who has ended the call,
+	// which is "caller", "callee" or "backend"; and the text of the hang-up, with Config.Content only.
+	TalkMs  *int64 `json:"talk_ms,omitempty"`
+	EndedBy string `json:"ended_by,omitempty"`
+	Text    string `json:"text,omitempty"`
+	// Call_ended: only one device has said that the call was answered. The other one uses invitations only or was lost
+	// with its node, or the call was made up.
+	OneSided bool `json:"one_sided,omitempty"`
+
 	// Callees has the outcome for each callee of a group_ended event, and is nil for other events. The fields above
 	// describe the invitation that was accepted or, if none was, the last one to end. It is a pointer, so that Data stays
 	// comparable.
@@ -87,7 +96,7 @@ type Encoded struct {
 	Type    string
 	Subject string // the invitation's id
 	Body    []byte // a CloudEvent 1.0 in the JSON format
-	// Revision is a hash of the outcome in ended and group_ended events, "" in others. Such an event may be sent again
-	// with the same ID and a corrected outcome, and then has another Revision. The last one is right.
+	// Revision is a hash of the outcome in ended, group_ended and call_ended events, "" in others. Such an event may be
+	// sent again with the same ID and a corrected outcome, and then has another Revision. The last one is right.
 	Revision string
 }

@@ -8,12 +8,12 @@ import (
 )
 
 // Rest removes the undelivered events, and returns them by the node that should deliver them when this one shuts down.
-// It omits the last events: the other nodes have copies of those of invitations, and the API has the result of a call
-// to several users.
+// It omits the last events: the other nodes have copies of those of invitations and calls, and the API has the result
+// of a call to several users.
 func (s *Stream) Rest() map[string][]*Undelivered {
 	rest := map[string][]*Undelivered{}
 	s.removeEvents(func(e *invitation.Event) bool {
-		return e.Kind != invitation.EventEnded && e.Kind != invitation.EventGroupEnded
+		return !isCopied(e) && e.Kind != invitation.EventGroupEnded
 	}, func(e *Undelivered) {
 		node := s.copies.backupOf(&e.Event) // it has the copy of the last event, which must follow
 		rest[node] = append(rest[node], e)
@@ -72,7 +72,7 @@ func (s *Stream) Import(e *Undelivered, age time.Duration) {
 		return
 	}
 	q.left = int32(len(wanted))
-	if q.event.Kind == invitation.EventEnded && !s.copies.replicate(q, false) {
+	if isCopied(q.event) && !s.copies.replicate(q, false) {
 		return
 	}
 	s.mu.Lock()

@@ -67,7 +67,7 @@ func (s *Stream) Keep(from string, e *Undelivered) {
 		c.held = map[string][]invitation.ID{}
 		time.AfterFunc(heldDelay, c.sendHeld)
 	}
-	c.held[from] = append(c.held[from], e.ID)
+	c.held[from] = append(c.held[from], copyID(&e.Event))
 }
 
 // sendHeld acknowledges the copies that Keep has stored and that are still needed.

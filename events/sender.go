@@ -31,7 +31,7 @@ func (c dropCause) String() string { return [causes]string{"full", "age", "burst
 type sender struct {
 	config SinkConfig
 	stream *Stream
-	kinds  uint8 // of events that the sink receives, a bit each
+	kinds  uint16 // of events that the sink receives, a bit each
 	log    *slog.Logger
 	wake   chan struct{} // has room for one
 
@@ -300,7 +300,7 @@ func (n *sender) forgetInvitation(id invitation.ID) {
 
 func (n *sender) dropStale(entries []*entry) {
 	for _, e := range slices.Backward(entries) {
-		if !e.inFlight && e.event.Kind != invitation.EventEnded {
+		if !e.inFlight && !isCopied(e.event) {
 			n.queue.remove(e)
 			n.drop(e, causeStale)
 		}

@@ -140,7 +140,7 @@ func (s *Stream) emit(q *queued) {
 	if q.left == 0 {
 		return
 	}
-	if q.event.Kind == invitation.EventEnded && !s.copies.replicate(q, false) {
+	if isCopied(q.event) && !s.copies.replicate(q, false) {
 		return
 	}
 	s.mu.Lock()
@@ -196,7 +196,7 @@ func (s *Stream) finish(finished []*queued) {
 			continue
 		}
 		s.undelivered--
-		if q.event.Kind == invitation.EventEnded {
+		if isCopied(q.event) {
 			s.copies.finished(q)
 		}
 	}

@@ -6,7 +6,7 @@ import "time"
 type EventKind uint8
 
 // The kinds of event. An invitation has at most one event of each kind, apart from repetitions; EventEnded is the last
-// one. EventGroupEnded belongs to a call to several users.
+// one. EventGroupEnded belongs to a call to several users, and EventCallEnded to the call that follows an accept.
 const (
 	EventSent          EventKind = 1 // the send was accepted
 	EventCalleeOffline EventKind = 2 // no device of the callee is connected, or none has acknowledged within a second
@@ -17,15 +17,16 @@ const (
 	// a device of the callee has accepted, and the caller's device is offline, or has not confirmed within a second
 	EventCallerOffline EventKind = 6
 	EventGroupEnded    EventKind = 7 // all invitations of a call to several users have ended
+	EventCallEnded     EventKind = 8 // a call that was answered is over
 )
 
 // EventKinds is the number of kinds of event, 0 included.
-const EventKinds = 8
+const EventKinds = 9
 
 // String returns the kind's name, as it is part of an event's id and type.
 func (k EventKind) String() string {
 	return name([]string{
-		"none", "sent", "callee_offline", "ringing", "close", "ended", "caller_offline", "group_ended",
+		"none", "sent", "callee_offline", "ringing", "close", "ended", "caller_offline", "group_ended", "call_ended",
 	}, int(k))
 }
 
@@ -65,6 +66,12 @@ type Event struct {
 	// GroupResult is set for group_ended. ID, Callee, Outcome and so on are those of the callee who answered the call or,
 	// if none did, of the invitation that ended last.
 	GroupResult *GroupResult
+
+	// CallEnd is set for call_ended, which has only the id, the time, and the users and their devices besides. Its Text
+	// is "" like Content.
+	CallEnd *CallEnd
+	// OneSided is set for a call_ended if only one device has said that the call was answered.
+	OneSided bool
 }
 
 // GroupResult is the result of a call to several users.

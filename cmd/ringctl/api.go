@@ -29,7 +29,7 @@ import (
 // apiCommands are the commands that use the API, with the number of arguments of each.
 var apiCommands = map[string]struct{ least, most int }{
 	"get": {2, 3}, "send": {0, 0}, "cancel": {1, 3}, "accept": {1, 1}, "refuse": {1, 1}, "end": {1, 2}, "cluster": {0, 0},
-	"watch": {0, 0}, "drain": {1, 1}, "accept-members": {0, 0},
+	"watch": {0, 0}, "drain": {1, 1}, "accept-members": {0, 0}, "hang-up": {1, 2},
 }
 
 // The defaults of the API's commands.
@@ -161,7 +161,7 @@ func isURL(text string) bool {
 }
 
 func (o *apiOptions) validate(words []string) error {
-	const anID = "an invitation's id"
+	const anID, things = "an invitation's id", `"invitation ID", "user ID", "calls USER" or "group USER KEY"`
 	command, rest := words[0], words[1:]
 	n := apiCommands[command]
 	if command == "get" || command == "cancel" {
@@ -174,11 +174,11 @@ func (o *apiOptions) validate(words []string) error {
 	switch {
 	case len(rest) < n.least || len(rest) > n.most:
 		return fmt.Errorf("%s: want %s", command, map[string]string{
-			"get": "\"invitation ID\", \"user ID\" or \"group USER KEY\"", "cancel": anID + ", or \"group USER KEY\"",
+			"get": things, "cancel": anID + ", or \"group USER KEY\"", "hang-up": "a user, and maybe " + anID,
 			"accept": anID, "refuse": anID, "end": "a user, and maybe a device", "drain": "a node",
 		}[command])
-	case command == "get" && rest[0] != "invitation" && rest[0] != "user" && rest[0] != "group":
-		return fmt.Errorf("get %s: want \"get invitation ID\", \"get user ID\" or \"get group USER KEY\"", rest[0])
+	case command == "get" && !slices.Contains([]string{"invitation", "user", "calls", "group"}, rest[0]):
+		return fmt.Errorf("get %s: want %s", rest[0], things)
 	case command == "send" && (o.from == "" || len(o.to) == 0 || o.key == ""):
 		return errors.New("send needs --from, --to and --key")
 	case len(o.to) > 1 && o.important:
@@ -254,6 +254,7 @@ type apiClient struct {
 	invitations apipbconnect.InvitationServiceClient
 	answers     apipbconnect.AnswerServiceClient
 	groups      apipbconnect.GroupServiceClient
+	calls       apipbconnect.CallServiceClient
 	users       apipbconnect.UserServiceClient
 	nodes       apipbconnect.ClusterServiceClient
 }
@@ -269,6 +270,7 @@ func newAPIClient(o *apiOptions, token string, out io.Writer) *apiClient {
 		options: o, out: out, invitations: apipbconnect.NewInvitationServiceClient(h, url),
 		answers: apipbconnect.NewAnswerServiceClient(h, url), groups: apipbconnect.NewGroupServiceClient(h, url),
 		users: apipbconnect.NewUserServiceClient(h, url), nodes: apipbconnect.NewClusterServiceClient(h, url),
+		calls: apipbconnect.NewCallServiceClient(h, url),
 	}
 }
 
@@ -296,6 +298,8 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 		switch words[1] {
 		case "user":
 			return c.getUser(ctx, words[2])
+		case "calls":
+			return c.getCalls(ctx, words[2])
 		case "group":
 			r, err := c.groups.GetGroup(ctx, connect.NewRequest(&apipb.GetGroupRequest{Caller: words[2], Key: words[3]}))
 			return show(c, r, err, func(m *apipb.GetGroupResponse) { c.group(m.GetGroup(), nil) })
@@ -328,6 +332,8 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 			InvitationId: words[1], Response: c.options.response,
 		}))
 		return show(c, r, err, func(m *apipb.RefuseInvitationResponse) { c.invitation(m.GetInvitation()) })
+	case "hang-up":
+		return c.hangUp(ctx, words[1:])
 	case "end":
 		return c.end(ctx, words[1:])
 	case "cluster":

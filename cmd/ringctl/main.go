@@ -48,6 +48,8 @@ Over the API of a node, for the whole cluster:
   ringctl cancel ID            withdraw what send has sent; with --any-device also
                                what a phone has sent; cancel group USER KEY a team's call
   ringctl accept ID            answer for the callee, with --response TEXT; also refuse ID
+  ringctl get calls USER       a user's calls in progress
+  ringctl hang-up USER [ID]    end a user's calls, or one, with --response TEXT
   ringctl end USER [DEVICE]    log a user out, on all devices or on one
   ringctl cluster              the nodes
   ringctl watch                the nodes, printed again after each change

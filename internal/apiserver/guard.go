@@ -18,6 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 )
 
@@ -32,6 +33,8 @@ var scopes = map[string]string{
 	apipbconnect.GroupServiceGetGroupProcedure:              ScopeRead,
 	apipbconnect.GroupServiceChangeGroupProcedure:           ScopeCall,
 	apipbconnect.GroupServiceCancelGroupProcedure:           ScopeCall,
+	apipbconnect.CallServiceListUserCallsProcedure:          ScopeRead,
+	apipbconnect.CallServiceHangUpProcedure:                 ScopeCall,
 	apipbconnect.BusyServiceSetUserBusyProcedure:            ScopeCall,
 	apipbconnect.UserServiceGetUserProcedure:                ScopeRead,
 	apipbconnect.UserServiceListUserInvitationsProcedure:    ScopeRead,
@@ -236,6 +239,8 @@ func (s *Server) recovered(ctx context.Context, spec connect.Spec, _ http.Header
 // subjectOf returns the ids in a request, for the log, without content.
 func subjectOf(request any) string {
 	switch r := request.(type) {
+	case *apipb.HangUpRequest:
+		return strings.TrimSpace(truncated(r.GetUser()) + " " + truncated(r.GetInvitationId()))
 	case interface{ GetInvitationId() string }:
 		return truncated(r.GetInvitationId())
 	case interface {

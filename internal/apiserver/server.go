@@ -119,6 +119,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(apipbconnect.NewInvitationServiceHandler(invitations{s}, options...))
 	mux.Handle(apipbconnect.NewAnswerServiceHandler(answers{s}, options...))
 	mux.Handle(apipbconnect.NewGroupServiceHandler(groups{s}, options...))
+	mux.Handle(apipbconnect.NewCallServiceHandler(calls{s}, options...))
 	mux.Handle(apipbconnect.NewBusyServiceHandler(busy{s}, options...))
 	mux.Handle(apipbconnect.NewUserServiceHandler(users{s}, options...))
 	mux.Handle(apipbconnect.NewClusterServiceHandler(nodes{s}, options...))

@@ -29,7 +29,7 @@ const (
 // services are the names of the API's services.
 var services = []string{
 	apipbconnect.InvitationServiceName, apipbconnect.AnswerServiceName, apipbconnect.GroupServiceName,
-	apipbconnect.BusyServiceName, apipbconnect.UserServiceName,
+	apipbconnect.CallServiceName, apipbconnect.BusyServiceName, apipbconnect.UserServiceName,
 	apipbconnect.ClusterServiceName,
 }
 

@@ -36,7 +36,10 @@ func (n *Node) sendCall(e *call.Envelope) {
 }
 
 // callEnded is called with the end of a call that was answered.
-func (n *Node) callEnded(*call.Ended) {}
+func (n *Node) callEnded(e *call.Ended) {
+	n.metrics.calls.Ended(e.End)
+	n.events.CallEnded(e)
+}
 
 // Talk is the optional method of gateway.Backend for calls.
 func (b backend) Talk(conn uint64, user invitation.User, device invitation.Device, t *invitation.Talk) error {

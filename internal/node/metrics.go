@@ -17,6 +17,7 @@ type metrics struct {
 	registry    *prometheus.Registry
 	process     *prometheus.Registry // of the Go runtime and the process
 	invitations *observe.Invitations
+	calls       *observe.Calls
 	recent      *observe.Recent
 
 	registeredWith prometheus.Registerer // of the embedding program; nil: none
@@ -25,7 +26,7 @@ type metrics struct {
 func newMetrics(wallClock func() time.Time) metrics {
 	return metrics{
 		registry: prometheus.NewRegistry(), process: prometheus.NewRegistry(), invitations: observe.NewInvitations(),
-		recent: observe.NewRecent(wallClock),
+		calls: observe.NewCalls(), recent: observe.NewRecent(wallClock),
 	}
 }
 
@@ -72,6 +73,7 @@ func (m *metrics) register(n *Node) {
 	m.process.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	m.registry.MustRegister(
 		m.invitations,
+		m.calls.Collector(n.homes.Talking),
 		observe.NewActors(n.homes.Stats),
 		observe.NewCluster(n.peers.State),
 		n.gateway.Collector(),

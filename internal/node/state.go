@@ -23,6 +23,8 @@ type State struct {
 	Homes        int
 	Devices      int              // connected and logged in
 	Invitations  map[string]int64 // by stage
+	Callers      int              // calls in progress whose caller is on this node
+	Callees      int              // likewise
 	Periods      []observe.Period
 	Failures     []observe.Failure
 	QueuedActors int
@@ -39,6 +41,7 @@ func (n *Node) State() State {
 		Periods: n.metrics.recent.Periods(), Failures: n.metrics.recent.Failures(), QueuedActors: n.system.Stats().Queued,
 		ClientBytes: n.gateway.Buffered(),
 	}
+	s.Callers, s.Callees = n.homes.Talking()
 	for stage := range invitation.Stage(invitation.Stages) {
 		s.Invitations[stage.String()] = n.metrics.invitations.Live(stage)
 	}
@@ -56,7 +59,7 @@ func (n *Node) getNode(context.Context, *apipb.GetNodeRequest) (*apipb.GetNodeRe
 	s := n.State()
 	out := &apipb.Node{
 		Name: n.config.Name, Ready: s.Ready == nil, Sessions: uint32(s.Homes), Invitations: map[string]uint32{},
-		ShardsHeld: invitation.Shards,
+		ShardsHeld: invitation.Shards, Callers: uint32(max(s.Callers, 0)), Callees: uint32(max(s.Callees, 0)),
 	}
 	if s.Ready != nil {
 		out.Reason = s.Ready.Error()

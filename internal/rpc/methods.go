@@ -11,6 +11,8 @@ const (
 	GetGroup            = "GetGroup"
 	ChangeGroup         = "ChangeGroup"
 	CancelGroup         = "CancelGroup"
+	ListUserCalls       = "ListUserCalls"
+	HangUp              = "HangUp"
 	SetUserBusy         = "SetUserBusy"
 	GetUser             = "GetUser"
 	ListUserInvitations = "ListUserInvitations"
@@ -31,6 +33,11 @@ const (
 	// the home as if the device had sent it. Their requests are a peerpb.HomeLookRequest and a peerpb.SayForRequest.
 	LookHome = "LookHome"
 	SayFor   = "SayFor"
+
+	// ListCallsHere and HangUpHere do the same as ListUserCalls and HangUp for one device, on the node that has its home.
+	// Their requests are a peerpb.DeviceCallsRequest.
+	ListCallsHere = "ListCallsHere"
+	HangUpHere    = "HangUpHere"
 
 	// GetPresence returns the presence of users in a node's part of the directory. Its request is a
 	// peerpb.PresenceRequest.

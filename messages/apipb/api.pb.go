@@ -1704,6 +1704,321 @@ func (x *CancelGroupResponse) GetGroup() *Group {
 	return nil
 }
 
+// Call is a call in progress, from one user's side.
+type Call struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the invitation with which the call began.
+	InvitationId string `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// The user's side.
+	Side clientpb.Side `protobuf:"varint,2,opt,name=side,proto3,enum=ringfleet.client.v1.Side" json:"side,omitempty"`
+	// The user's device, and whether it is connected.
+	Device    string `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
+	Connected bool   `protobuf:"varint,4,opt,name=connected,proto3" json:"connected,omitempty"`
+	// The other user.
+	Peer string `protobuf:"bytes,5,opt,name=peer,proto3" json:"peer,omitempty"`
+	// Empty if it is not known.
+	PeerDevice    string `protobuf:"bytes,6,opt,name=peer_device,json=peerDevice,proto3" json:"peer_device,omitempty"`
+	PeerConnected bool   `protobuf:"varint,7,opt,name=peer_connected,json=peerConnected,proto3" json:"peer_connected,omitempty"`
+	// The other side uses invitations only, so nodes know nothing more about it.
+	PeerUnsupported bool `protobuf:"varint,8,opt,name=peer_unsupported,json=peerUnsupported,proto3" json:"peer_unsupported,omitempty"`
+	// The time since the accept.
+	TalkMs        uint32 `protobuf:"varint,9,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Call) Reset() {
+	*x = Call{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Call) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Call) ProtoMessage() {}
+
+func (x *Call) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Call.ProtoReflect.Descriptor instead.
+func (*Call) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Call) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *Call) GetSide() clientpb.Side {
+	if x != nil {
+		return x.Side
+	}
+	return clientpb.Side(0)
+}
+
+func (x *Call) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *Call) GetConnected() bool {
+	if x != nil {
+		return x.Connected
+	}
+	return false
+}
+
+func (x *Call) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *Call) GetPeerDevice() string {
+	if x != nil {
+		return x.PeerDevice
+	}
+	return ""
+}
+
+func (x *Call) GetPeerConnected() bool {
+	if x != nil {
+		return x.PeerConnected
+	}
+	return false
+}
+
+func (x *Call) GetPeerUnsupported() bool {
+	if x != nil {
+		return x.PeerUnsupported
+	}
+	return false
+}
+
+func (x *Call) GetTalkMs() uint32 {
+	if x != nil {
+		return x.TalkMs
+	}
+	return 0
+}
+
+// ListUserCallsRequest names a user.
+type ListUserCallsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListUserCallsRequest) Reset() {
+	*x = ListUserCallsRequest{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListUserCallsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListUserCallsRequest) ProtoMessage() {}
+
+func (x *ListUserCallsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListUserCallsRequest.ProtoReflect.Descriptor instead.
+func (*ListUserCallsRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ListUserCallsRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+// ListUserCallsResponse has the calls, by device.
+type ListUserCallsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Calls         []*Call                `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListUserCallsResponse) Reset() {
+	*x = ListUserCallsResponse{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListUserCallsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListUserCallsResponse) ProtoMessage() {}
+
+func (x *ListUserCallsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListUserCallsResponse.ProtoReflect.Descriptor instead.
+func (*ListUserCallsResponse) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *ListUserCallsResponse) GetCalls() []*Call {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+// HangUpRequest names a user, and one of the user's calls.
+type HangUpRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The caller or the callee.
+	User string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// The invitation's id or uuid, but not its call_uuid. Empty: all calls of the user.
+	InvitationId string `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// For the apps of both sides, at most 256 bytes.
+	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HangUpRequest) Reset() {
+	*x = HangUpRequest{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HangUpRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HangUpRequest) ProtoMessage() {}
+
+func (x *HangUpRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HangUpRequest.ProtoReflect.Descriptor instead.
+func (*HangUpRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *HangUpRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *HangUpRequest) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *HangUpRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+// HangUpResponse has the calls that this request has ended, as they were before.
+type HangUpResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Calls         []*Call                `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HangUpResponse) Reset() {
+	*x = HangUpResponse{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HangUpResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HangUpResponse) ProtoMessage() {}
+
+func (x *HangUpResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HangUpResponse.ProtoReflect.Descriptor instead.
+func (*HangUpResponse) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *HangUpResponse) GetCalls() []*Call {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
 // SetUserBusyRequest names a user, and says for how long the user wants no calls.
 type SetUserBusyRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1718,7 +2033,7 @@ type SetUserBusyRequest struct {
 
 func (x *SetUserBusyRequest) Reset() {
 	*x = SetUserBusyRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[23]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +2045,7 @@ func (x *SetUserBusyRequest) String() string {
 func (*SetUserBusyRequest) ProtoMessage() {}
 
 func (x *SetUserBusyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[23]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +2058,7 @@ func (x *SetUserBusyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserBusyRequest.ProtoReflect.Descriptor instead.
 func (*SetUserBusyRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{23}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SetUserBusyRequest) GetUser() string {
@@ -1776,7 +2091,7 @@ type SetUserBusyResponse struct {
 
 func (x *SetUserBusyResponse) Reset() {
 	*x = SetUserBusyResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[24]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1788,7 +2103,7 @@ func (x *SetUserBusyResponse) String() string {
 func (*SetUserBusyResponse) ProtoMessage() {}
 
 func (x *SetUserBusyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[24]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1801,7 +2116,7 @@ func (x *SetUserBusyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserBusyResponse.ProtoReflect.Descriptor instead.
 func (*SetUserBusyResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{24}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{29}
 }
 
 // GetUserRequest names a user.
@@ -1814,7 +2129,7 @@ type GetUserRequest struct {
 
 func (x *GetUserRequest) Reset() {
 	*x = GetUserRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[25]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1826,7 +2141,7 @@ func (x *GetUserRequest) String() string {
 func (*GetUserRequest) ProtoMessage() {}
 
 func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[25]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1839,7 +2154,7 @@ func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserRequest.ProtoReflect.Descriptor instead.
 func (*GetUserRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{25}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetUserRequest) GetUser() string {
@@ -1859,7 +2174,7 @@ type GetUserResponse struct {
 
 func (x *GetUserResponse) Reset() {
 	*x = GetUserResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[26]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1871,7 +2186,7 @@ func (x *GetUserResponse) String() string {
 func (*GetUserResponse) ProtoMessage() {}
 
 func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[26]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1884,7 +2199,7 @@ func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserResponse.ProtoReflect.Descriptor instead.
 func (*GetUserResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{26}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetUserResponse) GetUser() *User {
@@ -1918,7 +2233,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[27]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +2245,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[27]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +2258,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{27}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *User) GetUser() string {
@@ -2017,7 +2332,7 @@ type BusyState struct {
 
 func (x *BusyState) Reset() {
 	*x = BusyState{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2029,7 +2344,7 @@ func (x *BusyState) String() string {
 func (*BusyState) ProtoMessage() {}
 
 func (x *BusyState) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2042,7 +2357,7 @@ func (x *BusyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BusyState.ProtoReflect.Descriptor instead.
 func (*BusyState) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BusyState) GetRemainingMs() uint32 {
@@ -2080,7 +2395,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2092,7 +2407,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2105,7 +2420,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Device) GetDevice() string {
@@ -2143,7 +2458,7 @@ type ListUserInvitationsRequest struct {
 
 func (x *ListUserInvitationsRequest) Reset() {
 	*x = ListUserInvitationsRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2470,7 @@ func (x *ListUserInvitationsRequest) String() string {
 func (*ListUserInvitationsRequest) ProtoMessage() {}
 
 func (x *ListUserInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2483,7 @@ func (x *ListUserInvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserInvitationsRequest.ProtoReflect.Descriptor instead.
 func (*ListUserInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListUserInvitationsRequest) GetUser() string {
@@ -2204,7 +2519,7 @@ type ListUserInvitationsResponse struct {
 
 func (x *ListUserInvitationsResponse) Reset() {
 	*x = ListUserInvitationsResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2216,7 +2531,7 @@ func (x *ListUserInvitationsResponse) String() string {
 func (*ListUserInvitationsResponse) ProtoMessage() {}
 
 func (x *ListUserInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2229,7 +2544,7 @@ func (x *ListUserInvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserInvitationsResponse.ProtoReflect.Descriptor instead.
 func (*ListUserInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListUserInvitationsResponse) GetInvitations() []*UserInvitation {
@@ -2265,7 +2580,7 @@ type ListUserOutcomesRequest struct {
 
 func (x *ListUserOutcomesRequest) Reset() {
 	*x = ListUserOutcomesRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2592,7 @@ func (x *ListUserOutcomesRequest) String() string {
 func (*ListUserOutcomesRequest) ProtoMessage() {}
 
 func (x *ListUserOutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2605,7 @@ func (x *ListUserOutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserOutcomesRequest.ProtoReflect.Descriptor instead.
 func (*ListUserOutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListUserOutcomesRequest) GetUser() string {
@@ -2340,7 +2655,7 @@ type ListUserOutcomesResponse struct {
 
 func (x *ListUserOutcomesResponse) Reset() {
 	*x = ListUserOutcomesResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2352,7 +2667,7 @@ func (x *ListUserOutcomesResponse) String() string {
 func (*ListUserOutcomesResponse) ProtoMessage() {}
 
 func (x *ListUserOutcomesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2365,7 +2680,7 @@ func (x *ListUserOutcomesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserOutcomesResponse.ProtoReflect.Descriptor instead.
 func (*ListUserOutcomesResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListUserOutcomesResponse) GetOutcomes() []*UserInvitation {
@@ -2392,7 +2707,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2404,7 +2719,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2417,7 +2732,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *EndSessionRequest) GetUser() string {
@@ -2438,7 +2753,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2450,7 +2765,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2463,7 +2778,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *EndSessionResponse) GetDevices() []string {
@@ -2484,7 +2799,7 @@ type EndDeviceRequest struct {
 
 func (x *EndDeviceRequest) Reset() {
 	*x = EndDeviceRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2496,7 +2811,7 @@ func (x *EndDeviceRequest) String() string {
 func (*EndDeviceRequest) ProtoMessage() {}
 
 func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2509,7 +2824,7 @@ func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceRequest.ProtoReflect.Descriptor instead.
 func (*EndDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *EndDeviceRequest) GetUser() string {
@@ -2535,7 +2850,7 @@ type EndDeviceResponse struct {
 
 func (x *EndDeviceResponse) Reset() {
 	*x = EndDeviceResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2547,7 +2862,7 @@ func (x *EndDeviceResponse) String() string {
 func (*EndDeviceResponse) ProtoMessage() {}
 
 func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2560,7 +2875,7 @@ func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceResponse.ProtoReflect.Descriptor instead.
 func (*EndDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 // GetClusterRequest is empty.
@@ -2572,7 +2887,7 @@ type GetClusterRequest struct {
 
 func (x *GetClusterRequest) Reset() {
 	*x = GetClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2584,7 +2899,7 @@ func (x *GetClusterRequest) String() string {
 func (*GetClusterRequest) ProtoMessage() {}
 
 func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2597,7 +2912,7 @@ func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterRequest.ProtoReflect.Descriptor instead.
 func (*GetClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 // GetClusterResponse has the cluster.
@@ -2610,7 +2925,7 @@ type GetClusterResponse struct {
 
 func (x *GetClusterResponse) Reset() {
 	*x = GetClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2937,7 @@ func (x *GetClusterResponse) String() string {
 func (*GetClusterResponse) ProtoMessage() {}
 
 func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2950,7 @@ func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterResponse.ProtoReflect.Descriptor instead.
 func (*GetClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetClusterResponse) GetCluster() *Cluster {
@@ -2654,7 +2969,7 @@ type WatchClusterRequest struct {
 
 func (x *WatchClusterRequest) Reset() {
 	*x = WatchClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2666,7 +2981,7 @@ func (x *WatchClusterRequest) String() string {
 func (*WatchClusterRequest) ProtoMessage() {}
 
 func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2679,7 +2994,7 @@ func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterRequest.ProtoReflect.Descriptor instead.
 func (*WatchClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 // WatchClusterResponse has the cluster as it is from now on.
@@ -2692,7 +3007,7 @@ type WatchClusterResponse struct {
 
 func (x *WatchClusterResponse) Reset() {
 	*x = WatchClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2704,7 +3019,7 @@ func (x *WatchClusterResponse) String() string {
 func (*WatchClusterResponse) ProtoMessage() {}
 
 func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2717,7 +3032,7 @@ func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterResponse.ProtoReflect.Descriptor instead.
 func (*WatchClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *WatchClusterResponse) GetCluster() *Cluster {
@@ -2743,7 +3058,7 @@ type Cluster struct {
 
 func (x *Cluster) Reset() {
 	*x = Cluster{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2755,7 +3070,7 @@ func (x *Cluster) String() string {
 func (*Cluster) ProtoMessage() {}
 
 func (x *Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2768,7 +3083,7 @@ func (x *Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cluster.ProtoReflect.Descriptor instead.
 func (*Cluster) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Cluster) GetName() string {
@@ -2819,7 +3134,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2831,7 +3146,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2844,7 +3159,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Member) GetName() string {
@@ -2913,7 +3228,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2925,7 +3240,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2938,7 +3253,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetNodeRequest) GetNode() string {
@@ -2958,7 +3273,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2970,7 +3285,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2983,7 +3298,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -3006,13 +3321,16 @@ type Node struct {
 	// Shards whose sessions and invitations live there, and those on their way there.
 	ShardsHeld    uint32 `protobuf:"varint,6,opt,name=shards_held,json=shardsHeld,proto3" json:"shards_held,omitempty"`
 	ShardsAwaited uint32 `protobuf:"varint,7,opt,name=shards_awaited,json=shardsAwaited,proto3" json:"shards_awaited,omitempty"`
+	// Calls in progress whose caller is on this node, and those whose callee is.
+	Callers       uint32 `protobuf:"varint,8,opt,name=callers,proto3" json:"callers,omitempty"`
+	Callees       uint32 `protobuf:"varint,9,opt,name=callees,proto3" json:"callees,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3024,7 +3342,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3037,7 +3355,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Node) GetName() string {
@@ -3089,6 +3407,20 @@ func (x *Node) GetShardsAwaited() uint32 {
 	return 0
 }
 
+func (x *Node) GetCallers() uint32 {
+	if x != nil {
+		return x.Callers
+	}
+	return 0
+}
+
+func (x *Node) GetCallees() uint32 {
+	if x != nil {
+		return x.Callees
+	}
+	return 0
+}
+
 // DrainNodeRequest names a node.
 type DrainNodeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3099,7 +3431,7 @@ type DrainNodeRequest struct {
 
 func (x *DrainNodeRequest) Reset() {
 	*x = DrainNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3443,7 @@ func (x *DrainNodeRequest) String() string {
 func (*DrainNodeRequest) ProtoMessage() {}
 
 func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3124,7 +3456,7 @@ func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeRequest.ProtoReflect.Descriptor instead.
 func (*DrainNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DrainNodeRequest) GetNode() string {
@@ -3143,7 +3475,7 @@ type DrainNodeResponse struct {
 
 func (x *DrainNodeResponse) Reset() {
 	*x = DrainNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3155,7 +3487,7 @@ func (x *DrainNodeResponse) String() string {
 func (*DrainNodeResponse) ProtoMessage() {}
 
 func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3168,7 +3500,7 @@ func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeResponse.ProtoReflect.Descriptor instead.
 func (*DrainNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 var File_ringfleet_api_v1_api_proto protoreflect.FileDescriptor
@@ -3295,7 +3627,28 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\"D\n" +
 	"\x13CancelGroupResponse\x12-\n" +
-	"\x05group\x18\x01 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\"g\n" +
+	"\x05group\x18\x01 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\"\xb0\x02\n" +
+	"\x04Call\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
+	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x16\n" +
+	"\x06device\x18\x03 \x01(\tR\x06device\x12\x1c\n" +
+	"\tconnected\x18\x04 \x01(\bR\tconnected\x12\x12\n" +
+	"\x04peer\x18\x05 \x01(\tR\x04peer\x12\x1f\n" +
+	"\vpeer_device\x18\x06 \x01(\tR\n" +
+	"peerDevice\x12%\n" +
+	"\x0epeer_connected\x18\a \x01(\bR\rpeerConnected\x12)\n" +
+	"\x10peer_unsupported\x18\b \x01(\bR\x0fpeerUnsupported\x12\x17\n" +
+	"\atalk_ms\x18\t \x01(\rR\x06talkMs\"*\n" +
+	"\x14ListUserCallsRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\"E\n" +
+	"\x15ListUserCallsResponse\x12,\n" +
+	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\"\\\n" +
+	"\rHangUpRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12#\n" +
+	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\">\n" +
+	"\x0eHangUpResponse\x12,\n" +
+	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\"g\n" +
 	"\x12SetUserBusyRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12!\n" +
 	"\fremaining_ms\x18\x02 \x01(\rR\vremainingMs\x12\x1a\n" +
@@ -3374,7 +3727,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x0eGetNodeRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"=\n" +
 	"\x0fGetNodeResponse\x12*\n" +
-	"\x04node\x18\x01 \x01(\v2\x16.ringfleet.api.v1.NodeR\x04node\"\xb7\x02\n" +
+	"\x04node\x18\x01 \x01(\v2\x16.ringfleet.api.v1.NodeR\x04node\"\xeb\x02\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05ready\x18\x02 \x01(\bR\x05ready\x12\x16\n" +
@@ -3383,7 +3736,9 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\vinvitations\x18\x05 \x03(\v2'.ringfleet.api.v1.Node.InvitationsEntryR\vinvitations\x12\x1f\n" +
 	"\vshards_held\x18\x06 \x01(\rR\n" +
 	"shardsHeld\x12%\n" +
-	"\x0eshards_awaited\x18\a \x01(\rR\rshardsAwaited\x1a>\n" +
+	"\x0eshards_awaited\x18\a \x01(\rR\rshardsAwaited\x12\x18\n" +
+	"\acallers\x18\b \x01(\rR\acallers\x12\x18\n" +
+	"\acallees\x18\t \x01(\rR\acallees\x1a>\n" +
 	"\x10InvitationsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"&\n" +
@@ -3423,7 +3778,10 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\tSendGroup\x12\".ringfleet.api.v1.SendGroupRequest\x1a#.ringfleet.api.v1.SendGroupResponse\"\x03\x90\x02\x02\x12V\n" +
 	"\bGetGroup\x12!.ringfleet.api.v1.GetGroupRequest\x1a\".ringfleet.api.v1.GetGroupResponse\"\x03\x90\x02\x01\x12_\n" +
 	"\vChangeGroup\x12$.ringfleet.api.v1.ChangeGroupRequest\x1a%.ringfleet.api.v1.ChangeGroupResponse\"\x03\x90\x02\x02\x12_\n" +
-	"\vCancelGroup\x12$.ringfleet.api.v1.CancelGroupRequest\x1a%.ringfleet.api.v1.CancelGroupResponse\"\x03\x90\x02\x022n\n" +
+	"\vCancelGroup\x12$.ringfleet.api.v1.CancelGroupRequest\x1a%.ringfleet.api.v1.CancelGroupResponse\"\x03\x90\x02\x022\xc6\x01\n" +
+	"\vCallService\x12e\n" +
+	"\rListUserCalls\x12&.ringfleet.api.v1.ListUserCallsRequest\x1a'.ringfleet.api.v1.ListUserCallsResponse\"\x03\x90\x02\x01\x12P\n" +
+	"\x06HangUp\x12\x1f.ringfleet.api.v1.HangUpRequest\x1a .ringfleet.api.v1.HangUpResponse\"\x03\x90\x02\x022n\n" +
 	"\vBusyService\x12_\n" +
 	"\vSetUserBusy\x12$.ringfleet.api.v1.SetUserBusyRequest\x1a%.ringfleet.api.v1.SetUserBusyResponse\"\x03\x90\x02\x022\x84\x04\n" +
 	"\vUserService\x12S\n" +
@@ -3453,7 +3811,7 @@ func file_ringfleet_api_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_api_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(Stage)(0),                           // 0: ringfleet.api.v1.Stage
 	(Outcome)(0),                         // 1: ringfleet.api.v1.Outcome
@@ -3481,120 +3839,132 @@ var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(*ChangeGroupResponse)(nil),          // 23: ringfleet.api.v1.ChangeGroupResponse
 	(*CancelGroupRequest)(nil),           // 24: ringfleet.api.v1.CancelGroupRequest
 	(*CancelGroupResponse)(nil),          // 25: ringfleet.api.v1.CancelGroupResponse
-	(*SetUserBusyRequest)(nil),           // 26: ringfleet.api.v1.SetUserBusyRequest
-	(*SetUserBusyResponse)(nil),          // 27: ringfleet.api.v1.SetUserBusyResponse
-	(*GetUserRequest)(nil),               // 28: ringfleet.api.v1.GetUserRequest
-	(*GetUserResponse)(nil),              // 29: ringfleet.api.v1.GetUserResponse
-	(*User)(nil),                         // 30: ringfleet.api.v1.User
-	(*BusyState)(nil),                    // 31: ringfleet.api.v1.BusyState
-	(*Device)(nil),                       // 32: ringfleet.api.v1.Device
-	(*ListUserInvitationsRequest)(nil),   // 33: ringfleet.api.v1.ListUserInvitationsRequest
-	(*ListUserInvitationsResponse)(nil),  // 34: ringfleet.api.v1.ListUserInvitationsResponse
-	(*ListUserOutcomesRequest)(nil),      // 35: ringfleet.api.v1.ListUserOutcomesRequest
-	(*ListUserOutcomesResponse)(nil),     // 36: ringfleet.api.v1.ListUserOutcomesResponse
-	(*EndSessionRequest)(nil),            // 37: ringfleet.api.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),           // 38: ringfleet.api.v1.EndSessionResponse
-	(*EndDeviceRequest)(nil),             // 39: ringfleet.api.v1.EndDeviceRequest
-	(*EndDeviceResponse)(nil),            // 40: ringfleet.api.v1.EndDeviceResponse
-	(*GetClusterRequest)(nil),            // 41: ringfleet.api.v1.GetClusterRequest
-	(*GetClusterResponse)(nil),           // 42: ringfleet.api.v1.GetClusterResponse
-	(*WatchClusterRequest)(nil),          // 43: ringfleet.api.v1.WatchClusterRequest
-	(*WatchClusterResponse)(nil),         // 44: ringfleet.api.v1.WatchClusterResponse
-	(*Cluster)(nil),                      // 45: ringfleet.api.v1.Cluster
-	(*Member)(nil),                       // 46: ringfleet.api.v1.Member
-	(*GetNodeRequest)(nil),               // 47: ringfleet.api.v1.GetNodeRequest
-	(*GetNodeResponse)(nil),              // 48: ringfleet.api.v1.GetNodeResponse
-	(*Node)(nil),                         // 49: ringfleet.api.v1.Node
-	(*DrainNodeRequest)(nil),             // 50: ringfleet.api.v1.DrainNodeRequest
-	(*DrainNodeResponse)(nil),            // 51: ringfleet.api.v1.DrainNodeResponse
-	nil,                                  // 52: ringfleet.api.v1.Node.InvitationsEntry
-	(clientpb.InvitationApiCallError)(0), // 53: ringfleet.client.v1.InvitationApiCallError
-	(clientpb.LocalInvitationState)(0),   // 54: ringfleet.client.v1.LocalInvitationState
-	(clientpb.LocalInvitationError)(0),   // 55: ringfleet.client.v1.LocalInvitationError
-	(clientpb.Reason)(0),                 // 56: ringfleet.client.v1.Reason
-	(clientpb.Side)(0),                   // 57: ringfleet.client.v1.Side
-	(*clientpb.Timers)(nil),              // 58: ringfleet.client.v1.Timers
+	(*Call)(nil),                         // 26: ringfleet.api.v1.Call
+	(*ListUserCallsRequest)(nil),         // 27: ringfleet.api.v1.ListUserCallsRequest
+	(*ListUserCallsResponse)(nil),        // 28: ringfleet.api.v1.ListUserCallsResponse
+	(*HangUpRequest)(nil),                // 29: ringfleet.api.v1.HangUpRequest
+	(*HangUpResponse)(nil),               // 30: ringfleet.api.v1.HangUpResponse
+	(*SetUserBusyRequest)(nil),           // 31: ringfleet.api.v1.SetUserBusyRequest
+	(*SetUserBusyResponse)(nil),          // 32: ringfleet.api.v1.SetUserBusyResponse
+	(*GetUserRequest)(nil),               // 33: ringfleet.api.v1.GetUserRequest
+	(*GetUserResponse)(nil),              // 34: ringfleet.api.v1.GetUserResponse
+	(*User)(nil),                         // 35: ringfleet.api.v1.User
+	(*BusyState)(nil),                    // 36: ringfleet.api.v1.BusyState
+	(*Device)(nil),                       // 37: ringfleet.api.v1.Device
+	(*ListUserInvitationsRequest)(nil),   // 38: ringfleet.api.v1.ListUserInvitationsRequest
+	(*ListUserInvitationsResponse)(nil),  // 39: ringfleet.api.v1.ListUserInvitationsResponse
+	(*ListUserOutcomesRequest)(nil),      // 40: ringfleet.api.v1.ListUserOutcomesRequest
+	(*ListUserOutcomesResponse)(nil),     // 41: ringfleet.api.v1.ListUserOutcomesResponse
+	(*EndSessionRequest)(nil),            // 42: ringfleet.api.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),           // 43: ringfleet.api.v1.EndSessionResponse
+	(*EndDeviceRequest)(nil),             // 44: ringfleet.api.v1.EndDeviceRequest
+	(*EndDeviceResponse)(nil),            // 45: ringfleet.api.v1.EndDeviceResponse
+	(*GetClusterRequest)(nil),            // 46: ringfleet.api.v1.GetClusterRequest
+	(*GetClusterResponse)(nil),           // 47: ringfleet.api.v1.GetClusterResponse
+	(*WatchClusterRequest)(nil),          // 48: ringfleet.api.v1.WatchClusterRequest
+	(*WatchClusterResponse)(nil),         // 49: ringfleet.api.v1.WatchClusterResponse
+	(*Cluster)(nil),                      // 50: ringfleet.api.v1.Cluster
+	(*Member)(nil),                       // 51: ringfleet.api.v1.Member
+	(*GetNodeRequest)(nil),               // 52: ringfleet.api.v1.GetNodeRequest
+	(*GetNodeResponse)(nil),              // 53: ringfleet.api.v1.GetNodeResponse
+	(*Node)(nil),                         // 54: ringfleet.api.v1.Node
+	(*DrainNodeRequest)(nil),             // 55: ringfleet.api.v1.DrainNodeRequest
+	(*DrainNodeResponse)(nil),            // 56: ringfleet.api.v1.DrainNodeResponse
+	nil,                                  // 57: ringfleet.api.v1.Node.InvitationsEntry
+	(clientpb.InvitationApiCallError)(0), // 58: ringfleet.client.v1.InvitationApiCallError
+	(clientpb.LocalInvitationState)(0),   // 59: ringfleet.client.v1.LocalInvitationState
+	(clientpb.LocalInvitationError)(0),   // 60: ringfleet.client.v1.LocalInvitationError
+	(clientpb.Reason)(0),                 // 61: ringfleet.client.v1.Reason
+	(clientpb.Side)(0),                   // 62: ringfleet.client.v1.Side
+	(*clientpb.Timers)(nil),              // 63: ringfleet.client.v1.Timers
 }
 var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
-	53, // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
+	58, // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
 	0,  // 1: ringfleet.api.v1.Invitation.stage:type_name -> ringfleet.api.v1.Stage
-	54, // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
-	55, // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
-	56, // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
+	59, // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	60, // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
+	61, // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
 	1,  // 5: ringfleet.api.v1.Invitation.outcome:type_name -> ringfleet.api.v1.Outcome
-	57, // 6: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
+	62, // 6: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
 	4,  // 7: ringfleet.api.v1.UserInvitation.invitation:type_name -> ringfleet.api.v1.Invitation
 	4,  // 8: ringfleet.api.v1.GetInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	58, // 9: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
+	63, // 9: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
 	4,  // 10: ringfleet.api.v1.SendInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	4,  // 11: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	4,  // 12: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	4,  // 13: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	54, // 14: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	59, // 14: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
 	4,  // 15: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
-	53, // 16: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	58, // 17: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
+	58, // 16: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	63, // 17: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
 	16, // 18: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	17, // 19: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
 	16, // 20: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	16, // 21: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	17, // 22: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
 	16, // 23: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	30, // 24: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
-	32, // 25: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
-	31, // 26: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
-	31, // 27: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
-	5,  // 28: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
-	5,  // 29: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
-	45, // 30: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	45, // 31: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	46, // 32: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
-	2,  // 33: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
-	49, // 34: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
-	52, // 35: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
-	6,  // 36: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
-	8,  // 37: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
-	10, // 38: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
-	12, // 39: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
-	14, // 40: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
-	18, // 41: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
-	20, // 42: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
-	22, // 43: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
-	24, // 44: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
-	26, // 45: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
-	28, // 46: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
-	33, // 47: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
-	35, // 48: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
-	37, // 49: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
-	39, // 50: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
-	41, // 51: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
-	43, // 52: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
-	47, // 53: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
-	50, // 54: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
-	7,  // 55: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
-	9,  // 56: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
-	11, // 57: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
-	13, // 58: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
-	15, // 59: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
-	19, // 60: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
-	21, // 61: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
-	23, // 62: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
-	25, // 63: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
-	27, // 64: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
-	29, // 65: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
-	34, // 66: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
-	36, // 67: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
-	38, // 68: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
-	40, // 69: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
-	42, // 70: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
-	44, // 71: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
-	48, // 72: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
-	51, // 73: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
-	55, // [55:74] is the sub-list for method output_type
-	36, // [36:55] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	62, // 24: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
+	26, // 25: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
+	26, // 26: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
+	35, // 27: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
+	37, // 28: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
+	36, // 29: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
+	36, // 30: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
+	5,  // 31: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
+	5,  // 32: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
+	50, // 33: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	50, // 34: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	51, // 35: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
+	2,  // 36: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
+	54, // 37: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
+	57, // 38: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
+	6,  // 39: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
+	8,  // 40: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
+	10, // 41: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
+	12, // 42: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
+	14, // 43: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
+	18, // 44: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
+	20, // 45: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
+	22, // 46: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
+	24, // 47: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
+	27, // 48: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
+	29, // 49: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
+	31, // 50: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
+	33, // 51: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
+	38, // 52: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
+	40, // 53: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
+	42, // 54: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
+	44, // 55: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
+	46, // 56: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
+	48, // 57: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
+	52, // 58: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
+	55, // 59: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
+	7,  // 60: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
+	9,  // 61: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
+	11, // 62: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
+	13, // 63: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
+	15, // 64: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
+	19, // 65: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
+	21, // 66: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
+	23, // 67: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
+	25, // 68: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
+	28, // 69: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
+	30, // 70: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
+	32, // 71: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
+	34, // 72: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
+	39, // 73: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
+	41, // 74: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
+	43, // 75: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
+	45, // 76: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
+	47, // 77: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
+	49, // 78: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
+	53, // 79: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
+	56, // 80: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
+	60, // [60:81] is the sub-list for method output_type
+	39, // [39:60] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_api_v1_api_proto_init() }
@@ -3608,9 +3978,9 @@ func file_ringfleet_api_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_api_v1_api_proto_rawDesc), len(file_ringfleet_api_v1_api_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   50,
+			NumMessages:   55,
 			NumExtensions: 0,
-			NumServices:   6,
+			NumServices:   7,
 		},
 		GoTypes:           file_ringfleet_api_v1_api_proto_goTypes,
 		DependencyIndexes: file_ringfleet_api_v1_api_proto_depIdxs,

@@ -463,6 +463,8 @@ const (
 	EventKind_EVENT_KIND_CLOSE          EventKind = 4
 	EventKind_EVENT_KIND_ENDED          EventKind = 5
 	EventKind_EVENT_KIND_CALLER_OFFLINE EventKind = 6
+	// Only to members with the feature for calls.
+	EventKind_EVENT_KIND_CALL_ENDED EventKind = 8
 )
 
 // Enum value maps for EventKind.
@@ -475,6 +477,7 @@ var (
 		4: "EVENT_KIND_CLOSE",
 		5: "EVENT_KIND_ENDED",
 		6: "EVENT_KIND_CALLER_OFFLINE",
+		8: "EVENT_KIND_CALL_ENDED",
 	}
 	EventKind_value = map[string]int32{
 		"EVENT_KIND_UNSPECIFIED":    0,
@@ -484,6 +487,7 @@ var (
 		"EVENT_KIND_CLOSE":          4,
 		"EVENT_KIND_ENDED":          5,
 		"EVENT_KIND_CALLER_OFFLINE": 6,
+		"EVENT_KIND_CALL_ENDED":     8,
 	}
 )
 
@@ -2694,8 +2698,11 @@ type Event struct {
 	// The names of the sinks that it is to be delivered to, at most 64; none: to all.
 	Sinks []string `protobuf:"bytes,22,rep,name=sinks,proto3" json:"sinks,omitempty"`
 	// Of a close: only a link in the event "sent" gave reason to wake a device.
-	SentOnly      bool   `protobuf:"varint,23,opt,name=sent_only,json=sentOnly,proto3" json:"sent_only,omitempty"`
-	Group         string `protobuf:"bytes,24,opt,name=group,proto3" json:"group,omitempty"`
+	SentOnly bool   `protobuf:"varint,23,opt,name=sent_only,json=sentOnly,proto3" json:"sent_only,omitempty"`
+	Group    string `protobuf:"bytes,24,opt,name=group,proto3" json:"group,omitempty"`
+	// Of a call_ended.
+	CallEnd       *LegEnd `protobuf:"bytes,25,opt,name=call_end,json=callEnd,proto3" json:"call_end,omitempty"`
+	OneSided      bool    `protobuf:"varint,26,opt,name=one_sided,json=oneSided,proto3" json:"one_sided,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2896,6 +2903,20 @@ func (x *Event) GetGroup() string {
 		return x.Group
 	}
 	return ""
+}
+
+func (x *Event) GetCallEnd() *LegEnd {
+	if x != nil {
+		return x.CallEnd
+	}
+	return nil
+}
+
+func (x *Event) GetOneSided() bool {
+	if x != nil {
+		return x.OneSided
+	}
+	return false
 }
 
 // Replicas carries entries of a replicated table to one of their holders, or acknowledges entries. A node acknowledges
@@ -5516,6 +5537,70 @@ func (x *PeerTextReceipt) GetOffline() bool {
 	return false
 }
 
+// DeviceCallsRequest asks the node that has the home of a device to list its calls, or to hang up. The response is that
+// of the API's procedure.
+type DeviceCallsRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Device *DeviceName            `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	// 16 bytes. Empty: all calls of the device.
+	InvitationId []byte `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// Of a hang-up.
+	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeviceCallsRequest) Reset() {
+	*x = DeviceCallsRequest{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeviceCallsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeviceCallsRequest) ProtoMessage() {}
+
+func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeviceCallsRequest.ProtoReflect.Descriptor instead.
+func (*DeviceCallsRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *DeviceCallsRequest) GetDevice() *DeviceName {
+	if x != nil {
+		return x.Device
+	}
+	return nil
+}
+
+func (x *DeviceCallsRequest) GetInvitationId() []byte {
+	if x != nil {
+		return x.InvitationId
+	}
+	return nil
+}
+
+func (x *DeviceCallsRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 var File_ringfleet_peer_v1_peer_proto protoreflect.FileDescriptor
 
 const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
@@ -5678,7 +5763,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tdelivered\x18\x03 \x01(\v2 .ringfleet.peer.v1.InvitationIdsH\x00R\tdeliveredB\t\n" +
 	"\amessage\"!\n" +
 	"\rInvitationIds\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\fR\x03ids\"\x82\x06\n" +
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xd5\x06\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -5705,7 +5790,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06age_us\x18\x15 \x01(\x03R\x05ageUs\x12\x14\n" +
 	"\x05sinks\x18\x16 \x03(\tR\x05sinks\x12\x1b\n" +
 	"\tsent_only\x18\x17 \x01(\bR\bsentOnly\x12\x14\n" +
-	"\x05group\x18\x18 \x01(\tR\x05group\"\xa2\x01\n" +
+	"\x05group\x18\x18 \x01(\tR\x05group\x124\n" +
+	"\bcall_end\x18\x19 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\acallEnd\x12\x1b\n" +
+	"\tone_sided\x18\x1a \x01(\bR\boneSided\"\xa2\x01\n" +
 	"\bReplicas\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x14\n" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x129\n" +
@@ -5940,7 +6027,11 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0fPeerTextReceipt\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x18\n" +
-	"\aoffline\x18\x03 \x01(\bR\aoffline*\x89\x01\n" +
+	"\aoffline\x18\x03 \x01(\bR\aoffline\"\x84\x01\n" +
+	"\x12DeviceCallsRequest\x125\n" +
+	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12#\n" +
+	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text*\x89\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tKIND_HOME\x10\x05\x12\x0f\n" +
@@ -5993,7 +6084,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04Side\x12\x14\n" +
 	"\x10SIDE_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSIDE_CALLER\x10\x01\x12\x0f\n" +
-	"\vSIDE_CALLEE\x10\x02*\xbe\x01\n" +
+	"\vSIDE_CALLEE\x10\x02*\xd9\x01\n" +
 	"\tEventKind\x12\x1a\n" +
 	"\x16EVENT_KIND_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fEVENT_KIND_SENT\x10\x01\x12\x1d\n" +
@@ -6001,7 +6092,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x12EVENT_KIND_RINGING\x10\x03\x12\x14\n" +
 	"\x10EVENT_KIND_CLOSE\x10\x04\x12\x14\n" +
 	"\x10EVENT_KIND_ENDED\x10\x05\x12\x1d\n" +
-	"\x19EVENT_KIND_CALLER_OFFLINE\x10\x06*q\n" +
+	"\x19EVENT_KIND_CALLER_OFFLINE\x10\x06\x12\x19\n" +
+	"\x15EVENT_KIND_CALL_ENDED\x10\b*q\n" +
 	"\tLifecycle\x12!\n" +
 	"\x1dLIFECYCLE_JOINING_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11LIFECYCLE_SERVING\x10\x01\x12\x16\n" +
@@ -6033,7 +6125,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -6102,6 +6194,7 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*CallText)(nil),           // 64: ringfleet.peer.v1.CallText
 	(*PeerText)(nil),           // 65: ringfleet.peer.v1.PeerText
 	(*PeerTextReceipt)(nil),    // 66: ringfleet.peer.v1.PeerTextReceipt
+	(*DeviceCallsRequest)(nil), // 67: ringfleet.peer.v1.DeviceCallsRequest
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -6126,52 +6219,54 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	2,  // 19: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
 	5,  // 20: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,  // 21: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
-	39, // 22: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
-	40, // 23: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
-	8,  // 24: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
-	46, // 25: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
-	47, // 26: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
-	45, // 27: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
-	43, // 28: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
-	44, // 29: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
-	9,  // 30: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
-	51, // 31: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
-	51, // 32: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 33: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
-	55, // 34: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
-	56, // 35: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
-	57, // 36: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
-	52, // 37: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
-	53, // 38: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
-	52, // 39: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
-	54, // 40: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
-	54, // 41: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
-	6,  // 42: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
-	58, // 43: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
-	15, // 44: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
-	54, // 45: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
-	1,  // 46: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
-	59, // 47: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
-	60, // 48: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
-	54, // 49: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
-	3,  // 50: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
-	2,  // 51: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
-	5,  // 52: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	51, // 53: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
-	51, // 54: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
-	10, // 55: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	62, // 56: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	64, // 57: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	65, // 58: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	66, // 59: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	6,  // 60: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	63, // 61: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	6,  // 62: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	63, // [63:63] is the sub-list for method output_type
-	63, // [63:63] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	63, // 22: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
+	39, // 23: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
+	40, // 24: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
+	8,  // 25: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
+	46, // 26: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
+	47, // 27: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
+	45, // 28: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
+	43, // 29: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
+	44, // 30: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
+	9,  // 31: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
+	51, // 32: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
+	51, // 33: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 34: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
+	55, // 35: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
+	56, // 36: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
+	57, // 37: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
+	52, // 38: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
+	53, // 39: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
+	52, // 40: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
+	54, // 41: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
+	54, // 42: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
+	6,  // 43: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
+	58, // 44: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
+	15, // 45: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
+	54, // 46: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
+	1,  // 47: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
+	59, // 48: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
+	60, // 49: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
+	54, // 50: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
+	3,  // 51: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
+	2,  // 52: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
+	5,  // 53: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
+	51, // 54: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	51, // 55: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	10, // 56: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
+	62, // 57: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	64, // 58: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	65, // 59: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	66, // 60: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	6,  // 61: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	63, // 62: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	6,  // 63: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	53, // 64: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	65, // [65:65] is the sub-list for method output_type
+	65, // [65:65] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -6214,7 +6309,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   56,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -168,7 +168,7 @@ func kindsOf(names []string) (kinds []invitation.EventKind, err error) {
 
 var allKinds = []invitation.EventKind{
 	invitation.EventSent, invitation.EventCalleeOffline, invitation.EventRinging, invitation.EventClose,
-	invitation.EventCallerOffline, invitation.EventEnded, invitation.EventGroupEnded,
+	invitation.EventCallerOffline, invitation.EventEnded, invitation.EventGroupEnded, invitation.EventCallEnded,
 }
 
 // addWebhooksFile adds the webhooks of webhooks-file.

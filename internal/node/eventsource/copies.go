@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"time"
 
+	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica"
@@ -48,14 +49,19 @@ func decodeEvent(data []byte, age time.Duration) (*events.Undelivered, error) {
 }
 
 // Backup implements events.Peers: the owner of the callee, which receives the outcome in any case, or another node.
+// Older members cannot decode the end of a call.
 func (c *copies) Backup(e *invitation.Event) string {
-	if name, self := c.peers.Owner(e.Callee); name != "" && !self {
+	suits := func(name string) bool {
+		return name != "" && name != c.config.Self &&
+			(e.Kind != invitation.EventCallEnded || c.peers.Supports(name, cluster.FeatureCalls))
+	}
+	if name, _ := c.peers.Owner(e.Callee); suits(name) {
 		return name
 	}
 	members := c.peers.Owners()
 	first := int(binary.LittleEndian.Uint32(e.ID[len(e.ID)-4:]) % uint32(max(len(members), 1)))
 	for i := range members {
-		if name := members[(first+i)%len(members)]; name != c.config.Self {
+		if name := members[(first+i)%len(members)]; suits(name) {
 			return name
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/rpc"
@@ -127,6 +128,22 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	if kind == invitation.EventEnded && final {
 		s.invitationEnded(groupKey{terms.Caller, terms.Group})
 	}
+}
+
+// CallEnded emits the event for the end of a call that was answered.
+func (s *Source) CallEnded(c *call.Ended) {
+	if s == nil {
+		return
+	}
+	end := c.End
+	if !s.config.Events.Content {
+		end.Text = ""
+	}
+	s.stream.Emit(&invitation.Event{
+		Kind: invitation.EventCallEnded, ID: c.ID, At: s.config.WallClock().UnixMicro(),
+		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
+		CallEnd: &end, OneSided: c.OneSided,
+	})
 }
 
 // durations returns the times of an ended invitation from the send to the ringing, from there to the answer, and in

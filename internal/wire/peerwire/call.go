@@ -45,10 +45,27 @@ func legSyncMessage(s *call.Sync) *peerpb.LegSync {
 	if s.Away {
 		p.AwayUs = new(microseconds(s.AwayFor))
 	}
-	if e := s.End; e != nil {
-		p.End = &peerpb.LegEnd{Reason: uint32(e.Reason), By: peerpb.Side(e.By), Text: e.Text, TalkUs: microseconds(e.Talk)}
-	}
+	p.End = legEndMessage(s.End)
 	return p
+}
+
+func legEndMessage(e *invitation.CallEnd) *peerpb.LegEnd {
+	if e == nil {
+		return nil
+	}
+	return &peerpb.LegEnd{Reason: uint32(e.Reason), By: peerpb.Side(e.By), Text: e.Text, TalkUs: microseconds(e.Talk)}
+}
+
+// legEndOf is the inverse of legEndMessage.
+func legEndOf(p *peerpb.LegEnd) (*invitation.CallEnd, error) {
+	if p == nil {
+		return nil, nil //nolint:nilnil // there is no end
+	}
+	end := &invitation.CallEnd{Text: p.GetText(), Talk: duration(p.GetTalkUs())}
+	var errs [2]error
+	end.Reason, errs[0] = code[invitation.CallEndReason](p.GetReason(), "reason")
+	end.By, errs[1] = enum[invitation.Side](p.GetBy(), int(invitation.Callee)+1, "side")
+	return end, errors.Join(errs[:]...)
 }
 
 // callEnvelope is the inverse of callEnvelopeMessage.
@@ -92,16 +109,12 @@ func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
 		Talk: duration(p.GetTalkUs()), Measured: p.GetMeasured(), Away: p.AwayUs != nil, AwayFor: duration(p.GetAwayUs()),
 		Done: p.GetDone(), Emitted: p.GetEventEmitted(),
 	}
-	var errs [5]error
+	var errs [4]error
 	s.ID, errs[0] = parseID(p.GetInvitationId())
 	s.Side, errs[1] = enum[invitation.Side](p.GetSide(), int(invitation.Callee)+1, "side")
 	if errs[1] == nil && s.Side == 0 || s.LegID == 0 && !s.Gone {
 		errs[2] = malformed("a leg without a side or an id")
 	}
-	if end := p.GetEnd(); end != nil {
-		s.End = &invitation.CallEnd{Text: end.GetText(), Talk: duration(end.GetTalkUs())}
-		s.End.Reason, errs[3] = code[invitation.CallEndReason](end.GetReason(), "reason")
-		s.End.By, errs[4] = enum[invitation.Side](end.GetBy(), int(invitation.Callee)+1, "side")
-	}
+	s.End, errs[3] = legEndOf(p.GetEnd())
 	return s, errors.Join(errs[:]...)
 }

@@ -3,6 +3,7 @@ package peerwire_test
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -37,4 +38,11 @@ func init() {
 	for name, e := range callSamples {
 		samples["call_"+name] = sample{peerwire.KindCall, e}
 	}
+	samples["events_call_ended"] = sample{peerwire.KindEvents, &peerwire.Events{From: "node-1", Copy: &events.Undelivered{
+		Event: invitation.Event{
+			Kind: invitation.EventCallEnded, ID: sampleID, At: 1_763_884_800_000_001, Caller: "alice", Callee: "bob",
+			CallEnd:  &invitation.CallEnd{Reason: invitation.CallLost, By: invitation.Caller, Talk: time.Minute},
+			OneSided: true,
+		},
+	}}}
 }

@@ -133,6 +133,8 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 		TotalUs:      microseconds(e.Total),
 		Recovered:    e.Recovered,
 		SentOnly:     e.SentOnly,
+		CallEnd:      legEndMessage(e.CallEnd),
+		OneSided:     e.OneSided,
 		AgeUs:        microseconds(e.Age),
 		Sinks:        e.Sinks,
 	}
@@ -140,14 +142,14 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 
 func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e := &events.Undelivered{Sinks: p.GetSinks()}
-	e.At, e.Recovered, e.SentOnly = p.GetAtUs(), p.GetRecovered(), p.GetSentOnly()
+	e.At, e.Recovered, e.SentOnly, e.OneSided = p.GetAtUs(), p.GetRecovered(), p.GetSentOnly(), p.GetOneSided()
 	e.Caller, e.CallerDevice = invitation.User(p.GetCaller()), invitation.Device(p.GetCallerDevice())
 	e.Callee, e.CalleeDevice = invitation.User(p.GetCallee()), invitation.Device(p.GetCalleeDevice())
 	e.ChannelID, e.Group, e.Content, e.Response = p.GetChannelId(), p.GetGroup(), p.GetContent(), p.GetResponse()
 	e.Remaining, e.SetUp, e.Ring, e.Total = duration(p.GetRemainingUs()), duration(p.GetSetUpUs()),
 		duration(p.GetRingUs()), duration(p.GetTotalUs())
 	e.Age = duration(p.GetAgeUs())
-	var errs [7]error
+	var errs [8]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())
 	e.Remote, errs[2] = enum[invitation.RemoteState](p.GetRemote(), invitation.RemoteStates, "remote state")
@@ -155,6 +157,7 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Local, errs[4] = enum[invitation.LocalState](p.GetLocal(), invitation.LocalStates, "local state")
 	e.Code, errs[5] = code[invitation.LocalError](p.GetCode(), "code")
 	e.Reason, errs[6] = code[invitation.Reason](p.GetReason(), "reason")
+	e.CallEnd, errs[7] = legEndOf(p.GetCallEnd())
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}

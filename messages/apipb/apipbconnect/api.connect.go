@@ -32,6 +32,8 @@ const (
 	AnswerServiceName = "ringfleet.api.v1.AnswerService"
 	// GroupServiceName is the fully-qualified name of the GroupService service.
 	GroupServiceName = "ringfleet.api.v1.GroupService"
+	// CallServiceName is the fully-qualified name of the CallService service.
+	CallServiceName = "ringfleet.api.v1.CallService"
 	// BusyServiceName is the fully-qualified name of the BusyService service.
 	BusyServiceName = "ringfleet.api.v1.BusyService"
 	// UserServiceName is the fully-qualified name of the UserService service.
@@ -73,6 +75,11 @@ const (
 	// GroupServiceCancelGroupProcedure is the fully-qualified name of the GroupService's CancelGroup
 	// RPC.
 	GroupServiceCancelGroupProcedure = "/ringfleet.api.v1.GroupService/CancelGroup"
+	// CallServiceListUserCallsProcedure is the fully-qualified name of the CallService's ListUserCalls
+	// RPC.
+	CallServiceListUserCallsProcedure = "/ringfleet.api.v1.CallService/ListUserCalls"
+	// CallServiceHangUpProcedure is the fully-qualified name of the CallService's HangUp RPC.
+	CallServiceHangUpProcedure = "/ringfleet.api.v1.CallService/HangUp"
 	// BusyServiceSetUserBusyProcedure is the fully-qualified name of the BusyService's SetUserBusy RPC.
 	BusyServiceSetUserBusyProcedure = "/ringfleet.api.v1.BusyService/SetUserBusy"
 	// UserServiceGetUserProcedure is the fully-qualified name of the UserService's GetUser RPC.
@@ -518,6 +525,110 @@ func (UnimplementedGroupServiceHandler) ChangeGroup(context.Context, *connect.Re
 
 func (UnimplementedGroupServiceHandler) CancelGroup(context.Context, *connect.Request[apipb.CancelGroupRequest]) (*connect.Response[apipb.CancelGroupResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.GroupService.CancelGroup is not implemented"))
+}
+
+// CallServiceClient is a client for the ringfleet.api.v1.CallService service.
+type CallServiceClient interface {
+	// ListUserCalls returns the calls that a user's devices are in. Scope read.
+	ListUserCalls(context.Context, *connect.Request[apipb.ListUserCallsRequest]) (*connect.Response[apipb.ListUserCallsResponse], error)
+	// HangUp ends a call of a user, or all of them, for both sides. It is no error if there is none. Scope call.
+	HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error)
+}
+
+// NewCallServiceClient constructs a client for the ringfleet.api.v1.CallService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewCallServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) CallServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	callServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("CallService").Methods()
+	return &callServiceClient{
+		listUserCalls: connect.NewClient[apipb.ListUserCallsRequest, apipb.ListUserCallsResponse](
+			httpClient,
+			baseURL+CallServiceListUserCallsProcedure,
+			connect.WithSchema(callServiceMethods.ByName("ListUserCalls")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
+		hangUp: connect.NewClient[apipb.HangUpRequest, apipb.HangUpResponse](
+			httpClient,
+			baseURL+CallServiceHangUpProcedure,
+			connect.WithSchema(callServiceMethods.ByName("HangUp")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// callServiceClient implements CallServiceClient.
+type callServiceClient struct {
+	listUserCalls *connect.Client[apipb.ListUserCallsRequest, apipb.ListUserCallsResponse]
+	hangUp        *connect.Client[apipb.HangUpRequest, apipb.HangUpResponse]
+}
+
+// ListUserCalls calls ringfleet.api.v1.CallService.ListUserCalls.
+func (c *callServiceClient) ListUserCalls(ctx context.Context, req *connect.Request[apipb.ListUserCallsRequest]) (*connect.Response[apipb.ListUserCallsResponse], error) {
+	return c.listUserCalls.CallUnary(ctx, req)
+}
+
+// HangUp calls ringfleet.api.v1.CallService.HangUp.
+func (c *callServiceClient) HangUp(ctx context.Context, req *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error) {
+	return c.hangUp.CallUnary(ctx, req)
+}
+
+// CallServiceHandler is an implementation of the ringfleet.api.v1.CallService service.
+type CallServiceHandler interface {
+	// ListUserCalls returns the calls that a user's devices are in. Scope read.
+	ListUserCalls(context.Context, *connect.Request[apipb.ListUserCallsRequest]) (*connect.Response[apipb.ListUserCallsResponse], error)
+	// HangUp ends a call of a user, or all of them, for both sides. It is no error if there is none. Scope call.
+	HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error)
+}
+
+// NewCallServiceHandler builds an HTTP handler from the service implementation. It returns the path
+// on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewCallServiceHandler(svc CallServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	callServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("CallService").Methods()
+	callServiceListUserCallsHandler := connect.NewUnaryHandler(
+		CallServiceListUserCallsProcedure,
+		svc.ListUserCalls,
+		connect.WithSchema(callServiceMethods.ByName("ListUserCalls")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
+	callServiceHangUpHandler := connect.NewUnaryHandler(
+		CallServiceHangUpProcedure,
+		svc.HangUp,
+		connect.WithSchema(callServiceMethods.ByName("HangUp")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/ringfleet.api.v1.CallService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case CallServiceListUserCallsProcedure:
+			callServiceListUserCallsHandler.ServeHTTP(w, r)
+		case CallServiceHangUpProcedure:
+			callServiceHangUpHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedCallServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedCallServiceHandler struct{}
+
+func (UnimplementedCallServiceHandler) ListUserCalls(context.Context, *connect.Request[apipb.ListUserCallsRequest]) (*connect.Response[apipb.ListUserCallsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.CallService.ListUserCalls is not implemented"))
+}
+
+func (UnimplementedCallServiceHandler) HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.CallService.HangUp is not implemented"))
 }
 
 // BusyServiceClient is a client for the ringfleet.api.v1.BusyService service.

@@ -57,6 +57,10 @@ const sum = (list, of) => list.reduce((total, x) => total + of(x), 0);
 const ringing = (status) =>
   ["OFFERING", "RINGING", "ACCEPTING", "CONFIRMED"].reduce((n, stage) => n + (status.invitations[stage] ?? 0), 0);
 
+// Nodes of an older version have no calls.
+const callers = (status) => status.calls?.callers ?? 0;
+const callees = (status) => status.calls?.callees ?? 0;
+
 function showTotals(answered, ended) {
   const all = sum(kinds, (kind) => sum(ended, (period) => period[kind.name]));
   const accepted = sum(ended, (period) => period.accepted);
@@ -64,6 +68,7 @@ function showTotals(answered, ended) {
   id("totals").replaceChildren(
     total(count(sum(answered, (s) => s.devices)), "devices online"),
     total(count(sum(answered, ringing)), "calls ringing now"),
+    total(count(Math.max(sum(answered, callers), sum(answered, callees))), "calls in progress"),
     total(count(all), "calls ended in 10 min"),
     total(all ? `${Math.round((100 * accepted) / all)} %` : "–", "of them accepted"),
   );
@@ -128,7 +133,7 @@ function showNodes(nodes, members) {
     const member = members.find((m) => m.name === node);
     const name = cell("Node", node);
     if (!status) {
-      return element("tr", {}, name, Object.assign(cell("State", error ?? "no answer", "bad"), { colSpan: 5 }));
+      return element("tr", {}, name, Object.assign(cell("State", error ?? "no answer", "bad"), { colSpan: 6 }));
     }
     const state = status.ready ? (member?.lifecycle ?? "ready") : status.reason;
     return element("tr", {},
@@ -136,6 +141,7 @@ function showNodes(nodes, members) {
       cell("State", state, status.ready ? "good" : "bad"),
       cell("Devices", count(status.devices), "number"),
       cell("Ringing", count(ringing(status)), "number"),
+      cell("In calls", count(callers(status) + callees(status)), "number"),
       cell("Shards", count(status.cluster?.shards.held ?? 4096), "number"),
       cell("Build", member?.build ?? "", "build"),
     );

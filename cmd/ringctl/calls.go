@@ -1,0 +1,57 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringfleet/ringfleet/internal/command/printable"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
+)
+
+// getCalls shows the calls in progress of a user.
+func (c *apiClient) getCalls(ctx context.Context, user string) error {
+	r, err := c.calls.ListUserCalls(ctx, connect.NewRequest(&apipb.ListUserCallsRequest{User: user}))
+	return show(c, r, err, func(m *apipb.ListUserCallsResponse) { c.callTable("CALL", user, m.GetCalls()) })
+}
+
+// hangUp ends the calls of a user, or one of them.
+func (c *apiClient) hangUp(ctx context.Context, words []string) error {
+	request := &apipb.HangUpRequest{User: words[0], Text: c.options.response}
+	if len(words) == 2 {
+		request.InvitationId = words[1]
+	}
+	r, err := c.calls.HangUp(ctx, connect.NewRequest(request))
+	return show(c, r, err, func(m *apipb.HangUpResponse) { c.callTable("HUNG UP", words[0], m.GetCalls()) })
+}
+
+func (c *apiClient) callTable(title, user string, calls []*apipb.Call) {
+	if len(calls) == 0 {
+		fmt.Fprintf(c.out, "found no call of %s\n", printable.Text(user))
+		return
+	}
+	away := func(connected bool) string {
+		if connected {
+			return ""
+		}
+		return " (not connected)"
+	}
+	lines := []string{title + "\tDEVICE\tPEER\tTALK"}
+	for _, call := range calls {
+		peer := "to "
+		if call.GetSide() == clientpb.Side_SIDE_CALLEE {
+			peer = "from "
+		}
+		peer += call.GetPeer() + on(call.GetPeerDevice()) + away(call.GetPeerConnected() || call.GetPeerUnsupported())
+		talk := (time.Duration(call.GetTalkMs()) * time.Millisecond).Round(time.Second)
+		lines = append(lines, strings.Join([]string{
+			call.GetInvitationId(), printable.Text(call.GetDevice()) + away(call.GetConnected()), printable.Text(peer),
+			talk.String(),
+		}, "\t"))
+	}
+	c.table(lines...)
+}

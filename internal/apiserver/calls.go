@@ -1,0 +1,49 @@
+package apiserver
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
+)
+
+var _ apipbconnect.CallServiceHandler = calls{}
+
+// calls implements CallService.
+type calls struct{ *Server }
+
+// ListUserCalls implements apipbconnect.CallServiceHandler.
+func (s calls) ListUserCalls(
+	ctx context.Context, r *connect.Request[apipb.ListUserCallsRequest],
+) (*connect.Response[apipb.ListUserCallsResponse], error) {
+	to, err := targetOfUser("user", r.Msg.GetUser())
+	if err != nil {
+		return nil, err
+	}
+	return do[apipb.ListUserCallsResponse](ctx, s.Server, to, rpc.ListUserCalls, r)
+}
+
+// HangUp implements apipbconnect.CallServiceHandler.
+func (s calls) HangUp(
+	ctx context.Context, r *connect.Request[apipb.HangUpRequest],
+) (*connect.Response[apipb.HangUpResponse], error) {
+	to, err := targetOfUser("user", r.Msg.GetUser())
+	if err != nil {
+		return nil, err
+	}
+	if r.Msg.GetInvitationId() != "" {
+		id, err := parseIDField(r.Msg.GetInvitationId())
+		if err != nil {
+			return nil, err
+		}
+		r.Msg.InvitationId = id.String()
+	}
+	if !invitation.ValidText(r.Msg.GetText(), invitation.MaxEndText) {
+		return nil, invalid("text: want at most %d bytes of UTF-8", invitation.MaxEndText)
+	}
+	return do[apipb.HangUpResponse](ctx, s.Server, to, rpc.HangUp, r)
+}

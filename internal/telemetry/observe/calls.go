@@ -1,0 +1,54 @@
+package observe
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Calls has the metrics of calls that were answered. Make it with [NewCalls].
+type Calls struct {
+	ended *prometheus.CounterVec
+	talk  prometheus.Histogram
+}
+
+// NewCalls returns the metrics of the calls of one node.
+func NewCalls() *Calls {
+	m := &Calls{
+		ended: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "ringfleet_calls_ended_total",
+			Help: "Answered calls that have ended, by reason. One node counts each call, or both nodes after a failure.",
+		}, []string{"reason"}),
+		talk: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name: "ringfleet_call_talk_seconds", Help: "From the accept to the end of a call.",
+			Buckets: []float64{1, 5, 15, 60, 300, 900, 3600, 4 * 3600},
+		}),
+	}
+	for _, reason := range []invitation.CallEndReason{
+		invitation.CallHungUp, invitation.CallLoggedOut, invitation.CallLost,
+	} {
+		m.ended.WithLabelValues(reason.String()) // so that the first call shows as an increase
+	}
+	return m
+}
+
+// Ended counts the end of a call.
+func (m *Calls) Ended(end invitation.CallEnd) {
+	m.ended.WithLabelValues(end.Reason.String()).Inc()
+	m.talk.Observe(end.Talk.Seconds())
+}
+
+// Collector returns the metrics. talking returns how many calls in progress have their caller on the node, and how many
+// their callee.
+func (m *Calls) Collector(talking func() (callers, callees int)) prometheus.Collector {
+	live := prometheus.NewDesc("ringfleet_calls",
+		"Calls in progress whose caller, or whose callee, is on this node. Add up one side to count calls.",
+		[]string{"side"}, nil)
+	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
+		callers, callees := talking()
+		ch <- prometheus.MustNewConstMetric(live, prometheus.GaugeValue, float64(callers), "caller")
+		ch <- prometheus.MustNewConstMetric(live, prometheus.GaugeValue, float64(callees), "callee")
+		m.ended.Collect(ch)
+		m.talk.Collect(ch)
+	})
+}
