@@ -51,12 +51,15 @@ test: ## Run every test (what CI and the README run)
 .PHONY: race
 # These packages have no goroutines, or their tests only start other processes.
 RACELESS = /(invitation(/.*)?|internal/verify/sim|deploy/test)$$
+# These tests run large clusters for minutes of simulated time. Smaller tests run the same code, and FULL=1 adds them.
+LARGE = BalanceAtAPeak|BalanceGivesUp|BusyUsersSurviveARollingRestart|ShortCutsUnderLoad|ManyCallers|RequestsCostTheSame.*
 
 # -cpu 1: in Go 1.26 the timers of a synctest bubble share one state of the race detector, which crashes when two threads
 # fire them at once (compare go.dev/issue/78156). The detector finds races between goroutines of one thread, too.
 # -parallel 1: a bubble would take that thread from tests with real sockets.
-race: ## Run the tests of concurrent packages with the race detector
-	go test -race -short -cpu 1 -parallel 1 -timeout 20m $$(go list $(PKG) | grep -vE '$(RACELESS)')
+race: ## Run the tests of concurrent packages with the race detector (FULL=1: the large ones, too)
+	go test -race -short -cpu 1 -parallel 1 -timeout 20m $(if $(FULL),,-skip '^Test($(LARGE))$$') \
+		$$(go list $(PKG) | grep -vE '$(RACELESS)')
 
 .PHONY: lint
 lint: ## go vet, golangci-lint and buf's rules for the messages
@@ -277,10 +280,13 @@ actor-coverage: ## Count with Go's coverage that protoactor spawns, delivers and
 ci: ## Run everything that CI runs
 	bash .ci/run
 
+NIGHTLY := platforms install-check js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test upgrade-test \
+	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos
+
 .PHONY: nightly
-nightly: ## Run explorer, simulator, fuzz targets, real nodes, Kubernetes and faults for longer, one after the other (hours)
+nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)
 	@failed=; \
-	for target in explore-smoke sim fuzz cluster-test network-test rolling-test k8s-test js-load overload hold chaos; do \
+	for target in $(NIGHTLY); do \
 		$(MAKE) --no-print-directory FULL=1 $$target || failed="$$failed $$target"; \
 	done; \
 	if [ -n "$$failed" ]; then echo "failed:$$failed"; exit 1; fi
