@@ -135,6 +135,15 @@ var rules = []rule{
 		bites: sample{"events/stream.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{
+		in: []string{"./push", "./internal/push/..."},
+		only: []string{
+			"std", "./push", "./internal/push/...", "./invitation", "./internal/files/textfile",
+			"github.com/golang-jwt/jwt/v5", "go.yaml.in/yaml/v3",
+		},
+		reason: "a provider sends one push and returns a verdict; queues, actors and the database belong to the node",
+		bites:  sample{"push/config.go", "github.com/ringfleet/ringfleet/actors/engine"},
+	},
+	{
 		in: []string{"./client/..."},
 		only: []string{
 			"std", "others", "./client/...", "./invitation", "./invitation/device", "./internal/call/side",

@@ -1,0 +1,142 @@
+// Package hosts decides which Web Push endpoints a node may request. Users supply the endpoints, so without these rules
+// a user could make the node send requests into its private network.
+package hosts
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// browsers are the push services of Chrome, Safari, Firefox and Edge.
+var browsers = []string{"fcm.googleapis.com", "*.push.apple.com", "*.push.services.mozilla.com", "*.notify.windows.com"}
+
+// dnsName matches a name of two or more labels. The last label starts with a letter, which excludes every spelling of
+// an IPv4 address, such as 127.1 and 0x7f.0x1.
+var dnsName = regexp.MustCompile(`^([a-z0-9_-]{1,63}\.)+[a-z][a-z0-9-]{0,62}$`)
+
+// A List is the set of push services that endpoints may name.
+type List struct {
+	patterns []string // names that must have public addresses
+	origins  []string // origins that may have any address
+}
+
+// Parse returns the browsers' push services together with the operator's entries. An entry is a name, a name with a
+// leading "*.", a single "*", or an origin.
+func Parse(entries []string) (List, error) {
+	list := List{patterns: slices.Clone(browsers)}
+	for _, entry := range entries {
+		lower := strings.TrimSuffix(strings.ToLower(entry), "/")
+		if lower == "*" || dnsName.MatchString(strings.TrimPrefix(lower, "*.")) {
+			list.patterns = append(list.patterns, lower)
+			continue
+		}
+		u, err := url.Parse(lower)
+		if err != nil || !isHTTP(u) || lower != u.Scheme+"://"+u.Host || strings.Contains(lower, "*") {
+			return List{}, fmt.Errorf("the host %q: want a public name (ntfy.sh, *.example.com or *), "+
+				"or an origin (https://push.internal:8443)", entry)
+		}
+		list.origins = append(list.origins, origin(u))
+	}
+	return list, nil
+}
+
+func isHTTP(u *url.URL) bool {
+	if port := u.Port(); port != "" {
+		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
+			return false
+		}
+	}
+	return (u.Scheme == "https" || u.Scheme == "http") && u.Hostname() != ""
+}
+
+// origin returns the origin of RFC 6454: in lower case, and without the scheme's default port.
+func origin(u *url.URL) string {
+	defaultPort := ":443"
+	if u.Scheme == "http" {
+		defaultPort = ":80"
+	}
+	return u.Scheme + "://" + strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(u.Host), defaultPort), ":")
+}
+
+// An Endpoint is a URL that a [List] allows.
+type Endpoint struct {
+	// Origin is the URL's scheme, host and port.
+	Origin string
+	// Trusted means that the operator has named the origin. Otherwise each address of the host must be [Public].
+	Trusted bool
+}
+
+// Check returns an error if the list does not allow the endpoint. The error does not contain the endpoint's path, which
+// is a secret.
+func (l List) Check(endpoint string) (Endpoint, error) {
+	u, err := url.Parse(endpoint)
+	switch {
+	case err != nil || !isHTTP(u):
+		return Endpoint{}, errors.New("the endpoint is not an https URL")
+	case u.User != nil || strings.Contains(endpoint, "#"):
+		return Endpoint{}, errors.New("the endpoint must have no user, password or fragment")
+	case strings.ContainsFunc(endpoint, func(r rune) bool { return r <= ' ' || r > '~' }):
+		return Endpoint{}, errors.New("the endpoint must consist of ASCII characters, without blanks")
+	}
+	e, host := Endpoint{Origin: origin(u)}, strings.ToLower(u.Hostname())
+	switch {
+	case slices.Contains(l.origins, e.Origin):
+		e.Trusted = true
+	case e.Origin != "https://"+host || len(host) > 253 || !dnsName.MatchString(host):
+		return Endpoint{}, errors.New("the endpoint must have https, a public host name and port 443, " +
+			"unless the app's hosts name its origin")
+	case !slices.ContainsFunc(l.patterns, func(pattern string) bool { return matches(pattern, host) }):
+		return Endpoint{}, fmt.Errorf("the push service %s is not among the app's hosts", host)
+	}
+	return e, nil
+}
+
+func matches(pattern, host string) bool {
+	if suffix, wildcard := strings.CutPrefix(pattern, "*"); wildcard {
+		return strings.HasSuffix(host, suffix) // the suffix is empty or starts with a dot, so whole labels match
+	}
+	return pattern == host
+}
+
+var (
+	globalIPv6 = netip.MustParsePrefix("2000::/3")
+	nat64      = netip.MustParsePrefix("64:ff9b::/96")
+
+	// special are the ranges that are not public, although netip calls them global unicast and not private.
+	special = []netip.Prefix{
+		netip.MustParsePrefix("0.0.0.0/8"),        // this network
+		netip.MustParsePrefix("100.64.0.0/10"),    // carrier-grade NAT
+		netip.MustParsePrefix("168.63.129.16/32"), // Azure's host services
+		netip.MustParsePrefix("192.0.0.0/24"),     // protocol assignments
+		netip.MustParsePrefix("192.0.2.0/24"),     // documentation
+		netip.MustParsePrefix("192.88.99.0/24"),   // 6to4 relays
+		netip.MustParsePrefix("198.18.0.0/15"),    // benchmarks
+		netip.MustParsePrefix("198.51.100.0/24"),  // documentation
+		netip.MustParsePrefix("203.0.113.0/24"),   // documentation
+		netip.MustParsePrefix("240.0.0.0/4"),      // reserved
+		netip.MustParsePrefix("2001::/23"),        // protocol assignments, including Teredo
+		netip.MustParsePrefix("2001:db8::/32"),    // documentation
+		netip.MustParsePrefix("2002::/16"),        // 6to4
+		netip.MustParsePrefix("3fff::/20"),        // documentation
+	}
+)
+
+// Public reports whether addr is an address of the public internet. An IPv4 address inside a mapped or NAT64 address is
+// judged as IPv4.
+func Public(addr netip.Addr) bool {
+	addr = addr.Unmap()
+	if nat64.Contains(addr) {
+		bytes := addr.As16()
+		addr = netip.AddrFrom4([4]byte(bytes[12:]))
+	}
+	if !addr.IsGlobalUnicast() || addr.IsPrivate() || addr.Is6() && !globalIPv6.Contains(addr) {
+		return false
+	}
+	return !slices.ContainsFunc(special, func(p netip.Prefix) bool { return p.Contains(addr) })
+}

@@ -1,0 +1,2 @@
+// Package pushmock has stand-ins for what push notifications need outside a node.
+package pushmock

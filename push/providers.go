@@ -1,0 +1,148 @@
+package push
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+
+	"github.com/ringfleet/ringfleet/internal/push/hosts"
+	"github.com/ringfleet/ringfleet/internal/push/keys"
+)
+
+// APNs configures an app of the Apple Push Notification service.
+type APNs struct {
+	// VoIP sends VoIP pushes, for PushKit and CallKit. The default is to send alerts.
+	VoIP bool
+	// TeamID is the id of the developer account: 10 capital letters and digits.
+	TeamID string
+	// BundleID is the application's bundle id, without ".voip".
+	BundleID string
+	// Production is for builds from TestFlight and the App Store, and Sandbox is for debug builds. At least one of them
+	// needs a key. Both may have the same key, if it is valid for both.
+	Production, Sandbox APNsEnvironment
+}
+
+// APNsEnvironment has the credentials for one of Apple's two environments.
+type APNsEnvironment struct {
+	// Key is the content of the .p8 file. Without it the environment is not used.
+	Key []byte
+	// KeyID is the key's id: 10 capital letters and digits.
+	KeyID string
+	// URL replaces Apple's address, for tests.
+	URL string
+}
+
+// FCM configures an app of Firebase Cloud Messaging.
+type FCM struct {
+	// ServiceAccount is the content of a service account's JSON key file.
+	ServiceAccount []byte
+	// Project is the id of the Firebase project. The default is the service account's project.
+	Project string
+	// URL replaces Google's address, for tests. The address for access tokens is token_uri in ServiceAccount.
+	URL string
+}
+
+// WebPush configures an app of Web Push (RFC 8030), for browsers and UnifiedPush.
+type WebPush struct {
+	// Key is the private VAPID key, on the curve P-256: PEM, or 32 bytes in base64url. A new key invalidates every
+	// subscription.
+	Key []byte
+	// Subject tells push services how to reach you: "mailto:ops@example.com", or an https URL.
+	Subject string
+	// Hosts are the push services that devices may name, in addition to those of the browsers:
+	//
+	//   - "ntfy.sh", "*.example.com" or "*" allows HTTPS on port 443, at public addresses only.
+	//   - "https://push.internal:8443" or "http://10.0.0.7:8080" allows exactly that scheme, host and port, at any address.
+	Hosts []string
+}
+
+// PublicKey returns the public VAPID key as an uncompressed point of 65 bytes. Browsers subscribe with it, as
+// applicationServerKey.
+func (w *WebPush) PublicKey() ([]byte, error) {
+	key, err := keys.P256(w.Key)
+	if err != nil {
+		return nil, fmt.Errorf("push: the VAPID key: %w", err)
+	}
+	return key.PublicKey.Bytes()
+}
+
+var (
+	appleID   = regexp.MustCompile(`^[A-Z0-9]{10}$`)
+	bundleID  = regexp.MustCompile(`^[A-Za-z0-9.-]{1,200}$`)
+	projectID = regexp.MustCompile(`^[a-z0-9][a-z0-9.:-]{0,99}$`)
+)
+
+func (a *APNs) check() error {
+	switch {
+	case !appleID.MatchString(a.TeamID):
+		return fmt.Errorf("the team id is %q: want 10 capital letters and digits", a.TeamID)
+	case !bundleID.MatchString(a.BundleID):
+		return fmt.Errorf("the bundle id is %q: want one such as com.example.phone", a.BundleID)
+	case a.VoIP && strings.HasSuffix(a.BundleID, ".voip"):
+		return fmt.Errorf("the bundle id is %q: leave out .voip, because the node adds it", a.BundleID)
+	case len(a.Production.Key) == 0 && len(a.Sandbox.Key) == 0:
+		return errors.New("there is no key: want one for production, for the sandbox, or for both")
+	}
+	if err := a.Production.check("production"); err != nil {
+		return err
+	}
+	return a.Sandbox.check("sandbox")
+}
+
+func (e APNsEnvironment) check(name string) error {
+	if len(e.Key) == 0 {
+		return nil
+	}
+	if _, err := keys.P256(e.Key); err != nil {
+		return fmt.Errorf("the %s key: %w", name, err)
+	}
+	if !appleID.MatchString(e.KeyID) {
+		return fmt.Errorf("the %s key id is %q: want 10 capital letters and digits", name, e.KeyID)
+	}
+	return checkURL(e.URL)
+}
+
+func (f *FCM) check() error {
+	account, err := keys.ParseServiceAccount(f.ServiceAccount)
+	if err != nil {
+		return fmt.Errorf("the service account: %w", err)
+	}
+	project := f.Project
+	if project == "" {
+		project = account.Project
+	}
+	if !projectID.MatchString(project) {
+		return fmt.Errorf("the project is %q: want the id of the Firebase project, such as phone-4f2a1", project)
+	}
+	return checkURL(f.URL)
+}
+
+func (w *WebPush) check() error {
+	if _, err := keys.P256(w.Key); err != nil {
+		return fmt.Errorf("the VAPID key: %w", err)
+	}
+	host := ""
+	if u, err := url.Parse(w.Subject); err == nil && u.Scheme == "mailto" {
+		_, host, _ = strings.Cut(u.Opaque, "@")
+	} else if err == nil && u.Scheme == "https" {
+		host = u.Hostname()
+	}
+	if host == "" || strings.EqualFold(host, "localhost") { // Apple rejects a subject at localhost
+		return fmt.Errorf("the subject is %q: want mailto:ops@example.com or an https URL, not at localhost", w.Subject)
+	}
+	_, err := hosts.Parse(w.Hosts)
+	return err
+}
+
+// checkURL checks an optional replacement for a provider's address.
+func checkURL(text string) error {
+	if text == "" {
+		return nil
+	}
+	if u, err := url.Parse(text); err != nil || u.Host == "" || text != "https://"+u.Host {
+		return fmt.Errorf("the URL is %q: want https:// and a host, without a path", text)
+	}
+	return nil
+}
