@@ -50,7 +50,8 @@ func (s *side) view(match func(*invitation.LegView) bool) *invitation.LegView {
 
 func (s *side) awaitPeer(connected bool) {
 	s.w.t.Helper()
-	p := s.view(func(v *invitation.LegView) bool { return len(v.Peers) == 1 && v.Peers[0].Connected == connected }).Peers[0]
+	matches := func(v *invitation.LegView) bool { return len(v.Peers) == 1 && v.Peers[0].Connected == connected }
+	p := s.view(matches).Peers[0]
 	s.peer, s.leg.PeerDevice, s.leg.PeerSeen = p.LegID, p.Device, true
 }
 
@@ -94,7 +95,9 @@ func (w *world) talking() (caller, callee *side) {
 	bob.request(invitation.Call{Request: invitation.Accept, ID: id})
 	alice.word(invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "phone"})
 	bob.notice(func(n *invitation.Notice) bool { return n.Remote == invitation.RemoteAccepted })
-	bob.word(invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted})
+	bob.word(invitation.Word{
+		ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteAccepted,
+	})
 	alice.notice(func(n *invitation.Notice) bool { return n.Local == invitation.LocalAcceptedByRemote })
 	alice.word(invitation.Word{
 		ID: id, Side: invitation.Caller, Kind: invitation.WordDone, Local: invitation.LocalAcceptedByRemote,
