@@ -1,0 +1,44 @@
+package main
+
+import (
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+)
+
+func TestGetCallsAndHangUp(t *testing.T) {
+	node, ringctl := apiNode(t)
+	ctx := t.Context()
+	rings := make(chan *client.Call, 1)
+	testnode.Dial(t, node, client.Options{User: "bob", Device: "tablet", OnCall: func(in *client.Call) { rings <- in }})
+	alice := testnode.Dial(t, node, client.Options{User: "alice", Device: "phone"})
+	call, err := alice.Call(ctx, "bob", client.CallOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := (<-rings).Accept(ctx, ""); err != nil {
+		t.Fatal(err)
+	}
+	prints := func(pattern string, args ...string) {
+		t.Helper()
+		for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+			status, out, errs := ringctl(args...)
+			if status == exitOK && regexp.MustCompile(pattern).MatchString(out) {
+				return
+			}
+			if time.Now().After(deadline) {
+				t.Fatalf("ringctl %v: status %d, printed %q and %q, want %s", args, status, out, errs, pattern)
+			}
+		}
+	}
+	row := ` +DEVICE +PEER +TALK\n` + call.ID().String() + ` +phone +to bob on tablet +\w+\n$`
+	prints("^CALL"+row, "get", "calls", "alice")
+	prints("^HUNG UP"+row, "hang-up", "alice", call.ID().String(), "--response", "closing time")
+	if end, err := call.Ended(ctx); err != nil || end.Text != "closing time" {
+		t.Errorf("the call has the end %+v, %v", end, err)
+	}
+	prints("^found no call of alice\n$", "hang-up", "alice")
+}
