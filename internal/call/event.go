@@ -26,8 +26,9 @@ func (l *leg) emitIfDue(s *Step) {
 	}
 	p := &l.peers[0]
 	endedAtBoth := p.end != nil && l.side == invitation.Caller // the callee's home waits in that case
-	if l.origin == endedByPeer || endedAtBoth || p.missingSince(s.Now) != 0 ||
-		l.reached(s.Now, l.endedAt.Add(eventDelay)) {
+	// The device is told of the back end's hang-up at once, and no later home would take its word for that.
+	cannotWait := p.missingSince(s.Now) != 0 || l.end.By == 0
+	if l.origin == endedByPeer || endedAtBoth || cannotWait || l.reached(s.Now, l.endedAt.Add(eventDelay)) {
 		l.emit(s)
 	}
 }
@@ -40,7 +41,7 @@ func (l *leg) emit(s *Step) {
 	l.emitted = true
 	l.changed()
 	e := &Ended{
-		ID: l.id, Caller: l.home.session.Device, Callee: facts.Device{User: l.peerUser, Name: l.peers[0].device},
+		ID: l.id, Caller: l.home.session.Device, Callee: facts.Device{User: l.peerUser, Name: l.peerDevice},
 		End: *l.end, OneSided: !l.peers[0].answered,
 	}
 	if l.side == invitation.Callee {

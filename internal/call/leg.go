@@ -96,6 +96,9 @@ func (l *leg) report(s *Step, r *invitation.Leg) {
 	if l.peerDevice == "" && r.PeerDevice != "" {
 		l.name(s.Now, r.PeerDevice)
 	}
+	if l.peerDevice == "" && r.Answered { // a broken device: a call that was answered has two sides only
+		l.name(s.Now, l.peers[0].device)
+	}
 	l.peerSeen = l.peerSeen || r.PeerSeen && l.peerDevice != ""
 	l.busy = l.busy || r.Busy
 	if r.Answered && !l.answered {

@@ -58,6 +58,21 @@ func TestCallerPairsOnlyWithTheConfirmedDevice(t *testing.T) {
 	}
 }
 
+// The end of the tablet, which has not got the call, must not reach bob as an end by his own side.
+func TestAnsweredLegPairsWithOneDeviceEvenIfItNamesNone(t *testing.T) {
+	c := newCluster(t)
+	alice, tablet := c.online("alice", "phone", 0), c.online("bob", "tablet", 2)
+	alice.report()
+	tablet.report()
+	bob := c.online("bob", "phone", 1)
+	bob.answer()
+	alice.leg.Answered = true
+	alice.report()
+	tablet.hangUp()
+	c.wait(2 * grace)
+	bob.wantEnd(lost, caller)
+}
+
 func TestNewHomesAskMayInvite(t *testing.T) {
 	for _, may := range []bool{true, false} {
 		c := newCluster(t)
@@ -368,6 +383,7 @@ func TestEventWaitsForMayInvite(t *testing.T) {
 func TestBackEndHangsUp(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.talking()
+	c.lose = loseAll
 	var results []bool
 	for range 2 {
 		bob.node.do(func() {
@@ -376,9 +392,13 @@ func TestBackEndHangsUp(t *testing.T) {
 			})
 		})
 	}
-	alice.wantEnd(hungUp, 0)
+	want := invitation.CallEnd{Reason: hungUp, Text: "no credit", Talk: 10 * time.Second}
 	bob.wantEnd(hungUp, 0)
-	c.wantEvent(invitation.CallEnd{Reason: hungUp, Text: "no credit", Talk: 10 * time.Second})
+	c.wantEvent(want)
+	c.lose = nil
+	c.wait(time.Minute)
+	alice.wantEnd(hungUp, 0)
+	c.wantEvent(want)
 	if !results[0] || results[1] {
 		t.Errorf("HangUp returned %v, want true only the first time", results)
 	}

@@ -52,7 +52,7 @@ func (l *leg) peerFor(s *Step, device invitation.Device, in *Sync) *peer {
 	if !l.permitted || slices.ContainsFunc(l.peers, taken) {
 		return nil
 	}
-	if l.side == invitation.Callee && l.peerDevice == "" {
+	if l.peerDevice == "" && (l.side == invitation.Callee || l.answered) {
 		l.name(s.Now, device)
 	}
 	i := slices.IndexFunc(l.peers, func(p peer) bool { return p.device == device || p.device == "" })
