@@ -53,7 +53,7 @@ func (w *World) joinCrossings() {
 // judgeCrossings finds calls that crossed and were not joined, although nothing prevented it.
 func (w *World) judgeCrossings() {
 	for _, x := range w.crossings {
-		busy := slices.ContainsFunc(w.phones, func(p *handset) bool { return p.busyAt != 0 })
+		busy := slices.ContainsFunc(w.phones, func(p *handset) bool { return w.everBusy(p.User) })
 		if w.faults > 0 || w.loss > 0 || busy || x.goes == nil || x.ends == nil {
 			continue
 		}

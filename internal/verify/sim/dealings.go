@@ -101,7 +101,13 @@ func (l *liar) judgeBusy(d *dealing, p *handset) {
 	}
 }
 
+// everBusy reports whether a user has said that they are busy, or a call has made them busy.
 func (w *World) everBusy(u invitation.User) bool {
+	inCall := func(p *part) bool { return p.app.phone.User == u && p.busyAt != 0 }
+	return w.everSetBusy(u) || w.talks != nil && slices.ContainsFunc(w.talks.parts, inCall)
+}
+
+func (w *World) everSetBusy(u invitation.User) bool {
 	return slices.ContainsFunc(w.phones, func(p *handset) bool { return p.User == u && p.busyAt != 0 })
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	legs "github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
@@ -55,6 +56,39 @@ func describe(m *facts.Message) string {
 		flag(s.Settled, "settled")
 	}
 	return b.String()
+}
+
+// describeEnvelope returns a message about a call as a line of the trace.
+func describeEnvelope(e *legs.Envelope) string {
+	route := map[facts.Route]string{facts.Lookup: " look up", facts.Forwarded: " forwarded"}[e.Route]
+	line := fmt.Sprintf("%s -> %s:%s", address(e.From), address(e.To), route)
+	s := e.Sync
+	switch {
+	case e.Text != nil:
+		return fmt.Sprintf("%s text of %s, seq %d, ack %d", line, shortID(e.Text.ID), e.Text.Seq, e.Text.Ack)
+	case s == nil:
+		return fmt.Sprintf("%s %+v %+v", line, e.Peer, e.Receipt)
+	}
+	line += fmt.Sprintf(" leg %d of %s %s, seen %s", s.LegID, shortID(s.ID), version(s.Version), version(s.Seen))
+	flag := func(set bool, name string) {
+		if set {
+			line += " " + name
+		}
+	}
+	flag(s.Gone, "gone")
+	flag(s.Answered, "answered")
+	flag(s.Away, "away")
+	flag(s.End != nil, fmt.Sprint("end ", s.End))
+	flag(s.Done, "done")
+	flag(s.Emitted, "emitted")
+	flag(s.WantReply, "want")
+	flag(!s.Permitted, "unchecked")
+	return line
+}
+
+func version(v legs.Version) string {
+	login := facts.Place{Number: v.Number}.Login()
+	return fmt.Sprintf("#%d+%d.%d", login%1e6, v.Number-facts.LoginNumber(login), v.Round)
 }
 
 // shortID returns the end of an id, which is enough to tell the calls of a world apart.

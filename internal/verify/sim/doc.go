@@ -11,8 +11,8 @@
 // lies.
 //
 // TestWorlds runs random worlds, and looks for the [Cause] of each failure in the world's messages. TestSleep adds a
-// device that sleeps with a stopped clock. TestEverywhere injects each fault at each message of a call, or each pair of
-// faults.
+// device that sleeps with a stopped clock. TestCalls adds what follows the accept (talk_world.go). TestEverywhere
+// injects each fault at each message of a call, or each pair of faults.
 //
 // [Explore] visits every state of a [Small] world, with the same nodes, phones and checks, and chooses itself what
 // arrives next. It must copy and compare what is in flight between nodes, so that is data (an arrival), not a function.

@@ -26,6 +26,8 @@ type Mutant struct {
 	TrustsAtOnce bool
 	TrustsClock  bool // a phone does not compare its clocks after a sleep
 	OneByOne     bool // phones send the invitations of a group as separate ones
+
+	Talk TalkMutant
 }
 
 // Result is the result of a world.
@@ -50,6 +52,7 @@ func Run(seed uint64, m Mutant, trace io.Writer) Result {
 func (w *World) finish(d time.Duration) Result {
 	w.run(d)
 	w.judgeAll()
+	w.talks.judgeAll()
 	r := Result{
 		Failure: w.failure, Findings: w.history.findings, Calls: len(w.calls), Ends: map[string]int{}, Loss: w.loss,
 		Faults: w.faults,
@@ -58,6 +61,7 @@ func (w *World) finish(d time.Duration) Result {
 		part := c.parts[c.from]
 		r.Ends[fmt.Sprint(part.End, " ", part.Reason)]++
 	}
+	w.talks.count(r.Ends)
 	return r
 }
 

@@ -16,6 +16,7 @@ func (w *World) kill(i int, again time.Duration) {
 	w.checkMembersSoon(600*time.Millisecond, 600*time.Millisecond)
 	w.after(again, func() {
 		w.log("%s is started again", n.name())
+		w.talks.noteTrouble(n, 0, false)
 		started := w.start(n.name(), n.View.Self.Start()+1)
 		started.cutFrom, started.refuses = n.cutFrom, true
 		w.nodes[i] = started
@@ -29,6 +30,7 @@ func (n *node) crash() {
 	w := n.world
 	w.log("%s is killed", n.name())
 	w.faults++
+	w.talks.noteTrouble(n, 0, false)
 	n.up = false
 	w.backEnd.lose(n)
 	for _, c := range w.calls {
@@ -51,6 +53,7 @@ func (w *World) drain(i int) {
 	}
 	w.log("%s drains", n.name())
 	w.faults++
+	w.talks.noteTrouble(n, 0, false)
 	n.refuses, n.draining = true, true
 	n.checkMembers()
 	w.checkMembersSoon(0, 0)
@@ -74,6 +77,7 @@ func (w *World) suspend(i int, d time.Duration) {
 	}
 	w.log("%s is suspended for %v", n.name(), d)
 	w.faults++
+	w.talks.noteTrouble(n, d, false)
 	n.suspended = true
 	w.checkMembersSoon(3*time.Second, 3*time.Second)
 	for _, p := range w.phones {
@@ -109,6 +113,7 @@ func (w *World) cut(i int, d time.Duration) {
 	n := w.nodes[i]
 	w.faults++
 	w.cuts++
+	w.talks.noteTrouble(n, d, true)
 	oneWay := w.IntN(3) == 0
 	var others []*node
 	for _, o := range w.nodes {

@@ -19,31 +19,38 @@ func (n *node) SendToNode(m *facts.Message) {
 	if w.mutant.Message != nil && !w.mutant.Message(n, m) {
 		return
 	}
-	var to *node
-	for _, o := range w.nodes {
-		if o.View.Self == m.To.Node && o.up {
-			to = o
-		}
-	}
 	if w.trace != nil {
 		w.log("%s", describe(m))
 	}
-	if to == nil {
+	n.carry(m.From, m.To, func(to *node) arrival {
+		if to == n {
+			return messageArrives{n, m}
+		}
+		return messageArrives{to, m.Shift(to.clock - n.clock)}
+	})
+}
+
+// carry delays, loses or duplicates a message of this node. arrives returns its arrival at the receiving node.
+func (n *node) carry(from, to facts.Address, arrives func(*node) arrival) {
+	w := n.world
+	i := slices.IndexFunc(w.nodes, func(o *node) bool { return o.View.Self == to.Node && o.up })
+	if i < 0 {
 		return
 	}
-	if to == n {
-		w.inOrder(m.From.Device, m.To.Device, n.delay(), messageArrives{n, m})
+	other := w.nodes[i]
+	if other == n {
+		w.inOrder(from.Device, to.Device, n.delay(), arrives(n))
 		return
 	}
 	w.peerMessages++
-	if n.cutFrom[to.name()] && !w.relayed(n, to) || w.Float64() < w.loss {
+	if n.cutFrom[other.name()] && !w.relayed(n, other) || w.Float64() < w.loss {
 		w.log("          is lost")
 		return
 	}
-	arrives := messageArrives{to, m.Shift(to.clock - n.clock)}
-	w.later(w.delay(), arrives)
+	a := arrives(other)
+	w.later(w.delay(), a)
 	if w.Float64() < w.loss/2 {
-		w.later(w.delay(), arrives)
+		w.later(w.delay(), a)
 	}
 }
 

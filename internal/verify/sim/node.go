@@ -48,6 +48,7 @@ func (w *World) start(name string, start uint64) *node {
 		return self
 	}})
 	n.newDirectory()
+	w.talks.equipNode(n)
 	if w.explorer == nil {
 		w.after(expireEvery, n.expire)
 	}
@@ -140,7 +141,7 @@ func setTimer[M host.Machine, K comparable](
 	if a.Dropped || n.world.explorer != nil { // the explorer checks all deadlines itself
 		return
 	}
-	at := a.Machine.Deadline()
+	at := a.Deadline()
 	if at == 0 || a.Timer != 0 && a.Timer <= at && a.Timer > n.Now() {
 		return
 	}
@@ -148,7 +149,7 @@ func setTimer[M host.Machine, K comparable](
 	n.world.later(at.Sub(n.Now()), onNode{n, func() {
 		switch {
 		case a.Timer != at || a.Dropped:
-		case a.Machine.Deadline() > n.Now(): // the deadline was postponed
+		case a.Deadline() > n.Now(): // the deadline was postponed
 			a.Timer = 0
 			setTimer(n, a, give)
 		default:

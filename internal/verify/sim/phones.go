@@ -25,6 +25,10 @@ type handset struct {
 	welcomesToMiss int  // how often its connection may still break instead of a Welcome
 	smallLogin     bool // its Login holds at most one report
 
+	talker     *talker       // nil: the app uses invitations only
+	awayUntil  Time          // it does not connect before this time
+	stayedAway time.Duration // the sum of these absences
+
 	// A phone sleeps once at most (sleep.go).
 	asleep  bool
 	sleptOn *node         // the node that it was connected to
@@ -35,6 +39,7 @@ type handset struct {
 func (w *World) phone(user invitation.User, name invitation.Device) *handset {
 	p := &handset{Phone: phone.New(user, name), world: w}
 	w.phones = append(w.phones, p)
+	w.talks.equipPhone(p)
 	return p
 }
 
@@ -54,6 +59,10 @@ func (p *handset) outgoing(id invitation.ID) *phone.Line {
 func (p *handset) connect() {
 	w := p.world
 	if p.node != nil || p.Over || p.asleep {
+		return
+	}
+	if w.now < p.awayUntil {
+		w.later(p.awayUntil.Sub(w.now), phoneArrives{p})
 		return
 	}
 	var to []*node
@@ -139,19 +148,28 @@ func (p *handset) handle(out phone.Output) {
 		w.judgeWon(p, r)
 	}
 	for i := range out.Ups {
+		p.talker.beforeRequest(out.Ups[i].Call)
 		p.send(&out.Ups[i])
 	}
+	p.talker.follow(out.Events)
 	if out.Ending == nil {
 		return
 	}
 	w.log("%s/%s: its connection is ended: %v", p.User, p.Device, out.Ending.End)
 	p.node = nil
+	p.talker.disconnected()
 	w.judgeEnd(p, out.Ending.End)
 	if out.Ending.End.Reconnect() {
 		w.later(w.ms(50, 1000), phoneArrives{p})
 	} else {
-		p.handle(p.GiveUp())
+		p.endSession()
 	}
+}
+
+// endSession ends the invitations and calls of an app whose login is over.
+func (p *handset) endSession() {
+	p.handle(p.GiveUp())
+	p.talker.sessionEnded()
 }
 
 // awaitsReport reports whether a phone that logs out has confirmed or accepted an invitation, and does not know yet
@@ -172,11 +190,12 @@ func (p *handset) disconnect(learns, again time.Duration) {
 	w.log("%s/%s loses its connection", p.User, p.Device)
 	p.Lose()
 	p.node = nil
+	p.talker.disconnected()
 	if p.Over { // it was logging out
 		if p.awaitsReport() {
 			p.Over, p.logsOut = false, true
 		} else {
-			p.handle(p.GiveUp())
+			p.endSession()
 		}
 	}
 	n.lose(p.device(), conn, learns)
@@ -190,15 +209,27 @@ func (n *node) lose(d facts.Device, conn uint64, after time.Duration) {
 
 // restart restarts the app, which forgets everything.
 func (p *handset) restart() {
-	w, n, conn := p.world, p.node, p.Conn
+	w := p.world
+	var learns time.Duration
+	if p.node != nil {
+		learns = w.ms(0, 500)
+	}
+	p.kill(learns)
 	w.log("%s/%s: the app is started again", p.User, p.Device)
+	w.after(w.ms(20, 3000), w.phone(p.User, p.Device).connect)
+}
+
+// kill ends the app. Its node notices after learns.
+func (p *handset) kill(learns time.Duration) {
+	w, n, conn := p.world, p.node, p.Conn
+	w.log("%s/%s: the app is killed", p.User, p.Device)
 	p.Lose()
 	p.node, p.Over = nil, true
+	p.talker.killed()
 	if n != nil {
-		n.lose(p.device(), conn, w.ms(0, 500))
+		n.lose(p.device(), conn, learns)
 	}
 	for _, c := range w.calls {
 		c.forget(p)
 	}
-	w.after(w.ms(20, 3000), w.phone(p.User, p.Device).connect)
 }

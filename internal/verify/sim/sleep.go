@@ -72,14 +72,16 @@ func (p *handset) sleep(d time.Duration) {
 	})
 }
 
-// overslept reports whether the sides of a call may disagree on an accept, because a device has slept for longer than
+// overslept reports whether the sides of a call may disagree on an accept, because a device was away for longer than
 // the contract allows: the callee's for the grace while its verdict was awaited, or any for the linger.
 func (w *World) overslept(c *call) bool {
 	limit := config.Timers.Linger
 	if c.parts[c.from].Reason == invitation.CalleeLost {
 		limit = config.Timers.Grace - maxWakeTime
 	}
-	return slices.ContainsFunc(w.phones, func(p *handset) bool { return p.slept >= limit && c.parts[p] != nil })
+	return slices.ContainsFunc(w.phones, func(p *handset) bool {
+		return max(p.slept, w.talks.keptAway(p)) >= limit && c.parts[p] != nil
+	})
 }
 
 // judgeWaking finds a phone that wakes up ringing for a call whose time is over.

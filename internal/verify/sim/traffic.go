@@ -126,6 +126,7 @@ func (a downArrives) arrive(w *World) {
 			return
 		}
 		p.handle(p.Take(a.down))
+		p.talker.receive(a.down)
 	}
 }
 

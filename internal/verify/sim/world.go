@@ -46,6 +46,7 @@ type World struct {
 	history      *history  // nil: the world ends at its first failure
 	backEnd      *backEnd  // nil: its events are not judged
 	liar         *liar     // nil: all devices are honest
+	talks        *talks    // nil: apps use invitations only
 	trace        io.Writer // nil: none
 }
 

@@ -1,0 +1,124 @@
+package sim
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/side"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+const (
+	auditEvery = 7 * time.Second
+	// auditsEnd is when nobody can be in a call or busy any longer, except after a sleep.
+	auditsEnd = begin + Time(lastHangUp+5*time.Minute)
+	// idleAsk is how often homes ask each other at least. A home that has missed a change learns of it then.
+	idleAsk = 35 * time.Second
+	// busyTime is how long the directory keeps a user busy without the home.
+	busyTime = time.Minute
+)
+
+// audit checks what must have happened by now.
+func (t *talks) audit() {
+	for _, p := range t.parts {
+		if p.answeredAt != 0 && p.endedAt == 0 && !p.app.phone.ending() && p.app.phone.User != talkLiar {
+			p.sawPeer = p.sawPeer || p.Peer() == side.PeerConnected
+			t.auditPart(p)
+		}
+	}
+	t.auditBusy()
+	if t.world.now < auditsEnd {
+		t.world.after(auditEvery, t.audit)
+	}
+}
+
+// repairTime returns how long homes and devices may take to repeat what a fault or an absence has kept from them.
+func (t *talks) repairTime() time.Duration {
+	if t.world.loss > 0 {
+		return 3 * time.Minute
+	}
+	return idleAsk + time.Second
+}
+
+// auditPart checks a part that is in a call.
+func (t *talks) auditPart(p *part) {
+	w, other := t.world, t.otherSide(p)
+	if other == nil || lies(p.peer) {
+		return
+	}
+	since := w.now.Add(-t.repairTime())
+	together := t.calm(since, p.app, other.app) && max(p.answeredAt, other.answeredAt) < since
+	switch {
+	case together && other.endedAt != 0 && other.endedAt < since && p.sawPeer && !t.wasLost(p):
+		w.fail(LateEnd, "%v goes on %v after the other side's end", p, w.now.Sub(other.endedAt))
+	case together && other.endedAt == 0 && p.waitsAt < since && other.received[p] < p.sent && !other.Over():
+		w.fail(Stalled, "%v has sent %d texts, and %d have arrived", p, p.sent, other.received[p])
+	case together && !other.Over() && p.Peer() != side.PeerConnected && (w.loss == 0 || p.Peer() != side.PeerReconnecting):
+		w.fail(Stalled, "%v sees the other side as %v", p, p.Peer())
+	}
+	// A device that was never seen counts as one that uses invitations only.
+	since = since.Add(-noticed - callGrace)
+	if goneAt := other.goneAt(); p.sawPeer && max(goneAt, p.answeredAt) < since && t.calm(since, p.app) {
+		w.fail(LateEnd, "%v goes on %v after the other side has gone", p, w.now.Sub(goneAt))
+	}
+}
+
+// goneAt returns since when the part has ended or its app is not connected; never if it is in the call.
+func (p *part) goneAt() Time {
+	at := cmp.Or(p.endedAt, never)
+	if last := p.app.absences[len(p.app.absences)-1]; last.until == never {
+		at = min(at, last.from)
+	}
+	return at
+}
+
+// auditBusy compares the directory with the calls of the phones.
+func (t *talks) auditBusy() {
+	w := t.world
+	i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.up })
+	if i < 0 || !t.calm(w.now.Add(-time.Second)) {
+		return
+	}
+	busy := map[facts.Device]bool{}
+	for _, p := range w.phones {
+		owner := w.nodes[i].View.Owner(p.User)
+		for _, n := range w.nodes {
+			if n.View.Self == owner && !lies(p.User) && !w.everSetBusy(p.User) {
+				_, busy[p.device()] = n.Directory.BusyDevices(n.Now(), n.View.Members, p.User)[p.Device]
+			}
+		}
+	}
+	for _, d := range slices.SortedFunc(maps.Keys(busy), facts.Device.Compare) {
+		has := func(is func(*part) bool) bool {
+			return slices.ContainsFunc(t.parts, func(p *part) bool {
+				return p.busyAt != 0 && p.app.phone.device() == d && is(p)
+			})
+		}
+		if busy[d] && !has(t.mayBeBusy) {
+			w.fail(StaysBusy, "%v", d)
+		} else if !busy[d] && has(t.mustBeBusy) {
+			w.fail(NotBusy, "%v", d)
+		}
+	}
+}
+
+// mustBeBusy reports whether the directory must know that a part makes its user busy.
+func (t *talks) mustBeBusy(p *part) bool {
+	w, other := t.world, t.otherSide(p)
+	since := w.now.Add(-atOnce)
+	ending := other == nil || other.Over() || other.app.phone.ending() || t.hungUp[p.id] != 0 || t.mayBeLost(p)
+	return w.loss == 0 && p.answeredAt != 0 && p.answeredAt < since && !p.Over() && !ending && t.calm(since, p.app)
+}
+
+// mayBeBusy reports whether the directory may still have the user of a part as busy.
+func (t *talks) mayBeBusy(p *part) bool {
+	w := t.world
+	if since := w.now.Add(-atOnce); w.loss == 0 && p.endedAt != 0 && p.endedAt < since && t.calm(since, p.app) {
+		return false
+	}
+	// The device's own home waits 15 s longer than the grace, and then its last registration may be lost.
+	since := w.now.Add(-noticed - callGrace - 15*time.Second - busyTime)
+	return p.goneAt() > since || !t.calm(since)
+}

@@ -1,0 +1,145 @@
+package sim
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+)
+
+// The failures that a world with calls has had, and what they excuse.
+
+// period is a time span on the world's clock.
+type period struct{ from, until Time }
+
+const never = Time(math.MaxInt64 / 2)
+
+// trouble is a fault of a node, until all nodes have noticed its end.
+type trouble struct {
+	period
+
+	node string
+	cut  bool
+}
+
+// viewsAgree is how long nodes take to agree on the members after a fault has begun or ended.
+const viewsAgree = 5 * time.Second
+
+// noteTrouble records that a node is suspended or cut off for a time, or with 0 that it leaves or joins the members.
+func (t *talks) noteTrouble(n *node, lasts time.Duration, cut bool) {
+	if t != nil {
+		t.troubles = append(t.troubles, trouble{period{t.world.now, t.world.now.Add(lasts + viewsAgree)}, n.name(), cut})
+	}
+}
+
+// calm reports whether the apps have been connected since a time, and no node has had a fault since.
+func (t *talks) calm(since Time, apps ...*talker) bool {
+	return !slices.ContainsFunc(t.troubles, func(p trouble) bool { return p.until > since }) &&
+		!slices.ContainsFunc(apps, func(a *talker) bool { return a.onlineSince() > since || a.phone.ending() })
+}
+
+// undisturbed reports whether nothing has gone wrong since the first of two parts was created.
+func (t *talks) undisturbed(p, other *part) bool {
+	return t.world.loss == 0 && t.calm(min(p.createdAt, other.createdAt), p.app, other.app)
+}
+
+// loginIsOver reports whether a phone has logged out, or a later login of its user may have ended its login.
+func (t *talks) loginIsOver(p *handset) bool {
+	return p.ending() || t.world.single && slices.ContainsFunc(t.world.phones, func(o *handset) bool {
+		return o.User == p.User && o != p && o.loggedInAt != 0
+	})
+}
+
+// mayBeLost reports whether there is a reason for the call of an answered part to end as lost.
+func (t *talks) mayBeLost(p *part) bool {
+	other := t.otherSide(p)
+	switch {
+	case lies(p.peer) || t.wasLost(p):
+		return true
+	case other == nil: // the other side has not accepted, or it has no leg and so cannot be lost
+		return slices.ContainsFunc(t.parts, func(o *part) bool { return o.id == p.id && o.side != p.side })
+	}
+	// A home does not take the word of a device that the back end has hung up.
+	return t.wasLost(other) || t.hungUp[p.id] != 0 && !t.undisturbed(p, other)
+}
+
+// wasLost reports whether the app of a part has ended, or was out of the other side's reach for about the grace.
+func (t *talks) wasLost(p *part) bool {
+	if t.loginIsOver(p.app.phone) {
+		return true
+	}
+	margin := time.Second // until the other side's home knows that a device is back
+	if t.world.loss > 0 {
+		margin = 30 * time.Second
+	}
+	periods := slices.Concat(p.app.absences, t.separations(p))
+	slices.SortFunc(periods, func(a, b period) int { return cmp.Compare(a.from, b.from) })
+	var away period
+	for _, next := range periods {
+		if next.from > away.until {
+			away.from = next.from
+		}
+		away.until = max(away.until, next.until.Add(margin))
+		if min(away.until, t.world.now).Sub(max(away.from, t.sentAt(p))) >= callGrace {
+			return true
+		}
+	}
+	return false
+}
+
+// separations returns when faults of nodes may have separated the two homes of a call.
+func (t *talks) separations(p *part) (periods []period) {
+	sides := []*part{p}
+	if other := t.otherSide(p); other != nil {
+		sides = append(sides, other)
+	}
+	// A new home needs the directory. While nodes see different members, they look for a user in different parts of it.
+	needsDirectory := slices.ContainsFunc(sides, (*part).disconnectedInCall)
+	for _, tr := range t.troubles {
+		periods = append(periods, period{tr.from, tr.from.Add(viewsAgree)}, period{tr.until.Add(-viewsAgree), tr.until})
+		if tr.cut && needsDirectory {
+			periods = append(periods, tr.period)
+		}
+		for _, s := range sides {
+			periods = append(periods, t.atHome(s, tr)...)
+		}
+	}
+	return periods
+}
+
+// atHome returns the periods of a fault in which its node had the latest home of a part's device.
+func (t *talks) atHome(p *part, tr trouble) (periods []period) {
+	until := never
+	for _, c := range slices.Backward(t.world.history.connections) {
+		if c.phone != p.app.phone {
+			continue
+		}
+		if both := (period{max(c.at, tr.from), min(until, tr.until)}); c.node.name() == tr.node && both.from < both.until {
+			periods = append(periods, both)
+		}
+		until = c.at
+	}
+	return periods
+}
+
+// mayBeUnrecorded reports whether no home may be left to report the end of an answered part's call: its app has ended,
+// and its last home was lost or never had the answered leg. The other side is checked by itself, if it has a leg.
+func (t *talks) mayBeUnrecorded(p *part) bool {
+	h := p.app.phone
+	homeLost := slices.ContainsFunc(t.troubles, func(tr trouble) bool {
+		return tr.until > p.createdAt && len(t.atHome(p, tr)) > 0
+	})
+	last := t.world.history.connectionAt(h.device(), p.app.overAt)
+	lastReport := max(p.answeredAt, last.at)
+	unreported := p.app.onlineSince() == never && p.app.absences[len(p.app.absences)-1].from < lastReport.Add(atOnce)
+	// Without a leg on the other side, the home has to ask MayInvite, whose answer may be lost.
+	unchecked := t.config.Restricted && t.world.loss > 0 && t.otherSide(p) == nil
+	return t.loginIsOver(h) && (homeLost || unreported || unchecked)
+}
+
+// disconnectedInCall reports whether the app lost a connection between the start of the invitation and shortly after
+// the end.
+func (p *part) disconnectedInCall() bool {
+	end := cmp.Or(p.endedAt, never).Add(time.Second)
+	return slices.ContainsFunc(p.app.absences, func(a period) bool { return a.until > p.createdAt && a.from < end })
+}
