@@ -209,6 +209,10 @@ install-check: ## Install the last commit with go install from a git URL, and ru
 events-test: ## Test events with other libraries, a broker and a database
 	cd events/check && go vet . && go test .
 
+.PHONY: push-test
+push-test: ## Test push notifications against local servers and other people's libraries (ONLY=providers selects steps)
+	@scripts/push-test '$(ONLY)'
+
 .PHONY: chaos-smoke
 chaos-smoke: ## Make calls while faults of every kind are injected into real nodes (two minutes)
 	go run ./internal/verify/chaostest --users 120 --rate 60 --chaos-count 12 --chaos-longest 4s --chaos-every 3s --linger 10s --seed $(SEED)

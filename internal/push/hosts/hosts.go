@@ -24,6 +24,7 @@ var dnsName = regexp.MustCompile(`^([a-z0-9_-]{1,63}\.)+[a-z][a-z0-9-]{0,62}$`)
 type List struct {
 	patterns []string // names that must have public addresses
 	origins  []string // origins that may have any address
+	anyName  bool     // every name with public addresses is allowed
 }
 
 // Parse returns the browsers' push services together with the operator's entries. An entry is a name, a name with a
@@ -32,7 +33,11 @@ func Parse(entries []string) (List, error) {
 	list := List{patterns: slices.Clone(browsers)}
 	for _, entry := range entries {
 		lower := strings.TrimSuffix(strings.ToLower(entry), "/")
-		if lower == "*" || dnsName.MatchString(strings.TrimPrefix(lower, "*.")) {
+		if lower == "*" {
+			list.anyName = true
+			continue
+		}
+		if dnsName.MatchString(strings.TrimPrefix(lower, "*.")) {
 			list.patterns = append(list.patterns, lower)
 			continue
 		}
@@ -70,6 +75,8 @@ type Endpoint struct {
 	Origin string
 	// Trusted means that the operator has named the origin. Otherwise each address of the host must be [Public].
 	Trusted bool
+	// Unlisted means that only the entry "*" allows the host, so any user may run it.
+	Unlisted bool
 }
 
 // Check returns an error if the list does not allow the endpoint. The error does not contain the endpoint's path, which
@@ -91,7 +98,10 @@ func (l List) Check(endpoint string) (Endpoint, error) {
 	case e.Origin != "https://"+host || len(host) > 253 || !dnsName.MatchString(host):
 		return Endpoint{}, errors.New("the endpoint must have https, a public host name and port 443, " +
 			"unless the app's hosts name its origin")
-	case !slices.ContainsFunc(l.patterns, func(pattern string) bool { return matches(pattern, host) }):
+	case slices.ContainsFunc(l.patterns, func(pattern string) bool { return matches(pattern, host) }):
+	case l.anyName:
+		e.Unlisted = true
+	default:
 		return Endpoint{}, fmt.Errorf("the push service %s is not among the app's hosts", host)
 	}
 	return e, nil
@@ -99,7 +109,7 @@ func (l List) Check(endpoint string) (Endpoint, error) {
 
 func matches(pattern, host string) bool {
 	if suffix, wildcard := strings.CutPrefix(pattern, "*"); wildcard {
-		return strings.HasSuffix(host, suffix) // the suffix is empty or starts with a dot, so whole labels match
+		return strings.HasSuffix(host, suffix) // the suffix starts with a dot, so whole labels match
 	}
 	return pattern == host
 }

@@ -1,0 +1,54 @@
+package apns
+
+import (
+	"github.com/ringfleet/ringfleet/internal/push/provider"
+	"github.com/ringfleet/ringfleet/push"
+)
+
+var (
+	voipFormat = provider.Format{Limit: 5120, Encode: func(p push.Payload) []byte {
+		return provider.Marshal(body{Payload: p})
+	}}
+	alertFormat = provider.Format{Limit: 4096, Encode: func(p push.Payload) []byte {
+		return provider.Marshal(body{APS: alertOf(p), Payload: p})
+	}}
+)
+
+// body has Apple's dictionary beside the payload's fields.
+type body struct {
+	APS aps `json:"aps"`
+	push.Payload
+}
+
+type aps struct {
+	Alert             alert  `json:"alert,omitzero"`
+	Sound             string `json:"sound,omitempty"`
+	Category          string `json:"category,omitempty"`
+	MutableContent    int    `json:"mutable-content,omitempty"`
+	InterruptionLevel string `json:"interruption-level,omitempty"`
+}
+
+// alert names a text in the app's Localizable.strings, because the node does not know the user's language.
+type alert struct {
+	Key  string   `json:"loc-key"`
+	Args []string `json:"loc-args,omitempty"`
+}
+
+func alertOf(p push.Payload) aps {
+	a := aps{Sound: "default", MutableContent: 1}
+	switch {
+	case p.Kind == push.Ring:
+		a.Alert.Key, a.InterruptionLevel = "RINGFLEET_RING", "time-sensitive"
+	case p.Kind == push.Close && p.Missed:
+		a.Alert.Key = "RINGFLEET_MISSED"
+	case p.Kind == push.Close:
+		a.Alert.Key, a.Sound, a.InterruptionLevel = "RINGFLEET_ENDED", "", "passive"
+	default:
+		a.Alert.Key = "RINGFLEET_TEST"
+	}
+	a.Category = a.Alert.Key
+	if p.Caller != "" {
+		a.Alert.Args = []string{string(p.Caller)}
+	}
+	return a
+}

@@ -1,0 +1,61 @@
+package fcm
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/push/provider"
+)
+
+// reasons are the error codes of FCM, and the statuses of Google's APIs that FCM returns. Metrics need a fixed set.
+var reasons = []string{
+	"UNREGISTERED", "SENDER_ID_MISMATCH", "INVALID_ARGUMENT", "QUOTA_EXCEEDED", "UNAVAILABLE", "INTERNAL",
+	"THIRD_PARTY_AUTH_ERROR", "UNAUTHENTICATED", "PERMISSION_DENIED", "NOT_FOUND", "RESOURCE_EXHAUSTED",
+}
+
+// verdict interprets the response to a request for that token, which started at the time sent.
+func verdict(r provider.Response, token string, sent time.Time) provider.Verdict {
+	v := provider.ByStatus(r, provider.ScopeApp)
+	if r.OK() {
+		return v
+	}
+	var answer struct {
+		Error struct {
+			Message string `json:"message"`
+			Status  string `json:"status"`
+			Details []struct {
+				ErrorCode string `json:"errorCode"`
+			} `json:"details"`
+		} `json:"error"`
+	}
+	_ = json.Unmarshal(r.Body, &answer) // without a code the status decides
+	v.Detail = provider.Detail(strings.ReplaceAll(answer.Error.Message, token, "TOKEN"))
+	if slices.Contains(reasons, answer.Error.Status) {
+		v.Reason = answer.Error.Status
+	}
+	for _, detail := range answer.Error.Details {
+		if slices.Contains(reasons, detail.ErrorCode) {
+			v.Reason = detail.ErrorCode
+		}
+	}
+	switch {
+	case v.Reason == "UNREGISTERED":
+		v.Action, v.DeadSince = provider.Dead, sent
+	case v.Reason == "SENDER_ID_MISMATCH":
+		v.Action, v.Setting = provider.Skip, "project"
+	case v.Reason == "INVALID_ARGUMENT":
+		v.Action = provider.Skip
+	case v.Reason == "THIRD_PARTY_AUTH_ERROR":
+		// The token belongs to an iPhone or a browser, for which Firebase lacks a key. Other tokens work.
+		v.Action = provider.Skip
+	case r.Status == http.StatusNotFound:
+		// Without UNREGISTERED it is the project that was not found, so the token must stay.
+		v.Action, v.Setting = provider.Misconfigured, "project"
+	case v.Action == provider.Misconfigured:
+		v.Setting = "key-file, project"
+	}
+	return v
+}

@@ -1,0 +1,78 @@
+package provider
+
+import (
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	// throttleWait is the wait after status 429 without Retry-After.
+	throttleWait = time.Minute
+	// failureWait is the shortest wait after a status 5xx.
+	failureWait = 10 * time.Second
+	// maxWait bounds Retry-After, so that one wrong header does not stop pushes for days.
+	maxWait = time.Hour
+	// maxDetail is the size of the longest [Verdict.Detail], in bytes.
+	maxDetail = 300
+)
+
+// Unreached returns the verdict for an error of [Client.Post].
+func Unreached(err error) Verdict {
+	v := Verdict{Action: Retry, Reason: "ConnectionFailed", Detail: Detail(err.Error())}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		v.Reason = "UntrustedCertificate"
+	} else if isTimeout(err) {
+		v.Reason = "Timeout"
+	}
+	return v
+}
+
+// ByStatus returns the verdict that the status alone implies, which a provider then refines. Throttled is the scope of
+// status 429. The reason is the name of the status.
+func ByStatus(r Response, throttled Scope) Verdict {
+	v := Verdict{Action: Dropped, Status: r.Status}
+	if r.OK() {
+		v.Action = Delivered
+		return v
+	}
+	v.Reason = cmp.Or(strings.ReplaceAll(http.StatusText(r.Status), " ", ""), "UnknownStatus")
+	wait := retryAfter(r.Header.Get("Retry-After"))
+	switch {
+	case r.Status == http.StatusUnauthorized || r.Status == http.StatusForbidden:
+		v.Action = Misconfigured
+	case r.Status == http.StatusTooManyRequests:
+		v.Action, v.After, v.Scope = Retry, cmp.Or(wait, throttleWait), throttled
+	case r.Status >= http.StatusInternalServerError:
+		v.Action, v.After = Retry, max(wait, failureWait)
+	}
+	return v
+}
+
+// retryAfter parses the header Retry-After, which has seconds or a date. It returns 0 for an invalid header.
+func retryAfter(header string) time.Duration {
+	var wait time.Duration
+	if seconds, err := strconv.ParseUint(header, 10, 64); err == nil {
+		wait = time.Duration(min(seconds, uint64(maxWait/time.Second))) * time.Second
+	} else if date, err := http.ParseTime(header); err == nil {
+		wait = time.Until(date)
+	} else {
+		return 0
+	}
+	return min(max(wait, time.Second), maxWait)
+}
+
+// Detail shortens a foreign text for [Verdict.Detail], and replaces all but printable ASCII characters.
+func Detail(text string) string {
+	text = strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' {
+			return ' '
+		}
+		return r
+	}, text)
+	return strings.TrimSpace(text[:min(len(text), maxDetail)])
+}
