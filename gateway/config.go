@@ -71,6 +71,8 @@ type Config struct {
 	// [invitation.LimitExceeded], and UNAVAILABLE for any other. Without it clients have no do-not-disturb; a node sets
 	// it.
 	DoNotDisturb func(ctx context.Context, user invitation.User, set *invitation.Busy) (invitation.Busy, error)
+	// Push, if set, lets clients register for push notifications. A node with push apps sets it.
+	Push *Push
 	// Logger gets a record for each connection at level debug, and errors at higher levels. User ids and content are never
 	// logged. The default discards.
 	Logger *slog.Logger

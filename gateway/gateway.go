@@ -179,6 +179,7 @@ func (c *conn) welcomeInfo() *wire.Info {
 		MaxMissed:      maxMissed,
 		DoNotDisturb:   g.config.DoNotDisturb != nil,
 		MaxMessage:     uint32(g.maxMessage()),
+		PushApps:       g.config.Push.apps(),
 	}
 }
 

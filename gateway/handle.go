@@ -133,7 +133,9 @@ func (c *conn) handleMessage(data []byte, over time.Duration, now invitation.Tim
 		c.queryMissed(f.Missed, f.ByUser, over)
 	case f.DoNotDisturb != nil && c.loggedIn:
 		c.doNotDisturb(f.DoNotDisturb, over)
-	case f.Presence != nil, f.Missed != 0, f.DoNotDisturb != nil:
+	case f.Push != nil && c.loggedIn:
+		c.push(f.Push, over)
+	case f.Presence != nil, f.Missed != 0, f.DoNotDisturb != nil, f.Push != nil:
 		c.badFrame("a query before the login")
 	case c.loggedIn:
 		return c.handleUp(f.Up, over)

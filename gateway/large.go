@@ -101,6 +101,11 @@ func (c *conn) endLarge(now invitation.Time) {
 	case f.DoNotDisturb != nil:
 		answer := wire.DoNotDisturbState{RequestID: f.DoNotDisturb.RequestID, Error: invitation.InvalidArgument}
 		c.send(wire.ServerFrame{DoNotDisturb: &answer})
+	case f.Push != nil:
+		c.send(wire.ServerFrame{Push: &wire.PushAnswer{
+			RequestID: f.Push.RequestID, Error: invitation.InvalidArgument,
+			Message: fmt.Sprintf("the frame has more than %d bytes", c.g.config.MaxFrame),
+		}})
 	case l.over > 0:
 		c.answer(f.Up.Call, invitation.Answer{Error: invitation.LimitExceeded, RetryAfter: l.over})
 	default:

@@ -35,6 +35,11 @@ var scopes = map[string]string{
 	apipbconnect.GroupServiceCancelGroupProcedure:           ScopeCall,
 	apipbconnect.CallServiceListUserCallsProcedure:          ScopeRead,
 	apipbconnect.CallServiceHangUpProcedure:                 ScopeCall,
+	apipbconnect.PushServicePutRegistrationProcedure:        ScopeCall,
+	apipbconnect.PushServiceListRegistrationsProcedure:      ScopeRead,
+	apipbconnect.PushServiceDeleteRegistrationsProcedure:    ScopeCall,
+	apipbconnect.PushServiceTestPushProcedure:               ScopeCall,
+	apipbconnect.PushServiceListPushesProcedure:             ScopeRead,
 	apipbconnect.BusyServiceSetUserBusyProcedure:            ScopeCall,
 	apipbconnect.UserServiceGetUserProcedure:                ScopeRead,
 	apipbconnect.UserServiceListUserInvitationsProcedure:    ScopeRead,
@@ -239,6 +244,8 @@ func (s *Server) recovered(ctx context.Context, spec connect.Spec, _ http.Header
 // subjectOf returns the ids in a request, for the log, without content.
 func subjectOf(request any) string {
 	switch r := request.(type) {
+	case *apipb.ListPushesRequest:
+		return strings.TrimSpace(truncated(r.GetUser()) + " " + truncated(r.GetInvitationId()))
 	case *apipb.HangUpRequest:
 		return strings.TrimSpace(truncated(r.GetUser()) + " " + truncated(r.GetInvitationId()))
 	case interface{ GetInvitationId() string }:

@@ -33,6 +33,7 @@ var Scopes = []string{ScopeRead, ScopeCall, ScopeAdmin}
 type Target struct {
 	Node  string
 	Shard invitation.Shard
+	Here  bool // the node that has received the request, whatever the other fields say
 }
 
 // Backend handles the requests: a node, and through it the cluster.
@@ -120,6 +121,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(apipbconnect.NewAnswerServiceHandler(answers{s}, options...))
 	mux.Handle(apipbconnect.NewGroupServiceHandler(groups{s}, options...))
 	mux.Handle(apipbconnect.NewCallServiceHandler(calls{s}, options...))
+	mux.Handle(apipbconnect.NewPushServiceHandler(pushes{s}, options...))
 	mux.Handle(apipbconnect.NewBusyServiceHandler(busy{s}, options...))
 	mux.Handle(apipbconnect.NewUserServiceHandler(users{s}, options...))
 	mux.Handle(apipbconnect.NewClusterServiceHandler(nodes{s}, options...))

@@ -206,9 +206,8 @@ func (s users) EndDevice(
 	if err != nil {
 		return nil, err
 	}
-	if !invitation.Device(r.Msg.GetDevice()).Valid() {
-		return nil, invalid("device: want a device id, 1 to %d letters, digits, spaces and most punctuation",
-			invitation.MaxDevice)
+	if err := checkDevice(r.Msg.GetDevice()); err != nil {
+		return nil, err
 	}
 	return do[apipb.EndDeviceResponse](ctx, s.Server, to, rpc.EndDevice, r)
 }

@@ -28,6 +28,7 @@ const (
 
 // services are the names of the API's services.
 var services = []string{
+	apipbconnect.PushServiceName,
 	apipbconnect.InvitationServiceName, apipbconnect.AnswerServiceName, apipbconnect.GroupServiceName,
 	apipbconnect.CallServiceName, apipbconnect.BusyServiceName, apipbconnect.UserServiceName,
 	apipbconnect.ClusterServiceName,

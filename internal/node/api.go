@@ -109,6 +109,9 @@ type apiBackend struct{ node *Node }
 func (b apiBackend) Do(
 	ctx context.Context, to apiserver.Target, method string, request proto.Message,
 ) (proto.Message, error) {
+	if to.Here {
+		to.Node = b.node.config.Name
+	}
 	if to.Node == "" {
 		return b.node.remote.Follow(ctx, to.Shard, method, request)
 	}

@@ -13,6 +13,11 @@ const (
 	CancelGroup         = "CancelGroup"
 	ListUserCalls       = "ListUserCalls"
 	HangUp              = "HangUp"
+	PutRegistration     = "PutRegistration"
+	ListRegistrations   = "ListRegistrations"
+	DeleteRegistrations = "DeleteRegistrations"
+	TestPush            = "TestPush"
+	ListPushes          = "ListPushes"
 	SetUserBusy         = "SetUserBusy"
 	GetUser             = "GetUser"
 	ListUserInvitations = "ListUserInvitations"
@@ -38,6 +43,9 @@ const (
 	// Their requests are a peerpb.DeviceCallsRequest.
 	ListCallsHere = "ListCallsHere"
 	HangUpHere    = "HangUpHere"
+
+	// ListPushesHere does the same as ListPushes for the records of one node.
+	ListPushesHere = "ListPushesHere"
 
 	// GetPresence returns the presence of users in a node's part of the directory. Its request is a
 	// peerpb.PresenceRequest.

@@ -55,6 +55,8 @@ func encodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 		s.frame.Frame = &clientpb.ServerFrame_Missed{Missed: missedMessage(f.Missed)}
 	case f.DoNotDisturb != nil:
 		s.frame.Frame = &clientpb.ServerFrame_DoNotDisturb{DoNotDisturb: doNotDisturbStateMessage(f.DoNotDisturb)}
+	case f.Push != nil:
+		s.frame.Frame = &clientpb.ServerFrame_PushAnswer{PushAnswer: pushAnswerMessage(f.Push)}
 	case f.Heartbeat:
 		s.frame.Frame = &clientpb.ServerFrame_Heartbeat{Heartbeat: &clientpb.Heartbeat{}}
 	default:
@@ -89,6 +91,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m.MaxMissedCalls = f.Info.MaxMissed
 	m.DoNotDisturb = f.Info.DoNotDisturb
 	m.MaxMessageBytes = f.Info.MaxMessage
+	m.PushApps = pushAppMessages(f.Info.PushApps)
 	return m
 }
 
@@ -168,6 +171,8 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 		return missedFrame(m.Missed)
 	case *clientpb.ServerFrame_DoNotDisturb:
 		return doNotDisturbStateFrame(m.DoNotDisturb)
+	case *clientpb.ServerFrame_PushAnswer:
+		return pushAnswerFrame(m.PushAnswer)
 	case *clientpb.ServerFrame_Leg, *clientpb.ServerFrame_CallMessage, *clientpb.ServerFrame_PeerMessage,
 		*clientpb.ServerFrame_PeerReceipt, *clientpb.ServerFrame_MessageError:
 		return talkDown(&f)
@@ -198,6 +203,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 			MaxMissed:      m.GetMaxMissedCalls(),
 			DoNotDisturb:   m.GetDoNotDisturb(),
 			MaxMessage:     m.GetMaxMessageBytes(),
+			PushApps:       parsePushApps(m.GetPushApps()),
 		},
 		Time: wallClock(m.GetServerTimeMs()),
 	}

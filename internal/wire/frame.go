@@ -21,6 +21,8 @@ type ClientFrame struct {
 	ByUser bool
 	// DoNotDisturb reads or sets the user's do-not-disturb.
 	DoNotDisturb *DoNotDisturb
+	// Push adds or removes a push registration.
+	Push *PushRequest
 }
 
 // PresenceQuery queries which users are online.
@@ -55,6 +57,7 @@ type ServerFrame struct {
 	Heartbeat bool
 
 	DoNotDisturb *DoNotDisturbState
+	Push         *PushAnswer
 }
 
 // Presence answers a [PresenceQuery]. Users that the asking user may not invite are missing.
@@ -97,6 +100,8 @@ type Info struct {
 	DoNotDisturb bool
 	// MaxMessage is the largest [invitation.MessageSize] of a text for another device; 0: the node carries none.
 	MaxMessage uint32
+	// PushApps are the apps that a device may register for; none: the node does not know [PushRequest].
+	PushApps []PushApp
 }
 
 // milliseconds rounds d up to whole milliseconds, limited to 0 and the largest 32-bit number.

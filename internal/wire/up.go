@@ -72,6 +72,10 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 		return missedQueryFrame(m.QueryMissed)
 	case *clientpb.ClientFrame_DoNotDisturb:
 		return doNotDisturbFrame(m.DoNotDisturb)
+	case *clientpb.ClientFrame_RegisterPush:
+		return registerPushFrame(m.RegisterPush)
+	case *clientpb.ClientFrame_UnregisterPush:
+		return unregisterPushFrame(m.UnregisterPush)
 	case *clientpb.ClientFrame_Leg, *clientpb.ClientFrame_CallMessage, *clientpb.ClientFrame_PeerMessage,
 		*clientpb.ClientFrame_PeerReceipt:
 		return talkUp(&f)
@@ -275,6 +279,8 @@ func EncodeUp(buf []byte, codec Codec, f ClientFrame) ([]byte, error) {
 		m.Frame = &clientpb.ClientFrame_QueryMissed{QueryMissed: &clientpb.QueryMissed{RequestId: f.Missed, ByUser: f.ByUser}}
 	case f.DoNotDisturb != nil:
 		m.Frame = &clientpb.ClientFrame_DoNotDisturb{DoNotDisturb: doNotDisturbMessage(f.DoNotDisturb)}
+	case f.Push != nil:
+		setPushRequest(&m, f.Push)
 	default:
 		return buf, errors.New("wire: encode an empty client frame")
 	}

@@ -164,6 +164,78 @@ func (Outcome) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{1}
 }
 
+// PushResult is what became of a push.
+type PushResult int32
+
+const (
+	PushResult_PUSH_RESULT_UNSPECIFIED PushResult = 0
+	// The provider has accepted it. It may still never reach the device.
+	PushResult_PUSH_RESULT_ACCEPTED PushResult = 1
+	// The token is no longer valid, and the registration is removed.
+	PushResult_PUSH_RESULT_TOKEN_DEAD PushResult = 2
+	// The token or a setting is wrong. The registration stays, and is skipped for an hour.
+	PushResult_PUSH_RESULT_TOKEN_REJECTED PushResult = 3
+	// The provider rejects the app's settings.
+	PushResult_PUSH_RESULT_MISCONFIGURED PushResult = 4
+	// The provider was not reached, or asks to wait. The push is repeated while it is of use.
+	PushResult_PUSH_RESULT_RETRY PushResult = 5
+	// The provider has rejected this push only.
+	PushResult_PUSH_RESULT_DROPPED PushResult = 6
+	// The node has made no request, or no further one.
+	PushResult_PUSH_RESULT_NOT_SENT PushResult = 7
+)
+
+// Enum value maps for PushResult.
+var (
+	PushResult_name = map[int32]string{
+		0: "PUSH_RESULT_UNSPECIFIED",
+		1: "PUSH_RESULT_ACCEPTED",
+		2: "PUSH_RESULT_TOKEN_DEAD",
+		3: "PUSH_RESULT_TOKEN_REJECTED",
+		4: "PUSH_RESULT_MISCONFIGURED",
+		5: "PUSH_RESULT_RETRY",
+		6: "PUSH_RESULT_DROPPED",
+		7: "PUSH_RESULT_NOT_SENT",
+	}
+	PushResult_value = map[string]int32{
+		"PUSH_RESULT_UNSPECIFIED":    0,
+		"PUSH_RESULT_ACCEPTED":       1,
+		"PUSH_RESULT_TOKEN_DEAD":     2,
+		"PUSH_RESULT_TOKEN_REJECTED": 3,
+		"PUSH_RESULT_MISCONFIGURED":  4,
+		"PUSH_RESULT_RETRY":          5,
+		"PUSH_RESULT_DROPPED":        6,
+		"PUSH_RESULT_NOT_SENT":       7,
+	}
+)
+
+func (x PushResult) Enum() *PushResult {
+	p := new(PushResult)
+	*p = x
+	return p
+}
+
+func (x PushResult) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (PushResult) Descriptor() protoreflect.EnumDescriptor {
+	return file_ringfleet_api_v1_api_proto_enumTypes[2].Descriptor()
+}
+
+func (PushResult) Type() protoreflect.EnumType {
+	return &file_ringfleet_api_v1_api_proto_enumTypes[2]
+}
+
+func (x PushResult) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use PushResult.Descriptor instead.
+func (PushResult) EnumDescriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{2}
+}
+
 // Lifecycle is what a member says of itself.
 type Lifecycle int32
 
@@ -204,11 +276,11 @@ func (x Lifecycle) String() string {
 }
 
 func (Lifecycle) Descriptor() protoreflect.EnumDescriptor {
-	return file_ringfleet_api_v1_api_proto_enumTypes[2].Descriptor()
+	return file_ringfleet_api_v1_api_proto_enumTypes[3].Descriptor()
 }
 
 func (Lifecycle) Type() protoreflect.EnumType {
-	return &file_ringfleet_api_v1_api_proto_enumTypes[2]
+	return &file_ringfleet_api_v1_api_proto_enumTypes[3]
 }
 
 func (x Lifecycle) Number() protoreflect.EnumNumber {
@@ -217,7 +289,7 @@ func (x Lifecycle) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Lifecycle.Descriptor instead.
 func (Lifecycle) EnumDescriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{2}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{3}
 }
 
 // ErrorDetail is in the details of every error.
@@ -2019,6 +2091,859 @@ func (x *HangUpResponse) GetCalls() []*Call {
 	return nil
 }
 
+// Registration tells how a device is woken, without the token.
+type Registration struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 32 hexadecimal digits of a hash of app and token.
+	Id     string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	User   string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	Device string `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
+	App    string `protobuf:"bytes,4,opt,name=app,proto3" json:"app,omitempty"`
+	// "apns-voip", "apns-alert", "fcm" or "webpush". Empty: the node's settings have no such app.
+	Provider string `protobuf:"bytes,5,opt,name=provider,proto3" json:"provider,omitempty"`
+	// The server that receives the pushes.
+	Host string `protobuf:"bytes,6,opt,name=host,proto3" json:"host,omitempty"`
+	// The token belongs to the sandbox of APNs.
+	Sandbox bool `protobuf:"varint,7,opt,name=sandbox,proto3" json:"sandbox,omitempty"`
+	// When the device last registered, in milliseconds since 1970.
+	RegisteredTimeMs uint64 `protobuf:"varint,8,opt,name=registered_time_ms,json=registeredTimeMs,proto3" json:"registered_time_ms,omitempty"`
+	// The provider's reason for rejecting the token. Empty: there was none since the last success.
+	Error string `protobuf:"bytes,9,opt,name=error,proto3" json:"error,omitempty"`
+	// No push is sent before this time, unless the device registers again. 0: there is no such time.
+	SkipUntilTimeMs uint64 `protobuf:"varint,10,opt,name=skip_until_time_ms,json=skipUntilTimeMs,proto3" json:"skip_until_time_ms,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Registration) Reset() {
+	*x = Registration{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Registration) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Registration) ProtoMessage() {}
+
+func (x *Registration) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Registration.ProtoReflect.Descriptor instead.
+func (*Registration) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Registration) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Registration) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Registration) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *Registration) GetApp() string {
+	if x != nil {
+		return x.App
+	}
+	return ""
+}
+
+func (x *Registration) GetProvider() string {
+	if x != nil {
+		return x.Provider
+	}
+	return ""
+}
+
+func (x *Registration) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *Registration) GetSandbox() bool {
+	if x != nil {
+		return x.Sandbox
+	}
+	return false
+}
+
+func (x *Registration) GetRegisteredTimeMs() uint64 {
+	if x != nil {
+		return x.RegisteredTimeMs
+	}
+	return 0
+}
+
+func (x *Registration) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *Registration) GetSkipUntilTimeMs() uint64 {
+	if x != nil {
+		return x.SkipUntilTimeMs
+	}
+	return 0
+}
+
+// PutRegistrationRequest has a user, a device, and the fields of ringfleet.client.v1.RegisterPush.
+type PutRegistrationRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// The name with which the device logs in. A device that has acknowledged an invitation is not pushed.
+	Device        string `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
+	App           string `protobuf:"bytes,3,opt,name=app,proto3" json:"app,omitempty"`
+	Token         string `protobuf:"bytes,4,opt,name=token,proto3" json:"token,omitempty"`
+	Fid           bool   `protobuf:"varint,5,opt,name=fid,proto3" json:"fid,omitempty"`
+	Sandbox       bool   `protobuf:"varint,6,opt,name=sandbox,proto3" json:"sandbox,omitempty"`
+	P256Dh        []byte `protobuf:"bytes,7,opt,name=p256dh,proto3" json:"p256dh,omitempty"`
+	Auth          []byte `protobuf:"bytes,8,opt,name=auth,proto3" json:"auth,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutRegistrationRequest) Reset() {
+	*x = PutRegistrationRequest{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutRegistrationRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutRegistrationRequest) ProtoMessage() {}
+
+func (x *PutRegistrationRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutRegistrationRequest.ProtoReflect.Descriptor instead.
+func (*PutRegistrationRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *PutRegistrationRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *PutRegistrationRequest) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *PutRegistrationRequest) GetApp() string {
+	if x != nil {
+		return x.App
+	}
+	return ""
+}
+
+func (x *PutRegistrationRequest) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *PutRegistrationRequest) GetFid() bool {
+	if x != nil {
+		return x.Fid
+	}
+	return false
+}
+
+func (x *PutRegistrationRequest) GetSandbox() bool {
+	if x != nil {
+		return x.Sandbox
+	}
+	return false
+}
+
+func (x *PutRegistrationRequest) GetP256Dh() []byte {
+	if x != nil {
+		return x.P256Dh
+	}
+	return nil
+}
+
+func (x *PutRegistrationRequest) GetAuth() []byte {
+	if x != nil {
+		return x.Auth
+	}
+	return nil
+}
+
+// PutRegistrationResponse has the registration as it is stored.
+type PutRegistrationResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Registration  *Registration          `protobuf:"bytes,1,opt,name=registration,proto3" json:"registration,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutRegistrationResponse) Reset() {
+	*x = PutRegistrationResponse{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutRegistrationResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutRegistrationResponse) ProtoMessage() {}
+
+func (x *PutRegistrationResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutRegistrationResponse.ProtoReflect.Descriptor instead.
+func (*PutRegistrationResponse) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *PutRegistrationResponse) GetRegistration() *Registration {
+	if x != nil {
+		return x.Registration
+	}
+	return nil
+}
+
+// ListRegistrationsRequest names a user.
+type ListRegistrationsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRegistrationsRequest) Reset() {
+	*x = ListRegistrationsRequest{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRegistrationsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRegistrationsRequest) ProtoMessage() {}
+
+func (x *ListRegistrationsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRegistrationsRequest.ProtoReflect.Descriptor instead.
+func (*ListRegistrationsRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *ListRegistrationsRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+// ListRegistrationsResponse has at most 16 registrations, the newest first.
+type ListRegistrationsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Registrations []*Registration        `protobuf:"bytes,1,rep,name=registrations,proto3" json:"registrations,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRegistrationsResponse) Reset() {
+	*x = ListRegistrationsResponse{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRegistrationsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRegistrationsResponse) ProtoMessage() {}
+
+func (x *ListRegistrationsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRegistrationsResponse.ProtoReflect.Descriptor instead.
+func (*ListRegistrationsResponse) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ListRegistrationsResponse) GetRegistrations() []*Registration {
+	if x != nil {
+		return x.Registrations
+	}
+	return nil
+}
+
+// DeleteRegistrationsRequest names a user, and at most one of device and registration_id. With neither it selects all
+// registrations of the user.
+type DeleteRegistrationsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	User           string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Device         string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
+	RegistrationId string                 `protobuf:"bytes,3,opt,name=registration_id,json=registrationId,proto3" json:"registration_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *DeleteRegistrationsRequest) Reset() {
+	*x = DeleteRegistrationsRequest{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteRegistrationsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteRegistrationsRequest) ProtoMessage() {}
+
+func (x *DeleteRegistrationsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteRegistrationsRequest.ProtoReflect.Descriptor instead.
+func (*DeleteRegistrationsRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *DeleteRegistrationsRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *DeleteRegistrationsRequest) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *DeleteRegistrationsRequest) GetRegistrationId() string {
+	if x != nil {
+		return x.RegistrationId
+	}
+	return ""
+}
+
+// DeleteRegistrationsResponse counts what this request has removed.
+type DeleteRegistrationsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Deleted       uint32                 `protobuf:"varint,1,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteRegistrationsResponse) Reset() {
+	*x = DeleteRegistrationsResponse{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteRegistrationsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteRegistrationsResponse) ProtoMessage() {}
+
+func (x *DeleteRegistrationsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteRegistrationsResponse.ProtoReflect.Descriptor instead.
+func (*DeleteRegistrationsResponse) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *DeleteRegistrationsResponse) GetDeleted() uint32 {
+	if x != nil {
+		return x.Deleted
+	}
+	return 0
+}
+
+// TestPushRequest names a user.
+type TestPushRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// Empty: all registrations of the user.
+	RegistrationId string `protobuf:"bytes,2,opt,name=registration_id,json=registrationId,proto3" json:"registration_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *TestPushRequest) Reset() {
+	*x = TestPushRequest{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TestPushRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TestPushRequest) ProtoMessage() {}
+
+func (x *TestPushRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TestPushRequest.ProtoReflect.Descriptor instead.
+func (*TestPushRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *TestPushRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *TestPushRequest) GetRegistrationId() string {
+	if x != nil {
+		return x.RegistrationId
+	}
+	return ""
+}
+
+// TestPushResponse has one record for each registration. It is empty if the user has none.
+type TestPushResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pushes        []*PushRecord          `protobuf:"bytes,1,rep,name=pushes,proto3" json:"pushes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TestPushResponse) Reset() {
+	*x = TestPushResponse{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TestPushResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TestPushResponse) ProtoMessage() {}
+
+func (x *TestPushResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TestPushResponse.ProtoReflect.Descriptor instead.
+func (*TestPushResponse) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *TestPushResponse) GetPushes() []*PushRecord {
+	if x != nil {
+		return x.Pushes
+	}
+	return nil
+}
+
+// ListPushesRequest names a user, an invitation, or both.
+type ListPushesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The callee.
+	User string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// The invitation's id or uuid, but not its call_uuid.
+	InvitationId  string `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPushesRequest) Reset() {
+	*x = ListPushesRequest{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPushesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPushesRequest) ProtoMessage() {}
+
+func (x *ListPushesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPushesRequest.ProtoReflect.Descriptor instead.
+func (*ListPushesRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *ListPushesRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *ListPushesRequest) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+// ListPushesResponse has the latest 200 records at most, the oldest first.
+type ListPushesResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Pushes []*PushRecord          `protobuf:"bytes,1,rep,name=pushes,proto3" json:"pushes,omitempty"`
+	// The nodes that did not answer. Their records are missing.
+	UnreachedNodes []string `protobuf:"bytes,2,rep,name=unreached_nodes,json=unreachedNodes,proto3" json:"unreached_nodes,omitempty"`
+	// The node that answers has push apps.
+	Enabled       bool `protobuf:"varint,3,opt,name=enabled,proto3" json:"enabled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPushesResponse) Reset() {
+	*x = ListPushesResponse{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPushesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPushesResponse) ProtoMessage() {}
+
+func (x *ListPushesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPushesResponse.ProtoReflect.Descriptor instead.
+func (*ListPushesResponse) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *ListPushesResponse) GetPushes() []*PushRecord {
+	if x != nil {
+		return x.Pushes
+	}
+	return nil
+}
+
+func (x *ListPushesResponse) GetUnreachedNodes() []string {
+	if x != nil {
+		return x.UnreachedNodes
+	}
+	return nil
+}
+
+func (x *ListPushesResponse) GetEnabled() bool {
+	if x != nil {
+		return x.Enabled
+	}
+	return false
+}
+
+// PushRecord is one attempt to send a push, or the reason why there was none.
+type PushRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When the result was known, in milliseconds since 1970.
+	TimeMs uint64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Node   string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	// "ring", "close" or "test".
+	Kind string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	// Both are empty for a test.
+	InvitationId string `protobuf:"bytes,4,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	Caller       string `protobuf:"bytes,5,opt,name=caller,proto3" json:"caller,omitempty"`
+	// The callee.
+	User string `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`
+	// These three are empty if the record is about all registrations of the user.
+	Device         string `protobuf:"bytes,7,opt,name=device,proto3" json:"device,omitempty"`
+	App            string `protobuf:"bytes,8,opt,name=app,proto3" json:"app,omitempty"`
+	RegistrationId string `protobuf:"bytes,9,opt,name=registration_id,json=registrationId,proto3" json:"registration_id,omitempty"`
+	// From 1. 0: no request was made.
+	Attempt uint32     `protobuf:"varint,10,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Result  PushResult `protobuf:"varint,11,opt,name=result,proto3,enum=ringfleet.api.v1.PushResult" json:"result,omitempty"`
+	// The HTTP status of the provider's response. 0: there was none.
+	Status uint32 `protobuf:"varint,12,opt,name=status,proto3" json:"status,omitempty"`
+	// One word for programs: the provider's, such as "BadDeviceToken", or with NOT_SENT the node's, such as
+	// "NoRegistration". Empty with ACCEPTED.
+	Reason string `protobuf:"bytes,13,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The result as a sentence for people, which names the setting to check if there is one.
+	Message string `protobuf:"bytes,14,opt,name=message,proto3" json:"message,omitempty"`
+	// How long the provider took to answer.
+	DurationMs    uint32 `protobuf:"varint,15,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushRecord) Reset() {
+	*x = PushRecord{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushRecord) ProtoMessage() {}
+
+func (x *PushRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushRecord.ProtoReflect.Descriptor instead.
+func (*PushRecord) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *PushRecord) GetTimeMs() uint64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *PushRecord) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *PushRecord) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *PushRecord) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *PushRecord) GetCaller() string {
+	if x != nil {
+		return x.Caller
+	}
+	return ""
+}
+
+func (x *PushRecord) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *PushRecord) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *PushRecord) GetApp() string {
+	if x != nil {
+		return x.App
+	}
+	return ""
+}
+
+func (x *PushRecord) GetRegistrationId() string {
+	if x != nil {
+		return x.RegistrationId
+	}
+	return ""
+}
+
+func (x *PushRecord) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *PushRecord) GetResult() PushResult {
+	if x != nil {
+		return x.Result
+	}
+	return PushResult_PUSH_RESULT_UNSPECIFIED
+}
+
+func (x *PushRecord) GetStatus() uint32 {
+	if x != nil {
+		return x.Status
+	}
+	return 0
+}
+
+func (x *PushRecord) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *PushRecord) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *PushRecord) GetDurationMs() uint32 {
+	if x != nil {
+		return x.DurationMs
+	}
+	return 0
+}
+
 // SetUserBusyRequest names a user, and says for how long the user wants no calls.
 type SetUserBusyRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2033,7 +2958,7 @@ type SetUserBusyRequest struct {
 
 func (x *SetUserBusyRequest) Reset() {
 	*x = SetUserBusyRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2045,7 +2970,7 @@ func (x *SetUserBusyRequest) String() string {
 func (*SetUserBusyRequest) ProtoMessage() {}
 
 func (x *SetUserBusyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2058,7 +2983,7 @@ func (x *SetUserBusyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserBusyRequest.ProtoReflect.Descriptor instead.
 func (*SetUserBusyRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetUserBusyRequest) GetUser() string {
@@ -2091,7 +3016,7 @@ type SetUserBusyResponse struct {
 
 func (x *SetUserBusyResponse) Reset() {
 	*x = SetUserBusyResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2103,7 +3028,7 @@ func (x *SetUserBusyResponse) String() string {
 func (*SetUserBusyResponse) ProtoMessage() {}
 
 func (x *SetUserBusyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2116,7 +3041,7 @@ func (x *SetUserBusyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserBusyResponse.ProtoReflect.Descriptor instead.
 func (*SetUserBusyResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 // GetUserRequest names a user.
@@ -2129,7 +3054,7 @@ type GetUserRequest struct {
 
 func (x *GetUserRequest) Reset() {
 	*x = GetUserRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2141,7 +3066,7 @@ func (x *GetUserRequest) String() string {
 func (*GetUserRequest) ProtoMessage() {}
 
 func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2154,7 +3079,7 @@ func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserRequest.ProtoReflect.Descriptor instead.
 func (*GetUserRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GetUserRequest) GetUser() string {
@@ -2174,7 +3099,7 @@ type GetUserResponse struct {
 
 func (x *GetUserResponse) Reset() {
 	*x = GetUserResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +3111,7 @@ func (x *GetUserResponse) String() string {
 func (*GetUserResponse) ProtoMessage() {}
 
 func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +3124,7 @@ func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserResponse.ProtoReflect.Descriptor instead.
 func (*GetUserResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetUserResponse) GetUser() *User {
@@ -2233,7 +3158,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2245,7 +3170,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2258,7 +3183,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *User) GetUser() string {
@@ -2332,7 +3257,7 @@ type BusyState struct {
 
 func (x *BusyState) Reset() {
 	*x = BusyState{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2344,7 +3269,7 @@ func (x *BusyState) String() string {
 func (*BusyState) ProtoMessage() {}
 
 func (x *BusyState) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2357,7 +3282,7 @@ func (x *BusyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BusyState.ProtoReflect.Descriptor instead.
 func (*BusyState) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *BusyState) GetRemainingMs() uint32 {
@@ -2395,7 +3320,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2407,7 +3332,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2420,7 +3345,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Device) GetDevice() string {
@@ -2458,7 +3383,7 @@ type ListUserInvitationsRequest struct {
 
 func (x *ListUserInvitationsRequest) Reset() {
 	*x = ListUserInvitationsRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2470,7 +3395,7 @@ func (x *ListUserInvitationsRequest) String() string {
 func (*ListUserInvitationsRequest) ProtoMessage() {}
 
 func (x *ListUserInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2483,7 +3408,7 @@ func (x *ListUserInvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserInvitationsRequest.ProtoReflect.Descriptor instead.
 func (*ListUserInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListUserInvitationsRequest) GetUser() string {
@@ -2519,7 +3444,7 @@ type ListUserInvitationsResponse struct {
 
 func (x *ListUserInvitationsResponse) Reset() {
 	*x = ListUserInvitationsResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2531,7 +3456,7 @@ func (x *ListUserInvitationsResponse) String() string {
 func (*ListUserInvitationsResponse) ProtoMessage() {}
 
 func (x *ListUserInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2544,7 +3469,7 @@ func (x *ListUserInvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserInvitationsResponse.ProtoReflect.Descriptor instead.
 func (*ListUserInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListUserInvitationsResponse) GetInvitations() []*UserInvitation {
@@ -2580,7 +3505,7 @@ type ListUserOutcomesRequest struct {
 
 func (x *ListUserOutcomesRequest) Reset() {
 	*x = ListUserOutcomesRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2592,7 +3517,7 @@ func (x *ListUserOutcomesRequest) String() string {
 func (*ListUserOutcomesRequest) ProtoMessage() {}
 
 func (x *ListUserOutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2605,7 +3530,7 @@ func (x *ListUserOutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserOutcomesRequest.ProtoReflect.Descriptor instead.
 func (*ListUserOutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListUserOutcomesRequest) GetUser() string {
@@ -2655,7 +3580,7 @@ type ListUserOutcomesResponse struct {
 
 func (x *ListUserOutcomesResponse) Reset() {
 	*x = ListUserOutcomesResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2667,7 +3592,7 @@ func (x *ListUserOutcomesResponse) String() string {
 func (*ListUserOutcomesResponse) ProtoMessage() {}
 
 func (x *ListUserOutcomesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2680,7 +3605,7 @@ func (x *ListUserOutcomesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserOutcomesResponse.ProtoReflect.Descriptor instead.
 func (*ListUserOutcomesResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListUserOutcomesResponse) GetOutcomes() []*UserInvitation {
@@ -2707,7 +3632,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2719,7 +3644,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2732,7 +3657,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *EndSessionRequest) GetUser() string {
@@ -2753,7 +3678,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +3690,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +3703,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *EndSessionResponse) GetDevices() []string {
@@ -2799,7 +3724,7 @@ type EndDeviceRequest struct {
 
 func (x *EndDeviceRequest) Reset() {
 	*x = EndDeviceRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2811,7 +3736,7 @@ func (x *EndDeviceRequest) String() string {
 func (*EndDeviceRequest) ProtoMessage() {}
 
 func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2824,7 +3749,7 @@ func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceRequest.ProtoReflect.Descriptor instead.
 func (*EndDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *EndDeviceRequest) GetUser() string {
@@ -2850,7 +3775,7 @@ type EndDeviceResponse struct {
 
 func (x *EndDeviceResponse) Reset() {
 	*x = EndDeviceResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2862,7 +3787,7 @@ func (x *EndDeviceResponse) String() string {
 func (*EndDeviceResponse) ProtoMessage() {}
 
 func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2875,7 +3800,7 @@ func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceResponse.ProtoReflect.Descriptor instead.
 func (*EndDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{54}
 }
 
 // GetClusterRequest is empty.
@@ -2887,7 +3812,7 @@ type GetClusterRequest struct {
 
 func (x *GetClusterRequest) Reset() {
 	*x = GetClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2899,7 +3824,7 @@ func (x *GetClusterRequest) String() string {
 func (*GetClusterRequest) ProtoMessage() {}
 
 func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2912,7 +3837,7 @@ func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterRequest.ProtoReflect.Descriptor instead.
 func (*GetClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{55}
 }
 
 // GetClusterResponse has the cluster.
@@ -2925,7 +3850,7 @@ type GetClusterResponse struct {
 
 func (x *GetClusterResponse) Reset() {
 	*x = GetClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2937,7 +3862,7 @@ func (x *GetClusterResponse) String() string {
 func (*GetClusterResponse) ProtoMessage() {}
 
 func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2950,7 +3875,7 @@ func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterResponse.ProtoReflect.Descriptor instead.
 func (*GetClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *GetClusterResponse) GetCluster() *Cluster {
@@ -2969,7 +3894,7 @@ type WatchClusterRequest struct {
 
 func (x *WatchClusterRequest) Reset() {
 	*x = WatchClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2981,7 +3906,7 @@ func (x *WatchClusterRequest) String() string {
 func (*WatchClusterRequest) ProtoMessage() {}
 
 func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2994,7 +3919,7 @@ func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterRequest.ProtoReflect.Descriptor instead.
 func (*WatchClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{57}
 }
 
 // WatchClusterResponse has the cluster as it is from now on.
@@ -3007,7 +3932,7 @@ type WatchClusterResponse struct {
 
 func (x *WatchClusterResponse) Reset() {
 	*x = WatchClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3019,7 +3944,7 @@ func (x *WatchClusterResponse) String() string {
 func (*WatchClusterResponse) ProtoMessage() {}
 
 func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3032,7 +3957,7 @@ func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterResponse.ProtoReflect.Descriptor instead.
 func (*WatchClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *WatchClusterResponse) GetCluster() *Cluster {
@@ -3058,7 +3983,7 @@ type Cluster struct {
 
 func (x *Cluster) Reset() {
 	*x = Cluster{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3070,7 +3995,7 @@ func (x *Cluster) String() string {
 func (*Cluster) ProtoMessage() {}
 
 func (x *Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3083,7 +4008,7 @@ func (x *Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cluster.ProtoReflect.Descriptor instead.
 func (*Cluster) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Cluster) GetName() string {
@@ -3134,7 +4059,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3146,7 +4071,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3159,7 +4084,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Member) GetName() string {
@@ -3228,7 +4153,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +4165,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +4178,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *GetNodeRequest) GetNode() string {
@@ -3273,7 +4198,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3285,7 +4210,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3298,7 +4223,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -3330,7 +4255,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3342,7 +4267,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +4280,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Node) GetName() string {
@@ -3431,7 +4356,7 @@ type DrainNodeRequest struct {
 
 func (x *DrainNodeRequest) Reset() {
 	*x = DrainNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3443,7 +4368,7 @@ func (x *DrainNodeRequest) String() string {
 func (*DrainNodeRequest) ProtoMessage() {}
 
 func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3456,7 +4381,7 @@ func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeRequest.ProtoReflect.Descriptor instead.
 func (*DrainNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *DrainNodeRequest) GetNode() string {
@@ -3475,7 +4400,7 @@ type DrainNodeResponse struct {
 
 func (x *DrainNodeResponse) Reset() {
 	*x = DrainNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3487,7 +4412,7 @@ func (x *DrainNodeResponse) String() string {
 func (*DrainNodeResponse) ProtoMessage() {}
 
 func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3500,7 +4425,7 @@ func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeResponse.ProtoReflect.Descriptor instead.
 func (*DrainNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{65}
 }
 
 var File_ringfleet_api_v1_api_proto protoreflect.FileDescriptor
@@ -3648,7 +4573,71 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\">\n" +
 	"\x0eHangUpResponse\x12,\n" +
-	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\"g\n" +
+	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\"\x97\x02\n" +
+	"\fRegistration\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x16\n" +
+	"\x06device\x18\x03 \x01(\tR\x06device\x12\x10\n" +
+	"\x03app\x18\x04 \x01(\tR\x03app\x12\x1a\n" +
+	"\bprovider\x18\x05 \x01(\tR\bprovider\x12\x12\n" +
+	"\x04host\x18\x06 \x01(\tR\x04host\x12\x18\n" +
+	"\asandbox\x18\a \x01(\bR\asandbox\x12,\n" +
+	"\x12registered_time_ms\x18\b \x01(\x04R\x10registeredTimeMs\x12\x14\n" +
+	"\x05error\x18\t \x01(\tR\x05error\x12+\n" +
+	"\x12skip_until_time_ms\x18\n" +
+	" \x01(\x04R\x0fskipUntilTimeMs\"\xc4\x01\n" +
+	"\x16PutRegistrationRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\x12\x10\n" +
+	"\x03app\x18\x03 \x01(\tR\x03app\x12\x14\n" +
+	"\x05token\x18\x04 \x01(\tR\x05token\x12\x10\n" +
+	"\x03fid\x18\x05 \x01(\bR\x03fid\x12\x18\n" +
+	"\asandbox\x18\x06 \x01(\bR\asandbox\x12\x16\n" +
+	"\x06p256dh\x18\a \x01(\fR\x06p256dh\x12\x12\n" +
+	"\x04auth\x18\b \x01(\fR\x04auth\"]\n" +
+	"\x17PutRegistrationResponse\x12B\n" +
+	"\fregistration\x18\x01 \x01(\v2\x1e.ringfleet.api.v1.RegistrationR\fregistration\".\n" +
+	"\x18ListRegistrationsRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\"a\n" +
+	"\x19ListRegistrationsResponse\x12D\n" +
+	"\rregistrations\x18\x01 \x03(\v2\x1e.ringfleet.api.v1.RegistrationR\rregistrations\"q\n" +
+	"\x1aDeleteRegistrationsRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\x12'\n" +
+	"\x0fregistration_id\x18\x03 \x01(\tR\x0eregistrationId\"7\n" +
+	"\x1bDeleteRegistrationsResponse\x12\x18\n" +
+	"\adeleted\x18\x01 \x01(\rR\adeleted\"N\n" +
+	"\x0fTestPushRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12'\n" +
+	"\x0fregistration_id\x18\x02 \x01(\tR\x0eregistrationId\"H\n" +
+	"\x10TestPushResponse\x124\n" +
+	"\x06pushes\x18\x01 \x03(\v2\x1c.ringfleet.api.v1.PushRecordR\x06pushes\"L\n" +
+	"\x11ListPushesRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12#\n" +
+	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\"\x8d\x01\n" +
+	"\x12ListPushesResponse\x124\n" +
+	"\x06pushes\x18\x01 \x03(\v2\x1c.ringfleet.api.v1.PushRecordR\x06pushes\x12'\n" +
+	"\x0funreached_nodes\x18\x02 \x03(\tR\x0eunreachedNodes\x12\x18\n" +
+	"\aenabled\x18\x03 \x01(\bR\aenabled\"\xac\x03\n" +
+	"\n" +
+	"PushRecord\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x04R\x06timeMs\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12#\n" +
+	"\rinvitation_id\x18\x04 \x01(\tR\finvitationId\x12\x16\n" +
+	"\x06caller\x18\x05 \x01(\tR\x06caller\x12\x12\n" +
+	"\x04user\x18\x06 \x01(\tR\x04user\x12\x16\n" +
+	"\x06device\x18\a \x01(\tR\x06device\x12\x10\n" +
+	"\x03app\x18\b \x01(\tR\x03app\x12'\n" +
+	"\x0fregistration_id\x18\t \x01(\tR\x0eregistrationId\x12\x18\n" +
+	"\aattempt\x18\n" +
+	" \x01(\rR\aattempt\x124\n" +
+	"\x06result\x18\v \x01(\x0e2\x1c.ringfleet.api.v1.PushResultR\x06result\x12\x16\n" +
+	"\x06status\x18\f \x01(\rR\x06status\x12\x16\n" +
+	"\x06reason\x18\r \x01(\tR\x06reason\x12\x18\n" +
+	"\amessage\x18\x0e \x01(\tR\amessage\x12\x1f\n" +
+	"\vduration_ms\x18\x0f \x01(\rR\n" +
+	"durationMs\"g\n" +
 	"\x12SetUserBusyRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12!\n" +
 	"\fremaining_ms\x18\x02 \x01(\rR\vremainingMs\x12\x1a\n" +
@@ -3761,7 +4750,17 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x0fOUTCOME_EXPIRED\x10\x05\x12\x17\n" +
 	"\x13OUTCOME_UNCONFIRMED\x10\x06\x12\x17\n" +
 	"\x13OUTCOME_CALLEE_LOST\x10\a\x12\x15\n" +
-	"\x11OUTCOME_FORGOTTEN\x10\b*l\n" +
+	"\x11OUTCOME_FORGOTTEN\x10\b*\xe8\x01\n" +
+	"\n" +
+	"PushResult\x12\x1b\n" +
+	"\x17PUSH_RESULT_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14PUSH_RESULT_ACCEPTED\x10\x01\x12\x1a\n" +
+	"\x16PUSH_RESULT_TOKEN_DEAD\x10\x02\x12\x1e\n" +
+	"\x1aPUSH_RESULT_TOKEN_REJECTED\x10\x03\x12\x1d\n" +
+	"\x19PUSH_RESULT_MISCONFIGURED\x10\x04\x12\x15\n" +
+	"\x11PUSH_RESULT_RETRY\x10\x05\x12\x17\n" +
+	"\x13PUSH_RESULT_DROPPED\x10\x06\x12\x18\n" +
+	"\x14PUSH_RESULT_NOT_SENT\x10\a*l\n" +
 	"\tLifecycle\x12\x19\n" +
 	"\x15LIFECYCLE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11LIFECYCLE_JOINING\x10\x01\x12\x15\n" +
@@ -3781,7 +4780,14 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\vCancelGroup\x12$.ringfleet.api.v1.CancelGroupRequest\x1a%.ringfleet.api.v1.CancelGroupResponse\"\x03\x90\x02\x022\xc6\x01\n" +
 	"\vCallService\x12e\n" +
 	"\rListUserCalls\x12&.ringfleet.api.v1.ListUserCallsRequest\x1a'.ringfleet.api.v1.ListUserCallsResponse\"\x03\x90\x02\x01\x12P\n" +
-	"\x06HangUp\x12\x1f.ringfleet.api.v1.HangUpRequest\x1a .ringfleet.api.v1.HangUpResponse\"\x03\x90\x02\x022n\n" +
+	"\x06HangUp\x12\x1f.ringfleet.api.v1.HangUpRequest\x1a .ringfleet.api.v1.HangUpResponse\"\x03\x90\x02\x022\x97\x04\n" +
+	"\vPushService\x12k\n" +
+	"\x0fPutRegistration\x12(.ringfleet.api.v1.PutRegistrationRequest\x1a).ringfleet.api.v1.PutRegistrationResponse\"\x03\x90\x02\x02\x12q\n" +
+	"\x11ListRegistrations\x12*.ringfleet.api.v1.ListRegistrationsRequest\x1a+.ringfleet.api.v1.ListRegistrationsResponse\"\x03\x90\x02\x01\x12w\n" +
+	"\x13DeleteRegistrations\x12,.ringfleet.api.v1.DeleteRegistrationsRequest\x1a-.ringfleet.api.v1.DeleteRegistrationsResponse\"\x03\x90\x02\x02\x12Q\n" +
+	"\bTestPush\x12!.ringfleet.api.v1.TestPushRequest\x1a\".ringfleet.api.v1.TestPushResponse\x12\\\n" +
+	"\n" +
+	"ListPushes\x12#.ringfleet.api.v1.ListPushesRequest\x1a$.ringfleet.api.v1.ListPushesResponse\"\x03\x90\x02\x012n\n" +
 	"\vBusyService\x12_\n" +
 	"\vSetUserBusy\x12$.ringfleet.api.v1.SetUserBusyRequest\x1a%.ringfleet.api.v1.SetUserBusyResponse\"\x03\x90\x02\x022\x84\x04\n" +
 	"\vUserService\x12S\n" +
@@ -3810,161 +4816,189 @@ func file_ringfleet_api_v1_api_proto_rawDescGZIP() []byte {
 	return file_ringfleet_api_v1_api_proto_rawDescData
 }
 
-var file_ringfleet_api_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_ringfleet_api_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(Stage)(0),                           // 0: ringfleet.api.v1.Stage
 	(Outcome)(0),                         // 1: ringfleet.api.v1.Outcome
-	(Lifecycle)(0),                       // 2: ringfleet.api.v1.Lifecycle
-	(*ErrorDetail)(nil),                  // 3: ringfleet.api.v1.ErrorDetail
-	(*Invitation)(nil),                   // 4: ringfleet.api.v1.Invitation
-	(*UserInvitation)(nil),               // 5: ringfleet.api.v1.UserInvitation
-	(*GetInvitationRequest)(nil),         // 6: ringfleet.api.v1.GetInvitationRequest
-	(*GetInvitationResponse)(nil),        // 7: ringfleet.api.v1.GetInvitationResponse
-	(*SendInvitationRequest)(nil),        // 8: ringfleet.api.v1.SendInvitationRequest
-	(*SendInvitationResponse)(nil),       // 9: ringfleet.api.v1.SendInvitationResponse
-	(*CancelInvitationRequest)(nil),      // 10: ringfleet.api.v1.CancelInvitationRequest
-	(*CancelInvitationResponse)(nil),     // 11: ringfleet.api.v1.CancelInvitationResponse
-	(*AcceptInvitationRequest)(nil),      // 12: ringfleet.api.v1.AcceptInvitationRequest
-	(*AcceptInvitationResponse)(nil),     // 13: ringfleet.api.v1.AcceptInvitationResponse
-	(*RefuseInvitationRequest)(nil),      // 14: ringfleet.api.v1.RefuseInvitationRequest
-	(*RefuseInvitationResponse)(nil),     // 15: ringfleet.api.v1.RefuseInvitationResponse
-	(*Group)(nil),                        // 16: ringfleet.api.v1.Group
-	(*NotCalled)(nil),                    // 17: ringfleet.api.v1.NotCalled
-	(*SendGroupRequest)(nil),             // 18: ringfleet.api.v1.SendGroupRequest
-	(*SendGroupResponse)(nil),            // 19: ringfleet.api.v1.SendGroupResponse
-	(*GetGroupRequest)(nil),              // 20: ringfleet.api.v1.GetGroupRequest
-	(*GetGroupResponse)(nil),             // 21: ringfleet.api.v1.GetGroupResponse
-	(*ChangeGroupRequest)(nil),           // 22: ringfleet.api.v1.ChangeGroupRequest
-	(*ChangeGroupResponse)(nil),          // 23: ringfleet.api.v1.ChangeGroupResponse
-	(*CancelGroupRequest)(nil),           // 24: ringfleet.api.v1.CancelGroupRequest
-	(*CancelGroupResponse)(nil),          // 25: ringfleet.api.v1.CancelGroupResponse
-	(*Call)(nil),                         // 26: ringfleet.api.v1.Call
-	(*ListUserCallsRequest)(nil),         // 27: ringfleet.api.v1.ListUserCallsRequest
-	(*ListUserCallsResponse)(nil),        // 28: ringfleet.api.v1.ListUserCallsResponse
-	(*HangUpRequest)(nil),                // 29: ringfleet.api.v1.HangUpRequest
-	(*HangUpResponse)(nil),               // 30: ringfleet.api.v1.HangUpResponse
-	(*SetUserBusyRequest)(nil),           // 31: ringfleet.api.v1.SetUserBusyRequest
-	(*SetUserBusyResponse)(nil),          // 32: ringfleet.api.v1.SetUserBusyResponse
-	(*GetUserRequest)(nil),               // 33: ringfleet.api.v1.GetUserRequest
-	(*GetUserResponse)(nil),              // 34: ringfleet.api.v1.GetUserResponse
-	(*User)(nil),                         // 35: ringfleet.api.v1.User
-	(*BusyState)(nil),                    // 36: ringfleet.api.v1.BusyState
-	(*Device)(nil),                       // 37: ringfleet.api.v1.Device
-	(*ListUserInvitationsRequest)(nil),   // 38: ringfleet.api.v1.ListUserInvitationsRequest
-	(*ListUserInvitationsResponse)(nil),  // 39: ringfleet.api.v1.ListUserInvitationsResponse
-	(*ListUserOutcomesRequest)(nil),      // 40: ringfleet.api.v1.ListUserOutcomesRequest
-	(*ListUserOutcomesResponse)(nil),     // 41: ringfleet.api.v1.ListUserOutcomesResponse
-	(*EndSessionRequest)(nil),            // 42: ringfleet.api.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),           // 43: ringfleet.api.v1.EndSessionResponse
-	(*EndDeviceRequest)(nil),             // 44: ringfleet.api.v1.EndDeviceRequest
-	(*EndDeviceResponse)(nil),            // 45: ringfleet.api.v1.EndDeviceResponse
-	(*GetClusterRequest)(nil),            // 46: ringfleet.api.v1.GetClusterRequest
-	(*GetClusterResponse)(nil),           // 47: ringfleet.api.v1.GetClusterResponse
-	(*WatchClusterRequest)(nil),          // 48: ringfleet.api.v1.WatchClusterRequest
-	(*WatchClusterResponse)(nil),         // 49: ringfleet.api.v1.WatchClusterResponse
-	(*Cluster)(nil),                      // 50: ringfleet.api.v1.Cluster
-	(*Member)(nil),                       // 51: ringfleet.api.v1.Member
-	(*GetNodeRequest)(nil),               // 52: ringfleet.api.v1.GetNodeRequest
-	(*GetNodeResponse)(nil),              // 53: ringfleet.api.v1.GetNodeResponse
-	(*Node)(nil),                         // 54: ringfleet.api.v1.Node
-	(*DrainNodeRequest)(nil),             // 55: ringfleet.api.v1.DrainNodeRequest
-	(*DrainNodeResponse)(nil),            // 56: ringfleet.api.v1.DrainNodeResponse
-	nil,                                  // 57: ringfleet.api.v1.Node.InvitationsEntry
-	(clientpb.InvitationApiCallError)(0), // 58: ringfleet.client.v1.InvitationApiCallError
-	(clientpb.LocalInvitationState)(0),   // 59: ringfleet.client.v1.LocalInvitationState
-	(clientpb.LocalInvitationError)(0),   // 60: ringfleet.client.v1.LocalInvitationError
-	(clientpb.Reason)(0),                 // 61: ringfleet.client.v1.Reason
-	(clientpb.Side)(0),                   // 62: ringfleet.client.v1.Side
-	(*clientpb.Timers)(nil),              // 63: ringfleet.client.v1.Timers
+	(PushResult)(0),                      // 2: ringfleet.api.v1.PushResult
+	(Lifecycle)(0),                       // 3: ringfleet.api.v1.Lifecycle
+	(*ErrorDetail)(nil),                  // 4: ringfleet.api.v1.ErrorDetail
+	(*Invitation)(nil),                   // 5: ringfleet.api.v1.Invitation
+	(*UserInvitation)(nil),               // 6: ringfleet.api.v1.UserInvitation
+	(*GetInvitationRequest)(nil),         // 7: ringfleet.api.v1.GetInvitationRequest
+	(*GetInvitationResponse)(nil),        // 8: ringfleet.api.v1.GetInvitationResponse
+	(*SendInvitationRequest)(nil),        // 9: ringfleet.api.v1.SendInvitationRequest
+	(*SendInvitationResponse)(nil),       // 10: ringfleet.api.v1.SendInvitationResponse
+	(*CancelInvitationRequest)(nil),      // 11: ringfleet.api.v1.CancelInvitationRequest
+	(*CancelInvitationResponse)(nil),     // 12: ringfleet.api.v1.CancelInvitationResponse
+	(*AcceptInvitationRequest)(nil),      // 13: ringfleet.api.v1.AcceptInvitationRequest
+	(*AcceptInvitationResponse)(nil),     // 14: ringfleet.api.v1.AcceptInvitationResponse
+	(*RefuseInvitationRequest)(nil),      // 15: ringfleet.api.v1.RefuseInvitationRequest
+	(*RefuseInvitationResponse)(nil),     // 16: ringfleet.api.v1.RefuseInvitationResponse
+	(*Group)(nil),                        // 17: ringfleet.api.v1.Group
+	(*NotCalled)(nil),                    // 18: ringfleet.api.v1.NotCalled
+	(*SendGroupRequest)(nil),             // 19: ringfleet.api.v1.SendGroupRequest
+	(*SendGroupResponse)(nil),            // 20: ringfleet.api.v1.SendGroupResponse
+	(*GetGroupRequest)(nil),              // 21: ringfleet.api.v1.GetGroupRequest
+	(*GetGroupResponse)(nil),             // 22: ringfleet.api.v1.GetGroupResponse
+	(*ChangeGroupRequest)(nil),           // 23: ringfleet.api.v1.ChangeGroupRequest
+	(*ChangeGroupResponse)(nil),          // 24: ringfleet.api.v1.ChangeGroupResponse
+	(*CancelGroupRequest)(nil),           // 25: ringfleet.api.v1.CancelGroupRequest
+	(*CancelGroupResponse)(nil),          // 26: ringfleet.api.v1.CancelGroupResponse
+	(*Call)(nil),                         // 27: ringfleet.api.v1.Call
+	(*ListUserCallsRequest)(nil),         // 28: ringfleet.api.v1.ListUserCallsRequest
+	(*ListUserCallsResponse)(nil),        // 29: ringfleet.api.v1.ListUserCallsResponse
+	(*HangUpRequest)(nil),                // 30: ringfleet.api.v1.HangUpRequest
+	(*HangUpResponse)(nil),               // 31: ringfleet.api.v1.HangUpResponse
+	(*Registration)(nil),                 // 32: ringfleet.api.v1.Registration
+	(*PutRegistrationRequest)(nil),       // 33: ringfleet.api.v1.PutRegistrationRequest
+	(*PutRegistrationResponse)(nil),      // 34: ringfleet.api.v1.PutRegistrationResponse
+	(*ListRegistrationsRequest)(nil),     // 35: ringfleet.api.v1.ListRegistrationsRequest
+	(*ListRegistrationsResponse)(nil),    // 36: ringfleet.api.v1.ListRegistrationsResponse
+	(*DeleteRegistrationsRequest)(nil),   // 37: ringfleet.api.v1.DeleteRegistrationsRequest
+	(*DeleteRegistrationsResponse)(nil),  // 38: ringfleet.api.v1.DeleteRegistrationsResponse
+	(*TestPushRequest)(nil),              // 39: ringfleet.api.v1.TestPushRequest
+	(*TestPushResponse)(nil),             // 40: ringfleet.api.v1.TestPushResponse
+	(*ListPushesRequest)(nil),            // 41: ringfleet.api.v1.ListPushesRequest
+	(*ListPushesResponse)(nil),           // 42: ringfleet.api.v1.ListPushesResponse
+	(*PushRecord)(nil),                   // 43: ringfleet.api.v1.PushRecord
+	(*SetUserBusyRequest)(nil),           // 44: ringfleet.api.v1.SetUserBusyRequest
+	(*SetUserBusyResponse)(nil),          // 45: ringfleet.api.v1.SetUserBusyResponse
+	(*GetUserRequest)(nil),               // 46: ringfleet.api.v1.GetUserRequest
+	(*GetUserResponse)(nil),              // 47: ringfleet.api.v1.GetUserResponse
+	(*User)(nil),                         // 48: ringfleet.api.v1.User
+	(*BusyState)(nil),                    // 49: ringfleet.api.v1.BusyState
+	(*Device)(nil),                       // 50: ringfleet.api.v1.Device
+	(*ListUserInvitationsRequest)(nil),   // 51: ringfleet.api.v1.ListUserInvitationsRequest
+	(*ListUserInvitationsResponse)(nil),  // 52: ringfleet.api.v1.ListUserInvitationsResponse
+	(*ListUserOutcomesRequest)(nil),      // 53: ringfleet.api.v1.ListUserOutcomesRequest
+	(*ListUserOutcomesResponse)(nil),     // 54: ringfleet.api.v1.ListUserOutcomesResponse
+	(*EndSessionRequest)(nil),            // 55: ringfleet.api.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),           // 56: ringfleet.api.v1.EndSessionResponse
+	(*EndDeviceRequest)(nil),             // 57: ringfleet.api.v1.EndDeviceRequest
+	(*EndDeviceResponse)(nil),            // 58: ringfleet.api.v1.EndDeviceResponse
+	(*GetClusterRequest)(nil),            // 59: ringfleet.api.v1.GetClusterRequest
+	(*GetClusterResponse)(nil),           // 60: ringfleet.api.v1.GetClusterResponse
+	(*WatchClusterRequest)(nil),          // 61: ringfleet.api.v1.WatchClusterRequest
+	(*WatchClusterResponse)(nil),         // 62: ringfleet.api.v1.WatchClusterResponse
+	(*Cluster)(nil),                      // 63: ringfleet.api.v1.Cluster
+	(*Member)(nil),                       // 64: ringfleet.api.v1.Member
+	(*GetNodeRequest)(nil),               // 65: ringfleet.api.v1.GetNodeRequest
+	(*GetNodeResponse)(nil),              // 66: ringfleet.api.v1.GetNodeResponse
+	(*Node)(nil),                         // 67: ringfleet.api.v1.Node
+	(*DrainNodeRequest)(nil),             // 68: ringfleet.api.v1.DrainNodeRequest
+	(*DrainNodeResponse)(nil),            // 69: ringfleet.api.v1.DrainNodeResponse
+	nil,                                  // 70: ringfleet.api.v1.Node.InvitationsEntry
+	(clientpb.InvitationApiCallError)(0), // 71: ringfleet.client.v1.InvitationApiCallError
+	(clientpb.LocalInvitationState)(0),   // 72: ringfleet.client.v1.LocalInvitationState
+	(clientpb.LocalInvitationError)(0),   // 73: ringfleet.client.v1.LocalInvitationError
+	(clientpb.Reason)(0),                 // 74: ringfleet.client.v1.Reason
+	(clientpb.Side)(0),                   // 75: ringfleet.client.v1.Side
+	(*clientpb.Timers)(nil),              // 76: ringfleet.client.v1.Timers
 }
 var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
-	58, // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
+	71, // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
 	0,  // 1: ringfleet.api.v1.Invitation.stage:type_name -> ringfleet.api.v1.Stage
-	59, // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
-	60, // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
-	61, // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
+	72, // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	73, // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
+	74, // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
 	1,  // 5: ringfleet.api.v1.Invitation.outcome:type_name -> ringfleet.api.v1.Outcome
-	62, // 6: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
-	4,  // 7: ringfleet.api.v1.UserInvitation.invitation:type_name -> ringfleet.api.v1.Invitation
-	4,  // 8: ringfleet.api.v1.GetInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	63, // 9: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
-	4,  // 10: ringfleet.api.v1.SendInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	4,  // 11: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	4,  // 12: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	4,  // 13: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	59, // 14: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
-	4,  // 15: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
-	58, // 16: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	63, // 17: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
-	16, // 18: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	17, // 19: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
-	16, // 20: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	16, // 21: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	17, // 22: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
-	16, // 23: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	62, // 24: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
-	26, // 25: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
-	26, // 26: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
-	35, // 27: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
-	37, // 28: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
-	36, // 29: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
-	36, // 30: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
-	5,  // 31: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
-	5,  // 32: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
-	50, // 33: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	50, // 34: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	51, // 35: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
-	2,  // 36: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
-	54, // 37: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
-	57, // 38: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
-	6,  // 39: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
-	8,  // 40: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
-	10, // 41: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
-	12, // 42: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
-	14, // 43: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
-	18, // 44: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
-	20, // 45: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
-	22, // 46: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
-	24, // 47: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
-	27, // 48: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
-	29, // 49: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
-	31, // 50: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
-	33, // 51: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
-	38, // 52: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
-	40, // 53: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
-	42, // 54: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
-	44, // 55: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
-	46, // 56: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
-	48, // 57: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
-	52, // 58: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
-	55, // 59: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
-	7,  // 60: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
-	9,  // 61: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
-	11, // 62: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
-	13, // 63: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
-	15, // 64: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
-	19, // 65: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
-	21, // 66: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
-	23, // 67: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
-	25, // 68: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
-	28, // 69: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
-	30, // 70: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
-	32, // 71: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
-	34, // 72: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
-	39, // 73: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
-	41, // 74: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
-	43, // 75: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
-	45, // 76: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
-	47, // 77: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
-	49, // 78: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
-	53, // 79: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
-	56, // 80: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
-	60, // [60:81] is the sub-list for method output_type
-	39, // [39:60] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	75, // 6: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
+	5,  // 7: ringfleet.api.v1.UserInvitation.invitation:type_name -> ringfleet.api.v1.Invitation
+	5,  // 8: ringfleet.api.v1.GetInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	76, // 9: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
+	5,  // 10: ringfleet.api.v1.SendInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	5,  // 11: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	5,  // 12: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	5,  // 13: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
+	72, // 14: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	5,  // 15: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
+	71, // 16: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	76, // 17: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
+	17, // 18: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	18, // 19: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
+	17, // 20: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	17, // 21: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	18, // 22: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
+	17, // 23: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
+	75, // 24: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
+	27, // 25: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
+	27, // 26: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
+	32, // 27: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
+	32, // 28: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	43, // 29: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	43, // 30: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	2,  // 31: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
+	48, // 32: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
+	50, // 33: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
+	49, // 34: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
+	49, // 35: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
+	6,  // 36: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
+	6,  // 37: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
+	63, // 38: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	63, // 39: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	64, // 40: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
+	3,  // 41: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
+	67, // 42: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
+	70, // 43: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
+	7,  // 44: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
+	9,  // 45: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
+	11, // 46: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
+	13, // 47: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
+	15, // 48: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
+	19, // 49: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
+	21, // 50: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
+	23, // 51: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
+	25, // 52: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
+	28, // 53: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
+	30, // 54: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
+	33, // 55: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
+	35, // 56: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
+	37, // 57: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
+	39, // 58: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
+	41, // 59: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
+	44, // 60: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
+	46, // 61: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
+	51, // 62: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
+	53, // 63: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
+	55, // 64: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
+	57, // 65: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
+	59, // 66: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
+	61, // 67: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
+	65, // 68: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
+	68, // 69: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
+	8,  // 70: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
+	10, // 71: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
+	12, // 72: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
+	14, // 73: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
+	16, // 74: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
+	20, // 75: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
+	22, // 76: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
+	24, // 77: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
+	26, // 78: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
+	29, // 79: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
+	31, // 80: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
+	34, // 81: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
+	36, // 82: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
+	38, // 83: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
+	40, // 84: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
+	42, // 85: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
+	45, // 86: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
+	47, // 87: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
+	52, // 88: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
+	54, // 89: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
+	56, // 90: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
+	58, // 91: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
+	60, // 92: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
+	62, // 93: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
+	66, // 94: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
+	69, // 95: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
+	70, // [70:96] is the sub-list for method output_type
+	44, // [44:70] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_api_v1_api_proto_init() }
@@ -3977,10 +5011,10 @@ func file_ringfleet_api_v1_api_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_api_v1_api_proto_rawDesc), len(file_ringfleet_api_v1_api_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   55,
+			NumEnums:      4,
+			NumMessages:   67,
 			NumExtensions: 0,
-			NumServices:   7,
+			NumServices:   8,
 		},
 		GoTypes:           file_ringfleet_api_v1_api_proto_goTypes,
 		DependencyIndexes: file_ringfleet_api_v1_api_proto_depIdxs,

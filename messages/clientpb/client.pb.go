@@ -554,6 +554,8 @@ type ClientFrame struct {
 	//	*ClientFrame_CallMessage
 	//	*ClientFrame_PeerMessage
 	//	*ClientFrame_PeerReceipt
+	//	*ClientFrame_RegisterPush
+	//	*ClientFrame_UnregisterPush
 	Frame         isClientFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -758,6 +760,24 @@ func (x *ClientFrame) GetPeerReceipt() *PeerReceipt {
 	return nil
 }
 
+func (x *ClientFrame) GetRegisterPush() *RegisterPush {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_RegisterPush); ok {
+			return x.RegisterPush
+		}
+	}
+	return nil
+}
+
+func (x *ClientFrame) GetUnregisterPush() *UnregisterPush {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_UnregisterPush); ok {
+			return x.UnregisterPush
+		}
+	}
+	return nil
+}
+
 type isClientFrame_Frame interface {
 	isClientFrame_Frame()
 }
@@ -834,6 +854,14 @@ type ClientFrame_PeerReceipt struct {
 	PeerReceipt *PeerReceipt `protobuf:"bytes,18,opt,name=peer_receipt,json=peerReceipt,proto3,oneof"`
 }
 
+type ClientFrame_RegisterPush struct {
+	RegisterPush *RegisterPush `protobuf:"bytes,19,opt,name=register_push,json=registerPush,proto3,oneof"`
+}
+
+type ClientFrame_UnregisterPush struct {
+	UnregisterPush *UnregisterPush `protobuf:"bytes,20,opt,name=unregister_push,json=unregisterPush,proto3,oneof"`
+}
+
 func (*ClientFrame_Login) isClientFrame_Frame() {}
 
 func (*ClientFrame_Send) isClientFrame_Frame() {}
@@ -870,6 +898,10 @@ func (*ClientFrame_PeerMessage) isClientFrame_Frame() {}
 
 func (*ClientFrame_PeerReceipt) isClientFrame_Frame() {}
 
+func (*ClientFrame_RegisterPush) isClientFrame_Frame() {}
+
+func (*ClientFrame_UnregisterPush) isClientFrame_Frame() {}
+
 // ServerFrame is what a node says. A device ignores a frame it does not know.
 type ServerFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -894,6 +926,7 @@ type ServerFrame struct {
 	//	*ServerFrame_PeerMessage
 	//	*ServerFrame_PeerReceipt
 	//	*ServerFrame_MessageError
+	//	*ServerFrame_PushAnswer
 	Frame         isServerFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1089,6 +1122,15 @@ func (x *ServerFrame) GetMessageError() *MessageError {
 	return nil
 }
 
+func (x *ServerFrame) GetPushAnswer() *PushAnswer {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_PushAnswer); ok {
+			return x.PushAnswer
+		}
+	}
+	return nil
+}
+
 type isServerFrame_Frame interface {
 	isServerFrame_Frame()
 }
@@ -1161,6 +1203,10 @@ type ServerFrame_MessageError struct {
 	MessageError *MessageError `protobuf:"bytes,17,opt,name=message_error,json=messageError,proto3,oneof"`
 }
 
+type ServerFrame_PushAnswer struct {
+	PushAnswer *PushAnswer `protobuf:"bytes,18,opt,name=push_answer,json=pushAnswer,proto3,oneof"`
+}
+
 func (*ServerFrame_Welcome) isServerFrame_Frame() {}
 
 func (*ServerFrame_Answer) isServerFrame_Frame() {}
@@ -1194,6 +1240,8 @@ func (*ServerFrame_PeerMessage) isServerFrame_Frame() {}
 func (*ServerFrame_PeerReceipt) isServerFrame_Frame() {}
 
 func (*ServerFrame_MessageError) isServerFrame_Frame() {}
+
+func (*ServerFrame_PushAnswer) isServerFrame_Frame() {}
 
 // Login opens the conversation.
 type Login struct {
@@ -1585,8 +1633,11 @@ type Welcome struct {
 	// The largest text of a CallMessage or PeerMessage, in bytes of UTF-8. A character below U+0020 other than tab, line
 	// feed and carriage return counts as 6 bytes, as in JSON.
 	MaxMessageBytes uint32 `protobuf:"varint,19,opt,name=max_message_bytes,json=maxMessageBytes,proto3" json:"max_message_bytes,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The apps that a device may register for. Empty: the node sends no pushes, and must not be sent RegisterPush or
+	// UnregisterPush.
+	PushApps      []*PushApp `protobuf:"bytes,20,rep,name=push_apps,json=pushApps,proto3" json:"push_apps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Welcome) Reset() {
@@ -1743,6 +1794,13 @@ func (x *Welcome) GetMaxMessageBytes() uint32 {
 		return x.MaxMessageBytes
 	}
 	return 0
+}
+
+func (x *Welcome) GetPushApps() []*PushApp {
+	if x != nil {
+		return x.PushApps
+	}
+	return nil
 }
 
 // Renew brings a new token of the same user, which counts from then on instead of the one of the Login. It is
@@ -4505,11 +4563,318 @@ func (x *MessageError) GetMessage() string {
 	return ""
 }
 
+// PushApp is an app of the node's push settings.
+type PushApp struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// "apns-voip", "apns-alert", "fcm" or "webpush".
+	Provider string `protobuf:"bytes,2,opt,name=provider,proto3" json:"provider,omitempty"`
+	// For Web Push: the public VAPID key, 65 bytes. A browser subscribes with it as applicationServerKey.
+	VapidKey      []byte `protobuf:"bytes,3,opt,name=vapid_key,json=vapidKey,proto3" json:"vapid_key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushApp) Reset() {
+	*x = PushApp{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushApp) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushApp) ProtoMessage() {}
+
+func (x *PushApp) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushApp.ProtoReflect.Descriptor instead.
+func (*PushApp) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *PushApp) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PushApp) GetProvider() string {
+	if x != nil {
+		return x.Provider
+	}
+	return ""
+}
+
+func (x *PushApp) GetVapidKey() []byte {
+	if x != nil {
+		return x.VapidKey
+	}
+	return nil
+}
+
+// RegisterPush tells the node how to wake this device. The registration's key is app and token: it moves to the user
+// and the device of this connection, and replaces the device's earlier token of that app. It outlasts the login, also
+// after a Logout. Send it after each new login and when the token changes, but not on a resume.
+//
+// The node answers with a PushAnswer after the registration is stored, and handles the requests of one connection in
+// order. A request may be repeated. It counts towards the rate of QueryPresence.
+type RegisterPush struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Not 0; chosen by the device.
+	RequestId uint64 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The name of one of the Welcome's push_apps.
+	App string `protobuf:"bytes,2,opt,name=app,proto3" json:"app,omitempty"`
+	// The device token of APNs in hexadecimal, the registration token of FCM, or the endpoint of Web Push. At most 2,048
+	// bytes.
+	Token string `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`
+	// For FCM: token is a Firebase installation id.
+	Fid bool `protobuf:"varint,4,opt,name=fid,proto3" json:"fid,omitempty"`
+	// For APNs: token belongs to the sandbox, because the app is a debug build.
+	Sandbox bool `protobuf:"varint,5,opt,name=sandbox,proto3" json:"sandbox,omitempty"`
+	// For Web Push: the keys of the subscription, 65 and 16 bytes. In JSON they may be in base64url, as browsers give them.
+	P256Dh        []byte `protobuf:"bytes,6,opt,name=p256dh,proto3" json:"p256dh,omitempty"`
+	Auth          []byte `protobuf:"bytes,7,opt,name=auth,proto3" json:"auth,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RegisterPush) Reset() {
+	*x = RegisterPush{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RegisterPush) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RegisterPush) ProtoMessage() {}
+
+func (x *RegisterPush) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RegisterPush.ProtoReflect.Descriptor instead.
+func (*RegisterPush) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *RegisterPush) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+func (x *RegisterPush) GetApp() string {
+	if x != nil {
+		return x.App
+	}
+	return ""
+}
+
+func (x *RegisterPush) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *RegisterPush) GetFid() bool {
+	if x != nil {
+		return x.Fid
+	}
+	return false
+}
+
+func (x *RegisterPush) GetSandbox() bool {
+	if x != nil {
+		return x.Sandbox
+	}
+	return false
+}
+
+func (x *RegisterPush) GetP256Dh() []byte {
+	if x != nil {
+		return x.P256Dh
+	}
+	return nil
+}
+
+func (x *RegisterPush) GetAuth() []byte {
+	if x != nil {
+		return x.Auth
+	}
+	return nil
+}
+
+// UnregisterPush removes registrations of the user. An app sends it when its user signs out, before the Logout. It is
+// answered like a RegisterPush. It is no error if there is nothing to remove.
+type UnregisterPush struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Not 0; chosen by the device.
+	RequestId uint64 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Without token: the app whose registration this device loses. Empty: all apps.
+	App string `protobuf:"bytes,2,opt,name=app,proto3" json:"app,omitempty"`
+	// With app: the registration to remove, under whichever device name the user has registered it.
+	Token         string `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnregisterPush) Reset() {
+	*x = UnregisterPush{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnregisterPush) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnregisterPush) ProtoMessage() {}
+
+func (x *UnregisterPush) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnregisterPush.ProtoReflect.Descriptor instead.
+func (*UnregisterPush) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *UnregisterPush) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+func (x *UnregisterPush) GetApp() string {
+	if x != nil {
+		return x.App
+	}
+	return ""
+}
+
+func (x *UnregisterPush) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+// PushAnswer answers a RegisterPush or an UnregisterPush.
+type PushAnswer struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// OK; INVALID_ARGUMENT: the app is unknown, or its provider cannot use the token or the keys; LIMIT_EXCEEDED: too many
+	// requests; UNAVAILABLE: the node is overloaded or its database is down, and the request may or may not have taken
+	// effect.
+	Error InvitationApiCallError `protobuf:"varint,2,opt,name=error,proto3,enum=ringfleet.client.v1.InvitationApiCallError" json:"error,omitempty"`
+	// With LIMIT_EXCEEDED and UNAVAILABLE: when to ask again.
+	RetryAfterMs uint32 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	// With INVALID_ARGUMENT: what is wrong, for people.
+	Message       string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushAnswer) Reset() {
+	*x = PushAnswer{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushAnswer) ProtoMessage() {}
+
+func (x *PushAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushAnswer.ProtoReflect.Descriptor instead.
+func (*PushAnswer) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *PushAnswer) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+func (x *PushAnswer) GetError() InvitationApiCallError {
+	if x != nil {
+		return x.Error
+	}
+	return InvitationApiCallError_INVITATION_API_CALL_ERROR_OK_UNSPECIFIED
+}
+
+func (x *PushAnswer) GetRetryAfterMs() uint32 {
+	if x != nil {
+		return x.RetryAfterMs
+	}
+	return 0
+}
+
+func (x *PushAnswer) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 var File_ringfleet_client_v1_client_proto protoreflect.FileDescriptor
 
 const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
-	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\xb4\b\n" +
+	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\xce\t\n" +
 	"\vClientFrame\x122\n" +
 	"\x05login\x18\x01 \x01(\v2\x1a.ringfleet.client.v1.LoginH\x00R\x05login\x12/\n" +
 	"\x04send\x18\x02 \x01(\v2\x19.ringfleet.client.v1.SendH\x00R\x04send\x125\n" +
@@ -4529,8 +4894,10 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x03leg\x18\x0f \x01(\v2\x18.ringfleet.client.v1.LegH\x00R\x03leg\x12E\n" +
 	"\fcall_message\x18\x10 \x01(\v2 .ringfleet.client.v1.CallMessageH\x00R\vcallMessage\x12E\n" +
 	"\fpeer_message\x18\x11 \x01(\v2 .ringfleet.client.v1.PeerMessageH\x00R\vpeerMessage\x12E\n" +
-	"\fpeer_receipt\x18\x12 \x01(\v2 .ringfleet.client.v1.PeerReceiptH\x00R\vpeerReceiptB\a\n" +
-	"\x05frame\"\xa7\b\n" +
+	"\fpeer_receipt\x18\x12 \x01(\v2 .ringfleet.client.v1.PeerReceiptH\x00R\vpeerReceipt\x12H\n" +
+	"\rregister_push\x18\x13 \x01(\v2!.ringfleet.client.v1.RegisterPushH\x00R\fregisterPush\x12N\n" +
+	"\x0funregister_push\x18\x14 \x01(\v2#.ringfleet.client.v1.UnregisterPushH\x00R\x0eunregisterPushB\a\n" +
+	"\x05frame\"\xeb\b\n" +
 	"\vServerFrame\x128\n" +
 	"\awelcome\x18\x01 \x01(\v2\x1c.ringfleet.client.v1.WelcomeH\x00R\awelcome\x125\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1b.ringfleet.client.v1.AnswerH\x00R\x06answer\x126\n" +
@@ -4549,7 +4916,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\fcall_message\x18\x0e \x01(\v2 .ringfleet.client.v1.CallMessageH\x00R\vcallMessage\x12E\n" +
 	"\fpeer_message\x18\x0f \x01(\v2 .ringfleet.client.v1.PeerMessageH\x00R\vpeerMessage\x12E\n" +
 	"\fpeer_receipt\x18\x10 \x01(\v2 .ringfleet.client.v1.PeerReceiptH\x00R\vpeerReceipt\x12H\n" +
-	"\rmessage_error\x18\x11 \x01(\v2!.ringfleet.client.v1.MessageErrorH\x00R\fmessageErrorB\a\n" +
+	"\rmessage_error\x18\x11 \x01(\v2!.ringfleet.client.v1.MessageErrorH\x00R\fmessageError\x12B\n" +
+	"\vpush_answer\x18\x12 \x01(\v2\x1f.ringfleet.client.v1.PushAnswerH\x00R\n" +
+	"pushAnswerB\a\n" +
 	"\x05frame\"\xff\x02\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
@@ -4581,7 +4950,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xf8\x04\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xb3\x05\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -4601,7 +4970,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x10max_missed_calls\x18\x10 \x01(\rR\x0emaxMissedCalls\x12$\n" +
 	"\x0edo_not_disturb\x18\x11 \x01(\bR\fdoNotDisturb\x12\"\n" +
 	"\rcall_grace_ms\x18\x12 \x01(\rR\vcallGraceMs\x12*\n" +
-	"\x11max_message_bytes\x18\x13 \x01(\rR\x0fmaxMessageBytes\"\x1d\n" +
+	"\x11max_message_bytes\x18\x13 \x01(\rR\x0fmaxMessageBytes\x129\n" +
+	"\tpush_apps\x18\x14 \x03(\v2\x1c.ringfleet.client.v1.PushAppR\bpushApps\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -4809,7 +5179,32 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x05 \x01(\rR\fretryAfterMs\x12\x14\n" +
 	"\x05cause\x18\x06 \x01(\tR\x05cause\x12\x18\n" +
-	"\amessage\x18\a \x01(\tR\amessage*\xc3\x02\n" +
+	"\amessage\x18\a \x01(\tR\amessage\"V\n" +
+	"\aPushApp\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
+	"\bprovider\x18\x02 \x01(\tR\bprovider\x12\x1b\n" +
+	"\tvapid_key\x18\x03 \x01(\fR\bvapidKey\"\xad\x01\n" +
+	"\fRegisterPush\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x10\n" +
+	"\x03app\x18\x02 \x01(\tR\x03app\x12\x14\n" +
+	"\x05token\x18\x03 \x01(\tR\x05token\x12\x10\n" +
+	"\x03fid\x18\x04 \x01(\bR\x03fid\x12\x18\n" +
+	"\asandbox\x18\x05 \x01(\bR\asandbox\x12\x16\n" +
+	"\x06p256dh\x18\x06 \x01(\fR\x06p256dh\x12\x12\n" +
+	"\x04auth\x18\a \x01(\fR\x04auth\"W\n" +
+	"\x0eUnregisterPush\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x10\n" +
+	"\x03app\x18\x02 \x01(\tR\x03app\x12\x14\n" +
+	"\x05token\x18\x03 \x01(\tR\x05token\"\xae\x01\n" +
+	"\n" +
+	"PushAnswer\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
+	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
+	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x18\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage*\xc3\x02\n" +
 	"\x14LocalInvitationState\x12+\n" +
 	"'LOCAL_INVITATION_STATE_IDLE_UNSPECIFIED\x10\x00\x12)\n" +
 	"%LOCAL_INVITATION_STATE_SENT_TO_REMOTE\x10\x01\x12-\n" +
@@ -4889,7 +5284,7 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -4944,6 +5339,10 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(*PeerMessage)(nil),         // 50: ringfleet.client.v1.PeerMessage
 	(*PeerReceipt)(nil),         // 51: ringfleet.client.v1.PeerReceipt
 	(*MessageError)(nil),        // 52: ringfleet.client.v1.MessageError
+	(*PushApp)(nil),             // 53: ringfleet.client.v1.PushApp
+	(*RegisterPush)(nil),        // 54: ringfleet.client.v1.RegisterPush
+	(*UnregisterPush)(nil),      // 55: ringfleet.client.v1.UnregisterPush
+	(*PushAnswer)(nil),          // 56: ringfleet.client.v1.PushAnswer
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	10, // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
@@ -4964,65 +5363,70 @@ var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	49, // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
 	50, // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
 	51, // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	14, // 18: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	41, // 19: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	42, // 20: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	43, // 21: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	44, // 22: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	40, // 23: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	23, // 24: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
-	16, // 25: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
-	18, // 26: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	22, // 27: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	20, // 28: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
-	13, // 29: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	47, // 30: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	49, // 31: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	50, // 32: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	51, // 33: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	52, // 34: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	31, // 35: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
-	11, // 36: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	11, // 37: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
-	4,  // 38: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	24, // 39: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	4,  // 40: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 41: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	21, // 42: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
-	5,  // 43: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 44: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	24, // 45: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	26, // 46: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
-	0,  // 47: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	33, // 48: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	35, // 49: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	36, // 50: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	37, // 51: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	32, // 52: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	34, // 53: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
-	0,  // 54: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	1,  // 55: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	4,  // 56: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	42, // 57: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	43, // 58: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	0,  // 59: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,  // 60: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,  // 61: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,  // 62: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,  // 63: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,  // 64: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 65: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	46, // 66: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
-	7,  // 67: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,  // 68: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	48, // 69: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	46, // 70: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	4,  // 71: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	72, // [72:72] is the sub-list for method output_type
-	72, // [72:72] is the sub-list for method input_type
-	72, // [72:72] is the sub-list for extension type_name
-	72, // [72:72] is the sub-list for extension extendee
-	0,  // [0:72] is the sub-list for field type_name
+	54, // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
+	55, // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
+	14, // 20: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
+	41, // 21: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	42, // 22: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	43, // 23: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	44, // 24: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	40, // 25: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	23, // 26: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	16, // 27: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
+	18, // 28: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
+	22, // 29: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	20, // 30: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	13, // 31: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
+	47, // 32: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	49, // 33: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	50, // 34: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	51, // 35: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	52, // 36: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	56, // 37: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	31, // 38: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	11, // 39: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
+	11, // 40: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	4,  // 41: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	24, // 42: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	53, // 43: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	4,  // 44: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 45: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	21, // 46: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	5,  // 47: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
+	6,  // 48: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
+	24, // 49: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	26, // 50: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	0,  // 51: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	33, // 52: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	35, // 53: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	36, // 54: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	37, // 55: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	32, // 56: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	34, // 57: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	0,  // 58: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	1,  // 59: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	4,  // 60: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	42, // 61: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	43, // 62: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	0,  // 63: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,  // 64: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,  // 65: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,  // 66: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,  // 67: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,  // 68: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	6,  // 69: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	46, // 70: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	7,  // 71: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,  // 72: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	48, // 73: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	46, // 74: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	4,  // 75: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 76: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	77, // [77:77] is the sub-list for method output_type
+	77, // [77:77] is the sub-list for method input_type
+	77, // [77:77] is the sub-list for extension type_name
+	77, // [77:77] is the sub-list for extension extendee
+	0,  // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -5049,6 +5453,8 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ClientFrame_CallMessage)(nil),
 		(*ClientFrame_PeerMessage)(nil),
 		(*ClientFrame_PeerReceipt)(nil),
+		(*ClientFrame_RegisterPush)(nil),
+		(*ClientFrame_UnregisterPush)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[1].OneofWrappers = []any{
 		(*ServerFrame_Welcome)(nil),
@@ -5068,6 +5474,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ServerFrame_PeerMessage)(nil),
 		(*ServerFrame_PeerReceipt)(nil),
 		(*ServerFrame_MessageError)(nil),
+		(*ServerFrame_PushAnswer)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[23].OneofWrappers = []any{
 		(*Word_Seen)(nil),
@@ -5082,7 +5489,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   45,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

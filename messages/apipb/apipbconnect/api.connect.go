@@ -34,6 +34,8 @@ const (
 	GroupServiceName = "ringfleet.api.v1.GroupService"
 	// CallServiceName is the fully-qualified name of the CallService service.
 	CallServiceName = "ringfleet.api.v1.CallService"
+	// PushServiceName is the fully-qualified name of the PushService service.
+	PushServiceName = "ringfleet.api.v1.PushService"
 	// BusyServiceName is the fully-qualified name of the BusyService service.
 	BusyServiceName = "ringfleet.api.v1.BusyService"
 	// UserServiceName is the fully-qualified name of the UserService service.
@@ -80,6 +82,19 @@ const (
 	CallServiceListUserCallsProcedure = "/ringfleet.api.v1.CallService/ListUserCalls"
 	// CallServiceHangUpProcedure is the fully-qualified name of the CallService's HangUp RPC.
 	CallServiceHangUpProcedure = "/ringfleet.api.v1.CallService/HangUp"
+	// PushServicePutRegistrationProcedure is the fully-qualified name of the PushService's
+	// PutRegistration RPC.
+	PushServicePutRegistrationProcedure = "/ringfleet.api.v1.PushService/PutRegistration"
+	// PushServiceListRegistrationsProcedure is the fully-qualified name of the PushService's
+	// ListRegistrations RPC.
+	PushServiceListRegistrationsProcedure = "/ringfleet.api.v1.PushService/ListRegistrations"
+	// PushServiceDeleteRegistrationsProcedure is the fully-qualified name of the PushService's
+	// DeleteRegistrations RPC.
+	PushServiceDeleteRegistrationsProcedure = "/ringfleet.api.v1.PushService/DeleteRegistrations"
+	// PushServiceTestPushProcedure is the fully-qualified name of the PushService's TestPush RPC.
+	PushServiceTestPushProcedure = "/ringfleet.api.v1.PushService/TestPush"
+	// PushServiceListPushesProcedure is the fully-qualified name of the PushService's ListPushes RPC.
+	PushServiceListPushesProcedure = "/ringfleet.api.v1.PushService/ListPushes"
 	// BusyServiceSetUserBusyProcedure is the fully-qualified name of the BusyService's SetUserBusy RPC.
 	BusyServiceSetUserBusyProcedure = "/ringfleet.api.v1.BusyService/SetUserBusy"
 	// UserServiceGetUserProcedure is the fully-qualified name of the UserService's GetUser RPC.
@@ -629,6 +644,202 @@ func (UnimplementedCallServiceHandler) ListUserCalls(context.Context, *connect.R
 
 func (UnimplementedCallServiceHandler) HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.CallService.HangUp is not implemented"))
+}
+
+// PushServiceClient is a client for the ringfleet.api.v1.PushService service.
+type PushServiceClient interface {
+	// PutRegistration registers a device, as the device's own RegisterPush does. Scope call.
+	PutRegistration(context.Context, *connect.Request[apipb.PutRegistrationRequest]) (*connect.Response[apipb.PutRegistrationResponse], error)
+	// ListRegistrations returns a user's registrations. Scope read.
+	ListRegistrations(context.Context, *connect.Request[apipb.ListRegistrationsRequest]) (*connect.Response[apipb.ListRegistrationsResponse], error)
+	// DeleteRegistrations removes registrations of a user. It is no error if there are none. Scope call.
+	DeleteRegistrations(context.Context, *connect.Request[apipb.DeleteRegistrationsRequest]) (*connect.Response[apipb.DeleteRegistrationsResponse], error)
+	// TestPush sends a push of the kind "test" to a user's registrations, without retries, and returns the providers'
+	// answers. It also tries the registrations that are being skipped. Scope call.
+	TestPush(context.Context, *connect.Request[apipb.TestPushRequest]) (*connect.Response[apipb.TestPushResponse], error)
+	// ListPushes returns the latest pushes of all nodes for a user or an invitation, and the reasons why pushes were not
+	// sent. Each node keeps its last 20,000 records in memory. Scope read.
+	ListPushes(context.Context, *connect.Request[apipb.ListPushesRequest]) (*connect.Response[apipb.ListPushesResponse], error)
+}
+
+// NewPushServiceClient constructs a client for the ringfleet.api.v1.PushService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewPushServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) PushServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	pushServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("PushService").Methods()
+	return &pushServiceClient{
+		putRegistration: connect.NewClient[apipb.PutRegistrationRequest, apipb.PutRegistrationResponse](
+			httpClient,
+			baseURL+PushServicePutRegistrationProcedure,
+			connect.WithSchema(pushServiceMethods.ByName("PutRegistration")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
+		listRegistrations: connect.NewClient[apipb.ListRegistrationsRequest, apipb.ListRegistrationsResponse](
+			httpClient,
+			baseURL+PushServiceListRegistrationsProcedure,
+			connect.WithSchema(pushServiceMethods.ByName("ListRegistrations")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
+		deleteRegistrations: connect.NewClient[apipb.DeleteRegistrationsRequest, apipb.DeleteRegistrationsResponse](
+			httpClient,
+			baseURL+PushServiceDeleteRegistrationsProcedure,
+			connect.WithSchema(pushServiceMethods.ByName("DeleteRegistrations")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
+		testPush: connect.NewClient[apipb.TestPushRequest, apipb.TestPushResponse](
+			httpClient,
+			baseURL+PushServiceTestPushProcedure,
+			connect.WithSchema(pushServiceMethods.ByName("TestPush")),
+			connect.WithClientOptions(opts...),
+		),
+		listPushes: connect.NewClient[apipb.ListPushesRequest, apipb.ListPushesResponse](
+			httpClient,
+			baseURL+PushServiceListPushesProcedure,
+			connect.WithSchema(pushServiceMethods.ByName("ListPushes")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// pushServiceClient implements PushServiceClient.
+type pushServiceClient struct {
+	putRegistration     *connect.Client[apipb.PutRegistrationRequest, apipb.PutRegistrationResponse]
+	listRegistrations   *connect.Client[apipb.ListRegistrationsRequest, apipb.ListRegistrationsResponse]
+	deleteRegistrations *connect.Client[apipb.DeleteRegistrationsRequest, apipb.DeleteRegistrationsResponse]
+	testPush            *connect.Client[apipb.TestPushRequest, apipb.TestPushResponse]
+	listPushes          *connect.Client[apipb.ListPushesRequest, apipb.ListPushesResponse]
+}
+
+// PutRegistration calls ringfleet.api.v1.PushService.PutRegistration.
+func (c *pushServiceClient) PutRegistration(ctx context.Context, req *connect.Request[apipb.PutRegistrationRequest]) (*connect.Response[apipb.PutRegistrationResponse], error) {
+	return c.putRegistration.CallUnary(ctx, req)
+}
+
+// ListRegistrations calls ringfleet.api.v1.PushService.ListRegistrations.
+func (c *pushServiceClient) ListRegistrations(ctx context.Context, req *connect.Request[apipb.ListRegistrationsRequest]) (*connect.Response[apipb.ListRegistrationsResponse], error) {
+	return c.listRegistrations.CallUnary(ctx, req)
+}
+
+// DeleteRegistrations calls ringfleet.api.v1.PushService.DeleteRegistrations.
+func (c *pushServiceClient) DeleteRegistrations(ctx context.Context, req *connect.Request[apipb.DeleteRegistrationsRequest]) (*connect.Response[apipb.DeleteRegistrationsResponse], error) {
+	return c.deleteRegistrations.CallUnary(ctx, req)
+}
+
+// TestPush calls ringfleet.api.v1.PushService.TestPush.
+func (c *pushServiceClient) TestPush(ctx context.Context, req *connect.Request[apipb.TestPushRequest]) (*connect.Response[apipb.TestPushResponse], error) {
+	return c.testPush.CallUnary(ctx, req)
+}
+
+// ListPushes calls ringfleet.api.v1.PushService.ListPushes.
+func (c *pushServiceClient) ListPushes(ctx context.Context, req *connect.Request[apipb.ListPushesRequest]) (*connect.Response[apipb.ListPushesResponse], error) {
+	return c.listPushes.CallUnary(ctx, req)
+}
+
+// PushServiceHandler is an implementation of the ringfleet.api.v1.PushService service.
+type PushServiceHandler interface {
+	// PutRegistration registers a device, as the device's own RegisterPush does. Scope call.
+	PutRegistration(context.Context, *connect.Request[apipb.PutRegistrationRequest]) (*connect.Response[apipb.PutRegistrationResponse], error)
+	// ListRegistrations returns a user's registrations. Scope read.
+	ListRegistrations(context.Context, *connect.Request[apipb.ListRegistrationsRequest]) (*connect.Response[apipb.ListRegistrationsResponse], error)
+	// DeleteRegistrations removes registrations of a user. It is no error if there are none. Scope call.
+	DeleteRegistrations(context.Context, *connect.Request[apipb.DeleteRegistrationsRequest]) (*connect.Response[apipb.DeleteRegistrationsResponse], error)
+	// TestPush sends a push of the kind "test" to a user's registrations, without retries, and returns the providers'
+	// answers. It also tries the registrations that are being skipped. Scope call.
+	TestPush(context.Context, *connect.Request[apipb.TestPushRequest]) (*connect.Response[apipb.TestPushResponse], error)
+	// ListPushes returns the latest pushes of all nodes for a user or an invitation, and the reasons why pushes were not
+	// sent. Each node keeps its last 20,000 records in memory. Scope read.
+	ListPushes(context.Context, *connect.Request[apipb.ListPushesRequest]) (*connect.Response[apipb.ListPushesResponse], error)
+}
+
+// NewPushServiceHandler builds an HTTP handler from the service implementation. It returns the path
+// on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewPushServiceHandler(svc PushServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	pushServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("PushService").Methods()
+	pushServicePutRegistrationHandler := connect.NewUnaryHandler(
+		PushServicePutRegistrationProcedure,
+		svc.PutRegistration,
+		connect.WithSchema(pushServiceMethods.ByName("PutRegistration")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
+	pushServiceListRegistrationsHandler := connect.NewUnaryHandler(
+		PushServiceListRegistrationsProcedure,
+		svc.ListRegistrations,
+		connect.WithSchema(pushServiceMethods.ByName("ListRegistrations")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
+	pushServiceDeleteRegistrationsHandler := connect.NewUnaryHandler(
+		PushServiceDeleteRegistrationsProcedure,
+		svc.DeleteRegistrations,
+		connect.WithSchema(pushServiceMethods.ByName("DeleteRegistrations")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
+	pushServiceTestPushHandler := connect.NewUnaryHandler(
+		PushServiceTestPushProcedure,
+		svc.TestPush,
+		connect.WithSchema(pushServiceMethods.ByName("TestPush")),
+		connect.WithHandlerOptions(opts...),
+	)
+	pushServiceListPushesHandler := connect.NewUnaryHandler(
+		PushServiceListPushesProcedure,
+		svc.ListPushes,
+		connect.WithSchema(pushServiceMethods.ByName("ListPushes")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/ringfleet.api.v1.PushService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case PushServicePutRegistrationProcedure:
+			pushServicePutRegistrationHandler.ServeHTTP(w, r)
+		case PushServiceListRegistrationsProcedure:
+			pushServiceListRegistrationsHandler.ServeHTTP(w, r)
+		case PushServiceDeleteRegistrationsProcedure:
+			pushServiceDeleteRegistrationsHandler.ServeHTTP(w, r)
+		case PushServiceTestPushProcedure:
+			pushServiceTestPushHandler.ServeHTTP(w, r)
+		case PushServiceListPushesProcedure:
+			pushServiceListPushesHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedPushServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedPushServiceHandler struct{}
+
+func (UnimplementedPushServiceHandler) PutRegistration(context.Context, *connect.Request[apipb.PutRegistrationRequest]) (*connect.Response[apipb.PutRegistrationResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.PushService.PutRegistration is not implemented"))
+}
+
+func (UnimplementedPushServiceHandler) ListRegistrations(context.Context, *connect.Request[apipb.ListRegistrationsRequest]) (*connect.Response[apipb.ListRegistrationsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.PushService.ListRegistrations is not implemented"))
+}
+
+func (UnimplementedPushServiceHandler) DeleteRegistrations(context.Context, *connect.Request[apipb.DeleteRegistrationsRequest]) (*connect.Response[apipb.DeleteRegistrationsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.PushService.DeleteRegistrations is not implemented"))
+}
+
+func (UnimplementedPushServiceHandler) TestPush(context.Context, *connect.Request[apipb.TestPushRequest]) (*connect.Response[apipb.TestPushResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.PushService.TestPush is not implemented"))
+}
+
+func (UnimplementedPushServiceHandler) ListPushes(context.Context, *connect.Request[apipb.ListPushesRequest]) (*connect.Response[apipb.ListPushesResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.PushService.ListPushes is not implemented"))
 }
 
 // BusyServiceClient is a client for the ringfleet.api.v1.BusyService service.
