@@ -5,13 +5,13 @@
 #  2. compares each protocol with its image, testdata/client.binpb, testdata/peer.binpb and testdata/api.binpb, which
 #     holds all that was ever part of it, and refuses a change that would break a client in the field, a node of the
 #     version before, or a back end;
-#  3. generates clientpb, peerpb, apipb and apipb/apipbconnect;
+#  3. generates clientpb, peerpb, apipb and apipb/apipbconnect, with the plugins of buf.gen.yaml;
 #  4. writes the images anew, with what was added.
 #
 # So the images only grow. Before a first release a break may be wanted: remove the image, then run this.
 # buf is pinned in tools/go.mod and built once (scripts/tool); the plugins are built from the versions of
-# google.golang.org/protobuf and connectrpc.com/connect that go.mod requires. Nothing is fetched at run time but Go
-# modules.
+# google.golang.org/protobuf, connectrpc.com/connect and github.com/planetscale/vtprotobuf that go.mod requires. Nothing
+# is fetched at run time but Go modules.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 

@@ -19,6 +19,11 @@
 // [invitation.EndBadLogin]. A malformed report is a bad
 // frame.
 //
+// # Generated code
+//
+// The most frequent binary frames are encoded and decoded by code that vtprotobuf generates, all others by the protobuf
+// library (fast.go, docs/adr/0012-peer-codec.md).
+//
 // # Units
 //
 // Frames have times in milliseconds. Durations are rounded up, so that a remaining time never becomes

@@ -13,16 +13,6 @@ import (
 // EncodeDown appends one frame of a node to buf. It allocates only to grow buf. An error is a bug of the caller: an
 // empty frame, or a text that a session must not accept.
 func EncodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
-	if codec == Binary {
-		if out, ok := encodeQuickly(buf, &f); ok {
-			return out, nil
-		}
-	}
-	return encodeDown(buf, codec, f)
-}
-
-// encodeDown is EncodeDown by the generated code.
-func encodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 	s := scratches.Get().(*scratch)
 	defer s.release()
 	switch {
@@ -61,6 +51,11 @@ func encodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 		s.frame.Frame = &clientpb.ServerFrame_Heartbeat{Heartbeat: &clientpb.Heartbeat{}}
 	default:
 		return buf, errors.New("wire: encode an empty server frame")
+	}
+	if codec == Binary {
+		if out, ok := appendFast(buf, &s.frame); ok {
+			return out, nil
+		}
 	}
 	out, err := codec.append(buf, &s.frame)
 	if err != nil {

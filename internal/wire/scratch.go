@@ -3,6 +3,7 @@ package wire
 import (
 	"sync"
 	"time"
+	"unsafe"
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -19,6 +20,8 @@ type scratch struct {
 	answer clientpb.Answer
 	local  clientpb.LocalView
 	remote clientpb.RemoteView
+
+	ids []byte // the texts that idText has returned
 }
 
 var scratches = sync.Pool{New: func() any {
@@ -29,11 +32,18 @@ var scratches = sync.Pool{New: func() any {
 
 // release returns s to the pool, without texts of users.
 func (s *scratch) release() {
-	s.frame.Frame = nil
+	s.frame.Frame, s.ids = nil, s.ids[:0]
 	s.answer.Reset()
 	s.local.Reset()
 	s.remote.Reset()
 	scratches.Put(s)
+}
+
+// idText is id.String without an allocation. The result is valid until release, so only the messages of s may hold it.
+func (s *scratch) idText(id invitation.ID) string {
+	start := len(s.ids)
+	s.ids = id.AppendTo(s.ids)
+	return unsafe.String(&s.ids[start], len(s.ids)-start)
 }
 
 func (s *scratch) setNotice(n *invitation.Notice, now time.Time) {
@@ -52,7 +62,7 @@ func (s *scratch) setAnswer(a *invitation.Answer, now time.Time) {
 	m.Error = clientpb.InvitationApiCallError(a.Error)
 	m.RetryAfterMs = milliseconds(a.RetryAfter)
 	if !a.ID.IsZero() {
-		m.InvitationId = a.ID.String()
+		m.InvitationId = s.idText(a.ID)
 	}
 	if r := a.Refusal; r != nil {
 		m.Cause, m.Message = string(r.Cause), r.Text()
@@ -69,7 +79,7 @@ func (s *scratch) setAnswer(a *invitation.Answer, now time.Time) {
 
 func (s *scratch) setLocal(n *invitation.Notice, now time.Time) {
 	m := &s.local
-	m.InvitationId = n.ID.String()
+	m.InvitationId = s.idText(n.ID)
 	m.State = clientpb.LocalInvitationState(n.Local)
 	m.Code = clientpb.LocalInvitationError(n.Code)
 	m.Reason = clientpb.Reason(n.Reason)
@@ -85,7 +95,7 @@ func (s *scratch) setLocal(n *invitation.Notice, now time.Time) {
 
 func (s *scratch) setRemote(n *invitation.Notice, now time.Time) {
 	m := &s.remote
-	m.InvitationId = n.ID.String()
+	m.InvitationId = s.idText(n.ID)
 	m.State = clientpb.RemoteInvitationState(n.Remote)
 	m.Code = clientpb.RemoteInvitationError(n.Code)
 	m.Reason = clientpb.Reason(n.Reason)

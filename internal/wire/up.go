@@ -12,14 +12,14 @@ import (
 // DecodeUp decodes one frame of a device. Its error wraps [ErrBadFrame].
 func DecodeUp(codec Codec, data []byte) (ClientFrame, error) {
 	if codec == Binary {
-		if frame, ok := decodeQuickly(data); ok {
+		if frame, ok := decodeFast(data); ok {
 			return frame, nil
 		}
 	}
 	return decodeUp(codec, data)
 }
 
-// decodeUp is DecodeUp with the generated code.
+// decodeUp is DecodeUp with the protobuf library.
 func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 	var f clientpb.ClientFrame
 	if err := codec.unmarshal(data, &f); err != nil {
@@ -39,10 +39,7 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 			Elsewhere: m.Cancel.GetAnsweredElsewhere(),
 		})
 	case *clientpb.ClientFrame_Accept:
-		return callFrame(&invitation.Call{
-			Request: invitation.Accept, RequestID: m.Accept.GetRequestId(), ID: callID(m.Accept.GetInvitationId()),
-			Response: m.Accept.GetResponse(),
-		})
+		return callFrame(acceptCall(m.Accept))
 	case *clientpb.ClientFrame_Refuse:
 		return callFrame(&invitation.Call{
 			Request: invitation.Refuse, RequestID: m.Refuse.GetRequestId(), ID: callID(m.Refuse.GetInvitationId()),
@@ -53,11 +50,7 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 			Request: invitation.Query, RequestID: m.Query.GetRequestId(), ID: callID(m.Query.GetInvitationId()),
 		})
 	case *clientpb.ClientFrame_Word:
-		word := new(invitation.Word)
-		if err := parseWord(m.Word, word); err != nil {
-			return ClientFrame{}, err
-		}
-		return ClientFrame{Up: invitation.Up{Word: word}}, nil
+		return wordFrame(m.Word)
 	case *clientpb.ClientFrame_Logout:
 		return ClientFrame{Up: invitation.Up{Logout: true}}, nil
 	case *clientpb.ClientFrame_Ping:
@@ -93,10 +86,24 @@ func callFrame(c *invitation.Call) (ClientFrame, error) {
 	return ClientFrame{Up: invitation.Up{Call: c}}, nil
 }
 
+func wordFrame(m *clientpb.Word) (ClientFrame, error) {
+	word := new(invitation.Word)
+	if err := parseWord(m, word); err != nil {
+		return ClientFrame{}, err
+	}
+	return ClientFrame{Up: invitation.Up{Word: word}}, nil
+}
+
 // callID returns the zero ID for a malformed id.
 func callID(text string) invitation.ID {
 	id, _ := invitation.ParseID(text) // the zero ID stands for the error
 	return id
+}
+
+func acceptCall(m *clientpb.Accept) *invitation.Call {
+	return &invitation.Call{
+		Request: invitation.Accept, RequestID: m.GetRequestId(), ID: callID(m.GetInvitationId()), Response: m.GetResponse(),
+	}
 }
 
 func sendCall(m *clientpb.Send) *invitation.Call {

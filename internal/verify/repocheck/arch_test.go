@@ -159,11 +159,8 @@ var rules = []rule{
 		bites:  sample{"client/client.go", "github.com/ringfleet/ringfleet/gateway"},
 	},
 	{
-		in: []string{"./internal/wire", "./internal/wire/protoread", "./internal/wire/protowrite"},
-		only: []string{
-			"std", "google.golang.org/protobuf/...", "./invitation", "./internal/wire/protoread", "./internal/wire/protowrite",
-			"./messages/clientpb",
-		},
+		in:     []string{"./internal/wire"},
+		only:   []string{"std", "google.golang.org/protobuf/...", "./invitation", "./messages/clientpb"},
 		reason: "the codec is shared by both ends and may not drag one end into the other",
 		bites:  sample{"internal/wire/codec.go", "github.com/ringfleet/ringfleet/invitation/device"},
 	},
@@ -187,7 +184,9 @@ var rules = []rule{
 	{
 		in:     []string{"./messages/..."},
 		except: []string{"./messages/apipb/apipbconnect"}, // clients and handlers: generated to be served
-		only:   []string{"std", "google.golang.org/protobuf/...", "./messages/clientpb"},
+		only: []string{
+			"std", "google.golang.org/protobuf/...", "github.com/planetscale/vtprotobuf/protohelpers", "./messages/clientpb",
+		},
 		reason: "messages are data; conversions live in internal/wire and with the link",
 		bites:  sample{"messages/clientpb/more.go", "github.com/ringfleet/ringfleet/invitation"},
 	},

@@ -2,17 +2,22 @@ package peerwire_test
 
 import (
 	"bytes"
+	"errors"
 	"reflect"
 	"slices"
 	"testing"
 
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 	"pgregory.net/rapid"
 
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// What is written and read by hand has to be what the generated code writes and reads.
+// The fast path must encode and decode as the protobuf library does.
 
 type failer interface {
 	Helper()
@@ -23,7 +28,7 @@ type failer interface {
 func writesAlike(t failer, m *facts.Message) []byte {
 	t.Helper()
 	got, err := codecAt(now).Append(nil, peerwire.KindHome, m)
-	want, wantErr := codecAt(now).Generated(nil, peerwire.KindHome, m)
+	want, wantErr := codecAt(now).Marshal(nil, peerwire.KindHome, m)
 	if !bytes.Equal(got, want) || !same(err, wantErr) {
 		t.Fatalf("%+v is written as\n%x, %v; want\n%x, %v", m, got, err, want, wantErr)
 	}
@@ -34,6 +39,12 @@ func readsAlike(t failer, data []byte) {
 	t.Helper()
 	got, err := codecAt(now).Decode(peerwire.KindHome, data)
 	want, wantErr := codecAt(now).Parse(peerwire.KindHome, data)
+	if err == nil && proto.Unmarshal(data, new(peerpb.HomeMessage)) != nil {
+		// vtprotobuf tolerates some faults that no encoder makes, such as a varint of more than 64 bits. The result must
+		// still be a message that the library encodes and accepts.
+		data = writesAlike(t, got.(*facts.Message))
+		want, wantErr = codecAt(now).Parse(peerwire.KindHome, data)
+	}
 	if !reflect.DeepEqual(got, want) || !same(err, wantErr) {
 		t.Fatalf("%x is read as\n%+v, %v; want\n%+v, %v", data, got, err, want, wantErr)
 	}
@@ -77,19 +88,64 @@ func FuzzAlike(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) { readsAlike(t, data) })
 }
 
-// TestAlikeIsUsed: what calls consist of is not left to the generated code.
-func TestAlikeIsUsed(t *testing.T) {
-	for name, m := range homes {
-		if m.Sync == nil {
+// TestAlikeEmptyReplica covers a value that is encoded although it is empty, which the two decoders return differently.
+func TestAlikeEmptyReplica(t *testing.T) {
+	entry := new(peerpb.ReplicaEntry)
+	value := entry.ProtoReflect().Descriptor().Fields().ByName("value").Number()
+	entry.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, value, protowire.BytesType), nil))
+	data := encoded(t, &peerpb.Replicas{From: "a", Entries: []*peerpb.ReplicaEntry{entry}})
+	got, err := codecAt(now).Decode(peerwire.KindReplicas, data)
+	want, wantErr := codecAt(now).Parse(peerwire.KindReplicas, data)
+	if err != nil || wantErr != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %#v, %v; want %#v, %v", got, err, want, wantErr)
+	}
+}
+
+// TestFastPathIsUsed checks that the messages of a call are not left to the protobuf library.
+func TestFastPathIsUsed(t *testing.T) {
+	for name, s := range samples {
+		if s.kind != peerwire.KindHome && s.kind != peerwire.KindReplicas {
 			continue
 		}
-		if writes, reads := codecAt(now).Ours(m, samples["home_"+name].golden(t, "home_"+name)); !writes || !reads {
-			t.Errorf("%s is written by hand %t, read %t", name, writes, reads)
+		if encodes, decodes := codecAt(now).TakesFastPath(s.kind, s.payload, s.golden(t, name)); !encodes || !decodes {
+			t.Errorf("%s is encoded on the fast path: %t, and decoded: %t", name, encodes, decodes)
 		}
 	}
 }
 
-// TestAlikeLarge: also what is too large for its texts to be parts of one string.
+// TestFastChecksUTF8 adds invalid UTF-8 in each string field of the schema to valid messages. Add a field that it
+// names to fast.go.
+func TestFastChecksUTF8(t *testing.T) {
+	for name, s := range samples {
+		for path, text := range invalidTexts(s.proto().ProtoReflect().Descriptor()) {
+			data := slices.Concat(s.golden(t, name), text) // the decoder merges the two
+			if _, err := codecAt(now).Decode(s.kind, data); !errors.Is(err, peerwire.ErrMalformed) {
+				t.Errorf("%s with invalid UTF-8 in %s: got %v, want ErrMalformed", name, path, err)
+			}
+		}
+	}
+}
+
+// invalidTexts returns, for the path of each string field in a message, an encoding that has invalid UTF-8 there.
+func invalidTexts(message protoreflect.MessageDescriptor) map[string][]byte {
+	all := map[string][]byte{}
+	for i := range message.Fields().Len() {
+		field := message.Fields().Get(i)
+		values := map[string][]byte{}
+		if field.Kind() == protoreflect.StringKind {
+			values[""] = []byte{0xff}
+		} else if field.Kind() == protoreflect.MessageKind {
+			values = invalidTexts(field.Message())
+		}
+		for path, value := range values {
+			tag := protowire.AppendTag(nil, field.Number(), protowire.BytesType)
+			all["."+string(field.Name())+path] = protowire.AppendBytes(tag, value)
+		}
+	}
+	return all
+}
+
+// TestAlikeLarge covers lengths of more than one byte at every level.
 func TestAlikeLarge(t *testing.T) {
 	m := *homes["accept"]
 	sync := *m.Sync

@@ -52,18 +52,14 @@ var unmarshal = proto.UnmarshalOptions{DiscardUnknown: true, RecursionLimit: 8}
 // Append appends the encoded payload to buf. An error is a bug of the caller: a type that the kind does not carry, or
 // invalid UTF-8.
 func (c Codec) Append(buf []byte, kind cluster.Kind, payload any) ([]byte, error) {
-	if m, ok := payload.(*facts.Message); ok && kind == KindHome {
-		w := writer{now: c.Now()}
-		w.Bytes = buf
-		if w.home(m); !w.Fallback {
-			return w.Bytes, nil
-		}
+	if out, ok := c.appendFast(buf, kind, payload); ok {
+		return out, nil
 	}
-	return c.generated(buf, kind, payload)
+	return c.marshal(buf, kind, payload)
 }
 
-// generated is Append with the generated code.
-func (c Codec) generated(buf []byte, kind cluster.Kind, payload any) ([]byte, error) {
+// marshal is Append with the protobuf library.
+func (c Codec) marshal(buf []byte, kind cluster.Kind, payload any) ([]byte, error) {
 	m, err := c.message(kind, payload)
 	if err != nil {
 		return buf, fmt.Errorf("peerwire: encode %T: %w", payload, err)
@@ -79,7 +75,7 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 	switch p := payload.(type) {
 	case *facts.Message:
 		if kind == KindHome {
-			return homeMessage(p, c.Now())
+			return new(scratch).homeMessage(p, c.Now())
 		}
 	case *call.Envelope:
 		if kind == KindCall {
@@ -109,16 +105,13 @@ func (c Codec) message(kind cluster.Kind, payload any) (proto.Message, error) {
 // *[ask.Response], by kind. Its error wraps [ErrMalformed], or [cluster.ErrUnknown] for what a newer version may have
 // sent.
 func (c Codec) Decode(kind cluster.Kind, data []byte) (any, error) {
-	if kind == KindHome {
-		r := newReader(data, c.Now())
-		if m := r.home(c.Pool); !r.Fallback {
-			return m, nil
-		}
+	if payload, ok := c.decodeFast(kind, data); ok {
+		return payload, nil
 	}
 	return c.parse(kind, data)
 }
 
-// parse is Decode with the generated code.
+// parse is Decode with the protobuf library.
 func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 	switch kind {
 	case KindHome:
@@ -126,7 +119,7 @@ func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 		if err := unmarshal.Unmarshal(data, m); err != nil {
 			return nil, malformed("not a message to a home")
 		}
-		return homeOf(m, c.Now())
+		return homeOf(m, c.Now(), c.Pool)
 	case KindEvents:
 		m := new(peerpb.Events)
 		if err := unmarshal.Unmarshal(data, m); err != nil {
@@ -136,7 +129,11 @@ func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 	case KindCall:
 		return callEnvelope(data)
 	case KindReplicas:
-		return replicas(data)
+		m := new(peerpb.Replicas)
+		if err := unmarshal.Unmarshal(data, m); err != nil {
+			return nil, malformed("not a message about replicas")
+		}
+		return replicasOf(m)
 	case KindRequest:
 		return request(data)
 	case KindResponse:

@@ -224,7 +224,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// BenchmarkCodec also measures the generated code.
+// BenchmarkCodec measures the messages of a call on the fast path, and with the protobuf library.
 func BenchmarkCodec(b *testing.B) {
 	codec := codecAt(now)
 	for _, name := range []string{"offer", "seen", "accept", "confirmed", "accepted", "settled"} {
@@ -246,9 +246,9 @@ func BenchmarkCodec(b *testing.B) {
 		}
 		buf := make([]byte, 0, 2*len(data))
 		measure("append", func() error { _, err := codec.Append(buf, peerwire.KindHome, m); return err })
-		measure("append generated", func() error { _, err := codec.Generated(buf, peerwire.KindHome, m); return err })
+		measure("append library", func() error { _, err := codec.Marshal(buf, peerwire.KindHome, m); return err })
 		measure("decode", func() error { _, err := codec.Decode(peerwire.KindHome, data); return err })
-		measure("decode generated", func() error { _, err := codec.Parse(peerwire.KindHome, data); return err })
+		measure("decode library", func() error { _, err := codec.Parse(peerwire.KindHome, data); return err })
 	}
 }
 

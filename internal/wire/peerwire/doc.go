@@ -23,8 +23,8 @@
 // Decoding is safe for arbitrary data: it returns a message with ids and enumerations in range, or an error. The error
 // wraps cluster.ErrUnknown for messages that only a newer version can have sent.
 //
-// The messages of a normal call are encoded and decoded by hand-written code, all others by the generated code; both
-// give the same result (docs/adr/0012-peer-codec.md).
+// Messages of KindHome and KindReplicas are encoded and decoded by code that vtprotobuf generates, all others by the protobuf
+// library (fast.go, docs/adr/0012-peer-codec.md).
 //
 // All functions are safe for concurrent use, and keep no reference to their arguments.
 package peerwire

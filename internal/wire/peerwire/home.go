@@ -8,22 +8,22 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-func homeMessage(m *facts.Message, now invitation.Time) (*peerpb.HomeMessage, error) {
-	p := &peerpb.HomeMessage{
-		From: addressMessage(m.From), To: addressMessage(m.To), Route: peerpb.HomeRoute(m.Route), SentUs: left(m.SentAt, now),
-	}
+// homeMessage converts m. The result points into s, which must be empty.
+func (s *scratch) homeMessage(m *facts.Message, now invitation.Time) (*peerpb.HomeMessage, error) {
+	p := &s.message
+	p.From, p.To, p.Route, p.SentUs = s.from.set(m.From), s.to.set(m.To), peerpb.HomeRoute(m.Route), left(m.SentAt, now)
 	switch {
 	case m.Register != nil:
 		r := m.Register
 		p.Message = &peerpb.HomeMessage_Register{Register: &peerpb.Register{
-			Place: placeMessage(r.Place), Round: r.Round, ConnectedUs: remaining(r.ConnectedAt, now),
+			Place: s.place.set(r.Place), Round: r.Round, ConnectedUs: remaining(r.ConnectedAt, now),
 			LoginUs: remaining(r.LoginAt, now), FindCallers: r.FindCallers, BusyUs: remaining(r.Busy.Until, now),
 			BusyResponse: []byte(r.Busy.Response), RaisedFrom: r.RaisedFrom, ReleaseBusy: r.ReleaseBusy,
 		}}
 	case m.Registered != nil:
 		r := m.Registered
 		b := &peerpb.Registered{
-			Number: r.Number, Place: placeMessage(r.Place), Round: r.Round, LoginUs: remaining(r.LoginAt, now), Raise: r.Raise,
+			Number: r.Number, Place: s.place.set(r.Place), Round: r.Round, LoginUs: remaining(r.LoginAt, now), Raise: r.Raise,
 			End: uint32(r.End), RaisedFrom: r.RaisedFrom, NoCallers: r.NoCallers,
 		}
 		for _, id := range r.Callers {
@@ -31,72 +31,97 @@ func homeMessage(m *facts.Message, now invitation.Time) (*peerpb.HomeMessage, er
 		}
 		p.Message = &peerpb.HomeMessage_Registered{Registered: b}
 	case m.Sync != nil:
-		s := m.Sync
-		p.Message = &peerpb.HomeMessage_Sync{Sync: &peerpb.Sync{
-			InvitationId: idBytes(s.ID), Side: peerpb.Side(s.Side), Facts: factsMessage(&s.Facts, now),
-			Want: s.WantReply, Ring: s.Ring, Settled: s.Settled, Nobody: s.CalleeOffline, Full: s.CalleeFull,
-		}}
+		s.oneof.Sync = s.syncMessage(m.Sync, now)
+		p.Message = &s.oneof
 	default:
 		return nil, errors.New("an empty message to a home")
 	}
 	return p, nil
 }
 
-func addressMessage(a facts.Address) *peerpb.HomeAddress {
-	return &peerpb.HomeAddress{Node: memberMessage(a.Node), Device: deviceNameMessage(a.Device)}
+func addressMessage(a facts.Address) *peerpb.HomeAddress { return new(addressScratch).set(a) }
+
+func (s *addressScratch) set(a facts.Address) *peerpb.HomeAddress {
+	s.address.Node = setMember(&s.node, a.Node)
+	if a.Device != (facts.Device{}) {
+		s.device.User, s.device.Device = string(a.Device.User), string(a.Device.Name)
+		s.address.Device = &s.device
+	}
+	return &s.address
 }
 
-// memberMessage returns nil for the zero value.
-func memberMessage(m facts.Member) *peerpb.Member {
+// setMember fills p and returns it. It returns nil for the zero value.
+func setMember(p *peerpb.Member, m facts.Member) *peerpb.Member {
 	if m == (facts.Member{}) {
 		return nil
 	}
-	return &peerpb.Member{Name: m.Name(), Start: m.Start()}
-}
-
-// deviceNameMessage returns nil for the zero value.
-func deviceNameMessage(d facts.Device) *peerpb.DeviceName {
-	if d == (facts.Device{}) {
-		return nil
-	}
-	return &peerpb.DeviceName{User: string(d.User), Device: string(d.Name)}
-}
-
-// placeMessage returns nil for the zero value.
-func placeMessage(p facts.Place) *peerpb.Place {
-	if p == (facts.Place{}) {
-		return nil
-	}
-	return &peerpb.Place{Number: p.Number, Node: memberMessage(p.Node), Lost: p.Lost, Empty: p.Empty}
-}
-
-func factsMessage(f *facts.Facts, now invitation.Time) *peerpb.Facts {
-	p := &peerpb.Facts{
-		Invite: termsMessage(f.Invite), Caller: placeMessage(f.Caller), Cancel: uint32(f.Cancel),
-		Confirmed: string(f.Confirmed), CallerEnd: peerpb.LocalState(f.CallerEnd),
-		OfferingUs:  remaining(f.Deadlines[invitation.Offering], now),
-		RingingUs:   remaining(f.Deadlines[invitation.Ringing], now),
-		AcceptingUs: remaining(f.Deadlines[invitation.Accepting], now),
-	}
-	for _, r := range f.Recipients {
-		p.Recipients = append(p.Recipients, &peerpb.Recipient{
-			Name: string(r.Name), Place: placeMessage(r.Place), Seen: r.Seen, Reply: peerpb.Request(r.Reply),
-			Response: []byte(r.Response), End: peerpb.RemoteState(r.End), Skipped: r.Skipped, Full: r.Full,
-			Expired: uint32(r.HomeReason),
-		})
-	}
-	if d := f.Decision; d != (facts.Decision{}) {
-		p.Decision = &peerpb.Decision{
-			Number: d.Number, Answerer: string(d.Answerer), Outcome: peerpb.Outcome(d.Outcome), Reason: uint32(d.Reason),
-			GaveUp: d.GaveUp,
-		}
-	}
+	p.Name, p.Start = m.Name(), m.Start()
 	return p
 }
 
-// homeOf is the inverse of homeMessage.
-func homeOf(p *peerpb.HomeMessage, now invitation.Time) (*facts.Message, error) {
-	m := &facts.Message{From: address(p.GetFrom()), To: address(p.GetTo()), SentAt: deadline(&p.SentUs, now)}
+// set returns nil for the zero value.
+func (s *placeScratch) set(p facts.Place) *peerpb.Place {
+	if p == (facts.Place{}) {
+		return nil
+	}
+	s.place = peerpb.Place{Number: p.Number, Node: setMember(&s.node, p.Node), Lost: p.Lost, Empty: p.Empty}
+	return &s.place
+}
+
+func (s *scratch) syncMessage(m *facts.Sync, now invitation.Time) *peerpb.Sync {
+	s.sync = peerpb.Sync{
+		Side: peerpb.Side(m.Side), Facts: s.factsMessage(&m.Facts, now),
+		Want: m.WantReply, Ring: m.Ring, Settled: m.Settled, Nobody: m.CalleeOffline, Full: m.CalleeFull,
+	}
+	if !m.ID.IsZero() {
+		s.sync.InvitationId = m.ID[:] // idBytes would allocate
+	}
+	return &s.sync
+}
+
+func (s *scratch) factsMessage(f *facts.Facts, now invitation.Time) *peerpb.Facts {
+	s.facts = peerpb.Facts{
+		Invite: s.invite.set(f.Invite), Caller: s.place.set(f.Caller), Cancel: uint32(f.Cancel),
+		Confirmed: string(f.Confirmed), CallerEnd: peerpb.LocalState(f.CallerEnd), Recipients: s.recipients[:0],
+		OfferingUs:  s.remaining(f, invitation.Offering, now),
+		RingingUs:   s.remaining(f, invitation.Ringing, now),
+		AcceptingUs: s.remaining(f, invitation.Accepting, now),
+	}
+	for i := range f.Recipients {
+		r := &s.firstRecipient
+		if i > 0 {
+			r = new(recipientScratch)
+		}
+		s.facts.Recipients = append(s.facts.Recipients, r.set(&f.Recipients[i]))
+	}
+	if d := f.Decision; d != (facts.Decision{}) {
+		s.decision = peerpb.Decision{
+			Number: d.Number, Answerer: string(d.Answerer), Outcome: peerpb.Outcome(d.Outcome), Reason: uint32(d.Reason),
+			GaveUp: d.GaveUp,
+		}
+		s.facts.Decision = &s.decision
+	}
+	return &s.facts
+}
+
+func (s *recipientScratch) set(r *facts.Recipient) *peerpb.Recipient {
+	s.recipient = peerpb.Recipient{
+		Name: string(r.Name), Place: s.place.set(r.Place), Seen: r.Seen, Reply: peerpb.Request(r.Reply),
+		Response: []byte(r.Response), End: peerpb.RemoteState(r.End), Skipped: r.Skipped, Full: r.Full,
+		Expired: uint32(r.HomeReason),
+	}
+	return &s.recipient
+}
+
+// homeOf is the inverse of homeMessage. The result does not point into p. pool may be nil.
+func homeOf(p *peerpb.HomeMessage, now invitation.Time, pool *facts.Pool) (*facts.Message, error) {
+	var m *facts.Message
+	if p.GetSync() != nil {
+		m = pool.NewSync(&facts.Sync{})
+	} else {
+		m = new(facts.Message)
+	}
+	m.From, m.To, m.SentAt = address(p.GetFrom()), address(p.GetTo()), deadline(&p.SentUs, now)
 	var errs [2]error
 	m.Route, errs[0] = enum[facts.Route](p.GetRoute(), int(facts.Forwarded)+1, "route")
 	switch b := p.GetMessage().(type) {
@@ -105,7 +130,7 @@ func homeOf(p *peerpb.HomeMessage, now invitation.Time) (*facts.Message, error) 
 	case *peerpb.HomeMessage_Registered:
 		m.Registered, errs[1] = registered(b.Registered, now)
 	case *peerpb.HomeMessage_Sync:
-		m.Sync, errs[1] = syncOf(b.Sync, now)
+		errs[1] = syncOf(b.Sync, m.Sync, now)
 	default:
 		errs[1] = unknown("message to a home")
 	}
@@ -120,10 +145,6 @@ func homeOf(p *peerpb.HomeMessage, now invitation.Time) (*facts.Message, error) 
 
 func address(p *peerpb.HomeAddress) facts.Address {
 	return facts.Address{Node: memberOf(p.GetNode()), Device: deviceName(p.GetDevice())}
-}
-
-func memberOf(p *peerpb.Member) facts.Member {
-	return facts.NewMember(p.GetName(), p.GetStart())
 }
 
 func deviceName(p *peerpb.DeviceName) facts.Device {
@@ -162,8 +183,8 @@ func registered(p *peerpb.Registered, now invitation.Time) (*facts.Registered, e
 	return r, nil
 }
 
-func syncOf(p *peerpb.Sync, now invitation.Time) (*facts.Sync, error) {
-	s := &facts.Sync{
+func syncOf(p *peerpb.Sync, s *facts.Sync, now invitation.Time) error {
+	*s = facts.Sync{
 		WantReply: p.GetWant(), Ring: p.GetRing(), Settled: p.GetSettled(), CalleeOffline: p.GetNobody(),
 		CalleeFull: p.GetFull(),
 	}
@@ -174,7 +195,7 @@ func syncOf(p *peerpb.Sync, now invitation.Time) (*facts.Sync, error) {
 	if s.Side == 0 {
 		errs[1] = errors.Join(errs[1], malformed("facts for no side"))
 	}
-	return s, errors.Join(errs[:]...)
+	return errors.Join(errs[:]...)
 }
 
 func factsOf(p *peerpb.Facts, f *facts.Facts, now invitation.Time) error {
@@ -186,11 +207,9 @@ func factsOf(p *peerpb.Facts, f *facts.Facts, now invitation.Time) error {
 	f.Caller, f.Confirmed = place(p.GetCaller()), invitation.Device(p.GetConfirmed())
 	f.Cancel, errs[1] = code[invitation.Reason](p.GetCancel(), "reason")
 	f.CallerEnd, errs[2] = enum[invitation.LocalState](p.GetCallerEnd(), invitation.LocalStates, "local state")
-	for stage, us := range map[invitation.Stage]*int64{
-		invitation.Offering: p.OfferingUs, invitation.Ringing: p.RingingUs, invitation.Accepting: p.AcceptingUs,
-	} {
-		f.Deadlines[stage] = deadline(us, now)
-	}
+	f.Deadlines[invitation.Offering] = deadline(p.OfferingUs, now)
+	f.Deadlines[invitation.Ringing] = deadline(p.RingingUs, now)
+	f.Deadlines[invitation.Accepting] = deadline(p.AcceptingUs, now)
 	for _, r := range p.GetRecipients() {
 		known, err := recipient(r)
 		errs[3] = errors.Join(errs[3], err)

@@ -93,8 +93,8 @@ func difference(path string, got, want reflect.Value) string {
 	return ""
 }
 
-// TestHomeMessages finds fields that are lost on the way. A field of a Sync is written in four places: peer.proto,
-// home.go, and the writer and the reader in sync.go.
+// TestHomeMessages finds fields that are lost on the way. A field belongs in peer.proto, and in both conversions in
+// home.go.
 func TestHomeMessages(t *testing.T) {
 	for name, want := range homeMessages() {
 		data, err := codecAt(now).Append(nil, peerwire.KindHome, want)

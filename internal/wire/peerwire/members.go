@@ -1,44 +1,32 @@
 package peerwire
 
 import (
-	"maps"
-	"sync"
 	"sync/atomic"
 
 	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// Each message names a member four times. Looking up an encoding here takes a fraction of the time of encoding or
-// decoding it.
-var (
-	decodedMembers cache[string, facts.Member]
-	encodedMembers cache[facts.Member, string]
-)
+// recentMembers caches decoded members, because each message names several and facts.NewMember is slow in comparison.
+// The number of a member's start chooses its slot, and a member replaces any other member in that slot.
+var recentMembers [256]atomic.Pointer[recentMember]
 
-// maxCached is the size at which a cache is emptied. A cluster has fewer members; each restart of a node adds one.
-const maxCached = 4_096
-
-// cache is a map for concurrent use that hardly ever changes. Reading takes no lock; add copies the map.
-type cache[K comparable, V any] struct {
-	mu      sync.Mutex // held by add
-	current atomic.Pointer[map[K]V]
+type recentMember struct {
+	name   string
+	start  uint64
+	member facts.Member
 }
 
-// all returns the current map, which must not be changed.
-func (c *cache[K, V]) all() map[K]V {
-	if m := c.current.Load(); m != nil {
-		return *m
+func memberOf(p *peerpb.Member) facts.Member {
+	name, start := p.GetName(), p.GetStart()
+	if name == "" && start == 0 {
+		return facts.Member{}
 	}
-	return nil
-}
-
-func (c *cache[K, V]) add(key K, value V) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	next := map[K]V{}
-	if before := c.all(); len(before) < maxCached {
-		maps.Copy(next, before)
+	slot := &recentMembers[start*0x9e3779b97f4a7c15>>56] // Fibonacci hashing
+	if r := slot.Load(); r != nil && r.start == start && r.name == name {
+		return r.member
 	}
-	next[key] = value
-	c.current.Store(&next)
+	member := facts.NewMember(name, start)
+	slot.Store(&recentMember{name, start, member})
+	return member
 }

@@ -3,6 +3,7 @@ package peerwire
 import (
 	"errors"
 	"math"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -38,23 +39,28 @@ type Replica struct {
 }
 
 func replicasMessage(r *Replicas) *peerpb.Replicas {
-	m := &peerpb.Replicas{From: r.From, Table: r.Table}
+	m := &peerpb.Replicas{
+		From: r.From, Table: r.Table,
+		Entries: make([]*peerpb.ReplicaEntry, len(r.Entries)), Acks: make([]*peerpb.ReplicaAck, len(r.Acks)),
+	}
+	entries, acks := make([]peerpb.ReplicaEntry, len(r.Entries)), make([]peerpb.ReplicaAck, len(r.Acks))
 	for i := range r.Entries {
 		e := &r.Entries[i]
-		m.Entries = append(m.Entries, &peerpb.ReplicaEntry{
+		entries[i] = peerpb.ReplicaEntry{
 			Key: []byte(e.Key), Version: e.Version, Value: e.Value, Deleted: e.Deleted,
 			RemainingUs: uint64(max(microseconds(e.Remaining), 0)), KeepUs: uint64(max(microseconds(e.Keep), 0)),
-		})
+		}
+		m.Entries[i] = &entries[i]
 	}
-	for _, ack := range r.Acks {
-		m.Acks = append(m.Acks, &peerpb.ReplicaAck{Key: []byte(ack.Key), Version: ack.Version})
+	for i, ack := range r.Acks {
+		acks[i] = peerpb.ReplicaAck{Key: []byte(ack.Key), Version: ack.Version}
+		m.Acks[i] = &acks[i]
 	}
 	return m
 }
 
-func replicas(data []byte) (any, error) {
-	m := new(peerpb.Replicas)
-	if err := unmarshal.Unmarshal(data, m); err != nil || m.GetFrom() == "" {
+func replicasOf(m *peerpb.Replicas) (any, error) {
+	if m.GetFrom() == "" {
 		return nil, malformed("not a message about replicas")
 	}
 	if n := max(len(m.GetEntries()), len(m.GetAcks())); n > MaxReplicas {
@@ -64,12 +70,17 @@ func replicas(data []byte) (any, error) {
 		return time.Duration(min(us, uint64(maxKeep/time.Microsecond))) * time.Microsecond
 	}
 	r := &Replicas{From: m.GetFrom(), Table: m.GetTable()}
+	r.Entries, r.Acks = slices.Grow(r.Entries, len(m.GetEntries())), slices.Grow(r.Acks, len(m.GetAcks()))
 	for _, e := range m.GetEntries() {
 		if e.GetVersion() > math.MaxInt64 { // later versions would overflow
 			return nil, malformed("a replica of version %d", e.GetVersion())
 		}
+		value := e.GetValue()
+		if len(value) == 0 {
+			value = nil // vtprotobuf returns an empty slice if the field was encoded
+		}
 		r.Entries = append(r.Entries, Replica{
-			Key: string(e.GetKey()), Version: e.GetVersion(), Value: e.GetValue(), Deleted: e.GetDeleted(),
+			Key: string(e.GetKey()), Version: e.GetVersion(), Value: value, Deleted: e.GetDeleted(),
 			Remaining: span(e.GetRemainingUs()), Keep: span(e.GetKeepUs()),
 		})
 	}
