@@ -48,6 +48,7 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 		wakes := e.Kind == invitation.EventCalleeOffline || e.Kind == invitation.EventSent && c.LinkSent && e.Remaining > 0
 		if c.Links != nil && wakes {
 			d.ValidURL, d.DeclineURL = c.Links.URL(e.ID, expires), c.Links.DeclineURL(e.ID, expires)
+			d.RingingURL = c.Links.RingingURL(e.ID, expires)
 		}
 	}
 	return Encoded{ID: m.ID, Type: m.Type, Subject: subject, Body: marshal(m), Revision: revision}

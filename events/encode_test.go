@@ -81,7 +81,7 @@ func TestEncoding(t *testing.T) {
 					}),
 			ended && (d.DurationMs == nil) != e.Recovered, e.Kind == invitation.EventClose && d.State != e.Remote.String(),
 			(d.ValidURL != "") != (e.Kind == invitation.EventSent && e.Remaining > 0 || e.Kind == invitation.EventCalleeOffline),
-			(d.DeclineURL != "") != (d.ValidURL != ""),
+			(d.DeclineURL != "") != (d.ValidURL != ""), (d.RingingURL != "") != (d.ValidURL != ""),
 			(d.ExpiresAt == nil) != over, d.Reason != e.Reason.String(),
 			d.ExpiresAt != nil && !d.ExpiresAt.Equal(m.Time.Add(e.Remaining)):
 			t.Fatalf("%+v is told as %+v", e, m)

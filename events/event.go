@@ -43,6 +43,8 @@ type Data struct {
 	ValidURL string `json:"valid_url,omitempty"`
 	// With ValidURL: a POST refuses the invitation, without authentication.
 	DeclineURL string `json:"decline_url,omitempty"`
+	// With ValidURL: a POST reports that a device shows the call, which counts as the callee's acknowledgement.
+	RingingURL string `json:"ringing_url,omitempty"`
 
 	// Close: the state that the callee's other devices receive, CANCELED or FAILURE, and its reason.
 	// Ended: the outcome for the caller. Callee_offline, caller_offline: only Reason, why the device does not answer.

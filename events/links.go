@@ -20,12 +20,15 @@ const ValidPath = "/v1/valid/"
 // DeclinePath is the path of the signed links that refuse an invitation.
 const DeclinePath = "/v1/decline/"
 
-// linkGrace is how long a link is valid after its invitation has timed out, so that a device with a late push learns
-// that it is over.
+// RingingPath is the path of the signed links that acknowledge an invitation for a device without a connection.
+const RingingPath = "/v1/ringing/"
+
+// linkGrace is how long a link is valid after its offer has timed out, so that a device with a late push learns that it
+// is over. It also covers the longest ringing time, which a link of [Links.RingingURL] may start.
 const linkGrace = 10 * time.Minute
 
 // Links makes and checks signed links, which need no login. A link is for one invitation and one purpose: to get its
-// status, or to refuse it. It expires. All nodes need the same key.
+// status, to acknowledge it, or to refuse it. It expires. All nodes need the same key.
 type Links struct {
 	// Base is the URL at which the internet reaches a node's client address, without a path: "https://ring.example".
 	Base string
@@ -55,6 +58,7 @@ type linkPurpose struct{ path, name string }
 var (
 	forStatus  = linkPurpose{ValidPath, "ringfleet.valid.v1"}
 	forDecline = linkPurpose{DeclinePath, "ringfleet.decline.v1"}
+	forRinging = linkPurpose{RingingPath, "ringfleet.ringing.v1"}
 )
 
 func (l *Links) signature(p linkPurpose, id string, expires int64) []byte {
@@ -71,13 +75,19 @@ func (l *Links) DeclineURL(id invitation.ID, ends time.Time) string {
 	return l.link(forDecline, id, ends)
 }
 
+// RingingURL returns the link with which a device reports that it shows that invitation. A POST counts as the callee's
+// acknowledgement: the caller sees that it rings, and the ringing time begins.
+func (l *Links) RingingURL(id invitation.ID, ends time.Time) string {
+	return l.link(forRinging, id, ends)
+}
+
 func (l *Links) link(p linkPurpose, id invitation.ID, ends time.Time) string {
 	expires := ends.Add(linkGrace).Unix()
 	return fmt.Sprintf("%s%s%s?expires=%d&signature=%s", l.Base, p.path, id, expires,
 		base64.RawURLEncoding.EncodeToString(l.signature(p, id.String(), expires)))
 }
 
-// The errors of [Links.Check] and [Links.CheckDecline].
+// The errors of [Links.Check], [Links.CheckRinging] and [Links.CheckDecline].
 var (
 	ErrLink    = errors.New("events: invalid link")
 	ErrExpired = errors.New("events: the link has expired: the invitation is over")
@@ -91,6 +101,11 @@ func (l *Links) Check(r *http.Request, now time.Time) (invitation.ID, error) {
 // CheckDecline returns the invitation of a request to a link of [Links.DeclineURL].
 func (l *Links) CheckDecline(r *http.Request, now time.Time) (invitation.ID, error) {
 	return l.checkLink(forDecline, r, now)
+}
+
+// CheckRinging returns the invitation of a request to a link of [Links.RingingURL].
+func (l *Links) CheckRinging(r *http.Request, now time.Time) (invitation.ID, error) {
+	return l.checkLink(forRinging, r, now)
 }
 
 func (l *Links) checkLink(p linkPurpose, r *http.Request, now time.Time) (invitation.ID, error) {

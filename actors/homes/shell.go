@@ -25,6 +25,13 @@ type (
 	update     struct{} // an input of invitations, too
 )
 
+// acknowledge is the input of an invitation for [Host.Acknowledge].
+type acknowledge struct{}
+
+// Acknowledge reports that a device without a connection shows an invitation; see [home.Invitation.Acknowledge]. It
+// does nothing if the invitation is not on this node. A later call of [Host.Invitation] sees the result.
+func (h *Host) Acknowledge(id invitation.ID) { h.invitations.TellLive(id, acknowledge{}) }
+
 // step passes an input to a machine and carries out the effects.
 func (h *Host) step(now invitation.Time, input func(*home.Step)) {
 	s := h.steps.Get().(*home.Step)
@@ -270,6 +277,8 @@ func (a *invitationActor) Receive(c *engine.Context, msg any) {
 		input = func(s *home.Step) { m.FromHome(s, msg) }
 	case *facts.Message:
 		input = func(s *home.Step) { m.Receive(s, msg) }
+	case acknowledge:
+		input = m.Acknowledge
 	case engine.Tick:
 		if o := a.host.options.Observer; o != nil && a.timer != 0 && a.timer <= now {
 			o.Late(now.Sub(a.timer))

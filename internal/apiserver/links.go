@@ -33,7 +33,8 @@ var ErrStatusUnknown = errors.New("ringfleet: the status of the invitation is te
 // retryInterval is the time between two attempts of [Links.InvitationStatus].
 const retryInterval = 300 * time.Millisecond
 
-// Links serves the signed links of events, which return the status of an invitation or refuse it, without a token.
+// Links serves the signed links, which return the status of an invitation, acknowledge it or refuse it, without a
+// token.
 type Links struct {
 	// Do calls a method on the node that owns a shard. Required.
 	Do func(ctx context.Context, shard invitation.Shard, method string, request proto.Message) (proto.Message, error)
@@ -52,6 +53,7 @@ func (l *Links) Register(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+events.ValidPath, valid)
 	mux.HandleFunc("OPTIONS "+events.ValidPath, valid)
 	mux.HandleFunc(events.DeclinePath, l.withCORS(http.MethodPost, l.serveDecline))
+	mux.HandleFunc(events.RingingPath, l.withCORS(http.MethodPost, l.serveRinging))
 }
 
 // InvitationStatus returns the status of an invitation. It retries until ctx is done, which should have a deadline. The
@@ -142,6 +144,35 @@ func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	l.ServeStatus(w, r, id)
+}
+
+// serveRinging acknowledges the invitation of a signed link, and answers with the status after that. The status is
+// still SENT if an older member has the invitation or owns its shard.
+func (l *Links) serveRinging(w http.ResponseWriter, r *http.Request) {
+	if r.Method != http.MethodPost {
+		w.Header().Set("Allow", http.MethodPost)
+		http.Error(w, "this link reports that a call rings: POST to it", http.StatusMethodNotAllowed)
+		return
+	}
+	id, ok := l.checkLink(w, r, l.Signed.CheckRinging)
+	if !ok {
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), statusTimeout)
+	defer cancel()
+	v, err := l.InvitationStatus(ctx, id) // this also waits until the shard's owner knows where the invitation is
+	if err == nil && v.State == stateNames[apipb.Stage_STAGE_OFFERING] {
+		_, err = l.Do(ctx, id.Shard(), rpc.Acknowledge, &apipb.GetInvitationRequest{InvitationId: id.String()})
+		if err == nil || connect.CodeOf(err) == connect.CodeUnimplemented {
+			v, err = l.InvitationStatus(ctx, id)
+		}
+	}
+	if err != nil {
+		w.Header().Set("Retry-After", "1")
+		http.Error(w, "the call could not be acknowledged: retry", http.StatusServiceUnavailable)
+		return
+	}
+	writeValidity(w, v)
 }
 
 // ServeStatus answers a request with the status of an invitation.

@@ -34,6 +34,11 @@ const (
 	// peerpb.AnswerRequest.
 	Answer = "Answer"
 
+	// Acknowledge reports that a device of the callee shows a pushed invitation, to the owner of the invitation's shard.
+	// AcknowledgeHere does so on the node that has the invitation. Their requests are an apipb.GetInvitationRequest.
+	Acknowledge     = "Acknowledge"
+	AcknowledgeHere = "AcknowledgeHere"
+
 	// LookHome queries the home of a device, on the node that the device is connected to. SayFor passes a message to
 	// the home as if the device had sent it. Their requests are a peerpb.HomeLookRequest and a peerpb.SayForRequest.
 	LookHome = "LookHome"

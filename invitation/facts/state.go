@@ -39,7 +39,7 @@ func (f *Facts) State() State {
 		return State{Stage: invitation.Ended, Answerer: d.Answerer, Outcome: d.Outcome, Reason: d.Reason}
 	case d.Answerer != "":
 		return State{Stage: invitation.Accepting, Answerer: d.Answerer, Deadline: f.Deadlines[invitation.Accepting]}
-	case f.Deadlines[invitation.Ringing] != 0: // the stage begins when a device has shown the invitation
+	case f.Deadlines[invitation.Ringing] != 0: // the stage begins when a device has shown the invitation or its push
 		return State{Stage: invitation.Ringing, Deadline: f.Deadlines[invitation.Ringing]}
 	}
 	return State{Stage: invitation.Offering, Deadline: f.Deadlines[invitation.Offering]}

@@ -287,7 +287,7 @@ func (c *incoming) stageExpiry(r *facts.Recipient) (Time, invitation.Reason) {
 			return at, invitation.CallerOffline
 		}
 		return at, invitation.AcceptNotConfirmed
-	case r.Seen:
+	case f.Deadlines[invitation.Ringing] != 0: // also if another device, or a push, has begun the stage
 		return f.Deadlines[invitation.Ringing], invitation.Expired
 	}
 	return f.Deadlines[invitation.Offering], invitation.NoResponse

@@ -115,7 +115,7 @@ func (v *Invitation) allReported(s *Step) bool {
 	if f.CallerEnd == invitation.LocalIdle || v.state.Stage != invitation.Ended {
 		return false
 	}
-	rang := f.Deadlines[invitation.Ringing] != 0
+	rang := f.Deadlines[invitation.Ringing] != 0 && !v.rangByPush
 	reported := func(r facts.Recipient) bool { return r.Seen || r.Skipped || r.End != invitation.RemoteIdle }
 	if rang && !slices.ContainsFunc(f.Recipients, reported) {
 		return false // the device that shows the invitation has not reconnected yet

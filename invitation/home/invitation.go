@@ -37,6 +37,9 @@ type Invitation struct {
 	// endedFirst is set if the caller's device had already reported its end when the callee's side brought the terms.
 	// Another node has decided the outcome then, and this one can only guess it; see [Summary.Guessed].
 	endedFirst bool
+	// rangByPush is set if Acknowledge has begun the stage Ringing, so there may be no recipient that shows the
+	// invitation. A recreated invitation never sets it, because it cannot know that.
+	rangByPush bool
 
 	sentStatus homeStatus // what the caller's home was sent last
 	// sentHere is set if this node received the original send. Otherwise the invitation was recreated after a change of

@@ -43,6 +43,8 @@ func (u *Users) Register() {
 	rpc.Handle(u.Remote, rpc.LookHome, u.lookHome, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.GetPresence, u.getPresence, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.SayFor, u.sayHere)
+	rpc.Handle(u.Remote, rpc.Acknowledge, u.acknowledge, rpc.Idempotent)
+	rpc.Handle(u.Remote, rpc.AcknowledgeHere, u.acknowledgeHere, rpc.Idempotent)
 	rpc.Handle(u.Remote, rpc.ListUserCalls, u.listCalls, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.ListCallsHere, u.listCallsHere, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.HangUp, u.hangUp)
