@@ -49,6 +49,7 @@ func New(config push.WebPush, roots *x509.CertPool) (*Provider, error) {
 	}
 	guarded := provider.NewTransport(roots)
 	guarded.DialContext = (&net.Dialer{Timeout: provider.ConnectTimeout, Control: onlyPublic}).DialContext
+	guarded.IdleConnTimeout = 5 * time.Minute // users can name many hosts, and HTTP/2 keeps a connection to each
 	p := &Provider{
 		hosts: list, public: provider.NewClient(guarded), trusted: provider.NewClient(provider.NewTransport(roots)),
 		vapid: &vapid{

@@ -104,7 +104,8 @@ func (m *Mock) serveOAuth(w http.ResponseWriter, r *http.Request, body []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	failure := m.oauthFailure
-	if err != nil || claims["scope"] != "https://www.googleapis.com/auth/firebase.messaging" {
+	valid := err == nil && claims["scope"] == "https://www.googleapis.com/auth/firebase.messaging"
+	if failure.Status == 0 && !valid {
 		failure = Response{Status: http.StatusBadRequest, Reason: "invalid_grant"}
 	}
 	if failure.Status != 0 {
