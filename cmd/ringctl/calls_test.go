@@ -1,9 +1,9 @@
 package main
 
 import (
+	"errors"
 	"regexp"
 	"testing"
-	"time"
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
@@ -22,16 +22,15 @@ func TestGetCallsAndHangUp(t *testing.T) {
 	if err := (<-rings).Accept(ctx, ""); err != nil {
 		t.Fatal(err)
 	}
+	// The message follows alice's report of the answer, so her home knows the call when the message has arrived.
+	_, err = call.Answered(ctx)
+	if err := errors.Join(err, call.Send("hello"), call.Flush(ctx)); err != nil {
+		t.Fatal(err)
+	}
 	prints := func(pattern string, args ...string) {
 		t.Helper()
-		for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-			status, out, errs := ringctl(args...)
-			if status == exitOK && regexp.MustCompile(pattern).MatchString(out) {
-				return
-			}
-			if time.Now().After(deadline) {
-				t.Fatalf("ringctl %v: status %d, printed %q and %q, want %s", args, status, out, errs, pattern)
-			}
+		if status, out, errs := ringctl(args...); status != exitOK || !regexp.MustCompile(pattern).MatchString(out) {
+			t.Fatalf("ringctl %v: status %d, printed %q and %q, want %s", args, status, out, errs, pattern)
 		}
 	}
 	row := ` +DEVICE +PEER +TALK\n` + call.ID().String() + ` +phone +to bob on tablet +\w+\n$`
