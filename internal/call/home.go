@@ -33,7 +33,8 @@ type Home struct {
 // Counts are numbers of legs that have not ended.
 type Counts struct {
 	Callers, Callees int32 // answered, by the device's side
-	Busy             int32
+	Busy             int32 // answered, and the user is busy
+	Accepting        int32 // not answered yet, and the user is busy
 }
 
 // New returns the calls of a device that has none.
@@ -221,6 +222,7 @@ func (h *Home) count(l *leg, now Counts) {
 	h.counts.Callers += now.Callers - l.counted.Callers
 	h.counts.Callees += now.Callees - l.counted.Callees
 	h.counts.Busy += now.Busy - l.counted.Busy
+	h.counts.Accepting += now.Accepting - l.counted.Accepting
 	l.counted = now
 }
 
@@ -236,7 +238,7 @@ func (h *Home) finish(s *Step) {
 		h.due = 0
 	}
 	h.inbox.expire(s.Now)
-	s.Home.SetCalls(s.Step, len(h.legs) > 0, h.busyUntil)
+	s.Home.SetCalls(s.Step, len(h.legs) > 0, h.counts.Accepting > 0, h.busyUntil)
 }
 
 func (h *Home) renewBusyAt() Time {

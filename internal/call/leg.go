@@ -214,8 +214,11 @@ func (l *leg) counts() (c Counts) {
 	case l.talks():
 		c.Callees = 1
 	}
-	if l.busy && l.end == nil {
+	switch {
+	case l.busy && l.talks():
 		c.Busy = 1
+	case l.busy && l.end == nil:
+		c.Accepting = 1
 	}
 	return c
 }

@@ -101,3 +101,51 @@ func talkThrough(ctx context.Context, carrier client.Carrier, number, texts int)
 	time.Sleep(time.Second)
 	return errors.Join(err, probe(in.Peer(), invitation.CallerCanceled), probe(out.Peer(), invitation.CallerCanceled))
 }
+
+// TestACallDoesNotRefuseItself: callees accept while their callers' node does not hear that they ring. It offers the
+// invitations again, which must not be refused because of the "busy" that their own accepts have caused.
+func TestACallDoesNotRefuseItself(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a := fleetOfThree(t)
+		defer f.end()
+		ctx := t.Context()
+		dial := func(carrier client.Carrier, user string) *client.Client {
+			c, err := client.Dial(ctx, carrier, client.Options{
+				User: invitation.User(user), OnCall: func(call *client.Call) { _ = call.Accept(ctx, "") },
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = c.Close() })
+			return c
+		}
+		var callers, others, callees []*client.Client
+		for i := range 12 { // so that the directory has some of the callees on each node
+			n := strconv.Itoa(i)
+			callers, others = append(callers, dial(a, "caller"+n)), append(others, dial(f.nodes[2], "other"+n))
+			callees = append(callees, dial(f.nodes[1], "callee"+n))
+		}
+		time.Sleep(time.Second)
+		f.links.Cut("b", "a")
+		time.AfterFunc(3*time.Second, func() { f.links.Mend("b", "a") })
+		var calls sync.WaitGroup
+		expect := func(from, to *client.Client, outcome invitation.Outcome, reason invitation.Reason) {
+			var answer client.Answer
+			call, err := from.Call(ctx, to.User(), client.CallOptions{})
+			if err == nil {
+				answer, err = call.Answered(ctx)
+			}
+			if err != nil || answer.Outcome != outcome || answer.Reason != reason {
+				t.Errorf("%s: %+v, %v", from.User(), answer, err)
+			}
+		}
+		for i, callee := range callees {
+			calls.Go(func() { expect(callers[i], callee, invitation.Accepted, invitation.NoReason) })
+			calls.Go(func() {
+				time.Sleep(time.Second) // the callee has accepted, and the caller has not confirmed
+				expect(others[i], callee, invitation.Refused, invitation.CalleeBusy)
+			})
+		}
+		calls.Wait()
+	})
+}

@@ -40,6 +40,9 @@ func (h *Home) setBusy(now Time, b facts.Busy) {
 // refuseIfBusy refuses an invitation that was in flight when the user became busy.
 func (c *incoming) refuseIfBusy(now Time) {
 	r, b := c.recipient(), c.home.currentBusy(now)
+	if c.home.readLazy().calls.accepting && b.Until <= now {
+		b = facts.Busy{Until: now + 1}
+	}
 	if b.Refuses(now, &c.facts) && c.unseen() && r.End == invitation.RemoteIdle {
 		r.HomeReason = invitation.CalleeBusy
 		r.Response = b.Response

@@ -40,13 +40,18 @@ func (h *Home) CallerOf(id invitation.ID) (caller facts.Address, ok bool) {
 // calls is what a home knows about the calls of its device.
 type calls struct {
 	any       bool
+	accepting bool
 	busyUntil Time // 0: no call makes the user busy
 }
 
 // SetCalls tells the home whether the device has calls, and until when they make its user busy; 0: they do not. A home
 // with calls is not Done while its device is away, and is not moved.
-func (h *Home) SetCalls(s *Step, hasCalls bool, busyUntil Time) {
-	before, now := h.readLazy().calls, calls{hasCalls, busyUntil}
+//
+// accepting is set while the device has accepted a call that is not answered yet. The home then refuses new invitations,
+// but does not tell the directory. The caller's node may not know yet that the accepted invitation rings, and the
+// directory would refuse its next offer.
+func (h *Home) SetCalls(s *Step, hasCalls, accepting bool, busyUntil Time) {
+	before, now := h.readLazy().calls, calls{hasCalls, accepting, busyUntil}
 	if now == before {
 		return
 	}
