@@ -36,6 +36,6 @@ COPY --from=build /out/node-image/ /
 USER 65532:65532
 # Clients, operator, gossip, peers. A node listens on loopback only until its settings say otherwise.
 EXPOSE 8080/tcp 9090/tcp 7946/tcp 7946/udp 7947/tcp
-# It writes no files, and ends in order on SIGTERM: leave it more than --shutdown-timeout.
+# It writes no files but an SQLite store, and ends in order on SIGTERM: leave it more than --shutdown-timeout.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/ringfleet"]

@@ -20,6 +20,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
+	"github.com/ringfleet/ringfleet/store"
 )
 
 // Config configures a node. Each zero field has a default, except Authenticator.
@@ -73,6 +74,13 @@ type Config struct {
 	// Events sends your back end an event for each step of an invitation. The default is to send none. All nodes of a
 	// cluster need the same settings.
 	Events events.Config
+	// Store keeps push registrations, do-not-disturb and history over restarts; see package [store]. All nodes of a cluster
+	// need the same database. No call, login or readiness waits for it, and the node does not close it. The default is
+	// none.
+	Store *store.Store
+	// HistoryRetention enables the history of calls in Store, and is how long a call stays there: a minute or more. All
+	// nodes of a cluster need the same. The default, 0, is no history.
+	HistoryRetention time.Duration
 
 	// AdminAddress is the host:port that the node listens on for health, metrics and status. The default, "", is not to
 	// listen: mount [Node.AdminHandler].
@@ -170,7 +178,7 @@ func (c Config) Check() error {
 	if !s.Timers.InBounds() {
 		c.Gateway.Timers = invitation.DefaultTimers // the errors below name the timers
 	}
-	errs := []error{ambiguous, c.Gateway.Check(), c.Cluster.check(c.Name), c.Events.Check(), c.API.check()}
+	errs := []error{ambiguous, c.Gateway.Check(), c.Cluster.check(c.Name), c.Events.Check(), c.API.check(), c.checkStore()}
 	want := func(ok bool, format string, args ...any) {
 		if !ok {
 			errs = append(errs, fmt.Errorf("ringfleet: "+format, args...))

@@ -198,11 +198,7 @@ func (n *sender) endBurst(now time.Time) {
 
 // deliver delivers a batch.
 func (n *sender) deliver(ctx context.Context, batch []*entry) {
-	encoded := make([]Encoded, len(batch))
-	for i, e := range batch {
-		encoded[i] = n.stream.config.encode(e.event)
-	}
-	err := n.callSink(ctx, encoded)
+	err := n.callSink(ctx, batch)
 	defer n.wakeUp()
 	n.mu.Lock()
 	defer n.unlock()
@@ -224,7 +220,7 @@ func (n *sender) deliver(ctx context.Context, batch []*entry) {
 }
 
 // callSink makes one delivery. A panic of the sink counts as a failed delivery.
-func (n *sender) callSink(ctx context.Context, batch []Encoded) (err error) {
+func (n *sender) callSink(ctx context.Context, batch []*entry) (err error) {
 	defer func() {
 		if fault := recover(); fault != nil {
 			n.log.Error("panic in a sink of events", "panic", fault, "stack", string(debug.Stack()))
@@ -233,7 +229,18 @@ func (n *sender) callSink(ctx context.Context, batch []Encoded) (err error) {
 	}()
 	ctx, cancel := context.WithTimeout(ctx, n.config.Timeout)
 	defer cancel()
-	return n.config.Sink.Deliver(ctx, batch) //nolint:wrapcheck // it is logged with the name of the sink
+	if sink, ok := n.config.Sink.(eventSink); ok {
+		plain := make([]*invitation.Event, len(batch))
+		for i, e := range batch {
+			plain[i] = e.event
+		}
+		return sink.DeliverEvents(ctx, plain)
+	}
+	encoded := make([]Encoded, len(batch))
+	for i, e := range batch {
+		encoded[i] = n.stream.config.encode(e.event)
+	}
+	return n.config.Sink.Deliver(ctx, encoded) //nolint:wrapcheck // it is logged with the name of the sink
 }
 
 // fail schedules the retry of a batch.

@@ -19,6 +19,12 @@ type Sink interface {
 	Deliver(ctx context.Context, batch []Encoded) error
 }
 
+// eventSink is a Sink in the node's process, the history, which takes the events without their encoding. It must not
+// change them.
+type eventSink interface {
+	DeliverEvents(ctx context.Context, batch []*invitation.Event) error
+}
+
 // Errors of [Sink.Deliver] with a special meaning.
 var (
 	// ErrGone: the receiver wants no more events. The sink is disabled until [Stream.Enable].

@@ -62,6 +62,8 @@ type Event struct {
 	SetUp, Ring, Total time.Duration
 	// Recovered is set if the node that accepted the send was lost: the durations were lost with it, and are 0.
 	Recovered bool
+	// Replied is set for ended if a device had accepted or refused. CalleeDevice is empty if the caller then canceled.
+	Replied bool
 
 	// GroupResult is set for group_ended. ID, Callee, Outcome and so on are those of the callee who answered the call or,
 	// if none did, of the invitation that ended last.

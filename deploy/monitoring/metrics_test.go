@@ -24,6 +24,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -50,6 +51,7 @@ func registered(t *testing.T) (metrics map[string]values, histograms map[string]
 		ClientAddress: "127.0.0.1:0", ClientTLS: clientTLS(t),
 		Events: events.Config{Sinks: []events.SinkConfig{{Name: "nowhere", Sink: nowhere{}}}},
 		Trace:  ringfleet.TraceConfig{Exporter: nowhere{}},
+		Store:  testdb.SQLite(t),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -604,3 +604,34 @@ tests:
             exp_annotations:
               summary: "b has 20k events for webhook that it does not get rid of"
               runbook: docs/operations.md#ringfleeteventswait
+
+  - name: the store
+    interval: 15s
+    input_series:
+      - series: 'ringfleet_store_up{job="ringfleet",namespace="n",instance="down"}'
+        values: '0x40'
+      - series: 'ringfleet_store_errors_total{job="ringfleet",namespace="n",instance="down",operation="check"}'
+        values: '0+7x40'
+      - series: 'ringfleet_store_up{job="ringfleet",namespace="n",instance="failover"}'
+        values: '1 0 0 1x37'
+      - series: 'ringfleet_store_errors_total{job="ringfleet",namespace="n",instance="failover",operation="check"}'
+        values: '0 7 14x38'
+      - series: 'ringfleet_store_up{job="ringfleet",namespace="n",instance="full"}'
+        values: '1x40'
+      - series: 'ringfleet_store_errors_total{job="ringfleet",namespace="n",instance="full",operation="write_history"}'
+        values: '0+3x40'
+    alert_rule_test:
+      - eval_time: 90s
+        alertname: RingfleetStoreDown
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: down}
+            exp_annotations:
+              summary: "down cannot use its database: it wakes no phones and writes no history"
+              runbook: docs/operations.md#ringfleetstoredown
+      - eval_time: 8m
+        alertname: RingfleetStoreErrors
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: full}
+            exp_annotations:
+              summary: "the database answers full, but operations keep failing"
+              runbook: docs/operations.md#ringfleetstoreerrors

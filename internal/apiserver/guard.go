@@ -46,6 +46,8 @@ var scopes = map[string]string{
 	apipbconnect.UserServiceListUserOutcomesProcedure:       ScopeRead,
 	apipbconnect.UserServiceEndSessionProcedure:             ScopeAdmin,
 	apipbconnect.UserServiceEndDeviceProcedure:              ScopeAdmin,
+	apipbconnect.HistoryServiceListHistoryProcedure:         ScopeRead,
+	apipbconnect.HistoryServiceEraseUserProcedure:           ScopeAdmin,
 	apipbconnect.ClusterServiceGetClusterProcedure:          ScopeRead,
 	apipbconnect.ClusterServiceWatchClusterProcedure:        ScopeRead,
 	apipbconnect.ClusterServiceGetNodeProcedure:             ScopeRead,

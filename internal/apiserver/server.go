@@ -124,6 +124,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(apipbconnect.NewPushServiceHandler(pushes{s}, options...))
 	mux.Handle(apipbconnect.NewBusyServiceHandler(busy{s}, options...))
 	mux.Handle(apipbconnect.NewUserServiceHandler(users{s}, options...))
+	mux.Handle(apipbconnect.NewHistoryServiceHandler(history{s}, options...))
 	mux.Handle(apipbconnect.NewClusterServiceHandler(nodes{s}, options...))
 	s.addStandard(mux, options)
 	return limitWriteTime(s.typeErrors(mux))

@@ -83,6 +83,9 @@ func (c agentCluster) ReleaseHome(user invitation.User) {
 // membersChanged implements peers.Config.Changed.
 func (n *Node) membersChanged(lost []string) {
 	n.replicas.Rebalance(lost)
+	if len(lost) > 0 {
+		n.busy.Lost()
+	}
 	n.handlers.MembersChanged()
 }
 

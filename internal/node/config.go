@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/telemetry/tracing"
 	"github.com/ringfleet/ringfleet/invitation/session"
+	"github.com/ringfleet/ringfleet/store"
 )
 
 // Config configures a node. Package ringfleet documents the settings, checks them and sets the defaults.
@@ -34,6 +35,9 @@ type Config struct {
 	Session session.Config
 	Events  events.Config
 	Trace   tracing.Config
+
+	Store            *store.Store // nil: none
+	HistoryRetention time.Duration
 
 	CallGrace time.Duration
 

@@ -67,6 +67,7 @@ func (m *metrics) register(n *Node) {
 	if s := n.events.Stream(); s != nil {
 		m.registry.MustRegister(s)
 	}
+	m.registry.MustRegister(n.storage.Collectors()...)
 	if n.tracer != nil {
 		m.registry.MustRegister(n.tracer)
 	}

@@ -10,6 +10,7 @@
 //	history        how invitations ended, for missed calls and the API
 //	busy           the users' do-not-disturb
 //	replication    copies the state of the last three to other nodes
+//	storage        the database, with the history of calls that outlasts the nodes
 //
 // Package ringfleet is how programs use it.
 package node
@@ -35,6 +36,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/history"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
+	"github.com/ringfleet/ringfleet/internal/node/storage"
 	"github.com/ringfleet/ringfleet/internal/node/users"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
@@ -64,6 +66,7 @@ type Node struct {
 	outcomes *outcomes.Store     // nil: the node stores none
 	busy     *busy.Users
 	replicas *replication.Group
+	storage  *storage.Storage
 	handlers *apihandlers.Handlers
 	api      *apiserver.Server // nil: there is no API
 	links    *apiserver.Links
@@ -111,6 +114,8 @@ func Start(config Config) (*Node, error) {
 			return nil, errors.Join(err, n.Shutdown(context.Background()))
 		}
 	}
+	n.storage.Start()
+	n.busy.Start()
 	if n.peers.Changeable() {
 		go n.balancer.run(running)
 	}
@@ -127,14 +132,13 @@ func (n *Node) open() (err error) {
 			return n.users.Presence(ctx, list)
 		}
 	}
-	if c.Gateway.Missed == nil && c.MaxOutcomes >= 0 {
-		c.Gateway.Missed = func(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error) {
-			return n.users.Missed(ctx, user, device)
-		}
+	n.storage = storage.New(storage.Config{
+		Store: c.Store, Retention: c.HistoryRetention, WallClock: c.WallClock, Logger: c.Logger,
+	})
+	if c.Gateway.Missed == nil {
+		c.Gateway.Missed = n.missed(false)
 		if c.Gateway.Unanswered == nil {
-			c.Gateway.Unanswered = func(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error) {
-				return n.users.Unanswered(ctx, user, device)
-			}
+			c.Gateway.Unanswered = n.missed(true)
 		}
 	}
 	if c.Gateway.DoNotDisturb == nil {
@@ -159,10 +163,24 @@ func (n *Node) open() (err error) {
 		return err
 	}
 	n.events, err = eventsource.New(eventsource.Config{
-		Self: c.Name, Events: c.Events, WakeOthers: c.Session.Policy == session.Multi, Copies: c.Cluster != nil,
-		WallClock: c.WallClock, Outcomes: c.API != nil, Logger: c.Logger,
+		Self: c.Name, Events: n.storage.WithSink(c.Events), WakeOthers: c.Session.Policy == session.Multi,
+		Copies: c.Cluster != nil, WallClock: c.WallClock, Outcomes: c.API != nil, Logger: c.Logger,
 	})
 	return err
+}
+
+// missed returns gateway.Config.Missed or Unanswered; nil if the node has neither outcomes nor a history.
+func (n *Node) missed(unanswered bool) storage.MissedFunc {
+	var recent storage.MissedFunc
+	if n.config.MaxOutcomes >= 0 {
+		recent = func(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error) {
+			if unanswered {
+				return n.users.Unanswered(ctx, user, device)
+			}
+			return n.users.Missed(ctx, user, device)
+		}
+	}
+	return n.storage.WithMissed(recent, unanswered)
 }
 
 // connect creates the other parts, and passes each the parts that it needs.
@@ -179,6 +197,10 @@ func (n *Node) connect() {
 	})
 	n.replicas = replication.New(c.Name, n.peers, c.Logger)
 	n.busy = busy.New(n.replicas, n.remote, n.homes)
+	if c.Store != nil {
+		n.busy.SaveIn(c.Store, c.Name, c.Logger)
+	}
+	n.storage.Register(n.remote)
 	var store *outcomes.Store
 	if c.MaxOutcomes < 0 {
 		store = history.Discard(n.remote)
@@ -289,12 +311,14 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		n.awaitReconnects(ctx)
 		n.handOver(ctx)
 		n.peers.Leave(ctx)
+		n.busy.Close(ctx)
 		n.halt()
 		n.remote.Close()
 		n.replicas.Close()
 		n.homes.Close()
 		errs = append(errs, n.system.Stop(ctx), n.tracer.Shutdown(ctx))
 		n.events.Close()
+		n.storage.Close()
 		n.metrics.unregister()
 		n.stopped = errors.Join(errs...)
 	})

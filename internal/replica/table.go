@@ -300,6 +300,17 @@ func (t *Table[V]) Get(key string) (Entry[V], bool) {
 	return Entry[V]{}, false
 }
 
+// Lookup is [Table.Get], but also returns a tombstone.
+func (t *Table[V]) Lookup(key string) (Entry[V], bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.expire(time.Now())
+	if r := t.byKey[key]; r != nil {
+		return r.Entry, true
+	}
+	return Entry[V]{}, false
+}
+
 // Select returns the entries with valid values for which match returns true, in no order. match must not call the
 // table.
 func (t *Table[V]) Select(match func(*Entry[V]) bool) (entries []Entry[V]) {

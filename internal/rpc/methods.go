@@ -24,6 +24,8 @@ const (
 	ListUserOutcomes    = "ListUserOutcomes"
 	EndSession          = "EndSession"
 	EndDevice           = "EndDevice"
+	ListHistory         = "ListHistory"
+	EraseUser           = "EraseUser"
 	GetNode             = "GetNode"
 	DrainNode           = "DrainNode"
 )

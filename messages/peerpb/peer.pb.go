@@ -2701,8 +2701,10 @@ type Event struct {
 	SentOnly bool   `protobuf:"varint,23,opt,name=sent_only,json=sentOnly,proto3" json:"sent_only,omitempty"`
 	Group    string `protobuf:"bytes,24,opt,name=group,proto3" json:"group,omitempty"`
 	// Of a call_ended.
-	CallEnd       *LegEnd `protobuf:"bytes,25,opt,name=call_end,json=callEnd,proto3" json:"call_end,omitempty"`
-	OneSided      bool    `protobuf:"varint,26,opt,name=one_sided,json=oneSided,proto3" json:"one_sided,omitempty"`
+	CallEnd  *LegEnd `protobuf:"bytes,25,opt,name=call_end,json=callEnd,proto3" json:"call_end,omitempty"`
+	OneSided bool    `protobuf:"varint,26,opt,name=one_sided,json=oneSided,proto3" json:"one_sided,omitempty"`
+	// Of an ended: a device had accepted or refused.
+	Replied       bool `protobuf:"varint,27,opt,name=replied,proto3" json:"replied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2915,6 +2917,13 @@ func (x *Event) GetCallEnd() *LegEnd {
 func (x *Event) GetOneSided() bool {
 	if x != nil {
 		return x.OneSided
+	}
+	return false
+}
+
+func (x *Event) GetReplied() bool {
+	if x != nil {
+		return x.Replied
 	}
 	return false
 }
@@ -5763,7 +5772,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tdelivered\x18\x03 \x01(\v2 .ringfleet.peer.v1.InvitationIdsH\x00R\tdeliveredB\t\n" +
 	"\amessage\"!\n" +
 	"\rInvitationIds\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xd5\x06\n" +
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xef\x06\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -5792,7 +5801,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tsent_only\x18\x17 \x01(\bR\bsentOnly\x12\x14\n" +
 	"\x05group\x18\x18 \x01(\tR\x05group\x124\n" +
 	"\bcall_end\x18\x19 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\acallEnd\x12\x1b\n" +
-	"\tone_sided\x18\x1a \x01(\bR\boneSided\"\xa2\x01\n" +
+	"\tone_sided\x18\x1a \x01(\bR\boneSided\x12\x18\n" +
+	"\areplied\x18\x1b \x01(\bR\areplied\"\xa2\x01\n" +
 	"\bReplicas\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x14\n" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x129\n" +

@@ -30,6 +30,7 @@ type settings struct {
 	node            ringfleet.Config
 	cluster         clusterSettings
 	events          eventSettings
+	store           storeSettings
 	edge            edgeSettings
 	invite          inviteSettings
 	insecureAdmin   bool
@@ -104,6 +105,7 @@ func (s *settings) register(f *flag.FlagSet) {
 	s.cluster.register(f)
 	s.events.register(f)
 	s.api.register(f)
+	s.store.register(f, n)
 	s.trace.register(f)
 	f.IntVar(&s.nodes, "nodes", 0,
 		"for development: start this `number` of nodes on this machine, as one cluster; 0: only this one")
@@ -223,6 +225,7 @@ func (s *settings) resolve(failed bool) error {
 		checkListen("admin-address", s.node.AdminAddress))
 	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node),
 		s.checkNodes(), s.checkAdmin())
+	errs = append(errs, s.store.resolve(&s.node, false))
 	failed = failed || errors.Join(errs...) != nil
 	s.node.Events, err = s.events.resolve(failed || s.check || s.nodes > 0)
 	errs = append(errs, err)

@@ -122,6 +122,9 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	if err := s.api.listen(s.node.API); err != nil {
 		return err
 	}
+	if s.node.Store != nil {
+		defer s.node.Store.Close()
+	}
 	gc, limit := tuneMemory()
 	node, err := ringfleet.Start(s.node)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 // fieldSettings maps the fields in errors about a configuration to their settings.
 var fieldSettings = map[string]string{
 	"CallGrace":                         "call-grace",
+	"HistoryRetention":                  "history-retention",
 	"MaxOutcomes":                       "max-outcomes",
 	"Name":                              "name",
 	"Session.MaxDevices":                "max-devices",
@@ -22,6 +23,7 @@ var fieldSettings = map[string]string{
 	"Session.Timers.Grace":              "grace",
 	"Session.Timers.Linger":             "linger",
 	"Session.Timers.NoResponse":         "no-response",
+	"Store":                             "store",
 	"events.Batch":                      "batch",
 	"events.Links.Base":                 "links-url",
 	"events.Links.Key":                  "links-key-file",

@@ -20,6 +20,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 )
 
 var update = flag.Bool("update", false, "write docs/reference.md")
@@ -60,7 +61,7 @@ func TestReference(t *testing.T) {
 		strings.ReplaceAll(settingsText, "~", "`"))
 	writeSettings(&want)
 	want.WriteString("\n## Metrics\n\nOf a node in a cluster, beside those of Go and of the process (`go_…`, " +
-		"`process_…`). Those of events and traces are there only\n" +
+		"`process_…`). Those of events, traces and the store are there only\n" +
 		"if they are configured; TLS, an issuer of tokens and the API add more.\n\n| metric | kind | labels | what it is " +
 		"|\n|---|---|---|---|\n")
 	writeMetrics(t, &want)
@@ -104,6 +105,7 @@ func (discardSink) Shutdown(context.Context) error                  { return nil
 func writeMetrics(t *testing.T, out io.Writer) {
 	t.Helper()
 	node, err := ringfleet.Start(ringfleet.Config{
+		Store:   testdb.SQLite(t),
 		Cluster: &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
 		Gateway: gateway.Config{Authenticator: auth.Development{}},
 		Events:  events.Config{Sinks: []events.SinkConfig{{Name: "nowhere", Sink: discardSink{}}}},

@@ -35,6 +35,7 @@ type Users struct {
 	nodes *rpc.Nodes
 	homes *homes.Host
 	older older
+	saver *saver // nil: there is no store
 }
 
 // New returns the busy users of a node, and registers their handlers with nodes.
@@ -83,6 +84,7 @@ func (u *Users) setUserBusy(ctx context.Context, r *apipb.SetUserBusyRequest) (*
 		return nil, apierror.Call(invitation.LimitExceeded, "%d users are busy: no more can be", maxUsers)
 	}
 	u.table.Put(e)
+	u.changed(e.Key)
 	if e.Deleted {
 		u.homes.ReleaseBusy(invitation.User(e.Key), func(invitation.Device) bool { return true })
 	}
@@ -92,6 +94,13 @@ func (u *Users) setUserBusy(ctx context.Context, r *apipb.SetUserBusyRequest) (*
 		return nil, apierror.Unavailable("no other node has acknowledged the change: retry")
 	}
 	return &apipb.SetUserBusyResponse{}, nil
+}
+
+// changed saves a user's entry.
+func (u *Users) changed(user string) {
+	if e, ok := u.table.Lookup(user); ok {
+		u.saver.save(&e)
+	}
 }
 
 func entryOf(r *apipb.SetUserBusyRequest) replica.Entry[string] {

@@ -80,6 +80,7 @@ func (u *Users) keepBusy(ctx context.Context, r *apipb.SetUserBusyRequest) (*api
 	e := entryOf(r)
 	e.Version = u.table.NextVersion()
 	u.table.Import(e, func(string) bool { return true })
+	u.changed(e.Key)
 	return &apipb.SetUserBusyResponse{}, nil
 }
 

@@ -104,7 +104,7 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	}
 	switch kind {
 	case invitation.EventEnded:
-		e.Outcome = v.Outcome
+		e.Outcome, e.Replied = v.Outcome, stage.Answered != 0
 		e.Local, e.Code, e.Reason = v.Local()
 		if s.config.Events.Content {
 			e.Response = v.Response

@@ -211,6 +211,16 @@ var rules = []rule{
 		bites:  sample{"internal/rpc/nodes.go", "github.com/ringfleet/ringfleet/internal/node/users"},
 	},
 	{
+		in: []string{"./..."},
+		except: []string{
+			"./store/sqlite", "./store/postgres", "./internal/command/nodecmd", "./cmd/node", "./cmd/ringfleet",
+			"./internal/verify/...", "./loadtest",
+		},
+		never:  []string{"modernc.org/...", "github.com/jackc/..."},
+		reason: "a program that embeds a node links a database driver only if it imports one itself",
+		bites:  sample{"store/store.go", "modernc.org/sqlite"},
+	},
+	{
 		in: []string{"./examples/..."},
 		only: []string{
 			"std", "others", ".", "./client/...", "./events", "./gateway/auth", "./invitation", "./examples/...",

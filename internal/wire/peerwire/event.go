@@ -132,6 +132,7 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 		RingUs:       microseconds(e.Ring),
 		TotalUs:      microseconds(e.Total),
 		Recovered:    e.Recovered,
+		Replied:      e.Replied,
 		SentOnly:     e.SentOnly,
 		CallEnd:      legEndMessage(e.CallEnd),
 		OneSided:     e.OneSided,
@@ -148,7 +149,7 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.ChannelID, e.Group, e.Content, e.Response = p.GetChannelId(), p.GetGroup(), p.GetContent(), p.GetResponse()
 	e.Remaining, e.SetUp, e.Ring, e.Total = duration(p.GetRemainingUs()), duration(p.GetSetUpUs()),
 		duration(p.GetRingUs()), duration(p.GetTotalUs())
-	e.Age = duration(p.GetAgeUs())
+	e.Age, e.Replied = duration(p.GetAgeUs()), p.GetReplied()
 	var errs [8]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())

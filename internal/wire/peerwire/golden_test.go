@@ -111,6 +111,10 @@ var repliedOutcomes = []outcomes.Outcome{
 	},
 }
 
+var repliedEvents = []*events.Undelivered{{Event: invitation.Event{
+	Kind: invitation.EventEnded, ID: otherID, Caller: "bob", Callee: "alice", Outcome: invitation.Canceled, Replied: true,
+}}}
+
 // body is what a question or an answer between nodes consists of.
 type body struct {
 	message proto.Message // of payload
@@ -128,6 +132,9 @@ func bodies() map[string]body {
 		}},
 		"outcomes": {peerwire.OutcomesMessage(sampleOutcomes), sampleOutcomes, func(m proto.Message) (any, error) {
 			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		}},
+		"take_events_replied": {peerwire.TakeEventsRequest(repliedEvents), repliedEvents, func(m proto.Message) (any, error) {
+			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
 		}},
 		"take_events": {
 			peerwire.TakeEventsRequest([]*events.Undelivered{sampleEvent}),

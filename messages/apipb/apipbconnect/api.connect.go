@@ -40,6 +40,8 @@ const (
 	BusyServiceName = "ringfleet.api.v1.BusyService"
 	// UserServiceName is the fully-qualified name of the UserService service.
 	UserServiceName = "ringfleet.api.v1.UserService"
+	// HistoryServiceName is the fully-qualified name of the HistoryService service.
+	HistoryServiceName = "ringfleet.api.v1.HistoryService"
 	// ClusterServiceName is the fully-qualified name of the ClusterService service.
 	ClusterServiceName = "ringfleet.api.v1.ClusterService"
 )
@@ -109,6 +111,12 @@ const (
 	UserServiceEndSessionProcedure = "/ringfleet.api.v1.UserService/EndSession"
 	// UserServiceEndDeviceProcedure is the fully-qualified name of the UserService's EndDevice RPC.
 	UserServiceEndDeviceProcedure = "/ringfleet.api.v1.UserService/EndDevice"
+	// HistoryServiceListHistoryProcedure is the fully-qualified name of the HistoryService's
+	// ListHistory RPC.
+	HistoryServiceListHistoryProcedure = "/ringfleet.api.v1.HistoryService/ListHistory"
+	// HistoryServiceEraseUserProcedure is the fully-qualified name of the HistoryService's EraseUser
+	// RPC.
+	HistoryServiceEraseUserProcedure = "/ringfleet.api.v1.HistoryService/EraseUser"
 	// ClusterServiceGetClusterProcedure is the fully-qualified name of the ClusterService's GetCluster
 	// RPC.
 	ClusterServiceGetClusterProcedure = "/ringfleet.api.v1.ClusterService/GetCluster"
@@ -1116,6 +1124,116 @@ func (UnimplementedUserServiceHandler) EndSession(context.Context, *connect.Requ
 
 func (UnimplementedUserServiceHandler) EndDevice(context.Context, *connect.Request[apipb.EndDeviceRequest]) (*connect.Response[apipb.EndDeviceResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.UserService.EndDevice is not implemented"))
+}
+
+// HistoryServiceClient is a client for the ringfleet.api.v1.HistoryService service.
+type HistoryServiceClient interface {
+	// ListHistory returns invitations that have ended within the retention time, the newest first, each with the call
+	// that followed it. FAILED_PRECONDITION: the node keeps no history. UNAVAILABLE: the database is down. Scope read.
+	ListHistory(context.Context, *connect.Request[apipb.ListHistoryRequest]) (*connect.Response[apipb.ListHistoryResponse], error)
+	// EraseUser removes a user's history, push registrations and do-not-disturb. The user's calls are then missing from
+	// the other users' history, too. It logs no device out: call EndSession first. After an error a part may have been
+	// removed; repeat the request. Scope admin.
+	EraseUser(context.Context, *connect.Request[apipb.EraseUserRequest]) (*connect.Response[apipb.EraseUserResponse], error)
+}
+
+// NewHistoryServiceClient constructs a client for the ringfleet.api.v1.HistoryService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewHistoryServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) HistoryServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	historyServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("HistoryService").Methods()
+	return &historyServiceClient{
+		listHistory: connect.NewClient[apipb.ListHistoryRequest, apipb.ListHistoryResponse](
+			httpClient,
+			baseURL+HistoryServiceListHistoryProcedure,
+			connect.WithSchema(historyServiceMethods.ByName("ListHistory")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
+		eraseUser: connect.NewClient[apipb.EraseUserRequest, apipb.EraseUserResponse](
+			httpClient,
+			baseURL+HistoryServiceEraseUserProcedure,
+			connect.WithSchema(historyServiceMethods.ByName("EraseUser")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// historyServiceClient implements HistoryServiceClient.
+type historyServiceClient struct {
+	listHistory *connect.Client[apipb.ListHistoryRequest, apipb.ListHistoryResponse]
+	eraseUser   *connect.Client[apipb.EraseUserRequest, apipb.EraseUserResponse]
+}
+
+// ListHistory calls ringfleet.api.v1.HistoryService.ListHistory.
+func (c *historyServiceClient) ListHistory(ctx context.Context, req *connect.Request[apipb.ListHistoryRequest]) (*connect.Response[apipb.ListHistoryResponse], error) {
+	return c.listHistory.CallUnary(ctx, req)
+}
+
+// EraseUser calls ringfleet.api.v1.HistoryService.EraseUser.
+func (c *historyServiceClient) EraseUser(ctx context.Context, req *connect.Request[apipb.EraseUserRequest]) (*connect.Response[apipb.EraseUserResponse], error) {
+	return c.eraseUser.CallUnary(ctx, req)
+}
+
+// HistoryServiceHandler is an implementation of the ringfleet.api.v1.HistoryService service.
+type HistoryServiceHandler interface {
+	// ListHistory returns invitations that have ended within the retention time, the newest first, each with the call
+	// that followed it. FAILED_PRECONDITION: the node keeps no history. UNAVAILABLE: the database is down. Scope read.
+	ListHistory(context.Context, *connect.Request[apipb.ListHistoryRequest]) (*connect.Response[apipb.ListHistoryResponse], error)
+	// EraseUser removes a user's history, push registrations and do-not-disturb. The user's calls are then missing from
+	// the other users' history, too. It logs no device out: call EndSession first. After an error a part may have been
+	// removed; repeat the request. Scope admin.
+	EraseUser(context.Context, *connect.Request[apipb.EraseUserRequest]) (*connect.Response[apipb.EraseUserResponse], error)
+}
+
+// NewHistoryServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewHistoryServiceHandler(svc HistoryServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	historyServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("HistoryService").Methods()
+	historyServiceListHistoryHandler := connect.NewUnaryHandler(
+		HistoryServiceListHistoryProcedure,
+		svc.ListHistory,
+		connect.WithSchema(historyServiceMethods.ByName("ListHistory")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
+	historyServiceEraseUserHandler := connect.NewUnaryHandler(
+		HistoryServiceEraseUserProcedure,
+		svc.EraseUser,
+		connect.WithSchema(historyServiceMethods.ByName("EraseUser")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/ringfleet.api.v1.HistoryService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case HistoryServiceListHistoryProcedure:
+			historyServiceListHistoryHandler.ServeHTTP(w, r)
+		case HistoryServiceEraseUserProcedure:
+			historyServiceEraseUserHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedHistoryServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedHistoryServiceHandler struct{}
+
+func (UnimplementedHistoryServiceHandler) ListHistory(context.Context, *connect.Request[apipb.ListHistoryRequest]) (*connect.Response[apipb.ListHistoryResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.HistoryService.ListHistory is not implemented"))
+}
+
+func (UnimplementedHistoryServiceHandler) EraseUser(context.Context, *connect.Request[apipb.EraseUserRequest]) (*connect.Response[apipb.EraseUserResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.HistoryService.EraseUser is not implemented"))
 }
 
 // ClusterServiceClient is a client for the ringfleet.api.v1.ClusterService service.

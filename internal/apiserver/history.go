@@ -1,0 +1,47 @@
+package apiserver
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
+)
+
+var _ apipbconnect.HistoryServiceHandler = history{}
+
+// history implements HistoryService.
+type history struct{ *Server }
+
+// ListHistory implements apipbconnect.HistoryServiceHandler.
+func (s history) ListHistory(
+	ctx context.Context, r *connect.Request[apipb.ListHistoryRequest],
+) (*connect.Response[apipb.ListHistoryResponse], error) {
+	m := r.Msg
+	user := invitation.User(m.GetUser())
+	switch {
+	case user != "" && !user.Valid():
+		return nil, invalid("user: %v", user.Check())
+	case m.GetPageSize() > rpc.MaxPage:
+		return nil, invalid("page_size: want 1 to %d, or 0 for the default", rpc.MaxPage)
+	case m.GetSide() < 0 || m.GetSide() > clientpb.Side_SIDE_CALLEE || m.GetSide() != 0 && user == "":
+		return nil, invalid("side: want SIDE_CALLER or SIDE_CALLEE together with a user, or no side")
+	case m.GetUntilTimeMs() != 0 && m.GetUntilTimeMs() < m.GetSinceTimeMs():
+		return nil, invalid("until_time_ms: is before since_time_ms")
+	}
+	return do[apipb.ListHistoryResponse](ctx, s.Server, Target{Here: true}, rpc.ListHistory, r)
+}
+
+// EraseUser implements apipbconnect.HistoryServiceHandler.
+func (s history) EraseUser(
+	ctx context.Context, r *connect.Request[apipb.EraseUserRequest],
+) (*connect.Response[apipb.EraseUserResponse], error) {
+	if err := invitation.User(r.Msg.GetUser()).Check(); err != nil {
+		return nil, invalid("user: %v", err)
+	}
+	return do[apipb.EraseUserResponse](ctx, s.Server, Target{Here: true}, rpc.EraseUser, r)
+}

@@ -1,0 +1,111 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"math"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
+	"github.com/ringfleet/ringfleet/store"
+)
+
+// Register registers the handlers of the API's HistoryService. All nodes share the database, so the node that receives
+// a request handles it.
+func (s *Storage) Register(nodes *rpc.Nodes) {
+	s.nodes = nodes
+	rpc.Handle(nodes, rpc.ListHistory, s.listHistory, rpc.ReadOnly)
+	rpc.Handle(nodes, rpc.EraseUser, s.eraseUser)
+}
+
+func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) (*apipb.ListHistoryResponse, error) {
+	if !s.KeepsHistory() {
+		return nil, apierror.New(connect.CodeFailedPrecondition, "this node keeps no history: set --history-retention")
+	}
+	records, next, err := s.page(ctx, store.Query{
+		User: invitation.User(r.GetUser()), Side: invitation.Side(r.GetSide()), Unanswered: r.GetUnanswered(),
+		Since: timeOf(r.GetSinceTimeMs()), Until: timeOf(r.GetUntilTimeMs()), Limit: int(r.GetPageSize()),
+	}, r.GetPageToken())
+	if errors.Is(err, invitation.InvalidArgument) {
+		return nil, apierror.Call(invitation.InvalidArgument, "page_token: want the next_page_token of the page before")
+	}
+	if err != nil {
+		return nil, s.unavailable(err)
+	}
+	out := &apipb.ListHistoryResponse{NextPageToken: next}
+	for i := range records {
+		out.Records = append(out.Records, recordMessage(&records[i], invitation.User(r.GetUser())))
+	}
+	return out, nil
+}
+
+func (s *Storage) eraseUser(ctx context.Context, r *apipb.EraseUserRequest) (*apipb.EraseUserResponse, error) {
+	user := invitation.User(r.GetUser())
+	// The memory comes first, so that the erasure also covers the write of this change.
+	_, err := s.nodes.Follow(ctx, invitation.ShardOf(user), rpc.SetUserBusy, &apipb.SetUserBusyRequest{User: r.GetUser()})
+	if err != nil {
+		return nil, err
+	}
+	var erased store.Erased
+	if s.config.Store != nil {
+		if erased, err = s.config.Store.EraseUser(ctx, user, s.config.WallClock()); err != nil {
+			return nil, s.unavailable(err)
+		}
+	}
+	return &apipb.EraseUserResponse{Records: uint32(erased.Records), Registrations: uint32(erased.Registrations)}, nil
+}
+
+// unavailable logs an error of the store, and returns the API's error for it, which names no host or file.
+func (s *Storage) unavailable(err error) error {
+	s.config.Logger.Warn("API request failed in the store", "error", err)
+	for _, refusal := range []error{store.ErrDamaged, store.ErrNewer} {
+		if errors.Is(err, refusal) {
+			return apierror.Unavailable("%v", refusal)
+		}
+	}
+	return apierror.Unavailable("the database did not answer: retry")
+}
+
+func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
+	out := &apipb.HistoryRecord{
+		Invitation: &apipb.Invitation{
+			Id: r.ID.String(), Uuid: r.ID.UUID(), Caller: string(r.Caller), CallerDevice: string(r.CallerDevice),
+			Callee: string(r.Callee), CalleeDevice: string(r.CalleeDevice), ChannelId: r.ChannelID, Group: r.Group,
+			Stage: apipb.Stage_STAGE_ENDED, Outcome: apipb.Outcome(r.Outcome), Reason: clientpb.Reason(r.Reason),
+			LocalState: clientpb.LocalInvitationState(r.Local), LocalError: clientpb.LocalInvitationError(r.LocalCode),
+			SentTimeMs: unixMillis(r.Sent), EndedTimeMs: unixMillis(r.Ended),
+		},
+		Unanswered: r.Unanswered, RingMs: millis(r.Ring),
+	}
+	switch user {
+	case r.Caller:
+		out.Side = clientpb.Side_SIDE_CALLER
+	case r.Callee:
+		out.Side = clientpb.Side_SIDE_CALLEE
+	}
+	if c := r.Call; c != nil {
+		out.Call = &apipb.EndedCall{
+			TalkMs: millis(c.Talk), Reason: clientpb.CallEndReason(c.Reason), EndedBy: clientpb.Side(c.By),
+			EndedTimeMs: unixMillis(r.CallEnded),
+		}
+	}
+	return out
+}
+
+// timeOf converts milliseconds since 1970. 0 is the zero time.
+func timeOf(ms uint64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(min(ms, math.MaxInt64/1_000)))
+}
+
+func unixMillis(t time.Time) uint64 { return uint64(max(t.UnixMilli(), 0)) }
+
+func millis(d time.Duration) uint32 { return uint32(min(max(d.Milliseconds(), 0), math.MaxUint32)) }

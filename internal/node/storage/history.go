@@ -1,0 +1,118 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/store"
+)
+
+// sink writes the history. As a sink of the node's events it has their queue, their retries, and their copies on a
+// second node.
+type sink struct{ store *store.Store }
+
+// DeliverEvents is what the stream calls in place of Deliver.
+func (s sink) DeliverEvents(ctx context.Context, batch []*invitation.Event) error {
+	return s.store.AddEvents(ctx, batch)
+}
+
+// Deliver implements events.Sink.
+func (sink) Deliver(context.Context, []events.Encoded) error {
+	return errors.New("storage: the history takes no encoded events")
+}
+
+// KeepsHistory reports whether the node has a history.
+func (s *Storage) KeepsHistory() bool { return s.config.Retention > 0 }
+
+// WithSink returns config with the sink of the history, if the node keeps one.
+func (s *Storage) WithSink(config events.Config) events.Config {
+	if s.KeepsHistory() {
+		config.Sinks = append(slices.Clip(config.Sinks), events.SinkConfig{
+			Name: "store", Sink: sink{s.config.Store},
+			Kinds:    []invitation.EventKind{invitation.EventEnded, invitation.EventCallEnded},
+			Parallel: 2,
+			Longest:  5 * time.Second, // bounds the pause after an outage
+		})
+	}
+	return config
+}
+
+// history is Store.History without the records that have expired but were not removed yet.
+func (s *Storage) history(ctx context.Context, q store.Query) ([]store.Record, error) {
+	if oldest := s.config.WallClock().Add(-s.config.Retention); q.Since.Before(oldest) {
+		q.Since = oldest
+	}
+	return s.config.Store.History(ctx, q)
+}
+
+// missedTimeout is how long a query for missed calls waits for the database. The gateway allows a second in all.
+const missedTimeout = 500 * time.Millisecond
+
+// MissedFunc is the type of gateway.Config.Missed and Unanswered.
+type MissedFunc = func(context.Context, invitation.User, invitation.Device) ([]invitation.MissedCall, error)
+
+// WithMissed adds the history's missed calls to the calls that recent finds in the nodes' memory. The memory has calls
+// that are not written yet, and it answers alone while the database is down. recent may be nil.
+func (s *Storage) WithMissed(recent MissedFunc, unanswered bool) MissedFunc {
+	if !s.KeepsHistory() {
+		return recent
+	}
+	return func(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error) {
+		if recent == nil {
+			return s.missed(ctx, user, device, unanswered)
+		}
+		stored := make(chan []invitation.MissedCall, 1)
+		go func() {
+			calls, _ := s.missed(ctx, user, device, unanswered) // the store counts the error
+			stored <- calls
+		}()
+		calls, err := recent(ctx, user, device)
+		if err != nil {
+			return nil, err
+		}
+		select {
+		case older := <-stored:
+			return merged(calls, older), nil
+		case <-ctx.Done():
+			return calls, nil
+		}
+	}
+}
+
+func (s *Storage) missed(
+	ctx context.Context, user invitation.User, device invitation.Device, unanswered bool,
+) ([]invitation.MissedCall, error) {
+	ctx, cancel := context.WithTimeout(ctx, missedTimeout)
+	defer cancel()
+	records, err := s.history(ctx, store.Query{
+		User: user, MissedBy: device, Unanswered: unanswered, Limit: invitation.MaxMissedCalls,
+	})
+	calls := make([]invitation.MissedCall, len(records))
+	for i, r := range records {
+		v := invitation.View{Stage: invitation.Ended, Outcome: r.Outcome, Reason: r.Reason, Chosen: r.CalleeDevice}
+		calls[i] = invitation.MissedCall{ID: r.ID, Caller: r.Caller, ChannelID: r.ChannelID, Reason: r.Reason, Ended: r.Ended}
+		if r.Reason != invitation.CalleeBusy { // this reason is the same for all devices
+			_, _, calls[i].Reason = v.Remote(device)
+		}
+	}
+	return calls, err
+}
+
+// merged returns the newest calls of both lists. If a call is in both, the entry of recent wins.
+func merged(recent, stored []invitation.MissedCall) []invitation.MissedCall {
+	all := slices.Clone(recent)
+	for _, c := range stored {
+		if !slices.ContainsFunc(recent, func(r invitation.MissedCall) bool { return r.ID == c.ID }) {
+			all = append(all, c)
+		}
+	}
+	slices.SortFunc(all, func(a, b invitation.MissedCall) int {
+		return cmp.Or(b.Ended.Compare(a.Ended), b.ID.Compare(a.ID))
+	})
+	return all[:min(len(all), invitation.MaxMissedCalls)]
+}

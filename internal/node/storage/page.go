@@ -1,0 +1,42 @@
+package storage
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/binary"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/store"
+)
+
+const (
+	defaultPage = 50
+	// tokenKind differs from the first bytes of the API's other page tokens.
+	tokenKind = 3
+	tokenSize = 1 + 8 + len(invitation.ID{})
+)
+
+// page returns a page of q.Limit records, and the token of the next page, "" after the last. The error for a malformed
+// token is invitation.InvalidArgument.
+func (s *Storage) page(ctx context.Context, q store.Query, token string) ([]store.Record, string, error) {
+	if token != "" {
+		b, err := base64.RawURLEncoding.Strict().DecodeString(token)
+		if err != nil || len(b) != tokenSize || b[0] != tokenKind {
+			return nil, "", invitation.InvalidArgument
+		}
+		q.After = store.Position{Ended: time.UnixMilli(int64(binary.BigEndian.Uint64(b[1:9]))), ID: invitation.ID(b[9:])}
+	}
+	if q.Limit == 0 {
+		q.Limit = defaultPage
+	}
+	size := q.Limit
+	q.Limit++ // shows whether there is a next page
+	records, err := s.history(ctx, q)
+	if err != nil || len(records) <= size {
+		return records, "", err
+	}
+	last := records[size-1].Position()
+	b := binary.BigEndian.AppendUint64([]byte{tokenKind}, uint64(last.Ended.UnixMilli()))
+	return records[:size], base64.RawURLEncoding.EncodeToString(append(b, last.ID[:]...)), nil
+}

@@ -1,0 +1,39 @@
+package ringfleet
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"github.com/ringfleet/ringfleet/store"
+)
+
+// minRetention rejects a retention that is probably a mistaken unit.
+const minRetention = time.Minute
+
+// checkStore returns the errors in the settings of the store.
+func (c Config) checkStore() error {
+	var errs []error
+	if c.HistoryRetention != 0 && c.HistoryRetention < minRetention {
+		errs = append(errs, fmt.Errorf("ringfleet: HistoryRetention is %v: want %v or more, or 0 for no history",
+			c.HistoryRetention, minRetention))
+	}
+	if c.HistoryRetention > 0 && c.Store == nil {
+		errs = append(errs, errors.New("ringfleet: HistoryRetention is set, but Store is not: history needs a database"))
+	}
+	if c.Store != nil && c.Store.Dialect() == store.SQLite && c.Cluster.mayHaveOtherMachines() {
+		errs = append(errs, errors.New("ringfleet: Store is an SQLite file, which other machines cannot share, but the "+
+			"gossip address is not on loopback: use a postgres:// URL for a cluster, or turn the gossip off for one node"))
+	}
+	return errors.Join(errs...)
+}
+
+// mayHaveOtherMachines reports whether nodes of other machines can join by gossip. c may be nil.
+func (c *ClusterConfig) mayHaveOtherMachines() bool {
+	if c == nil || c.Gossip.Network != nil {
+		return false
+	}
+	address, err := netip.ParseAddrPort(c.GossipAddress)
+	return err == nil && !address.Addr().IsLoopback()
+}

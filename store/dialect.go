@@ -1,0 +1,129 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"hash/fnv"
+	"strings"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Dialect is a kind of database. Both have the same tables, and run the same statements on them.
+type Dialect uint8
+
+// The dialects.
+const (
+	// SQLite needs connections that begin their transactions with BEGIN IMMEDIATE, and have a busy timeout.
+	SQLite Dialect = 1
+	// PostgreSQL has its tables in the first schema of the connection's search_path.
+	PostgreSQL Dialect = 2
+)
+
+// expand replaces the types in a migration. A {key} is text that is compared by its bytes, so that an index does not
+// depend on the locale of the server.
+func (d Dialect) expand(statement string) string {
+	if d == SQLite {
+		return strings.NewReplacer("{key}", "TEXT", "{bytes}", "BLOB").Replace(statement)
+	}
+	return strings.NewReplacer("{key}", `TEXT COLLATE "C"`, "{bytes}", "BYTEA").Replace(statement)
+}
+
+// txOptions overrides a server's default isolation, because a statement that follows a lock must see what the previous
+// holder has committed.
+func (d Dialect) txOptions() *sql.TxOptions {
+	if d == SQLite {
+		return nil
+	}
+	return &sql.TxOptions{Isolation: sql.LevelReadCommitted}
+}
+
+// countMigrationTables returns a query whose result is 1 if the table of migrations exists, else 0.
+func (d Dialect) countMigrationTables() string {
+	if d == SQLite {
+		return `SELECT count(*) FROM sqlite_master WHERE name = 'ringfleet_migrations'`
+	}
+	// to_regclass would read a cache, which can miss a table that was created while this transaction waited for a lock.
+	return `SELECT count(*) FROM pg_catalog.pg_tables
+		WHERE schemaname = current_schema() AND tablename = 'ringfleet_migrations'`
+}
+
+// A lock is an advisory lock of PostgreSQL. All versions must use the same numbers.
+type lock struct {
+	class, key int32
+	shared     bool
+}
+
+const lockClass = 0x72696e00
+
+var (
+	migrationLock = lock{class: lockClass}
+	// A transaction that records an erasure holds erasureLock alone. Transactions that look for erasures share it.
+	erasureLock       = lock{class: lockClass + 1}
+	sharedErasureLock = lock{class: lockClass + 1, shared: true}
+)
+
+func userLock(user invitation.User) lock {
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(user)) // never fails
+	return lock{class: lockClass + 2, key: int32(h.Sum32())}
+}
+
+// acquire holds a lock until the transaction ends. The server aborts the transaction if this node then stops
+// responding. In SQLite every transaction has the whole database locked already.
+func (d Dialect) acquire(ctx context.Context, tx *sql.Tx, l lock) error {
+	if d == SQLite {
+		return nil
+	}
+	function := "pg_advisory_xact_lock"
+	if l.shared {
+		function += "_shared"
+	}
+	_, err := tx.ExecContext(ctx,
+		`SELECT set_config('idle_in_transaction_session_timeout', '15s', true), `+function+`($1::int, $2::int)`,
+		l.class, l.key)
+	return err
+}
+
+// The primary result codes of SQLite.
+const (
+	sqliteError   = 1 // for example a missing table
+	sqliteBusy    = 5
+	sqliteCorrupt = 11
+	sqliteNotADB  = 26
+)
+
+// sqliteCode returns the primary result code of an error of SQLite, else 0.
+func sqliteCode(err error) int {
+	var coded interface{ Code() int }
+	if errors.As(err, &coded) {
+		return coded.Code() & 0xff
+	}
+	return 0
+}
+
+// sqlState returns the SQLSTATE of an error of PostgreSQL, else "".
+func sqlState(err error) string {
+	var stated interface{ SQLState() string }
+	if errors.As(err, &stated) {
+		return stated.SQLState()
+	}
+	return ""
+}
+
+// isConflict reports whether another transaction was in the way: SQLite's lock timed out, or there was a deadlock.
+func isConflict(err error) bool { return sqliteCode(err) == sqliteBusy || sqlState(err) == "40P01" }
+
+func isCorruptFile(err error) bool {
+	return sqliteCode(err) == sqliteCorrupt || sqliteCode(err) == sqliteNotADB
+}
+
+// isDamage reports whether the error of a correct statement shows that the database is not what its migrations say.
+func isDamage(err error) bool {
+	switch sqlState(err) {
+	case "42P01", "42703", "42P07", "XX001", "XX002": // no such table or column, the table exists, corrupt data or index
+		return true
+	}
+	return isCorruptFile(err) || sqliteCode(err) == sqliteError
+}

@@ -1,0 +1,17 @@
+// Package store keeps what must outlast the nodes in an SQL database: push registrations, do-not-disturb and the
+// history of calls. docs/store.md is its manual.
+//
+// This package links no driver. Open a store with package [sqlite] for one machine, or with package [postgres] for a
+// cluster, and pass it to the node:
+//
+//	db, err := postgres.Open("postgres://ringfleet@db.example.com/ringfleet")
+//	if err != nil { … }
+//	defer db.Close() // after the node's Shutdown
+//	node, err := ringfleet.Start(ringfleet.Config{Store: db, HistoryRetention: 30 * 24 * time.Hour, …})
+//
+// Opening does not connect. The first use inspects the database and creates or migrates its tables, and is repeated
+// until it succeeds.
+//
+// [sqlite]: https://pkg.go.dev/github.com/ringfleet/ringfleet/store/sqlite
+// [postgres]: https://pkg.go.dev/github.com/ringfleet/ringfleet/store/postgres
+package store

@@ -1,0 +1,223 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Record is an invitation in the history. It has neither the content nor the response. Times are to the millisecond.
+type Record struct {
+	ID           invitation.ID
+	Caller       invitation.User
+	CallerDevice invitation.Device
+	Callee       invitation.User
+	CalleeDevice invitation.Device // that answered; "" if none did
+	ChannelID    string
+	Group        string // of a call to several users; "": none
+	Outcome      invitation.Outcome
+	Local        invitation.LocalState // the caller's final state
+	LocalCode    invitation.LocalError // the caller's error code
+	Reason       invitation.Reason
+	// Unanswered means that the callee missed the call: no device accepted or declined it, and nobody else took it.
+	Unanswered bool
+	Sent       time.Time     // zero if the node that received the send was lost
+	Ring       time.Duration // 0 if it did not ring, and if Sent is zero
+	Ended      time.Time     // when the invitation had its outcome
+
+	// Call is how the call ended that followed the accept, without its text. It is nil until then, and if neither app
+	// uses calls. A call that only one device has reported appears only if the invitation was accepted.
+	Call *invitation.CallEnd
+	// CallEnded is when that call ended.
+	CallEnded time.Time
+}
+
+// Position is the place of a record in the history.
+type Position struct {
+	Ended time.Time
+	ID    invitation.ID
+}
+
+// Position returns the record's place, for [Query.After].
+func (r *Record) Position() Position { return Position{r.Ended, r.ID} }
+
+// Query selects records. Zero fields select all.
+type Query struct {
+	// User is the caller or the callee.
+	User invitation.User
+	// Side selects the calls in which User has this side.
+	Side invitation.Side
+	// Unanswered selects the records with [Record.Unanswered]. With a User, that is their callee.
+	Unanswered bool
+	// MissedBy selects the calls to User that this device did not answer.
+	MissedBy invitation.Device
+	// Since and Until select the records with Since <= Ended < Until.
+	Since, Until time.Time
+	// After is the position of the last record of the previous page.
+	After Position
+	// Limit is the greatest number of records. The default is 100.
+	Limit int
+}
+
+const (
+	defaultLimit   = 100
+	historyColumns = `invitation, caller, callee, ended_at, caller_device, callee_device, channel_id, group_key, outcome,
+		local_state, local_error, reason, unanswered, sent_at, ring_ms,
+		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms`
+)
+
+// History returns the records that q selects, the newest first.
+func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) {
+	query, args := q.sql()
+	if query == "" {
+		return nil, nil
+	}
+	err = s.do(ctx, opReadHistory, func() error {
+		all, err = collect(ctx, s.config.DB, scanRecord, query, args...)
+		return err
+	})
+	return all, err
+}
+
+// sql returns the statement of a query, or "" if no record can match.
+func (q Query) sql() (query string, args []any) {
+	arg := func(value any) string {
+		args = append(args, value)
+		return "$" + strconv.Itoa(len(args))
+	}
+	// One upper bound stands for Until and After, because SQLite uses only one in an index. No id is below "".
+	ended, id := upperBound(q.Until), ""
+	if !q.After.Ended.IsZero() && q.After.Ended.UnixMilli() < ended {
+		ended, id = q.After.Ended.UnixMilli(), q.After.ID.String()
+	}
+	where := fmt.Sprintf("outcome <> 0 AND ended_at >= %s AND (ended_at, invitation) < (%s, %s)",
+		arg(toMillis(q.Since)), arg(ended), arg(id))
+	if q.Unanswered {
+		where += " AND unanswered"
+	}
+	if q.MissedBy != "" {
+		where += fmt.Sprintf(" AND (callee_device <> %s OR reason = %d)", arg(string(q.MissedBy)), invitation.CalleeBusy)
+	}
+	if q.Limit <= 0 {
+		q.Limit = defaultLimit
+	}
+	order := " ORDER BY ended_at DESC, invitation DESC LIMIT " + arg(q.Limit)
+	from := "SELECT " + historyColumns + " FROM ringfleet_history WHERE "
+	if q.User == "" {
+		return from + where + order, args
+	}
+	// Each side is read from its own index, so that a page costs the same however many calls the user has.
+	user := arg(string(q.User))
+	var sides []string
+	if q.Side != invitation.Callee && !q.Unanswered && q.MissedBy == "" {
+		sides = append(sides, from+"caller = "+user+" AND "+where+order)
+	}
+	if q.Side != invitation.Caller {
+		sides = append(sides, from+"callee = "+user+" AND "+where+order)
+	}
+	if len(sides) < 2 {
+		return strings.Join(sides, ""), args
+	}
+	return "SELECT * FROM (" + sides[0] + ") AS made UNION ALL SELECT * FROM (" + sides[1] + ") AS taken" + order, args
+}
+
+func scanRecord(rows *sql.Rows) (r Record, err error) {
+	var id string
+	var ended, sent, ring, callEnded, talk int64
+	var call invitation.CallEnd
+	var oneSided bool
+	err = rows.Scan(&id, &r.Caller, &r.Callee, &ended, &r.CallerDevice, &r.CalleeDevice, &r.ChannelID, &r.Group,
+		&r.Outcome, &r.Local, &r.LocalCode, &r.Reason, &r.Unanswered, &sent, &ring,
+		&callEnded, &call.Reason, &call.By, &oneSided, &talk)
+	if err != nil {
+		return r, err
+	}
+	r.Sent, r.Ended, r.Ring = fromMillis(sent), fromMillis(ended), time.Duration(ring)*time.Millisecond
+	if callEnded != 0 && (!oneSided || r.Outcome == invitation.Accepted) {
+		call.Talk = time.Duration(talk) * time.Millisecond
+		r.Call, r.CallEnded = &call, fromMillis(callEnded)
+	}
+	r.ID, err = invitation.ParseID(id)
+	return r, err
+}
+
+// AddEvents adds the events ended and call_ended to the history in one transaction, and ignores other kinds. Events may
+// repeat and come in any order. A node with a HistoryRetention calls it.
+func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error {
+	if len(events) == 0 {
+		return nil
+	}
+	// Transactions that lock their rows in the same order cannot deadlock.
+	events = slices.SortedStableFunc(slices.Values(events), func(a, b *invitation.Event) int { return a.ID.Compare(b.ID) })
+	oldest := millisOf(events[0])
+	for _, e := range events {
+		oldest = min(oldest, millisOf(e))
+	}
+	return s.write(ctx, opWriteHistory, func(tx *sql.Tx) error {
+		erased, err := s.erasedSince(ctx, tx, oldest)
+		for _, e := range events {
+			switch {
+			case err != nil:
+				return err
+			case erased.covers(e.Caller, millisOf(e)) || erased.covers(e.Callee, millisOf(e)):
+			case e.Kind == invitation.EventEnded:
+				err = addOutcome(ctx, tx, e)
+			case e.Kind == invitation.EventCallEnded && e.CallEnd != nil:
+				err = addCall(ctx, tx, e)
+			}
+		}
+		return err
+	})
+}
+
+func millisOf(e *invitation.Event) int64 { return e.At / 1_000 }
+
+// rank is an expression that orders the outcomes of one invitation as package outcomes does: by strength, and then by
+// whether the node that received the send has reported it.
+func rank(row string) string {
+	return fmt.Sprintf(`(CASE %[1]s.outcome WHEN 0 THEN 0 WHEN %[2]d THEN 2 WHEN %[3]d THEN 6 ELSE 4 END +
+		CASE %[1]s.sent_at WHEN 0 THEN 0 ELSE 1 END)`, row, invitation.Forgotten, invitation.Accepted)
+}
+
+// A repeated outcome changes nothing, so that the record keeps its position.
+var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at, caller_device,
+		callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)
+	ON CONFLICT (invitation, caller, callee) DO UPDATE SET ended_at = $4, caller_device = $5, callee_device = $6,
+		channel_id = $7, group_key = $8, outcome = $9, local_state = $10, local_error = $11, reason = $12,
+		unanswered = $13, sent_at = $14, ring_ms = $15
+	WHERE ` + rank("excluded") + ` > ` + rank("h") + ` OR ` + rank("excluded") + ` = ` + rank("h") + `
+		AND (h.outcome <> $9 OR h.reason <> $12 OR h.callee_device <> $6)`
+
+func addOutcome(ctx context.Context, tx *sql.Tx, e *invitation.Event) error {
+	var sent int64
+	if !e.Recovered {
+		sent = (e.At - e.Total.Microseconds()) / 1_000
+	}
+	o := outcomes.Outcome{Side: invitation.Callee, CalleeDevice: e.CalleeDevice, Reason: e.Reason, Replied: e.Replied}
+	_, err := tx.ExecContext(ctx, upsertOutcome, e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e),
+		string(e.CallerDevice), string(e.CalleeDevice), storable(e.ChannelID), storable(e.Group), int(e.Outcome),
+		int(e.Local), int(e.Code), int(e.Reason), o.Unanswered(), sent, e.Ring.Milliseconds())
+	return err
+}
+
+// addCall stores the end of a call. A later event corrects an earlier one, but one device cannot overrule what both
+// have reported.
+func addCall(ctx context.Context, tx *sql.Tx, e *invitation.Event) error {
+	_, err := tx.ExecContext(ctx, `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
+			call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms)
+		VALUES ($1, $2, $3, $4, $4, $5, $6, $7, $8)
+		ON CONFLICT (invitation, caller, callee) DO UPDATE SET call_ended_at = $4, call_reason = $5, call_ended_by = $6,
+			call_one_sided = $7, talk_ms = $8
+		WHERE h.call_ended_at = 0 OR h.call_one_sided AND NOT $7 OR h.call_one_sided = $7 AND h.call_ended_at <= $4`,
+		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e), int(e.CallEnd.Reason), int(e.CallEnd.By),
+		e.OneSided, e.CallEnd.Talk.Milliseconds())
+	return err
+}

@@ -1,0 +1,64 @@
+// Package postgres opens a [store.Store] in a PostgreSQL database, for clusters. It links github.com/jackc/pgx.
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/ringfleet/ringfleet/store"
+)
+
+const (
+	maxConnections = 8
+	connectTimeout = 5 * time.Second
+	// maxLifetime makes connections follow a name that has moved to another server.
+	maxLifetime = 30 * time.Minute
+)
+
+// keepAlive closes a connection 20 s after its server has vanished, even during a long migration.
+var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 5 * time.Second, Count: 3}
+
+// Open returns the store in the database at url, such as "postgres://user:password@host/database?sslmode=verify-full".
+// The parameters, and the variables such as PGPASSWORD, are those of libpq. It does not connect. The store uses at
+// most 8 connections.
+func Open(url string) (*store.Store, error) {
+	config, err := pgx.ParseConfig(url)
+	if err != nil {
+		return nil, fmt.Errorf("postgres: %s", withoutURL(err))
+	}
+	if config.ConnectTimeout == 0 {
+		config.ConnectTimeout = connectTimeout
+	}
+	config.DialFunc = (&net.Dialer{Timeout: config.ConnectTimeout, KeepAliveConfig: keepAlive}).DialContext
+	if config.RuntimeParams["application_name"] == "" {
+		config.RuntimeParams["application_name"] = "ringfleet"
+	}
+	db := stdlib.OpenDB(*config)
+	db.SetMaxOpenConns(maxConnections)
+	db.SetMaxIdleConns(maxConnections)
+	db.SetConnMaxLifetime(maxLifetime)
+	return store.New(store.Config{DB: db, Dialect: store.PostgreSQL})
+}
+
+// withoutURL returns the reason of a parse error. The driver cannot find and hide the password in a malformed URL.
+func withoutURL(err error) string {
+	const malformed = "malformed URL: want postgres://user:password@host:port/database, with special characters escaped"
+	parse, ok := errors.AsType[*pgconn.ParseConfigError](err)
+	if !ok {
+		return malformed
+	}
+	hidden := *parse
+	hidden.ConnString = ""
+	_, reason, _ := strings.Cut(hidden.Error(), ": ")
+	if reason == "" || strings.Contains(reason, "failed to parse") {
+		return malformed
+	}
+	return reason
+}

@@ -1,0 +1,173 @@
+package store_test
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/push"
+	"github.com/ringfleet/ringfleet/store"
+)
+
+// testdata has a database of each format, for SQLite and as a dump of PostgreSQL. Every version must open all of them
+// and find all of their rows. The files and the values below never change; a new format adds values of its own.
+
+var writeSamples = flag.Bool("write-samples", false, "write the samples of the newest format, if they are missing")
+
+// sampleTime is in the year 2200, so that no row expires.
+func sampleTime(seconds int64) time.Time { return time.UnixMilli(7_258_118_400_123 + seconds*1_000) }
+
+var (
+	sampleRegistrations = []push.Registration{
+		{
+			App: "web", Token: "https://push.example.com/sample", P256DH: bytes.Repeat([]byte{4, 0, 0xff, 0x80, 1}, 13),
+			Auth: []byte("0123456789abcdef"), User: "bob", Device: "tab", Registered: sampleTime(3),
+		},
+		{App: "android", Token: "sample-installation", FID: true, User: "bob", Device: "tablet", Registered: sampleTime(2)},
+		{
+			App: "ios", Token: "00ff00ff", Sandbox: true, User: "bob", Device: "phone", Registered: sampleTime(1),
+			Error: "DeviceTokenNotForTopic", SkipUntil: sampleTime(3600),
+		},
+	}
+	sampleOn  = store.DoNotDisturb{User: "bob", Until: sampleTime(900), Response: "开会 'til 5", Changed: sampleTime(0).Add(7)}
+	sampleOff = store.DoNotDisturb{User: "carol", Changed: sampleTime(9)}
+
+	sampleRecords = []store.Record{
+		{
+			ID: invitation.ID{0, 2, 2}, Caller: "bob", CallerDevice: "phone", Callee: "carol", Group: "team", Outcome: 4, Local: 6,
+			LocalCode: 1, Reason: 4, Unanswered: true, Ended: sampleTime(200),
+		},
+		{
+			ID: invitation.ID{0, 1, 1}, Caller: "alice", CallerDevice: "desk", Callee: "bob", CalleeDevice: "phone",
+			ChannelID: "房间-7", Outcome: 1, Local: 3, Sent: sampleTime(95), Ring: 4 * time.Second, Ended: sampleTime(100),
+			Call: &invitation.CallEnd{Reason: 1, By: 2, Talk: 61_500 * time.Millisecond}, CallEnded: sampleTime(162),
+		},
+	}
+	// sampleEarlyCall has arrived before the event of its invitation.
+	sampleEarlyCall = &invitation.Event{
+		Kind: invitation.EventCallEnded, ID: invitation.ID{0, 3, 3}, At: sampleTime(330).UnixMicro(), Caller: "alice",
+		Callee: "dave", CallEnd: &invitation.CallEnd{Reason: 3, By: 1, Talk: 30 * time.Second}, OneSided: true,
+	}
+)
+
+func fillSample(t *testing.T, s *store.Store) {
+	t.Helper()
+	ctx := t.Context()
+	for _, r := range sampleRegistrations {
+		must(t, s.PutRegistration(ctx, r))
+	}
+	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{sampleOn, sampleOff}))
+	for _, r := range sampleRecords {
+		add(t, s, &invitation.Event{
+			Kind: invitation.EventEnded, ID: r.ID, At: r.Ended.UnixMicro(), Caller: r.Caller, CallerDevice: r.CallerDevice,
+			Callee: r.Callee, CalleeDevice: r.CalleeDevice, ChannelID: r.ChannelID, Group: r.Group, Outcome: r.Outcome,
+			Local: r.Local, Code: r.LocalCode, Reason: r.Reason, Ring: r.Ring, Total: r.Ended.Sub(r.Sent),
+			Recovered: r.Sent.IsZero(),
+		}, &invitation.Event{
+			Kind: invitation.EventCallEnded, ID: r.ID, At: r.CallEnded.UnixMicro(), Caller: r.Caller, Callee: r.Callee,
+			CallEnd: r.Call,
+		})
+	}
+	add(t, s, sampleEarlyCall)
+	_, err := s.EraseUser(ctx, "erased", sampleTime(400))
+	must(t, err)
+}
+
+// checkSample reads the rows of format 1, and then changes them to see that their keys are still right.
+func checkSample(t *testing.T, s *store.Store) {
+	t.Helper()
+	ctx := t.Context()
+	registrations, err := s.Registrations(ctx, "bob")
+	must(t, err)
+	same(t, "registrations", registrations, sampleRegistrations)
+	records, err := s.History(ctx, store.Query{User: "bob"})
+	must(t, err)
+	same(t, "history", records, sampleRecords)
+
+	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{
+		{User: sampleOff.User, Until: sampleTime(900), Changed: sampleTime(8)},
+		{User: "erased", Until: sampleTime(900), Changed: sampleTime(399)},
+	}))
+	busy, err := s.ListDoNotDisturb(ctx, "", 10)
+	must(t, err)
+	same(t, "do-not-disturb", busy, []store.DoNotDisturb{sampleOn})
+
+	add(t, s, &invitation.Event{
+		Kind: invitation.EventEnded, ID: sampleEarlyCall.ID, At: sampleTime(300).UnixMicro(), Caller: "alice", Callee: "dave",
+		Outcome: invitation.Accepted,
+	})
+	records, err = s.History(ctx, store.Query{User: "dave"})
+	if err != nil || len(records) != 1 {
+		t.Fatalf("the early call: %+v, %v", records, err)
+	}
+	same(t, "the early call", records[0].Call, sampleEarlyCall.CallEnd)
+
+	moved := sampleRegistrations[0]
+	moved.User = "carol"
+	must(t, s.PutRegistration(ctx, moved))
+	same(t, "after a registration has moved", tokens(t, s, "bob"), "sample-installation 00ff00ff")
+}
+
+func (d database) sampleFile(format int) string {
+	if d.server != nil {
+		return fmt.Sprintf("testdata/%d.postgres.sql", format)
+	}
+	return fmt.Sprintf("testdata/%d.sqlite", format)
+}
+
+// dumpNoise matches the lines of a dump that are not about the tables.
+var dumpNoise = regexp.MustCompile(`(?m)^(--.*|\\.*|SET .*|SELECT .*|CREATE SCHEMA .*|)\n`)
+
+// dump returns the tables of PostgreSQL as statements, without the name of their schema.
+func (d database) dump(t *testing.T, flags ...string) []byte {
+	t.Helper()
+	url, schema, _ := strings.Cut(d.location, "&search_path=")
+	out, err := d.server.Command("pg_dump", append(flags, "--no-owner", "--column-inserts", "-n", schema, url)...).Output()
+	must(t, err)
+	return bytes.ReplaceAll(dumpNoise.ReplaceAll(out, nil), []byte(schema+"."), nil)
+}
+
+// schema returns the definitions of the tables and indexes.
+func (d database) schema(t *testing.T) string {
+	t.Helper()
+	var text string
+	if d.server != nil {
+		text = string(d.dump(t, "--schema-only"))
+	} else {
+		must(t, d.raw(t).QueryRowContext(t.Context(),
+			`SELECT group_concat(sql, ';' ORDER BY name) FROM sqlite_master`).Scan(&text))
+	}
+	return strings.Join(strings.Fields(text), " ")
+}
+
+func testSamples(t *testing.T, fresh database) {
+	s := fresh.open(t)
+	fillSample(t, s)
+	must(t, s.Close())
+	if _, err := os.Stat(fresh.sampleFile(store.Format)); err != nil && *writeSamples {
+		data, _ := os.ReadFile(fresh.location) // fails for PostgreSQL
+		if fresh.server != nil {
+			data = fresh.dump(t)
+		}
+		must(t, os.WriteFile(fresh.sampleFile(store.Format), data, 0o644))
+	}
+	for format := 1; format <= store.Format; format++ {
+		data, err := os.ReadFile(fresh.sampleFile(format))
+		must(t, err)
+		d := newFile(t)
+		if fresh.server != nil {
+			d = database{fresh.server.NewURL(t), fresh.server}
+			d.exec(t, string(data))
+		} else {
+			must(t, os.WriteFile(d.location, data, 0o600))
+		}
+		checkSample(t, d.open(t))
+		same(t, fmt.Sprint("a migration was edited: the schema of sample ", format), d.schema(t), fresh.schema(t))
+	}
+}

@@ -1,0 +1,97 @@
+package store
+
+// A migration is one step of the stored format. Its number is its position in the list, from 1 on.
+//
+// A released migration never changes. A new one only adds tables, indexes, and columns with defaults, because nodes of
+// earlier versions go on using the database. If that is impossible, it sets minReader to its own number, and those
+// nodes refuse the database. Each migration comes with a sample database in testdata.
+type migration struct {
+	// minReader is how many migrations a node must know to use the database after this one.
+	minReader  int
+	statements []string
+}
+
+// Columns that end in _ms are durations in milliseconds, and those that end in _at are milliseconds since 1970, with 0
+// for none. Outcomes, states, codes and reasons have the numbers that they have in the .proto files.
+var migrations = []migration{{
+	minReader: 1,
+	statements: []string{
+		`CREATE TABLE ringfleet_migrations (
+			number     INTEGER NOT NULL PRIMARY KEY,
+			min_reader INTEGER NOT NULL,
+			applied_at BIGINT NOT NULL
+		)`,
+
+		// The id is a hash of app and token, which are too long for an index.
+		`CREATE TABLE ringfleet_registrations (
+			id            {key} NOT NULL PRIMARY KEY,
+			user_id       {key} NOT NULL,
+			device        {key} NOT NULL,
+			app           {key} NOT NULL,
+			token         TEXT NOT NULL,
+			fid           BOOLEAN NOT NULL,
+			sandbox       BOOLEAN NOT NULL,
+			p256dh        {bytes},
+			auth          {bytes},
+			registered_at BIGINT NOT NULL,
+			last_error    TEXT NOT NULL,
+			skip_until_at BIGINT NOT NULL
+		)`,
+		`CREATE INDEX ringfleet_registrations_user ON ringfleet_registrations (user_id)`,
+		`CREATE INDEX ringfleet_registrations_age ON ringfleet_registrations (registered_at)`,
+
+		// A row whose until_at has passed says that do-not-disturb is off. It stays for a day, so that a delayed write of
+		// an earlier change loses against it.
+		`CREATE TABLE ringfleet_do_not_disturb (
+			user_id    {key} NOT NULL PRIMARY KEY,
+			until_at   BIGINT NOT NULL,
+			response   TEXT NOT NULL,
+			changed_ns BIGINT NOT NULL
+		)`,
+
+		// A row has an invitation and the call that followed it. Their events arrive in any order, and the row is hidden
+		// until the invitation's event has set the outcome. The users are part of the key, because a device can report a
+		// call with any id: such a call must not change the row of other users.
+		`CREATE TABLE ringfleet_history (
+			invitation     {key} NOT NULL,
+			caller         {key} NOT NULL,
+			callee         {key} NOT NULL,
+			ended_at       BIGINT NOT NULL,
+			caller_device  TEXT NOT NULL DEFAULT '',
+			callee_device  TEXT NOT NULL DEFAULT '',
+			channel_id     TEXT NOT NULL DEFAULT '',
+			group_key      TEXT NOT NULL DEFAULT '',
+			outcome        INTEGER NOT NULL DEFAULT 0,
+			local_state    INTEGER NOT NULL DEFAULT 0,
+			local_error    INTEGER NOT NULL DEFAULT 0,
+			reason         INTEGER NOT NULL DEFAULT 0,
+			unanswered     BOOLEAN NOT NULL DEFAULT FALSE,
+			sent_at        BIGINT NOT NULL DEFAULT 0,
+			ring_ms        BIGINT NOT NULL DEFAULT 0,
+			call_ended_at  BIGINT NOT NULL DEFAULT 0,
+			call_reason    INTEGER NOT NULL DEFAULT 0,
+			call_ended_by  INTEGER NOT NULL DEFAULT 0,
+			call_one_sided BOOLEAN NOT NULL DEFAULT FALSE,
+			talk_ms        BIGINT NOT NULL DEFAULT 0,
+			PRIMARY KEY (invitation, caller, callee)
+		)`,
+		`CREATE INDEX ringfleet_history_caller ON ringfleet_history (caller, ended_at, invitation)`,
+		`CREATE INDEX ringfleet_history_callee ON ringfleet_history (callee, ended_at, invitation)`,
+		`CREATE INDEX ringfleet_history_time ON ringfleet_history (ended_at, invitation)`,
+
+		// An erasure keeps writes that were queued before it from bringing a user back. It has the user's SHA-256.
+		`CREATE TABLE ringfleet_erasures (
+			user_hash {key} NOT NULL PRIMARY KEY,
+			erased_at BIGINT NOT NULL
+		)`,
+		`CREATE INDEX ringfleet_erasures_time ON ringfleet_erasures (erased_at)`,
+	},
+}}
+
+// probes name the columns that this version uses. They fail if one is missing.
+var probes = []string{
+	`SELECT id, ` + registrationColumns + ` FROM ringfleet_registrations LIMIT 0`,
+	`SELECT ` + doNotDisturbColumns + ` FROM ringfleet_do_not_disturb LIMIT 0`,
+	`SELECT ` + historyColumns + ` FROM ringfleet_history LIMIT 0`,
+	`SELECT user_hash, erased_at FROM ringfleet_erasures LIMIT 0`,
+}

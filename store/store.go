@@ -1,0 +1,301 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+)
+
+// Errors for a database that the store refuses. The store does not write to it, and inspects it again after 30 s.
+var (
+	// ErrDamaged: the file is no database, fails its integrity check, or lacks a table or column.
+	ErrDamaged = errors.New("the database is damaged, and was left untouched: restore it from a backup, or use a new one")
+	// ErrNewer: a later version of ringfleet has changed the database in a way that this version must not ignore.
+	ErrNewer = errors.New("the database needs a newer version of ringfleet, and was left untouched")
+)
+
+var errClosed = errors.New("the store is closed")
+
+// Config configures a [Store] on connections that the program has opened itself.
+type Config struct {
+	// DB is the database. It needs room for 8 connections. Required.
+	DB *sql.DB
+	// Dialect is the kind of DB. Required.
+	Dialect Dialect
+	// ReadOnly is the same SQLite file, opened with mode=ro. The store inspects the file with it, because a connection
+	// that may write changes the file when it closes. The default is DB.
+	ReadOnly *sql.DB
+}
+
+const (
+	// maxBulk is how many connections history and cleanup may use, so that lookups of registrations find a free one.
+	maxBulk = 4
+	// prepareTimeout bounds the inspection and the migrations, which take long for a large database.
+	prepareTimeout = 10 * time.Minute
+	// retryFailed and retryRefused are how long a failed preparation's error is returned without another attempt.
+	retryFailed  = 250 * time.Millisecond
+	retryRefused = 30 * time.Second
+	// writeAttempts bounds the attempts of a transaction that conflicts with other transactions.
+	writeAttempts = 3
+)
+
+// Store is a database with the tables of ringfleet. It is safe for concurrent use, also by several nodes. Its methods
+// return soon after their context is done, and report a change as done only after it is durable.
+type Store struct {
+	config     Config
+	migrations []migration
+	metrics    *metrics
+	writers    semaphore // nil: the database queues concurrent writers itself
+	bulk       semaphore
+
+	running   context.Context // done after Close
+	stop      context.CancelFunc
+	preparing sync.WaitGroup
+
+	mu   sync.Mutex
+	last *preparation // nil: none has begun
+}
+
+// preparation is one attempt to inspect and migrate the database. Its other fields are valid when done is closed.
+type preparation struct {
+	done    chan struct{}
+	err     error
+	retryAt time.Time
+}
+
+// New returns a store. It does not connect. [Store.Close] closes the databases of config.
+func New(config Config) (*Store, error) {
+	if config.DB == nil || config.Dialect != SQLite && config.Dialect != PostgreSQL {
+		return nil, errors.New("store: want a DB, and the Dialect SQLite or PostgreSQL")
+	}
+	s := &Store{config: config, migrations: migrations, metrics: newMetrics(), bulk: make(semaphore, maxBulk)}
+	if config.Dialect == SQLite {
+		s.writers = make(semaphore, 1) // SQLite's writers poll for its lock, which is slow and unfair
+	}
+	s.running, s.stop = context.WithCancel(context.Background())
+	return s, nil
+}
+
+// Dialect returns the kind of the database.
+func (s *Store) Dialect() Dialect { return s.config.Dialect }
+
+// Close closes the database. Call it after the Shutdown of the nodes that use the store.
+func (s *Store) Close() error {
+	s.mu.Lock()
+	s.stop()
+	s.mu.Unlock()
+	s.preparing.Wait()
+	var err error
+	if s.config.ReadOnly != nil {
+		err = s.config.ReadOnly.Close()
+	}
+	return errors.Join(err, s.config.DB.Close())
+}
+
+// Check returns nil if the database answers and this version can use it. It notices if the database was replaced or
+// migrated since the last call. A node calls it every two seconds.
+func (s *Store) Check(ctx context.Context) error {
+	return s.do(ctx, opCheck, func() error {
+		applied, err := s.applied(ctx, s.config.DB)
+		switch {
+		case refused(err):
+			s.fail(err)
+		case err == nil && applied < len(s.migrations):
+			s.reset()
+			return s.ready(ctx)
+		}
+		return err
+	})
+}
+
+func refused(err error) bool { return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) }
+
+// ready waits until the database is prepared. The preparation has its own goroutine, so that a caller with a short
+// timeout does not abort a long migration.
+func (s *Store) ready(ctx context.Context) error {
+	s.mu.Lock()
+	if s.running.Err() != nil {
+		s.mu.Unlock()
+		return errClosed
+	}
+	if s.last == nil || s.last.due() {
+		p := &preparation{done: make(chan struct{})}
+		s.last = p
+		s.preparing.Go(func() {
+			ctx, cancel := context.WithTimeout(s.running, prepareTimeout)
+			defer cancel()
+			p.finish(s.prepare(ctx))
+		})
+	}
+	p := s.last
+	s.mu.Unlock()
+	select {
+	case <-p.done:
+		return p.err
+	case <-ctx.Done():
+		return fmt.Errorf("waiting for the database to open: %w", context.Cause(ctx))
+	}
+}
+
+func (p *preparation) finish(err error) {
+	p.err, p.retryAt = err, time.Now().Add(retryFailed)
+	if refused(err) {
+		p.retryAt = time.Now().Add(retryRefused)
+	}
+	close(p.done)
+}
+
+// due reports whether the preparation has failed long enough ago for another attempt.
+func (p *preparation) due() bool {
+	select {
+	case <-p.done:
+		return p.err != nil && !time.Now().Before(p.retryAt)
+	default:
+		return false
+	}
+}
+
+// fail makes all operations return err until the database was prepared again.
+func (s *Store) fail(err error) {
+	p := &preparation{done: make(chan struct{})}
+	p.finish(err)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.last = p
+}
+
+// reset has the next operation prepare the database.
+func (s *Store) reset() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.last = nil
+}
+
+// do runs an operation on the prepared database, and counts it.
+func (s *Store) do(ctx context.Context, op operation, run func() error) (err error) {
+	defer func(start time.Time) {
+		s.metrics.observe(op, time.Since(start), err)
+		if err != nil {
+			err = fmt.Errorf("store: %w", err)
+		}
+	}(time.Now())
+	if err := s.ready(ctx); err != nil {
+		return err
+	}
+	if op.isBulk() {
+		if err := s.bulk.acquire(ctx); err != nil {
+			return err
+		}
+		defer s.bulk.release()
+	}
+	if err = run(); isCorruptFile(err) && !refused(err) {
+		err = fmt.Errorf("%w: %w", ErrDamaged, err)
+		s.fail(err)
+	}
+	return err
+}
+
+// write is do for a change in one transaction.
+func (s *Store) write(ctx context.Context, op operation, change func(*sql.Tx) error) error {
+	return s.do(ctx, op, func() error { return s.transact(ctx, change) })
+}
+
+// transact runs change in a transaction, and again if that has conflicted with another transaction.
+func (s *Store) transact(ctx context.Context, change func(*sql.Tx) error) (err error) {
+	if err := s.writers.acquire(ctx); err != nil {
+		return err
+	}
+	defer s.writers.release()
+	for range writeAttempts {
+		if err = s.attempt(ctx, change); !isConflict(err) {
+			break
+		}
+	}
+	return err
+}
+
+func (s *Store) attempt(ctx context.Context, change func(*sql.Tx) error) error {
+	tx, err := s.config.DB.BeginTx(ctx, s.config.Dialect.txOptions())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = tx.Rollback() }() // does nothing after Commit
+	if err := change(tx); err != nil {
+		return err
+	}
+	return tx.Commit()
+}
+
+// querier is a *sql.DB or a *sql.Tx.
+type querier interface {
+	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
+	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
+}
+
+// collect runs a query, and returns what scan makes of each row.
+func collect[T any](
+	ctx context.Context, q querier, scan func(*sql.Rows) (T, error), query string, args ...any,
+) (all []T, err error) {
+	rows, err := q.QueryContext(ctx, query, args...)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		one, err := scan(rows)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, one)
+	}
+	return all, rows.Err()
+}
+
+// affected runs a statement, and returns the number of rows that it has changed.
+func affected(ctx context.Context, tx *sql.Tx, statement string, args ...any) (int, error) {
+	result, err := tx.ExecContext(ctx, statement, args...)
+	if err != nil {
+		return 0, err
+	}
+	n, err := result.RowsAffected()
+	return int(n), err
+}
+
+// toMillis converts a time for a column. The zero time is 0.
+func toMillis(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixMilli()
+}
+
+func fromMillis(ms int64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms)
+}
+
+// semaphore limits concurrent work to its capacity. A nil semaphore sets no limit.
+type semaphore chan struct{}
+
+func (s semaphore) acquire(ctx context.Context) error {
+	if s == nil {
+		return nil
+	}
+	select {
+	case s <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func (s semaphore) release() {
+	if s != nil {
+		<-s
+	}
+}
