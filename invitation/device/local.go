@@ -29,8 +29,9 @@ func (i LocalInput) String() string {
 	return [...]string{"send", "cancel", "progress", "confirm requested", "ended", "rejected", "forget"}[i]
 }
 
-// Local is an invitation on the caller's sending device, and keeps that device's word: it confirms one accept or asks
-// to cancel, never both. The zero value is an invitation in IDLE.
+// Local is an invitation on the caller's sending device. It confirms one accept or asks to cancel, never both:
+// localConfirm sends no confirm after a cancel, and localCancel rejects a cancel after a confirm. The zero value is an
+// invitation in IDLE.
 type Local struct {
 	id             invitation.ID
 	state          invitation.LocalState

@@ -49,6 +49,10 @@
 // after the confirm no cancel can follow, even if nodes are lost. Likewise, Alice is told "accepted" only after the
 // report of Bob's device, because that device may have failed before the confirm arrived.
 //
+// No single check makes Bob wait. Invitation.confirm records the fact Confirmed, and [facts.Facts.State] returns the
+// stage Confirmed or the outcome Accepted only with that fact. [invitation.View.Remote] maps only that stage and that
+// outcome to ACCEPTED, and incoming.show sends the result to Bob's device.
+//
 // # A recovery
 //
 // Alice's node is lost while Bob's device rings. Nothing is handed over: the devices and Bob's home repeat what they

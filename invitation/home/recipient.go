@@ -123,11 +123,15 @@ func (c *incoming) mayStartRinging(now Time) bool {
 }
 
 // answerPending answers the pending requests whose result is known from the current notice n.
+//
+// The answer OK to an accept means only that this device's accept has won. If the home learns that in the stage
+// Accepting, the answer precedes the caller's confirm. These answers never have the state ACCEPTED, which show sends
+// in a separate notice.
 func (c *incoming) answerPending(s *Step, conn uint64, n invitation.Notice) {
 	answerer := c.state.Answerer == c.home.device.Name
 	refused := n.Remote == invitation.RemoteRefused
 	ringing := n.Remote == invitation.RemoteInvitationReceived
-	if n.Remote == invitation.RemoteAccepted { // the answer to the accept comes before the notice that it is confirmed
+	if n.Remote == invitation.RemoteAccepted { // the device must get the answer to its accept before ACCEPTED
 		n.Remote = invitation.RemoteAcceptSentToLocal
 		n.Remaining = invitation.Left(c.facts.Deadlines[invitation.Accepting], s.Now)
 	}
