@@ -58,6 +58,8 @@ func (r Request) String() string {
 
 // Call is a request of a device for its user. The device chooses the request id. Calls are idempotent: repeated with
 // the same request id, a call gets the same answer.
+//
+// The name means a remote procedure call. The frames of a call between two users are in [Talk].
 type Call struct {
 	Request   Request
 	RequestID uint64 // not 0; unique per device, over reconnects too

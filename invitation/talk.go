@@ -16,6 +16,8 @@ const (
 )
 
 // Talk is a message about a call, or a text for another user. One field is set.
+//
+// The fields named Talk in [Leg] and [CallEnd] do not have this type. They are the duration of the call.
 type Talk struct {
 	Leg     *Leg          // from a device
 	View    *LegView      // to a device
@@ -26,7 +28,8 @@ type Talk struct {
 }
 
 // Leg is a device's part in the call that belongs to an invitation. The device sends all of it after each change and
-// after each [Welcome], until a [LegView] is settled. A field that was set never changes, except Talk.
+// after each [Welcome], until a [LegView] is settled. A field that was set never changes, except the
+// duration in Leg.Talk.
 type Leg struct {
 	ID    ID
 	LegID uint32 // not 0; chosen at random, so that a restarted app has another leg for the same invitation

@@ -143,8 +143,8 @@ type Notice struct {
 	Remote    RemoteState
 	Code      uint8 // a LocalError or a RemoteError, by Side
 	Reason    Reason
-	Confirm   Device // caller: the callee's device whose accept is to be confirmed; "": none
-	Verdict   bool   // caller: the outcome is confirmed by the word of the callee's device
+	Confirm   Device // caller: the callee's device whose accept the caller's device is asked to confirm; "": none
+	Verdict   bool   // caller: the outcome is final, so a device that has confirmed an accept may end the invitation
 	Settled   bool   // both sides have acknowledged the end; the device may forget its word
 
 	CalleeOffline bool // caller, SENT_TO_REMOTE: no device of the callee is connected
