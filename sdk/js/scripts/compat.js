@@ -58,7 +58,9 @@ const options = { strict: true, module: ts.ModuleKind.NodeNext, types: [], skipL
  * Interfaces whose values only the package makes, and which may gain members as a class may; with their earlier
  * members.
  */
-const growing = new Map(["Client", "ClientEvents", "InvitationBase"].map((name) => [name, undefined]));
+const growing = new Map(
+  ["Client", "ClientEvents", "InvitationBase", "RtmClient", "RtmChannel"].map((name) => [name, undefined]),
+);
 
 /**
  * A transformer that notes the members of these interfaces in the first package, and removes all others in the second.

@@ -1,6 +1,6 @@
 /**
- * The types of agora-rtm-sdk 1.x, as far as login, presence and call invitations need them. All enumerations are
- * strings.
+ * The types of agora-rtm-sdk 1.x, as far as login, presence, peer messages and call invitations need them. All
+ * enumerations are strings.
  *
  * @module
  */
@@ -58,6 +58,7 @@ export interface RtmRawMessage {
 export type RtmMessage = RtmTextMessage | RtmRawMessage;
 
 export interface ReceivedMessageProperties {
+  /** When this device has received the message, in milliseconds since 1970. */
   serverReceivedTs: number;
   isOfflineMessage?: boolean;
 }
@@ -88,9 +89,9 @@ export interface RtmClientEvents {
   TokenPrivilegeWillExpire: () => void;
   /** The token has expired, and the client cannot reconnect before `renewToken` is called. */
   TokenExpired: () => void;
-  /** Never emitted here; an application that brings its own messages may emit it. */
+  /** A message of `sendMessageToPeer`. An application with its own `sendMessageToPeer` emits the event itself. */
   MessageFromPeer: (message: RtmMessage, peerId: string, properties: ReceivedMessageProperties) => void;
-  /** Never emitted here. */
+  /** The first state of subscribed users, and each change within about 5 s. No user is ever `UNREACHABLE`. */
   PeersOnlineStatusChanged: (status: Record<string, RtmStatusCode.PeerOnlineState>) => void;
 }
 
@@ -124,17 +125,22 @@ export interface RemoteInvitation extends NodeEmitter<RemoteInvitationEvents> {
   refuse(): void;
 }
 
+/** A method of agora-rtm-sdk that ringfleet does not have. It rejects with the code 1. */
+type Unsupported = (...args: unknown[]) => Promise<never>;
+
 export interface RtmChannel extends NodeEmitter<Record<string, (...args: never[]) => void>> {
   readonly channelId: string;
   /** Rejects: there are no channels here. */
   join(): Promise<void>;
   leave(): Promise<void>;
+  sendMessage: Unsupported;
+  getMembers: Unsupported;
 }
 
 export interface RtmConfig {
   /** The class to connect with, where there is no global one, as in Node.js before 22. */
   WebSocket?: SocketConstructor;
-  /** Carries the messages of `sendMessageToPeer`, which ringfleet does not. */
+  /** Replaces ringfleet's peer messages with the application's own, in both directions. */
   sendMessageToPeer?: (message: RtmMessage, peerId: string) => Promise<{ hasPeerReceived: boolean }>;
   /** Without effect, as all other options of the original. */
   enableLogUpload?: boolean;
@@ -149,11 +155,29 @@ export interface RtmClient extends NodeEmitter<RtmClientEvents> {
   renewToken(token: string): Promise<void>;
   createLocalInvitation(calleeId: string | number): LocalInvitation;
   queryPeersOnlineStatus(peerIds: readonly (string | number)[]): Promise<Record<string, boolean>>;
+  /** Returns its argument. */
+  createMessage<T extends RtmMessage>(message: Partial<T>): T;
+  /** Needs a node with `--peer-messages`. A message to an offline user is not stored, whatever the options say. */
   sendMessageToPeer(message: RtmMessage, peerId: string, options?: object): Promise<{ hasPeerReceived: boolean }>;
-  /** Rejects: ringfleet tells who is online when it is asked. */
+  /** Subscribes to at most 512 users in all, until the logout. */
   subscribePeersOnlineStatus(peerIds: readonly string[]): Promise<void>;
   unsubscribePeersOnlineStatus(peerIds: readonly string[]): Promise<void>;
+  queryPeersBySubscriptionOption(option: RtmStatusCode.PeerSubscriptionOption): Promise<string[]>;
   createChannel(channelId: string): RtmChannel;
   updateConfig(config: object): void;
   setParameters(config: object): void;
+
+  getChannelMemberCount: Unsupported;
+  getChannelAttributes: Unsupported;
+  getChannelAttributesByKeys: Unsupported;
+  setChannelAttributes: Unsupported;
+  addOrUpdateChannelAttributes: Unsupported;
+  deleteChannelAttributesByKeys: Unsupported;
+  clearChannelAttributes: Unsupported;
+  getUserAttributes: Unsupported;
+  getUserAttributesByKeys: Unsupported;
+  setLocalUserAttributes: Unsupported;
+  addOrUpdateLocalUserAttributes: Unsupported;
+  deleteLocalUserAttributesByKeys: Unsupported;
+  clearLocalUserAttributes: Unsupported;
 }

@@ -1,6 +1,6 @@
 /**
- * The login and the call invitations of agora-rtm-sdk 1.x on a ringfleet server: an application keeps its code, and
- * gives `createInstance` the address of a node instead of an app id.
+ * The login, call invitations, peer messages and presence of agora-rtm-sdk 1.x on a ringfleet server: an application
+ * keeps its code, and gives `createInstance` the address of a node instead of an app id.
  *
  * @module
  */
@@ -12,6 +12,9 @@ import { localStates, remoteStates, State } from "./machine.js";
 import { newNodeEmitter } from "./node-emitter.js";
 import type { NodeEmitter } from "./node-emitter.js";
 import type { RingfleetError } from "./outcome.js";
+import { newPeerMessages } from "./peer-messages.js";
+import { decodeMessage, encodeMessage } from "./rtm-message.js";
+import { maxSubscriptions, newSubscriptions } from "./rtm-presence.js";
 import type {
   LocalInvitation,
   RemoteInvitation,
@@ -19,6 +22,7 @@ import type {
   RtmClient,
   RtmClientEvents,
   RtmConfig,
+  RtmMessage,
   RtmStatusCode,
 } from "./rtm-types.js";
 import { newSession } from "./session.js";
@@ -100,6 +104,24 @@ const loginCodes: Record<string, number> = {
   BAD_LOGIN: 3,
 };
 
+/** The codes of `sendMessageToPeer` by the causes and codes of docs/codes.md; others are 1. */
+const messageCodes: Record<string, number> = {
+  TIMEOUT: 2,
+  LIMIT_EXCEEDED: 5,
+  INVALID_ARGUMENT: 6,
+  MESSAGE_TEXT: 7,
+  NOT_LOGGED_IN: 102,
+  LOGGED_OUT: 102,
+};
+
+const noChannels = "ringfleet has no channels: it carries calls, and the media SDK has the rooms";
+
+/** Returns methods that reject with their name and the reason. */
+const unsupported = <Name extends string>(why: string, methods: Name[]) =>
+  Object.fromEntries(
+    methods.map((name) => [name, () => Promise.reject(rtmError(1, `${name}() is not supported: ${why}`))]),
+  ) as Record<Name, () => Promise<never>>;
+
 export function createInstance(address: string, config: RtmConfig = {}, ..._areaCodes: unknown[]): RtmClient {
   if (/^[\da-f]{32}$/i.test(address))
     throw rtmError(4, "that is an app id: pass the address of your ringfleet node, like wss://ring.example.com");
@@ -129,6 +151,8 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
       }
     }
     if (state === "connected") loggedIn = true;
+    if (state === "connected") subscriptions.refresh();
+    else if (state === "disconnected") subscriptions.clear();
     emit("ConnectionStateChanged", next, reason);
     if (code === "TOKEN_EXPIRED") awaitToken();
   };
@@ -168,6 +192,13 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
   };
   const session = newSession(host);
   const { calls } = session;
+
+  const messages = newPeerMessages(session, {
+    listening: () => !config.sendMessageToPeer && client.listenerCount("MessageFromPeer") > 0,
+    received: (text, from) => emit("MessageFromPeer", decodeMessage(text), from, { serverReceivedTs: Date.now() }),
+  });
+
+  const subscriptions = newSubscriptions(session.online, (changes) => emit("PeersOnlineStatusChanged", changes));
 
   const newRemote = (call: Call): RemoteInvitation => {
     const reply = (accept: boolean) => {
@@ -321,21 +352,73 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
       }
     },
 
-    async sendMessageToPeer(message, peerId) {
+    createMessage: <T extends RtmMessage>(message: Partial<T>) => message as T,
+
+    async sendMessageToPeer(message, peerId, options) {
       if (config.sendMessageToPeer) return config.sendMessageToPeer(message, peerId);
-      throw rtmError(1, "ringfleet rings and carries no messages: give createInstance a config with sendMessageToPeer");
+      const peer = `${peerId as string | number}`;
+      let text = "";
+      check(6, () => checkId("peerId", peer));
+      check(7, () => (text = encodeMessage(message)));
+      if (options && "enableOfflineMessaging" in options && options.enableOfflineMessaging)
+        warnOnce("enableOfflineMessaging has no effect: a message to an offline user is not stored");
+      try {
+        return { hasPeerReceived: await messages.send(peer, text) };
+      } catch (error) {
+        const { code, cause, message } = error as RingfleetError;
+        const advice = cause === "PEER_MESSAGES_OFF" ? ": start it with --peer-messages" : "";
+        throw rtmError(messageCodes[cause || ""] || messageCodes[code] || 1, message + advice);
+      }
     },
 
-    subscribePeersOnlineStatus: () =>
-      Promise.reject(rtmError(1, "ringfleet tells who is online when it is asked: call queryPeersOnlineStatus")),
-    unsubscribePeersOnlineStatus: () => Promise.resolve(),
+    // eslint-disable-next-line @typescript-eslint/require-await -- errors are rejections
+    async subscribePeersOnlineStatus(peerIds) {
+      if (!Array.isArray(peerIds) || !peerIds.length) throw rtmError(2, "peerIds must be an array of user ids");
+      const ids = peerIds.map(String);
+      check(2, () => ids.forEach((id) => checkId("peerIds", id)));
+      if (!session.open()) throw rtmError(102, "not logged in");
+      const welcome = session.welcome();
+      if (welcome && !welcome.maxPresenceUsers)
+        throw rtmError(1, "this node cannot tell who is online: see its setting --presence-rate");
+      if (!subscriptions.add(ids)) throw rtmError(6, `a client can subscribe to ${maxSubscriptions} users at most`);
+    },
+
+    unsubscribePeersOnlineStatus(peerIds) {
+      if (Array.isArray(peerIds)) subscriptions.remove(peerIds.map(String));
+      return Promise.resolve();
+    },
+
+    queryPeersBySubscriptionOption(option) {
+      if (!session.open()) return Promise.reject(rtmError(102, "not logged in"));
+      if ((option as string) !== "ONLINE_STATUS")
+        return Promise.reject(rtmError(2, "the option must be ONLINE_STATUS"));
+      return Promise.resolve(subscriptions.users());
+    },
 
     createChannel: (channelId) =>
       withEvents<RtmChannel>({
         channelId,
-        join: () => Promise.reject(rtmError(1, "ringfleet has no channels: it rings, the media SDK has the rooms")),
         leave: () => Promise.resolve(),
+        ...unsupported(noChannels, ["join", "sendMessage", "getMembers"]),
       }),
+
+    ...unsupported(noChannels, [
+      "getChannelMemberCount",
+      "getChannelAttributes",
+      "getChannelAttributesByKeys",
+      "setChannelAttributes",
+      "addOrUpdateChannelAttributes",
+      "deleteChannelAttributesByKeys",
+      "clearChannelAttributes",
+    ]),
+    ...unsupported("ringfleet stores no attributes of users: keep them in your back end", [
+      "getUserAttributes",
+      "getUserAttributesByKeys",
+      "setLocalUserAttributes",
+      "addOrUpdateLocalUserAttributes",
+      "deleteLocalUserAttributesByKeys",
+      "clearLocalUserAttributes",
+    ]),
 
     updateConfig: () => warnOnce("updateConfig() has no effect"),
     setParameters: () => warnOnce("setParameters() has no effect"),

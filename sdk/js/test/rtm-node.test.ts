@@ -7,7 +7,7 @@ import { after, before, test } from "node:test";
 import type { TestContext } from "node:test";
 import { WebSocket } from "ws";
 import AgoraRTM, { createInstance } from "../src/rtm.js";
-import type { LocalInvitation, RemoteInvitation, RtmClient } from "../src/rtm.js";
+import type { LocalInvitation, RemoteInvitation, RtmClient, RtmMessage } from "../src/rtm.js";
 import { Front } from "./front.js";
 import { freePort, TestNode } from "./node.js";
 import { until } from "./phone.js";
@@ -371,8 +371,6 @@ test("methods that are called at the wrong time or with wrong arguments, and tho
   const channel = client.createChannel("lobby");
   await rejects(channel.join(), 1);
   await channel.leave();
-  await rejects(client.sendMessageToPeer({ text: "hello" }, "bob"), 1);
-  await rejects(client.subscribePeersOnlineStatus(["bob"]), 1);
   await client.unsubscribePeersOnlineStatus(["bob"]);
   const count = warnings.mock.callCount();
   for (let i = 0; i < 2; i++) {
@@ -381,6 +379,75 @@ test("methods that are called at the wrong time or with wrong arguments, and tho
     AgoraRTM.setArea({ areaCodes: [AgoraRTM.AreaCode.GLOBAL] });
   }
   assert.equal(warnings.mock.callCount(), count + 3, "one notice of each");
+});
+
+test("peer messages arrive in order, as text or as bytes", async (t) => {
+  const { app } = await startNode(t);
+  const [{ client: alice }, { client: bob }] = [app("alice"), app("bob")];
+  await rejects(alice.sendMessageToPeer({ text: "early" }, "bob"), 102);
+  await alice.login({ uid: "alice" });
+  assert.deepEqual(await alice.sendMessageToPeer({ text: "lost" }, "bob"), { hasPeerReceived: false });
+
+  const received: unknown[] = [];
+  bob.on("MessageFromPeer", (message, from, { serverReceivedTs }) =>
+    received.push([message, from, serverReceivedTs > 0]),
+  );
+  await bob.login({ uid: "bob" });
+  const texts = ["", "é😀", "x".repeat(32_768), "nul \0", "half \ud83d", '\x01{"text":"not this"}'];
+  const rawMessage = Uint8Array.from({ length: 24_000 }, (_, i) => i);
+  const messages: RtmMessage[] = [
+    ...texts.map((text) => ({ messageType: "TEXT" as const, text })),
+    alice.createMessage({ messageType: "RAW", rawMessage, description: "all bytes" }),
+    { messageType: "RAW", rawMessage: rawMessage.subarray(5, 9), description: "" },
+  ];
+  const results = await Promise.all(messages.map((message) => alice.sendMessageToPeer(message, "bob")));
+  assert.ok(results.every(({ hasPeerReceived }) => hasPeerReceived));
+  assert.deepEqual(
+    received,
+    messages.map((message) => [message, "alice", true]),
+  );
+
+  for (const wrong of [{}, "text", null, { text: 1 }, { messageType: "RAW", text: "" }, { text: "x".repeat(32_769) }])
+    await rejects(alice.sendMessageToPeer(wrong as RtmMessage, "bob"), 7);
+  for (const peer of ["", "alice"]) await rejects(alice.sendMessageToPeer({ text: "hello" }, peer), 6);
+});
+
+test("an app hangs up by a peer message, and is not busy while it talks", async (t) => {
+  const { app, ring } = await startNode(t);
+  const call = await ring("talk");
+  decisions.accept!.do(call);
+  await Promise.all([call.caller.ended(), call.callee.ended()]);
+
+  const other = app("other");
+  await other.client.login({ uid: "other" });
+  other.call(call.invitation.calleeId);
+  await until(() => call.callee.received.length === 2);
+
+  const texts: unknown[] = [];
+  call.callee.client.on("MessageFromPeer", ({ text }) => texts.push(text));
+  await call.caller.client.sendMessageToPeer({ text: "EndCall" }, call.invitation.calleeId);
+  assert.deepEqual(texts, ["EndCall"]);
+});
+
+test("a node without peer messages or presence says which setting it needs", async (t) => {
+  const { app } = await startNode(t, "--peer-messages=false", "--presence-rate", "0");
+  const { client } = app("alice");
+  await client.login({ uid: "alice" });
+  await assert.rejects(client.sendMessageToPeer({ text: "hello" }, "bob"), { code: 1, message: /--peer-messages/ });
+  await assert.rejects(client.subscribePeersOnlineStatus(["bob"]), { code: 1, message: /--presence-rate/ });
+});
+
+test("a subscriber learns that a user comes and goes", async (t) => {
+  const { app } = await startNode(t);
+  const [{ client: alice }, { client: bob }] = [app("alice"), app("bob")];
+  const changes: (string | undefined)[] = [];
+  alice.on("PeersOnlineStatusChanged", (status) => changes.push(status.bob));
+  await Promise.all([alice.login({ uid: "alice" }), bob.login({ uid: "bob" })]);
+  await alice.subscribePeersOnlineStatus(["bob"]);
+  await until(() => changes.length === 1);
+  await bob.logout();
+  await until(() => changes.length === 2);
+  assert.deepEqual(changes, ["ONLINE", "OFFLINE"]);
 });
 
 test("tokens", async (t) => {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, mock, test } from "node:test";
-import type { ServerFrame, View } from "../src/frames.js";
+import type { Presence, ServerFrame, View } from "../src/frames.js";
 import AgoraRTM, { createInstance } from "../src/rtm.js";
 import type { LocalInvitation, RemoteInvitation, RtmClient, RtmStatusCode } from "../src/rtm.js";
 import { FakeSocket, settled, stopClock } from "./fake.js";
@@ -335,18 +335,104 @@ test("a refusal is sent whatever its text is", async () => {
 
 test("what ringfleet does not do says so", async () => {
   const client = newClient();
-  await rejects(client.sendMessageToPeer({ text: "hang up" }, "2222"), 1, /sendMessageToPeer/);
-  await rejects(client.createChannel("lobby").join(), 1, /channels/);
-  await rejects(client.subscribePeersOnlineStatus(["2222"]), 1, /queryPeersOnlineStatus/);
-  const sent: unknown[] = [];
-  const own = createInstance("ws://node.test", {
+  const channel = client.createChannel("lobby");
+  for (const call of [channel.join, channel.sendMessage, channel.getMembers, client.getChannelAttributes])
+    await rejects(call(), 1, /\w+\(\) is not supported: ringfleet has no channels/);
+  await rejects(client.setLocalUserAttributes({}), 1, /setLocalUserAttributes.*back end/);
+  await login(client);
+  await rejects(client.sendMessageToPeer({ text: "hang up" }, "2222"), 1, /too old/);
+});
+
+const withCalls = { callGraceMs: 60_000, maxMessageBytes: 32_768 };
+
+test("an app's own sendMessageToPeer replaces peer messages in both directions", async () => {
+  const log: unknown[] = [];
+  const client = createInstance("ws://node.test", {
+    WebSocket: Socket,
     sendMessageToPeer: (message, peerId) => {
-      sent.push([message, peerId]);
+      log.push([message, peerId]);
       return Promise.resolve({ hasPeerReceived: true });
     },
   });
-  assert.deepEqual(await own.sendMessageToPeer({ text: "hang up" }, "2222"), { hasPeerReceived: true });
-  assert.deepEqual(sent, [[{ text: "hang up" }, "2222"]]);
+  client.on("MessageFromPeer", (message) => log.push(message));
+  assert.deepEqual(await client.sendMessageToPeer({ text: "hang up" }, "2222"), { hasPeerReceived: true });
+  const socket = await login(client, withCalls);
+  await socket.say({ peerMessage: { peer: "2222", stream: 1, seq: 1, text: "hello" } });
+  assert.deepEqual(log, [[{ text: "hang up" }, "2222"]]);
+  assert.deepEqual(socket.take(), []);
+});
+
+test("the errors of sendMessageToPeer have the codes of agora-rtm-sdk", async () => {
+  const client = newClient();
+  await login(client, withCalls);
+  const send = () => client.sendMessageToPeer({ text: "hello" }, "2222", { enableOfflineMessaging: true });
+  const unanswered = Promise.all(Array.from({ length: 512 }, () => rejects(send(), 2, /in time/)));
+  await rejects(send(), 5, /512 messages/);
+  await advance(10_100);
+  await unanswered;
+  assert.equal(warnings.filter((text) => text.includes("enableOfflineMessaging")).length, 1);
+});
+
+test("a text of another SDK that only looks like an encoded message arrives as it is", async () => {
+  const client = newClient();
+  const received: unknown[] = [];
+  client.on("MessageFromPeer", ({ text }) => received.push(text));
+  const socket = await login(client, withCalls);
+  const texts = ["\x01", "\x01null", '\x01{"raw":"?","description":""}'];
+  await socket.say(...texts.map((text, i) => ({ peerMessage: { peer: "2222", stream: 1, seq: i + 1, text } })));
+  assert.deepEqual(received, texts);
+});
+
+/** A client that records its presence events, and a function that answers its queries and returns their sizes. */
+async function subscriber() {
+  const client = newClient();
+  const events: unknown[] = [];
+  client.on("PeersOnlineStatusChanged", (status) => events.push(status));
+  const socket = await login(client, { maxPresenceUsers: 256 });
+  const answerAfter = async (ms: number, answer: Omit<Presence, "requestId"> = {}) => {
+    await advance(ms);
+    const sizes: number[] = [];
+    for (let query; (query = socket.take().find((frame) => frame.queryPresence)?.queryPresence);) {
+      sizes.push(query.users.length);
+      await socket.say({ presence: { requestId: query.requestId, ...answer } });
+    }
+    return sizes;
+  };
+  return { client, socket, events, answerAfter };
+}
+
+test("a subscription reports the first state and then only changes", async () => {
+  const { client, socket, events, answerAfter } = await subscriber();
+  await client.subscribePeersOnlineStatus(["a", "b", "c"]);
+  await answerAfter(50, { online: ["a"], unknown: ["c"] });
+  await answerAfter(5_000, { unknown: ["a", "c"] });
+  await answerAfter(5_000, { error: "INVITATION_API_CALL_ERROR_LIMIT_EXCEEDED" });
+  await answerAfter(5_000, { online: ["a", "b"] });
+  await client.unsubscribePeersOnlineStatus(["a"]);
+  assert.deepEqual(await answerAfter(5_000, { online: ["b"] }), [2]);
+  assert.deepEqual(events, [
+    { a: "ONLINE", b: "OFFLINE" },
+    { b: "ONLINE", c: "OFFLINE" },
+  ]);
+  assert.deepEqual(await client.queryPeersBySubscriptionOption("ONLINE_STATUS"), ["b", "c"]);
+
+  await socket.say({ ending: { code: 4500, message: "logged in elsewhere" } });
+  await rejects(client.subscribePeersOnlineStatus(["a"]), 102, /not logged in/);
+  const next = await login(client, { maxPresenceUsers: 256 });
+  assert.deepEqual(await client.queryPeersBySubscriptionOption("ONLINE_STATUS"), []);
+  await advance(10_000);
+  assert.ok(!next.take().some((frame) => frame.queryPresence));
+});
+
+test("subscriptions are asked for together, and are limited to 512", async () => {
+  const { client, answerAfter } = await subscriber();
+  await client.subscribePeersOnlineStatus(["0"]);
+  assert.deepEqual(await answerAfter(50), [1]);
+  for (let i = 1; i < 512; i++) await client.subscribePeersOnlineStatus([`${i}`]);
+  assert.deepEqual(await answerAfter(900), []);
+  assert.deepEqual(await answerAfter(200), [256, 256]);
+  await rejects(client.subscribePeersOnlineStatus(["0", "one more"]), 6, /512/);
+  for (const wrong of [[], [""], "bob"]) await rejects(client.subscribePeersOnlineStatus(wrong as []), 2, /peerIds/);
 });
 
 test("the emitter is Node's", () => {
