@@ -117,7 +117,7 @@ js-package: sdk/js/node_modules/.package-lock.json ## Install the TypeScript cli
 	cd sdk/js && npm run package
 
 .PHONY: js-browser
-js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client between two tabs of Chromium (a minute)
+js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client and video calls between tabs of Chromium (needs coturn)
 	cd sdk/js && npm run build && npm run test:browser
 
 .PHONY: generate

@@ -33,4 +33,5 @@ const bundle = (name, entry, more) =>
     ...more,
   });
 await bundle("ringfleet", "src/index.ts", { globalName: "ringfleet" });
+await bundle("webrtc", "src/webrtc.ts", { globalName: "ringfleetWebRTC" });
 await bundle("rtm", "src/rtm.global.ts");

@@ -11,6 +11,7 @@ const entries = {
   index: "Client",
   rtm: "default",
   react: "useRingfleet",
+  webrtc: "connect",
 };
 
 for (const [entry, name] of Object.entries(entries)) {

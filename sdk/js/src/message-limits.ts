@@ -18,7 +18,7 @@ export function measure(text: string): Message {
   let bytes = 0;
   for (const char of text) {
     const code = char.codePointAt(0)!;
-    if (code < 0x20) bytes += "\t\n\r".includes(char) ? 1 : 6;
+    if (code < 0x20) bytes += /[\t\n\r]/.test(char) ? 1 : 6;
     else bytes += code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
   }
   return { text, bytes };

@@ -23,6 +23,7 @@ const pages = [
   "docs/calls.md",
   "docs/agora.md",
   "docs/recipes.md",
+  "docs/video.md",
   "sdk/js/README.md",
   "README.md",
 ];
@@ -77,6 +78,7 @@ declare function toast(text: string): void;
       ringfleet: ["../../src/index.ts"],
       "ringfleet/rtm": ["../../src/rtm.ts"],
       "ringfleet/react": ["../../src/react.ts"],
+      "ringfleet/webrtc": ["../../src/webrtc.ts"],
       "ringfleet/crossing": ["../../src/crossing.ts"],
       "ringfleet/group": ["../../src/group.ts"],
       "ringfleet/busy": ["../../src/busy.ts"],

@@ -8,6 +8,7 @@ import { after, before, describe, test } from "node:test";
 import type { Browser, Locator, Page } from "playwright-core";
 import { launchChromium } from "./chromium.js";
 import { freePort, TestNode } from "./node.js";
+import { until } from "./phone.js";
 
 const timeout = 90_000;
 const markup = "<img src=x onerror=alert(1)>";
@@ -52,6 +53,15 @@ const open = async (
       .replace(/endTime = \d+/, "endTime = 600000");
     await route.fulfill({ response, body: script });
   });
+  // A few frames a second without the tone leave processor time for the test.
+  await page.route("**/page/media.js", async (route) => {
+    const response = await route.fetch();
+    const script = (await response.text())
+      .replace(/frameTime = \d+/, "frameTime = 400")
+      .replace("...output.stream.getTracks(),", "")
+      .replace("tone.start()", "audio.suspend()");
+    await route.fulfill({ response, body: script });
+  });
   await page.goto(url);
   return page;
 };
@@ -61,10 +71,22 @@ const phone = (page: Page, user: string) =>
 const click = (where: Locator, name: string) => where.getByRole("button", { name }).click();
 /** Waits until a text is there. */
 const shows = (where: Locator, text: string) => where.getByText(text, { exact: true }).first().waitFor();
+/** Waits until a phone has decoded a frame of the other side's video. */
+const plays = (side: Locator) =>
+  until(() =>
+    side.locator(".remote").evaluate((v: HTMLVideoElement) => v.getVideoPlaybackQuality().totalVideoFrames > 0),
+  );
+/** Hangs up on one side, and waits until both sides show that. */
+const hangUp = async (side: Locator, other: Locator) => {
+  await click(side, "Hang up");
+  await shows(side, "you hung up");
+  await shows(other, `${await side.locator(".user").textContent()} hung up`);
+  for (const one of [side, other]) await click(one, "OK");
+};
 /** Whether all that the page shows is within its width. */
 const fits = (page: Page) => page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth);
 
-describe("pages", { concurrency: 3, timeout: 600_000 }, () => {
+describe("pages", { concurrency: 2, timeout: 600_000 }, () => {
   test("phones call each other", async (t) => {
     const node = await TestNode.start(...patient);
     t.after(() => node.kill());
@@ -76,7 +98,9 @@ describe("pages", { concurrency: 3, timeout: 600_000 }, () => {
       await click(alice, "Call bob");
       await shows(bob, `“${markup}”`);
       await click(bob, "Accept");
-      for (const side of [alice, bob]) await click(side, "Hang up");
+      for (const side of [alice, bob]) await plays(side); // this browser has no camera, so the pictures are generated
+      assert.ok(await fits(page), `a call is wider than ${width}`);
+      await hangUp(alice, bob);
 
       await click(bob, "Call alice");
       await click(alice, "Refuse");
@@ -93,7 +117,11 @@ describe("pages", { concurrency: 3, timeout: 600_000 }, () => {
       await click(bob, "Accept");
       await shows(bob, "connecting …");
       await network.check();
-      for (const side of [alice, bob]) await click(side, "Hang up");
+      await plays(bob);
+      await network.uncheck();
+      await shows(bob, "alice is reconnecting …");
+      await network.check();
+      await hangUp(bob, alice);
 
       await alice.getByRole("button", { name: "Call bob" }).press("Enter");
       await shows(bob, "alice calls you");
@@ -102,6 +130,7 @@ describe("pages", { concurrency: 3, timeout: 600_000 }, () => {
 
       for (const text of ["alice: accepted", "bob: refused", "alice: canceled", "accepted: do you confirm?"])
         await shows(log, text);
+      for (const text of ["WebRTC offer", "WebRTC answer", "hang up"]) await shows(log, text);
       await log.locator("summary", { hasText: "send to bob" }).first().click();
       assert.ok((await log.locator("pre:visible").textContent())?.includes(markup));
       assert.ok(await fits(page), `the page is wider than ${width}`);
@@ -123,8 +152,11 @@ describe("pages", { concurrency: 3, timeout: 600_000 }, () => {
     for (const text of ["bob: it rings", "carol: it rings"]) await shows(alice, text);
     await click(carol, "Accept");
     await shows(bob, "somebody else has answered");
-    for (const side of [alice, carol]) await click(side, "Hang up");
     await click(bob, "OK");
+    await click(bob, "Call carol");
+    await shows(bob, "Busy");
+    await click(bob, "OK");
+    await hangUp(carol, alice);
 
     await bob.getByRole("switch", { name: "Do not disturb" }).check();
     await click(alice, "Call both");
@@ -136,7 +168,8 @@ describe("pages", { concurrency: 3, timeout: 600_000 }, () => {
     await bob.getByRole("switch", { name: "Do not disturb" }).uncheck();
 
     await click(page.locator("#wire"), "alice and bob call each other");
-    for (const side of [alice, bob]) await click(side, "Hang up");
+    for (const side of [alice, bob]) await plays(side);
+    await hangUp(alice, bob);
     await shows(page.locator("#log"), "bob: two calls are one now");
     assert.ok(await fits(page), "the page is wider than the screen");
     assert.deepEqual(problems, []);
@@ -167,8 +200,8 @@ describe("pages", { concurrency: 3, timeout: 600_000 }, () => {
       await click(phone(other, user), "Call alice");
       await shows(phone(page, "alice"), `${user} calls you`);
       await click(phone(page, "alice"), "Accept");
-      await click(phone(other, user), "Hang up");
-      await click(phone(page, "alice"), "Hang up");
+      await plays(phone(other, user));
+      await hangUp(phone(other, user), phone(page, "alice"));
       for (const p of [page, other]) {
         assert.ok(await fits(p), "the page is wider than the screen");
         assert.equal(await p.locator("img:not([src='page/icon.svg'])").count(), 0);

@@ -1,6 +1,7 @@
-// Phones that ring each other, with the client of sdk/js/ as an app uses it. Everything that users and the node say is
+// Phones that call each other, with the client of sdk/js/ as an app uses it. Everything that users and the node say is
 // put into the page as text.
-import { Client } from "./ringfleet.js";
+import { hueOf, newMedia } from "./media.js";
+import { Client, connect, isSignal } from "./ringfleet.js";
 
 const people = ["alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"];
 const ringTime = 20000; // a call rings for 20 s here, so that it can be watched running out
@@ -27,7 +28,7 @@ const line = (text, className = "") => element("p", { className }, text);
 
 function face(user) {
   const f = element("span", { className: "face", ariaHidden: "true" }, user.slice(0, 1));
-  f.style.setProperty("--hue", Array.from(user).reduce((hue, c) => (hue * 31 + c.charCodeAt(0)) % 360, 200));
+  f.style.setProperty("--hue", hueOf(user));
   return f;
 }
 
@@ -71,6 +72,9 @@ const states = {
 };
 const words = (name) => states[plain(name)] ?? plain(name).replaceAll("_", " ").toLowerCase();
 
+// signals names the messages of ringfleet/webrtc that the log shows. There are too many candidates to show them.
+const signals = { offer: "WebRTC offer", answer: "WebRTC answer" };
+
 // summary says in a few words what a frame is; undefined for one that would only distract.
 function summary(frame) {
   const [kind] = Object.keys(frame);
@@ -99,13 +103,18 @@ function summary(frame) {
     case "word":
       if (body.seen) return "it rings here";
       if (body.confirmed) return "confirmed";
-      return `I have it: ${words((body.localDone ?? body.remoteDone ?? {}).state)}`;
+      return `got it: ${words((body.localDone ?? body.remoteDone ?? {}).state)}`;
     case "ending":
       return `the end: ${body.message.replace(/:.*/, "")}`;
     case "busy":
       return body.remainingMs ? "no calls, please" : "calls again";
     case "retell":
       return "what do you know of it?";
+    case "leg":
+      return body.end?.reason?.endsWith("HUNG_UP") ? "hang up" : undefined;
+    case "callMessage":
+      if (!body.seq) return undefined;
+      return isSignal(body.text ?? "") ? signals[/"(\w+)"[,}]/.exec(body.text)?.[1]] : "a message";
   }
   return undefined;
 }
@@ -118,9 +127,12 @@ function addToLog(item) {
   if (follow) log.scrollTop = log.scrollHeight;
 }
 
+const lastHangUp = {}; // by side: the id of the call, because only the first of the frames with an end is shown
+
 function logFrame(side, { type, frame }) {
   const text = summary(frame);
-  if (!text) return;
+  if (!text || (frame.leg && lastHangUp[side] === frame.leg.invitationId)) return;
+  if (frame.leg) lastHangUp[side] = frame.leg.invitationId;
   const up = type === "sent";
   const arrow = element("span", { className: `arrow ${up === (side === "left") ? "to-right" : "to-left"}` });
   const details = element("details", { className: `${side} ${up ? "up" : "down"}` }, element("summary", {}, text, arrow));
@@ -149,47 +161,80 @@ const reasons = {
   OUTCOME_FORGOTTEN: "how it ended is forgotten",
 };
 
-// ending says how a call ended: a headline, and more about it.
-function ending(call) {
-  const { outcome, response, reason, code, message } = call.outcome;
-  if (reason === "CALLEE_BUSY") return ["Busy", `“${response}”`];
-  switch (outcome) {
-    case "accepted":
-      return ["Connected", response ? `“${response}”` : "Your app starts the media here."];
-    case "refused":
-      return ["Refused", response ? `“${response}”` : ""];
-    case "canceled":
-      return ["Canceled", reasons[reason] ?? ""];
-  }
-  return [call.direction === "outgoing" ? "No answer" : "Missed call", reasons[reason] ?? message ?? words(code)];
+// ending says how an invitation ended that was not accepted: a headline, and more about it.
+function ending({ direction, outcome: { outcome, response, reason, code, message } }) {
+  const said = response ? `“${response}”` : "";
+  if (reason === "CALLEE_BUSY") return ["Busy", said];
+  if (outcome === "refused") return ["Refused", said];
+  if (outcome === "canceled") return ["Canceled", reasons[reason] ?? ""];
+  return [direction === "outgoing" ? "No answer" : "Missed call", reasons[reason] ?? message ?? words(code)];
 }
 
-// newTeam calls several users at once. What it returns is shown like a call to one.
-function newTeam(client, callees, options) {
-  const group = client.inviteGroup(callees, options);
+// hangUpText says who has ended a call that was accepted.
+function hangUpText({ peer, end: { reason, by } }) {
+  if (reason === "LOST") return "the connection was lost";
+  if (by === "server") return "the server hung up";
+  return `${by === "self" ? "you" : peer} ${reason === "LOGGED_OUT" ? "logged out" : "hung up"}`;
+}
+
+const clock = (ms) => `${Math.floor(ms / 60000)}:${String(Math.floor(ms / 1000) % 60).padStart(2, "0")}`;
+
+const accepted = (call) => call.outcome?.outcome === "accepted";
+
+// team returns the invitations of a call to several users, until one of them has accepted.
+const team = (call) => (call.invitations.length > 1 && !accepted(call) ? call.invitations : undefined);
+
+// newTalk starts the media of an accepted call. It returns the elements that show it, and a function that updates them.
+function newTalk(client, call, camera) {
+  const video = (className) => element("video", { className, autoplay: true, muted: true, playsInline: true });
+  const [remote, local] = [video("remote"), video("local")];
+
+  const connection = new RTCPeerConnection(); // on one machine no STUN or TURN server is needed
+  const media = newMedia(client.user, connection, local);
+  connection.ontrack = ({ streams: [stream] }) => (remote.srcObject = stream);
+  connect(call, connection);
+  call.ended.then(media.stop);
+
+  const toggle = (text, set) => {
+    const b = button(text, "", () => set(b.ariaPressed !== "true"));
+    b.ariaPressed = false;
+    return b;
+  };
+  const setCamera = async (on) => {
+    cameraButton.ariaPressed = on;
+    const works = await media.setCamera(on);
+    cameraButton.textContent = works ? "Camera" : "No camera";
+    if (!works) cameraButton.ariaPressed = false;
+  };
+  const cameraButton = toggle("Camera", setCamera);
+  // The sound is off at first, because phones on one machine would hear their own echo.
+  const soundButton = toggle("Sound", (on) => {
+    soundButton.ariaPressed = on;
+    remote.muted = !on;
+  });
+  if (camera) setCamera(true);
+
+  const state = element("p", { className: "state", ariaLive: "off" });
   return {
-    direction: "outgoing",
-    content: options.content,
-    group,
-    cancel: group.cancel,
-    get peer() {
-      return group.accepted?.peer ?? callees.join(", ");
-    },
-    get state() {
-      return group.state;
-    },
-    get outcome() {
-      return group.accepted?.outcome ?? (group.invitations.every((i) => i.outcome) ? group.invitations.at(-1).outcome : undefined);
-    },
-    get remainingMs() {
-      return Math.max(...group.invitations.map((i) => i.remainingMs));
+    call,
+    elements: [
+      remote, line(call.peer, "big"), state, element("span", { className: "space" }), local,
+      element("div", { className: "toggles" }, cameraButton, soundButton),
+      element("div", { className: "actions" }, button("Hang up", "no", () => call.hangUp())),
+    ],
+    update() {
+      if (call.state === "ending") state.textContent = "hanging up …";
+      else if (call.peerState === "reconnecting") state.textContent = `${call.peer} is reconnecting …`;
+      else if (call.peerState === "unsupported") state.textContent = "this phone has no video";
+      else if (connection.connectionState === "failed") state.textContent = "no path for the video";
+      else state.textContent = clock(call.talkMs);
     },
   };
 }
 
 function newPhone(user, side) {
   const network = cable();
-  const missed = []; // who has called while the user was not to be disturbed
+  const missed = []; // who has called while the user was busy or not to be disturbed
   const client = new Client(location.origin, {
     user,
     WebSocket: network.WebSocket,
@@ -216,13 +261,34 @@ function newPhone(user, side) {
   });
 
   let shown; // the call on the screen: live, or ended a moment ago
+  let talk; // its media, once it is accepted
   let message = ""; // what the next call says
   let online = new Map();
   let problem = "";
 
   const ring = (...callees) => {
     const options = { content: message, expireMs: ringTime, noResponseMs: ringTime };
-    shown = callees.length > 1 ? newTeam(client, callees, options) : client.invite(callees[0], options);
+    shown = client.call(callees.length > 1 ? callees : callees[0], options);
+    follow(shown);
+    show();
+  };
+
+  const followed = new WeakSet();
+  const follow = async (call) => {
+    if (followed.has(call)) return; // calling somebody who is calling returns their call
+    followed.add(call);
+    missed.length = 0;
+    const { direction } = call;
+    await call.answered;
+    if (call.direction !== direction) logNote(side, `${user}: two calls are one now`);
+    await call.ended;
+    if (accepted(call)) logNote(side, `${user}: talked ${clock(call.end.talkMs)}`);
+    setTimeout(() => close(call), endTime);
+  };
+
+  const close = (call) => {
+    if (shown !== call) return;
+    shown = undefined;
     show();
   };
 
@@ -239,59 +305,61 @@ function newPhone(user, side) {
       return element("li", {}, call);
     });
     const all = element("span", {}, known.length === 2 ? "Call both" : `Call all ${known.length}`, element("small", {}, "first answer counts"));
-    const team = button("", "team", () => ring(...known));
-    team.append(all);
-    list.push(element("li", {}, team));
+    const callAll = button("", "team", () => ring(...known));
+    callAll.append(all);
+    list.push(element("li", {}, callAll));
     const turnedAway = missed.length ? line(`called meanwhile: ${missed.join(", ")}`, "dim") : "";
     return [text, element("ul", { className: "contacts" }, ...list), turnedAway];
   };
 
   const timeLeft = element("i", {});
   const time = element("div", { className: "time" }, timeLeft);
-  const countDown = () => {
-    timeLeft.style.width = `${Math.min(100, ((shown?.remainingMs ?? 0) / ringTime) * 100)}%`;
+  const tick = () => {
+    const remainingMs = Math.max(0, ...(shown?.invitations ?? []).map((i) => i.remainingMs));
+    timeLeft.style.width = `${Math.min(100, (remainingMs / ringTime) * 100)}%`;
+    talk?.update();
   };
-  setInterval(countDown, 250);
+  setInterval(tick, 250);
 
-  const faces = ({ group, peer }) =>
-    element("span", { className: "faces" }, ...(group && !group.accepted ? group.invitations.map((i) => face(i.peer)) : [face(peer)]));
+  const peers = (call) => (team(call) ?? [call]).map(({ peer }) => peer);
+  const faces = (call) => element("span", { className: "faces" }, ...peers(call).map(face));
 
   // standing says how it stands with each callee of a team.
-  const standing = ({ group }) => {
+  const standing = (call) => {
     const now = { sending: "calling …", ringing: "it rings", ending: "…", accepting: "connecting …", accepted: "connected" };
-    return group ? group.invitations.map((i) => line(`${i.peer}: ${now[i.state] ?? ending(i)[0].toLowerCase()}`, "dim")) : [];
+    return team(call).map((i) => line(`${i.peer}: ${now[i.state] ?? ending(i)[0].toLowerCase()}`, "dim"));
   };
 
   const callView = (call) => {
     const outgoing = call.direction === "outgoing";
-    const state = !call.group && {
-      sending: call.calleeOffline ? `${call.peer} has no phone online: it rings when one comes` : `calling ${call.peer} …`,
-      ringing: outgoing ? `it rings at ${call.peer}` : `${call.peer} calls you`,
+    const state = {
+      sending: call.invitation.calleeOffline ? `${call.peer} has no phone online: it rings when one comes` : `calling ${call.peer} …`,
+      ringing: outgoing ? `ringing at ${call.peer}` : `${call.peer} calls you`,
       accepting: "connecting …",
       ending: "ending …",
     }[call.state];
     const actions = outgoing
-      ? [button("Cancel", "no", () => call.cancel())]
-      : [button("Refuse", "no", () => call.refuse()), button("Accept", "yes", () => call.accept())];
+      ? [button("Cancel", "no", () => call.hangUp())]
+      : [button("Refuse", "no", () => call.hangUp()), button("Accept", "yes", () => call.accept())];
     for (const action of actions) action.disabled = call.state !== "ringing" && call.state !== "sending";
     return [
-      faces(call), line(call.peer, "big"), ...(state ? [line(state, "dim")] : standing(call)), line(call.content && `“${call.content}”`),
+      faces(call), line(peers(call).join(", "), "big"), ...(team(call) ? standing(call) : [line(state, "dim")]),
+      line(call.content && `“${call.content}”`),
       element("span", { className: "space" }), time, element("div", { className: "actions" }, ...actions),
     ];
   };
 
-  const endView = (call) => {
-    const [headline, more] = call.group && call.state !== "accepted" && call.state !== "canceled" ? ["No answer", ""] : ending(call);
-    const close = () => {
-      if (shown === call) shown = undefined;
-      show();
-    };
-    return [
-      faces(call), line(headline, "big"), ...(call.group && !more ? standing(call) : [line(call.peer, "dim"), line(more)]),
-      element("span", { className: "space" }),
-      element("div", { className: "actions" }, button(call.outcome.outcome === "accepted" ? "Hang up" : "OK", "", close)),
-    ];
+  const endLines = (call) => {
+    if (accepted(call)) return [line("Call ended", "big"), line(hangUpText(call), "dim"), line(clock(call.end.talkMs))];
+    if (team(call)) return [line(call.end.by === "self" ? "Canceled" : "No answer", "big"), ...standing(call)];
+    const [headline, more] = ending(call);
+    return [line(headline, "big"), line(call.peer, "dim"), line(more)];
   };
+
+  const endView = (call) => [
+    faces(call), ...endLines(call), element("span", { className: "space" }),
+    element("div", { className: "actions" }, button("OK", "", () => close(call))),
+  ];
 
   const loginView = () => [
     face(user), line("Logged out", "big"), line(problem, "dim"),
@@ -299,20 +367,23 @@ function newPhone(user, side) {
     element("div", { className: "actions" }, button("Log in", "", login)),
   ];
 
-  // show draws the phone. A field that somebody types into stays as it is.
+  // show draws the phone. A field that somebody types into stays as it is, and so do the videos.
   const show = () => {
     part(".connection").textContent = client.connection;
     part(".connection").className = `connection ${client.connection}`;
-    const live = client.invitations.filter((call) => !shown?.group?.invitations.includes(call));
-    if (!shown || (shown.outcome && live.length)) shown = live[0];
+    if (!shown || (shown.end && client.calls.length)) shown = client.calls[0];
+    const talking = shown && accepted(shown) && !shown.end;
+    if (talking && talk?.call === shown) return tick();
     const idle = client.connection !== "disconnected" && !shown;
     if (idle && view.contains(document.activeElement) && document.activeElement.type === "text") return;
     const focus = view.contains(document.activeElement) && document.activeElement.type !== "text";
-    view.className = `view ${!shown ? "" : shown.outcome ? "ended" : "ringing"}`;
-    if (shown) view.replaceChildren(...(shown.outcome ? endView : callView)(shown));
+    // Only the first phone of a page asks for the camera by itself, so that the two sides of a call look different.
+    talk = talking ? newTalk(client, shown, user === users[0]) : undefined;
+    view.className = `view ${!shown ? "" : talk ? "talking" : shown.end ? "ended" : "ringing"}`;
+    if (shown) view.replaceChildren(...(talk?.elements ?? (shown.end ? endView : callView)(shown)));
     else view.replaceChildren(...(idle ? contacts() : loginView()));
     if (focus) (part(".actions button:enabled:last-child") ?? view).focus(); // for those who use the keyboard
-    countDown();
+    tick();
   };
 
   const login = () => {
@@ -323,17 +394,8 @@ function newPhone(user, side) {
     });
   };
 
-  client.joinCrossing(() => logNote(side, `${user}: two calls are one now`));
-  client.on("change", () => {
-    if (shown?.outcome) {
-      const ended = shown;
-      setTimeout(() => {
-        if (shown === ended && ended.outcome.outcome !== "accepted") shown = undefined;
-        show();
-      }, endTime);
-    }
-    show();
-  });
+  client.on("call", follow);
+  client.on("change", show);
   client.on("connection", (state, error) => {
     if (state === "disconnected" && error) problem = error.code === "REMOTE_LOGIN" ? `${user} is on another page now.` : error.message;
   });

@@ -2,6 +2,7 @@ import { Client, RingfleetError } from "ringfleet";
 import type { IncomingInvitation, Outcome } from "ringfleet";
 import AgoraRTM from "ringfleet/rtm";
 import type { LocalInvitation, RtmClient, RtmStatusCode } from "ringfleet/rtm";
+import { connect } from "ringfleet/webrtc";
 
 const client = new Client("ws://localhost:8080", { user: "alice" });
 client.on("invitation", (call: IncomingInvitation) => {
@@ -21,6 +22,8 @@ export async function ring(): Promise<string> {
       return end.code;
   }
 }
+
+export const videoCall = () => connect(client.call("bob"), new RTCPeerConnection());
 
 export const codeOf = (error: unknown) => (error instanceof RingfleetError ? error.code : "");
 

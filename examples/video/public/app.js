@@ -1,0 +1,146 @@
+// A video call between two browsers: ringing, camera, mute, screen sharing and hanging up.
+import { Client } from "ringfleet";
+import { connect } from "ringfleet/webrtc";
+
+const $ = (id) => document.getElementById(id);
+const notify = (text) => ($("notice").textContent = text);
+
+let client;
+let call; // the call on the screen
+let media; // its connection, its camera and, while it is shared, the screen
+
+async function api(name, user = client.user) {
+  const response = await fetch(`api/${name}?${new URLSearchParams({ user })}`);
+  if (!response.ok) throw new Error(await response.text());
+  return response.json();
+}
+
+async function login(user) {
+  const { urls } = await api("login", user);
+  await client?.logout();
+  client = new Client(urls, { user, token: async () => (await api("login", user)).token });
+  client.on("call", reportEnd);
+  client.on("change", render);
+  client.on("connection", (state, error) => notify(state === "connected" ? "" : (error?.message ?? "")));
+  await client.login();
+}
+
+async function startMedia(call) {
+  try {
+    if (!navigator.mediaDevices) throw new Error("the page needs HTTPS or localhost");
+    const connection = new RTCPeerConnection(await api("ice"));
+    const camera = await navigator.mediaDevices.getUserMedia({ audio: true, video: true });
+    for (const track of camera.getTracks()) connection.addTrack(track, camera);
+    connection.ontrack = ({ streams: [stream] }) => showRemote(stream);
+    connection.onconnectionstatechange = render;
+
+    connect(call, connection); // this also stops the camera and closes the connection when the call ends
+
+    if (!call.end) media = { connection, camera };
+    render();
+  } catch (error) {
+    await call.hangUp("no camera");
+    notify(`The camera cannot be used: ${error.message}`);
+  }
+}
+
+// Each stream of the other side gets a video element: the camera, and the screen while it is shared.
+function showRemote(stream) {
+  if (Array.from($("remote").children).some((video) => video.srcObject === stream)) return;
+  const video = Object.assign(document.createElement("video"), { autoplay: true, playsInline: true });
+  video.srcObject = stream;
+  stream.onremovetrack = () => video.remove();
+  $("remote").append(video);
+}
+
+// Adding or removing a track is enough, because connect negotiates the change.
+async function startSharing(current) {
+  const stream = await navigator.mediaDevices.getDisplayMedia();
+  const [track] = stream.getVideoTracks();
+  if (current !== media || current.screen) return track.stop(); // something has changed while the user chose a window
+  current.screen = current.connection.addTrack(track, stream);
+  track.onended = stopSharing; // the browser has its own button for this
+  render();
+}
+
+function stopSharing() {
+  media.screen.track.stop();
+  media.connection.removeTrack(media.screen);
+  media.screen = undefined;
+  render();
+}
+
+async function reportEnd(call) {
+  const { reason, by, text, talkMs } = await call.ended;
+  const { outcome } = call;
+  const ending = reason === "LOST" ? "The connection was lost" : `${by === "self" ? "You" : call.peer} hung up`;
+  if (outcome.outcome === "accepted") notify(`${ending} after ${Math.round(talkMs / 1000)} s. ${text}`);
+  else if (call.direction === "incoming") notify(by === "self" ? "" : `Missed call from ${call.peer}.`);
+  else if (outcome.reason === "CALLEE_BUSY") notify(`${call.peer} is busy.`);
+  else if (outcome.outcome === "refused") notify(`${call.peer} declined.`);
+  else notify(by === "self" ? "" : `${call.peer} did not answer.`);
+}
+
+function stateText() {
+  if (call.state === "ending") return "Hanging up …";
+  if (call.state === "sending" || call.state === "ringing")
+    return call.direction === "outgoing" ? "Calling …" : "is calling";
+  if (client.connection !== "connected" || call.peerState === "reconnecting") return "Reconnecting …";
+  return media?.connection.connectionState === "connected" ? "Connected" : "Connecting …";
+}
+
+function render() {
+  if (call?.end) {
+    call = media = undefined;
+    $("remote").replaceChildren();
+  }
+  call ??= client.calls[0];
+  const loggedIn = client.connection === "connected" || client.connection === "reconnecting";
+  $("login").hidden = loggedIn;
+  $("dial").hidden = !loggedIn || !!call;
+  $("call").hidden = !call;
+  $("notice").hidden = !!call;
+  $("greeting").textContent = `Hello, ${client.user}`;
+  if (!call) return;
+
+  const ringsHere = call.direction === "incoming" && call.state === "ringing";
+  $("peer").textContent = call.peer;
+  $("state").textContent = stateText();
+  $("accept").hidden = !ringsHere;
+  $("hang-up").textContent = ringsHere ? "Decline" : "Hang up";
+  $("local").hidden = $("mute").hidden = !media;
+  $("share").hidden = !media || call.state !== "active" || !navigator.mediaDevices.getDisplayMedia;
+  if (!media) return;
+  if ($("local").srcObject !== media.camera) $("local").srcObject = media.camera;
+  $("mute").ariaPressed = !media.camera.getAudioTracks()[0].enabled;
+  $("share").ariaPressed = !!media.screen;
+}
+
+function onSubmit(form, action) {
+  $(form).onsubmit = async (event) => {
+    event.preventDefault();
+    try {
+      await action($(form).querySelector("input").value.trim());
+    } catch (error) {
+      notify(error.message);
+    }
+  };
+}
+
+onSubmit("login", login);
+onSubmit("dial", (peer) => {
+  call = client.call(peer);
+  reportEnd(call);
+  startMedia(call);
+  render();
+});
+$("accept").onclick = () => {
+  call.accept();
+  startMedia(call);
+};
+$("hang-up").onclick = () => call.hangUp();
+$("mute").onclick = () => {
+  for (const track of media.camera.getAudioTracks()) track.enabled = !track.enabled;
+  render();
+};
+$("share").onclick = () => (media.screen ? stopSharing() : startSharing(media).catch(console.warn));

@@ -1,0 +1,70 @@
+// The app's own server. It serves the page, signs tokens for ringfleet, and signs credentials for a TURN server.
+// README.md lists the environment variables.
+import { createHmac } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
+
+const { PORT = 3000, RINGFLEET_URL = "ws://localhost:8080", TURN_URLS, ICE_POLICY = "all" } = process.env;
+const readSecret = async (file) => file && (await readFile(file, "utf8")).trim();
+const tokenSecret = await readSecret(process.env.TOKEN_SECRET_FILE);
+const turnSecret = await readSecret(process.env.TURN_SECRET_FILE);
+if (TURN_URLS && !turnSecret) throw new Error("TURN_URLS needs TURN_SECRET_FILE");
+
+const inOneHour = () => Math.floor(Date.now() / 1000) + 3600;
+
+// REPLACE THIS with your app's login, such as a session cookie. Here everybody is who they claim to be.
+function userOf(url) {
+  const user = url.searchParams.get("user") ?? "";
+  return /^[\w.@-]{1,64}$/.test(user) ? user : undefined;
+}
+
+// A JWT that names the user. A node in development mode needs none.
+function token(user) {
+  if (!tokenSecret) return undefined;
+  const encode = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
+  const text = `${encode({ alg: "HS256", typ: "JWT" })}.${encode({ sub: user, exp: inOneHour() })}`;
+  return `${text}.${createHmac("sha256", tokenSecret).update(text).digest("base64url")}`;
+}
+
+// The configuration of an RTCPeerConnection. The TURN server has the same secret, so it can check the credential
+// without asking this server. The time in the user name is when the credential expires.
+function rtcConfiguration(user) {
+  if (!TURN_URLS) return {};
+  const username = `${inOneHour()}:${user}`;
+  const credential = createHmac("sha1", turnSecret).update(username).digest("base64");
+  return { iceServers: [{ urls: TURN_URLS.split(","), username, credential }], iceTransportPolicy: ICE_POLICY };
+}
+
+const api = new Map([
+  ["/api/login", (user) => ({ urls: RINGFLEET_URL.split(","), token: token(user) })],
+  ["/api/ice", rtcConfiguration],
+]);
+
+const types = { html: "text/html; charset=utf-8", css: "text/css", js: "text/javascript" };
+
+// Returns a file of public/, or of the package for /ringfleet/NAME.js. An app with a bundler needs neither.
+async function staticFile(path) {
+  const [, inPackage, name, type] = /^\/(ringfleet\/)?([\w-]+\.(html|css|js))$/.exec(path) ?? [];
+  if (!name) return undefined;
+  const folder = inPackage ? import.meta.resolve("ringfleet") : new URL("public/", import.meta.url);
+  const body = await readFile(new URL(name, folder)).catch(() => undefined);
+  return body && { body, type: types[type] };
+}
+
+const server = createServer(async (request, response) => {
+  const reply = (status, type, body) =>
+    response.writeHead(status, { "Content-Type": type, "Cache-Control": "no-store" }).end(body);
+  if (!URL.canParse(request.url, "http://localhost")) return reply(400, "text/plain", "Bad request.");
+  const url = new URL(request.url, "http://localhost");
+  const handler = api.get(url.pathname);
+  if (handler) {
+    const user = userOf(url);
+    if (!user) return reply(401, "text/plain", "A name has 1 to 64 letters, digits or .@-_");
+    return reply(200, "application/json", JSON.stringify(handler(user)));
+  }
+  const file = await staticFile(url.pathname === "/" ? "/index.html" : url.pathname);
+  return file ? reply(200, file.type, file.body) : reply(404, "text/plain", "Not found.");
+});
+
+// Only on this machine, because userOf checks nothing.
+server.listen(PORT, "127.0.0.1", () => console.log(`Open http://localhost:${server.address().port} in two tabs.`));

@@ -1,0 +1,373 @@
+/** Video calls between tabs of Chromium with fake devices: ringfleet/webrtc, docs/video.md and examples/video. */
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { connect as dial } from "node:net";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, describe, test } from "node:test";
+import type { TestContext } from "node:test";
+import { fileURLToPath } from "node:url";
+import { transform } from "esbuild";
+import type { Browser, Page } from "playwright-core";
+import type { Call, Client, ClientOptions, IncomingCall } from "../src/index.js";
+import type { connect, isSignal } from "../src/webrtc.js";
+import { launchChromium } from "./chromium.js";
+import { freePort, TestNode } from "./node.js";
+import { until } from "./phone.js";
+import { tokenFlags } from "./tokens.js";
+
+// The globals of a tab.
+declare const ringfleet: { Client: new (urls: string[], options: ClientOptions) => Client };
+declare const ringfleetWebRTC: { connect: typeof connect; isSignal: typeof isSignal };
+declare const tab: {
+  client: Client;
+  /** The name of the node that has welcomed the client last. */
+  node: string;
+  socket: WebSocket;
+  call: Call;
+  connection: RTCPeerConnection;
+  /** The messages of the call, including those of connect. */
+  messages: string[];
+  recipe: { hold(on: boolean): void; next: Promise<Call | undefined> };
+};
+
+const root = fileURLToPath(new URL("../../../..", import.meta.url));
+const read = (file: string) => readFileSync(join(root, file), "utf8");
+
+/** The first code block after a heading of docs/video.md. */
+const snippet = (heading: string) => /```\w+\n(.*?)```/s.exec(read("docs/video.md").split(`## ${heading}\n`)[1]!)![1]!;
+
+const blank = createServer((_, response) => response.setHeader("Content-Type", "text/html").end("<video autoplay>"));
+let browser: Browser;
+let node: TestNode;
+before(async () => {
+  await once(blank.listen(0, "127.0.0.1"), "listening");
+  [browser, node] = await Promise.all([launchChromium({ camera: true }), TestNode.start()]);
+});
+after(async () => {
+  await Promise.all([browser.close(), node.kill()]);
+  blank.close();
+});
+
+/** Opens a page. An uncaught error in it fails the test. */
+async function open(t: TestContext, url: string): Promise<Page> {
+  const page = await browser.newPage({ viewport: { width: 480, height: 360 } });
+  page.setDefaultTimeout(90_000);
+  const errors: Error[] = [];
+  page.on("pageerror", (error) => errors.push(error));
+  t.after(async () => {
+    await page.close();
+    assert.deepEqual(errors, []);
+  });
+  await page.goto(url);
+  return page;
+}
+
+/** Opens a tab with the bundles for script tags, and logs in. */
+async function login(t: TestContext, user: string, nodes = [node]): Promise<Page> {
+  const page = await open(t, `http://127.0.0.1:${(blank.address() as AddressInfo).port}/`);
+  for (const file of ["ringfleet", "webrtc"]) await page.addScriptTag({ content: read(`sdk/js/dist/${file}.js`) });
+  await page.evaluate(
+    async ({ user, urls }) => {
+      const client = new ringfleet.Client(urls, {
+        user,
+        WebSocket: class extends WebSocket {
+          constructor(url: string, protocol: string) {
+            super(url, protocol);
+            tab.socket = this;
+          }
+        },
+        observe(step) {
+          if (step.type === "received" && step.frame.welcome) tab.node = (step.frame.welcome as { node: string }).node;
+        },
+      });
+      Object.assign(window, { tab: { client, connection: new RTCPeerConnection(), messages: [] } });
+      client.on("change", () => {
+        const [call] = client.calls;
+        if (call && call !== tab.call) (tab.call = call).on("message", (text) => tab.messages.push(text));
+      });
+      client.on("call", () => undefined);
+      await client.login();
+    },
+    { user, urls: nodes.map(({ url }) => url) },
+  );
+  return page;
+}
+
+const waitFor = (page: Page, condition: () => unknown) => page.waitForFunction(condition, undefined, { polling: 50 });
+
+async function ring(caller: Page, callee: Page) {
+  const user = await callee.evaluate(() => tab.client.user);
+  await caller.evaluate((user) => void tab.client.call(user), user);
+  await waitFor(callee, () => tab.client.calls.length);
+}
+
+const accept = (page: Page) => page.evaluate(() => (tab.call as IncomingCall).accept());
+
+const connectIn = (page: Page) => page.evaluate(() => ringfleetWebRTC.connect(tab.call, tab.connection));
+
+const addVideo = (page: Page) =>
+  page.evaluate(async () => {
+    const camera = await navigator.mediaDevices.getUserMedia({ video: { width: 160, height: 120 } });
+    tab.connection.addTrack(camera.getTracks()[0]!, camera);
+  });
+
+/** Two tabs in an accepted call, each with one video. */
+async function talking(t: TestContext, prefix: string, nodes?: TestNode[]): Promise<[Page, Page]> {
+  const tabs = await Promise.all([login(t, `${prefix}-alice`, nodes), login(t, `${prefix}-bob`, nodes)]);
+  await Promise.all(tabs.map(addVideo));
+  await ring(...tabs);
+  await Promise.all(tabs.map(connectIn));
+  await accept(tabs[1]);
+  for (const page of tabs) await decodes(page, 1);
+  return tabs;
+}
+
+/** The number of decoded frames of each video that a tab receives. */
+const frames = (page: Page) =>
+  page.evaluate(async () => {
+    const counts: Record<string, number> = {};
+    (await tab.connection.getStats()).forEach((s: RTCInboundRtpStreamStats) => {
+      if (s.type === "inbound-rtp" && s.kind === "video") counts[s.id] = s.framesDecoded ?? 0;
+    });
+    return counts;
+  });
+
+/** Waits until a tab has decoded new frames of a number of videos. */
+async function decodes(page: Page, videos: number) {
+  const before = await frames(page);
+  const advancing = async () => Object.entries(await frames(page)).filter(([id, n]) => n > (before[id] ?? 0) + 1);
+  await until(async () => (await advancing()).length === videos, `new frames of ${videos} videos are decoded`);
+}
+
+/** Waits for the end of a tab's call. Returns the end, and the states of the connection and of its tracks. */
+const endOf = (page: Page) =>
+  page.evaluate(async () => {
+    const { reason, by } = await tab.call.ended;
+    const tracks = new Set(tab.connection.getSenders().flatMap(({ track }) => (track ? [track.readyState] : [])));
+    return [reason, by, tab.connection.signalingState, ...tracks].join(" ");
+  });
+
+async function stop(child: ChildProcess) {
+  if (child.exitCode !== null || child.signalCode) return;
+  child.kill("SIGKILL");
+  await once(child, "exit");
+}
+
+/** Starts a program, and waits until it listens on a port of this machine. */
+async function serve(t: TestContext, port: number, program: string, args: string[], env = process.env) {
+  const child = spawn(program, args, { env, stdio: ["ignore", "ignore", "inherit"] });
+  await once(child, "spawn"); // for turnserver: apt-get install coturn
+  t.after(() => stop(child));
+  const listens = () => {
+    assert.equal(child.exitCode, null, `${program} has exited`);
+    const socket = dial(port, "127.0.0.1");
+    return once(socket, "connect").then(
+      () => !!socket.destroy(),
+      () => false,
+    );
+  };
+  await until(listens);
+  return child;
+}
+
+describe("video", { timeout: 600_000 }, () => {
+  test("the example calls through a TURN server, and finds a new path when that has restarted", async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), "ringfleet-video-"));
+    t.after(() => rmSync(folder, { recursive: true }));
+    cpSync(join(root, "examples/video"), folder, { recursive: true, filter: (file) => !file.endsWith("node_modules") });
+    mkdirSync(join(folder, "node_modules"));
+    symlinkSync(join(root, "sdk/js"), join(folder, "node_modules/ringfleet"));
+
+    const [port, turnPort] = [await freePort(), await freePort()];
+    const onLoopback = ["listening-ip=127.0.0.1", "relay-ip=127.0.0.1", "allow-loopback-peers", "no-tls", "no-dtls"];
+    const files = [`pidfile=${folder}/pid`, `userdb=${folder}/db`, "log-file=stdout"];
+    const settings = [snippet("TURN"), `listening-port=${turnPort}`, ...onLoopback, ...files];
+    writeFileSync(join(folder, "turn.conf"), settings.join("\n") + "\n");
+    writeFileSync(join(folder, "turn-secret"), "THE-SECRET\n");
+    const startTurn = () => serve(t, turnPort, "turnserver", ["-c", join(folder, "turn.conf")]);
+    const turn = await startTurn();
+
+    const auth = tokenFlags();
+    const strict = await TestNode.start(...auth, "--origins", `http://127.0.0.1:${port}`);
+    t.after(() => strict.kill());
+    await serve(t, port, process.execPath, [join(folder, "server.js")], {
+      PORT: `${port}`,
+      RINGFLEET_URL: strict.url,
+      TOKEN_SECRET_FILE: auth.at(-1),
+      TURN_URLS: `turn:127.0.0.1:${turnPort}`,
+      TURN_SECRET_FILE: join(folder, "turn-secret"),
+      ICE_POLICY: "relay",
+    });
+
+    const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
+    const enter = async (user: string) => {
+      const page = await open(t, `http://127.0.0.1:${port}/`);
+      await page.evaluate(() => {
+        // Small pictures and unprocessed sound save processor time.
+        const devices = navigator.mediaDevices;
+        const [camera, screen] = [devices.getUserMedia.bind(devices), devices.getDisplayMedia.bind(devices)];
+        const video = { width: 160, height: 120, frameRate: 5 };
+        const audio = { echoCancellation: false, noiseSuppression: false, autoGainControl: false };
+        devices.getUserMedia = () => camera({ audio, video });
+        devices.getDisplayMedia = () => screen({ video });
+        window.RTCPeerConnection = class extends RTCPeerConnection {
+          constructor(configuration?: RTCConfiguration) {
+            super(configuration);
+            Object.assign(window, { tab: { connection: this } });
+          }
+        };
+      });
+      await page.getByLabel("Your name").fill(user);
+      await click(page, "Log in");
+      await page.getByText(`Hello, ${user}`).waitFor();
+      return page;
+    };
+    const [alice, bob] = await Promise.all([enter("alice"), enter("bob")]);
+    await alice.getByLabel("Whom to call").fill("bob");
+    await click(alice, "Call");
+    await click(bob, "Accept");
+    for (const page of [alice, bob]) {
+      await page.getByText("Connected", { exact: true }).waitFor();
+      await decodes(page, 1);
+      const sdp = await page.evaluate(() => tab.connection.remoteDescription!.sdp);
+      assert.deepEqual(new Set(sdp.match(/ typ \w+/g)), new Set([" typ relay"]));
+    }
+
+    await stop(turn);
+    await startTurn();
+    await waitFor(alice, () => tab.connection.iceConnectionState === "disconnected");
+    for (const page of [alice, bob]) await decodes(page, 1);
+
+    await click(bob, "Share screen");
+    await decodes(alice, 2);
+    assert.equal(await alice.locator("#remote video").count(), 2);
+    await click(bob, "Share screen");
+    await until(async () => (await alice.locator("#remote video").count()) === 1);
+
+    await click(alice, "Hang up");
+    await bob.getByText("alice hung up after").waitFor();
+    await alice.getByText("You hung up after").waitFor();
+  });
+
+  test("a node is killed during a call, a second video is negotiated, and the hang-up arrives", async (t) => {
+    const nodes = await TestNode.cluster(3);
+    t.after(() => Promise.all(nodes.map((one) => one.kill())));
+    const [alice, bob] = await talking(t, "killed", nodes);
+
+    const killed = await alice.evaluate(() => tab.node);
+    await nodes[Number(killed.replace("node-", ""))]!.kill();
+    await addVideo(alice);
+    await decodes(bob, 2);
+    await decodes(alice, 1);
+    assert.notEqual(await alice.evaluate(() => tab.node), killed);
+
+    await bob.evaluate(() => tab.call.hangUp());
+    assert.equal(await endOf(alice), "HUNG_UP peer closed ended");
+    assert.equal(await endOf(bob), "HUNG_UP self closed ended");
+  });
+
+  test("both sides negotiate at the same moment, beside the app's own messages", async (t) => {
+    const tabs = await talking(t, "glare");
+    // Each side changes its connection while its own message is still under way.
+    const change = () => {
+      void tab.call.send("mine");
+      tab.connection.addTrack(tab.connection.getSenders()[0]!.track!.clone());
+      tab.connection.restartIce();
+    };
+    for (const videos of [2, 3]) {
+      await Promise.all(tabs.map((page) => page.evaluate(change)));
+      for (const page of tabs) await decodes(page, videos);
+    }
+    for (const page of tabs) {
+      await waitFor(page, () => tab.connection.signalingState === "stable");
+      const own = await page.evaluate(() => tab.messages.filter((text) => !ringfleetWebRTC.isSignal(text)));
+      assert.deepEqual(own, ["mine", "mine"]);
+    }
+  });
+
+  for (const late of ["caller", "callee"])
+    test(`the ${late} connects after the app's listener has taken the first message`, async (t) => {
+      const tabs = await Promise.all([login(t, `${late}-alice`), login(t, `${late}-bob`)]);
+      const [first, second] = late === "callee" ? tabs : [tabs[1], tabs[0]];
+      await addVideo(tabs[1]); // the caller has nothing to offer
+      await ring(...tabs);
+      await connectIn(first);
+      await accept(tabs[1]);
+      await waitFor(second, () => tab.messages.length);
+      await connectIn(second);
+      await decodes(tabs[0], 1);
+    });
+
+  test("calls that cross become one video call", async (t) => {
+    const tabs = await Promise.all([login(t, "cross-a"), login(t, "cross-b")]);
+    await Promise.all(tabs.map(addVideo));
+    // The other side's invitation waits until this side has sent its own.
+    const call = (peer: string) => ringfleetWebRTC.connect(tab.client.call(peer), tab.connection);
+    await tabs[1].evaluate(() => {
+      const { socket } = tab;
+      const receive = socket.onmessage!.bind(socket);
+      const sent = new Promise((resolve) => tab.client.on("change", () => resolve(undefined)));
+      socket.onmessage = (event) => void sent.then(() => void receive(event));
+    });
+    await tabs[0].evaluate(call, "cross-b");
+    await tabs[1].evaluate(call, "cross-a");
+    for (const page of tabs) await decodes(page, 1);
+    assert.equal(await tabs[1].evaluate(() => tab.call.direction), "incoming");
+  });
+
+  test("a call that is refused has sent nothing, and frees the camera", async (t) => {
+    const [alice, bob] = await Promise.all([login(t, "refused-alice"), login(t, "refused-bob")]);
+    await addVideo(alice);
+    await ring(alice, bob);
+    await Promise.all([connectIn(alice), connectIn(bob)]);
+    await alice.evaluate(() => tab.call.send("last"));
+    await bob.evaluate(() => tab.call.hangUp());
+    assert.equal(await endOf(alice), "NOT_ACCEPTED peer closed ended");
+    assert.deepEqual(await bob.evaluate(() => tab.messages), ["last"]);
+  });
+
+  test("unknown signals are ignored, and a description that the browser rejects ends the call", async (t) => {
+    const [alice, bob] = await talking(t, "broken");
+    const send = (...texts: string[]) => alice.evaluate((all) => Promise.all(all.map(tab.call.send)), texts);
+    await send('{"webrtc":', '{"webrtc":"newer"}', '{"webrtc":"candidate","candidate":{"candidate":"none"}}');
+    await addVideo(alice);
+    await decodes(bob, 2);
+    await send('{"webrtc":"offer","sdp":"none"}');
+    assert.equal(await endOf(alice), "HUNG_UP peer closed ended");
+  });
+
+  test("the recipes for hold and transfer work", async (t) => {
+    const [[alice, bob], carol] = await Promise.all([talking(t, "recipes"), login(t, "carol")]);
+    const source = snippet("Hold") + snippet("Transfer");
+    const { code } = await transform(source, { loader: "ts", format: "iife", globalName: "recipes" });
+    for (const page of [alice, bob]) {
+      await page.addScriptTag({ content: code });
+      await page.evaluate(`
+        window.toast = window.confirm = () => true;
+        tab.recipe = {
+          hold: recipes.withHold(tab.call, tab.connection),
+          next: recipes.followTransfer(tab.client, tab.call),
+        };
+      `);
+    }
+    await bob.evaluate(() => tab.recipe.hold(true));
+    for (const page of [alice, bob])
+      await waitFor(page, () => !tab.connection.getSenders()[0]!.getParameters().encodings[0]!.active);
+    await bob.evaluate(() => tab.recipe.hold(false));
+    for (const page of [alice, bob]) await decodes(page, 1);
+
+    await bob.evaluate(`recipes.transfer(tab.call, "carol")`);
+    await waitFor(carol, () => tab.client.calls.length);
+    assert.equal(await carol.evaluate(() => tab.call.content), "transferred by recipes-bob");
+    await accept(carol);
+    assert.equal(await alice.evaluate(async () => (await (await tab.recipe.next)!.answered).outcome), "accepted");
+    assert.equal(await bob.evaluate(() => tab.recipe.next), undefined);
+  });
+});
