@@ -25,7 +25,7 @@ type trouble struct {
 // viewsAgree is how long nodes take to agree on the members after a fault has begun or ended.
 const viewsAgree = 5 * time.Second
 
-// noteTrouble records that a node is suspended or cut off for a time, or with 0 that it leaves or joins the members.
+// noteTrouble records that a node is suspended or cut off for a time, or with 0 that its members change.
 func (t *talks) noteTrouble(n *node, lasts time.Duration, cut bool) {
 	if t != nil {
 		t.troubles = append(t.troubles, trouble{period{t.world.now, t.world.now.Add(lasts + viewsAgree)}, n.name(), cut})
@@ -68,7 +68,8 @@ func (t *talks) wasLost(p *part) bool {
 	if t.loginIsOver(p.app.phone) {
 		return true
 	}
-	margin := time.Second // until the other side's home knows that a device is back
+	// The homes may have missed each other for this long before or after an absence.
+	margin := time.Second
 	if t.world.loss > 0 {
 		margin = 30 * time.Second
 	}
@@ -76,11 +77,11 @@ func (t *talks) wasLost(p *part) bool {
 	slices.SortFunc(periods, func(a, b period) int { return cmp.Compare(a.from, b.from) })
 	var away period
 	for _, next := range periods {
-		if next.from > away.until {
+		if next.from > away.until.Add(margin) {
 			away.from = next.from
 		}
-		away.until = max(away.until, next.until.Add(margin))
-		if min(away.until, t.world.now).Sub(max(away.from, t.sentAt(p))) >= callGrace {
+		away.until = max(away.until, next.until)
+		if min(away.until, t.world.now).Sub(max(away.from, t.sentAt(p))) >= callGrace-margin {
 			return true
 		}
 	}
@@ -125,6 +126,10 @@ func (t *talks) atHome(p *part, tr trouble) (periods []period) {
 // mayBeUnrecorded reports whether no home may be left to report the end of an answered part's call: its app has ended,
 // and its last home was lost or never had the answered leg. The other side is checked by itself, if it has a leg.
 func (t *talks) mayBeUnrecorded(p *part) bool {
+	// A home has told the device the end before the answer, and the next home does not take the device's word for it.
+	if p.endedAt == p.answeredAt && p.End().By != p.side && p.disconnectedInCall() {
+		return true
+	}
 	h := p.app.phone
 	homeLost := slices.ContainsFunc(t.troubles, func(tr trouble) bool {
 		return tr.until > p.createdAt && len(t.atHome(p, tr)) > 0
