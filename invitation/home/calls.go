@@ -47,9 +47,9 @@ type calls struct {
 // SetCalls tells the home whether the device has calls, and until when they make its user busy; 0: they do not. A home
 // with calls is not Done while its device is away, and is not moved.
 //
-// accepting is set while the device has accepted a call that is not answered yet. The home then refuses new invitations,
-// but does not tell the directory. The caller's node may not know yet that the accepted invitation rings, and the
-// directory would refuse its next offer.
+// accepting is set while the device has accepted a call that is not answered yet. The home then refuses new
+// invitations, but does not tell the directory. The caller's node may not know yet that the accepted invitation rings,
+// and the directory would refuse its next offer.
 func (h *Home) SetCalls(s *Step, hasCalls, accepting bool, busyUntil Time) {
 	before, now := h.readLazy().calls, calls{hasCalls, accepting, busyUntil}
 	if now == before {

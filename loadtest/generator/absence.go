@@ -179,6 +179,16 @@ func (c conditions) separated(from, until time.Time) bool {
 	return false
 }
 
+// longestSeparation returns for how long one fault has kept the two sides from communicating.
+func (c conditions) longestSeparation() (longest time.Duration) {
+	for _, f := range c.faults {
+		if f.Separates() {
+			longest = max(longest, f.Over(c.now).Sub(f.Begin()))
+		}
+	}
+	return longest
+}
+
 // calm reports whether there was no fault, and no recovery from one, at the given time.
 func (c conditions) calm(at time.Time) bool {
 	for i := range c.faults {

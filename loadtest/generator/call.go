@@ -21,9 +21,10 @@ type call struct {
 	node     *node  // the caller's node when the call began
 	caller   *user
 	callee   invitation.User
-	peer     *user     // the callee; nil for a user who never logs in
-	intended time.Time // when the call was due; latencies count from here
-	together *together // the other calls of a group, or the call that crosses this one; nil: none
+	peer     *user        // the callee; nil for a user who never logs in
+	intended time.Time    // when the call was due; latencies count from here
+	together *together    // the other calls of a group, or the call that crosses this one; nil: none
+	outgoing *client.Call // of a scenario that talks; set by the send
 	done     chan struct{}
 	over     atomic.Bool
 

@@ -180,6 +180,11 @@ func (h *history) due() time.Time {
 // over reports whether every side that takes part has its terminal event.
 func (h *history) over() bool { return h.caller.Ended() && !h.callee.Open() }
 
+// accepted reports whether both sides were told that the call is accepted.
+func (h *history) accepted() bool {
+	return h.caller.End == device.Accepted && h.callee.End == device.Accepted
+}
+
 // finish judges a call that has ended, or is overdue, under the given conditions.
 func (h *history) finish(now time.Time, cond conditions) invitation.Outcome {
 	h.judgeEnd(invitation.Caller, &h.caller, now, cond)

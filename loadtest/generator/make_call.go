@@ -32,6 +32,11 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 		})
 		defer r.dismiss(a.callee)
 		a.intended = time.Now()
+	case s.talks():
+		a.caller, a.callee = r.talkingGuests(ctx, a.draw)
+		defer r.dismiss(a.caller)
+		defer r.dismiss(a.callee)
+		a.intended = time.Now()
 	}
 	c := r.newCall(a)
 	switch s.callee {
@@ -55,6 +60,9 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 		go r.comeLate(c.peer)
 	}
 	r.wait(c)
+	if s.talks() {
+		c.talk()
+	}
 	r.judge(c)
 }
 
@@ -130,12 +138,15 @@ func (r *Run) send(ctx context.Context, c *call) bool {
 	}
 }
 
-// sendOnce sends the call's invitation once.
+// sendOnce sends the call's invitation once. It returns no invitation for a scenario that talks.
 func (r *Run) sendOnce(c *call) (*client.LocalInvitation, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), r.requestTimeout())
 	defer cancel()
 	if c.history.scenario.group {
 		return r.sendGroup(ctx, c.together.calls)
+	}
+	if c.history.scenario.talks() {
+		return nil, c.sendCall(ctx)
 	}
 	l := c.caller.client.NewLocalInvitation(c.callee)
 	if err := errors.Join(l.SetContent(c.tag), l.SetTimers(c.history.scenario.timers)); err != nil {

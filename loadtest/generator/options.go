@@ -59,6 +59,7 @@ type Options struct {
 	selfHost     bool
 	concurrency  int
 	mixText      string
+	callGrace    time.Duration // of the nodes
 	mix          mix
 	jsonFile     string
 	json         bool
@@ -149,6 +150,8 @@ func NewOptions(f *flag.FlagSet) *Options {
 	f.DurationVar(&o.Timers.AcceptWindow, "accept-window", o.Timers.AcceptWindow,
 		"this time limit of the nodes, if it is not their default")
 	f.DurationVar(&o.Timers.Grace, "grace", o.Timers.Grace, "this time limit of the nodes, if it is not their default")
+	f.DurationVar(&o.callGrace, "call-grace", invitation.DefaultCallGrace,
+		"this time limit of the nodes, if it is not their default")
 	f.DurationVar(&o.Timers.Linger, "linger", o.Timers.Linger, "this time limit of the nodes, if it is not their default")
 	o.tokens.register(f)
 	o.register(f)
@@ -186,7 +189,7 @@ func parseJob(args []string, help io.Writer, j *job) (*Options, error) {
 
 // seldom are the flags that most runs do not need. The help lists them last.
 var seldom = []string{
-	"accept-window", "await", "content-bytes", "expire", "grace", "hold-lasts", "hold-rate", "listen",
+	"accept-window", "await", "call-grace", "content-bytes", "expire", "grace", "hold-lasts", "hold-rate", "listen",
 	"json-protocol", "jwt-audience", "jwt-issuer", "jwt-key-id", "jwt-lifetime", "linger",
 	"mark", "metrics-token-file", "no-response", "progress", "reconnect-timeout", "scrape-every", "slow-log",
 	"storm-every", "storm-share",

@@ -26,7 +26,10 @@ type scenario struct {
 	cancel   cancelTime           // when the caller cancels
 	wait     delay                // time until the callee answers and the caller cancels
 	outcomes []invitation.Outcome // the outcomes that are no error
+	talk     delay                // how long both sides send messages after the accept; zero: only an invitation
 }
+
+func (s *scenario) talks() bool { return s.talk.most > 0 }
 
 type calleeKind uint8
 
@@ -106,6 +109,14 @@ var scenarios = []*scenario{
 	{
 		name: "crossing", about: "two users call each other, and their clients join the two calls", crosses: true,
 		outcomes: []invitation.Outcome{invitation.Accepted, invitation.Canceled},
+	},
+	{
+		name: "talk", about: "the callee accepts, both send messages for up to a second, and one hangs up",
+		answer: invitation.Accept, talk: delay{most: time.Second}, outcomes: []invitation.Outcome{invitation.Accepted},
+	},
+	{
+		name: "long-talk", about: "the callee accepts, both send messages for up to 20 s, and one hangs up",
+		answer: invitation.Accept, talk: longDelay, outcomes: []invitation.Outcome{invitation.Accepted},
 	},
 	{
 		name: "long-accept", about: "the callee accepts after up to 20 s",

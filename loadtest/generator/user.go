@@ -30,6 +30,7 @@ type user struct {
 	mu       sync.Mutex
 	outgoing map[*client.LocalInvitation]*call // calls that the user makes
 	incoming map[invitation.ID]*call           // calls that the user receives
+	expected *call                             // the call of the next invitation that outgoing lacks; nil: none
 }
 
 // newUser returns a user who is not logged in. number selects the random stream that orders its nodes.
@@ -198,6 +199,9 @@ func (u *user) find(o client.Observation) *call {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if o.Side == invitation.Caller {
+		if u.expected != nil && o.Step == client.StepRequested && u.outgoing[o.Local] == nil {
+			u.outgoing[o.Local], u.expected = u.expected, nil
+		}
 		return u.outgoing[o.Local]
 	}
 	c := u.incoming[o.ID]
@@ -217,6 +221,13 @@ func (u *user) addOutgoing(l *client.LocalInvitation, c *call) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.outgoing[l] = c
+}
+
+// expectOutgoing is addOutgoing for the invitation that the client is about to make itself.
+func (u *user) expectOutgoing(c *call) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.expected = c
 }
 
 // forget removes a call that has been judged.

@@ -74,7 +74,8 @@ func Command(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // mix has short calls, and calls that outlast most faults.
 const mix = "accept=30,refuse=10,cancel=8,cancel-before=4,race=10,expire=4,offline=3,late=5," +
-	"long-accept=10,long-refuse=6,long-cancel=6,long-expire=2,long-offline=2,group=10,crossing=4,busy=4"
+	"long-accept=10,long-refuse=6,long-cancel=6,long-expire=2,long-offline=2,group=10,crossing=4,busy=4," +
+	"talk=3,long-talk=3"
 
 // parse parses the flags.
 func parse(args []string, help io.Writer) (*chaosRun, error) {

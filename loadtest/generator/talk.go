@@ -1,0 +1,271 @@
+package generator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// The promises of docs/calls.md.
+const (
+	promiseEnd      judge.Promise = "one end"
+	promiseMessages judge.Promise = "messages in order"
+	promiseBusy     judge.Promise = "busy until the end"
+)
+
+const (
+	// talkInterval is the time between two messages of one side.
+	talkInterval = 250 * time.Millisecond
+	// talkPatience is how long a message or a hang-up may take, and how long a user may stay busy after the end, once
+	// both sides are connected and no fault lasts. Devices repeat a message after 8 s at the latest.
+	talkPatience = 10 * time.Second
+	// talkStream is the random stream of the lengths of calls, and of who hangs up.
+	talkStream = 1 << 34
+	hangUpText = "bye"
+)
+
+// talk is what follows the invitation in a scenario that talks. Its users are guests, because they are busy meanwhile.
+type talk struct{ *call }
+
+// talker is one side of a talk.
+type talker struct {
+	side invitation.Side
+	user *user
+	call *client.Call // nil: it has not rung
+
+	sent, received int // numbers of messages
+}
+
+// talkingGuests logs in the two users of a call that talks.
+func (r *Run) talkingGuests(ctx context.Context, draw int64) (caller, callee *user) {
+	receiveCalls := func(c *client.Client) error {
+		c.OnCall(func(*client.Call) {}) // call.answer accepts the invitation, and the call follows that
+		return nil
+	}
+	caller = r.guest(ctx, "talk-caller", 4*lateStream+uint64(draw), receiveCalls)
+	return caller, r.guest(ctx, "talk-callee", 5*lateStream+uint64(draw), receiveCalls)
+}
+
+// sendCall sends the invitation of a call that talks.
+func (c *call) sendCall(ctx context.Context) error {
+	c.caller.expectOutgoing(c)
+	out, err := c.caller.client.Call(ctx, c.callee, client.CallOptions{Content: c.tag, Timers: c.history.scenario.timers})
+	c.outgoing = out
+	return err
+}
+
+// talk lets both sides send numbered messages and one of them hang up, and judges that. It is called when the
+// invitation has ended. If that was not accepted on both sides, it only hangs up.
+func (c *call) talk() {
+	t := talk{c}
+	caller := &talker{side: invitation.Caller, user: c.caller, call: c.outgoing}
+	callee := &talker{side: invitation.Callee, user: c.peer}
+	if calls := c.peer.client.Calls(); len(calls) > 0 {
+		callee.call = calls[0]
+	}
+	c.mu.Lock()
+	accepted := c.history.accepted()
+	c.mu.Unlock()
+	switch {
+	case !accepted:
+		for _, call := range append(c.caller.client.Calls(), c.peer.client.Calls()...) {
+			call.HangUp("")
+		}
+	case callee.call == nil:
+		t.violate(promiseEnd, "the callee's call has ended right after the accept")
+	default:
+		t.converse(caller, callee)
+	}
+}
+
+func (t talk) converse(caller, callee *talker) {
+	random := rand.New(rand.NewPCG(t.run.options.Seed, talkStream+uint64(t.draw)))
+	lasts := t.history.scenario.talk
+	messages := 1 + int((lasts.least+time.Duration(random.Int64N(int64(lasts.most-lasts.least)+1)))/talkInterval)
+	first, second := caller, callee
+	if random.IntN(2) == 0 {
+		first, second = callee, caller
+	}
+
+	receiving, stop := context.WithCancel(context.Background())
+	var receivers, senders sync.WaitGroup
+	for _, s := range []*talker{caller, callee} {
+		receivers.Go(func() { t.receive(receiving, s) })
+		senders.Go(func() { t.send(s, messages) })
+	}
+	senders.Wait()
+	t.judgeBusy(second, first)
+	t.note(first.side, "hangs up")
+	first.call.HangUp(hangUpText)
+	hungUp := t.judgeEnd(first, client.BySelf)
+	hungUp = t.judgeEnd(second, client.ByPeer) && hungUp
+	second.call.HangUp("") // if it has no end, it must not stay in the call
+	stop()
+	receivers.Wait()
+	if !hungUp {
+		return
+	}
+	for _, pair := range [][2]*talker{{first, second}, {second, first}} {
+		from, to := pair[0], pair[1]
+		if to.received != from.sent {
+			t.violate(promiseMessages, "the %v has received %d of %d messages", to.side, to.received, from.sent)
+		}
+		t.judgeFree(from, to)
+	}
+}
+
+// send sends numbered messages, and waits until they are acknowledged. judgeEnd judges a call that ends meanwhile.
+func (t talk) send(s *talker, messages int) {
+	for ; s.sent < messages; s.sent++ {
+		if s.sent > 0 {
+			time.Sleep(talkInterval)
+		}
+		if err := s.call.Send(strconv.Itoa(s.sent + 1)); err != nil {
+			if !errors.Is(err, client.ErrCallEnded) {
+				t.violate(promiseMessages, "the %v cannot send message %d: %v", s.side, s.sent+1, err)
+			}
+			return
+		}
+	}
+	t.note(s.side, "has sent %d messages", s.sent)
+	if err := t.await(s.call.Flush); err != nil && !errors.Is(err, client.ErrCallEnded) {
+		t.violate(promiseMessages, "the messages of the %v are not acknowledged: %v", s.side, err)
+	}
+}
+
+// receive checks the numbers of the messages, until the call has ended or ctx is done.
+func (t talk) receive(ctx context.Context, s *talker) {
+	s.call.OnPeer(func(state client.PeerState) { t.note(s.side, "the other side is %v", state) })
+	inOrder := true
+	for m := range s.call.Messages(ctx) {
+		if s.received++; inOrder && m.Text != strconv.Itoa(s.received) {
+			inOrder = false
+			t.violate(promiseMessages, "the %v has received %q as message %d", s.side, m.Text, s.received)
+		}
+	}
+}
+
+// judgeEnd checks that a side gets the hang-up, and reports whether it did.
+func (t talk) judgeEnd(s *talker, by client.Party) bool {
+	var end client.CallEnd
+	err := t.await(func(ctx context.Context) (err error) {
+		end, err = s.call.Ended(ctx)
+		return err
+	})
+	if err != nil {
+		t.violate(promiseEnd, "the %v has no end after the hang-up", s.side)
+		return false
+	}
+	t.note(s.side, "ended: %v by %v after %v", end.Reason, end.By, end.Talk)
+	if end.Reason == invitation.CallHungUp && end.By == by && end.Text == hangUpText {
+		return true
+	}
+	cond := t.conditions(time.Now())
+	switch grace := t.run.options.callGrace; {
+	case end.Reason == invitation.CallLost && atLeast(max(cond.caller.longest, cond.callee.longest), grace):
+		t.excuse(&t.history.excused, "a side was away longer than the call grace")
+	case end.Reason == invitation.CallLost && atLeast(cond.longestSeparation(), grace):
+		t.excuse(&t.history.allowed, "a fault separated the sides longer than the call grace")
+	default:
+		t.violate(promiseEnd, "the %v's call has ended as %v by %v with %q", s.side, end.Reason, end.By, end.Text)
+	}
+	return false
+}
+
+// judgeBusy checks that a user in a call is busy. A node that has just replaced a lost one need not know that yet.
+func (t talk) judgeBusy(from, to *talker) {
+	busy, known := t.probe(from, to)
+	cond := t.conditions(time.Now())
+	if known && !busy && len(cond.faults) == 0 && !cond.disturbed() && to.call.State() == client.CallActive {
+		t.violate(promiseBusy, "the %v is not busy during the call", to.side)
+	}
+}
+
+// judgeFree checks that a user does not stay busy after the call.
+func (t talk) judgeFree(from, to *talker) {
+	for since := time.Now(); ; time.Sleep(time.Second) {
+		probedAt := time.Now()
+		if busy, _ := t.probe(from, to); !busy {
+			return
+		}
+		if probedAt.After(t.due(since)) {
+			t.violate(promiseBusy, "the %v is still busy %v after the end", to.side, probedAt.Sub(since))
+			return
+		}
+	}
+}
+
+// probe sends an invitation, cancels it if it rings, and reports whether it was refused because its callee is busy.
+// known is false if it has neither rung nor been refused.
+func (t talk) probe(from, to *talker) (busy, known bool) {
+	l := from.user.client.NewLocalInvitation(to.user.name)
+	answered := make(chan struct{})
+	closeOnce := sync.OnceFunc(func() { close(answered) })
+	l.OnEvent(func(client.Event) { closeOnce() })
+	if from.user.request(l.Send) != nil {
+		return false, false
+	}
+	select {
+	case <-answered:
+	case <-time.After(t.run.requestTimeout()):
+	}
+	state := l.State()
+	t.note(from.side, "another invitation is %v %v", state, l.Reason())
+	if !state.Terminal() {
+		_ = from.user.request(l.Cancel) // request counts the error
+		_ = from.user.request(l.Wait)
+	}
+	rangOrRefused := state == invitation.LocalReceivedByRemote || state == invitation.LocalRefusedByRemote
+	return l.Reason() == invitation.CalleeBusy, rangOrRefused
+}
+
+// await calls wait until it returns before its deadline, which absences and faults move.
+func (t talk) await(wait func(context.Context) error) error {
+	for since := time.Now(); ; {
+		ctx, cancel := context.WithDeadline(context.Background(), t.due(since))
+		err := wait(ctx)
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) || !time.Now().Before(t.due(since)) {
+			return err
+		}
+	}
+}
+
+// due returns by when something that began at a time must be over.
+func (t talk) due(since time.Time) time.Time {
+	cond := t.conditions(time.Now())
+	for _, f := range cond.faults {
+		if f.Begin().Before(since.Add(talkPatience + cond.delay())) {
+			since = later(since, f.Over(cond.now))
+		}
+	}
+	return since.Add(talkPatience + cond.delay())
+}
+
+func (t talk) note(side invitation.Side, format string, args ...any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.history.moments = append(t.history.moments, moment{time.Now(), side, fmt.Sprintf(format, args...)})
+}
+
+func (t talk) violate(promise judge.Promise, format string, args ...any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.history.violate(promise, format, args...)
+	t.history.failed = "broke the promise: " + string(promise)
+}
+
+// excuse sets one of the history's excuses.
+func (t talk) excuse(field *string, why string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	*field = why
+}

@@ -1,0 +1,128 @@
+package generator
+
+import (
+	"context"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// faultyTalk is a carrier that changes the frames of calls, as a node with a fault would.
+type faultyTalk struct {
+	client.Carrier
+
+	up, down  func(t invitation.Talk) *invitation.Talk // return the frame to pass on, or nil; nil: no change
+	staysBusy bool                                     // a user is busy for an hour after the end
+}
+
+type faultyLink struct {
+	client.Link
+	client.Receiver
+
+	fault *faultyTalk
+}
+
+func (f *faultyTalk) Dial(ctx context.Context, login invitation.Login, r client.Receiver) (client.Link, error) {
+	link, err := f.Carrier.Dial(ctx, login, faultyLink{Receiver: r, fault: f})
+	return faultyLink{Link: link, fault: f}, err
+}
+
+func (l faultyLink) Say(up invitation.Up) error {
+	if up.Talk != nil && l.fault.up != nil {
+		if up.Talk = l.fault.up(*up.Talk); up.Talk == nil {
+			return nil
+		}
+	}
+	if l.fault.staysBusy && up.Talk != nil && up.Talk.Leg != nil && up.Talk.Leg.Answered && up.Talk.Leg.End != nil {
+		_ = l.Link.Say(invitation.Up{Busy: &invitation.Busy{For: time.Hour}}) // the next Say returns the error, too
+	}
+	return l.Link.Say(up)
+}
+
+func (l faultyLink) Receive(down invitation.Down) {
+	if down.Talk != nil && l.fault.down != nil {
+		if down.Talk = l.fault.down(*down.Talk); down.Talk == nil {
+			return
+		}
+	}
+	l.Receiver.Receive(down)
+}
+
+func TestTalksAreJudged(t *testing.T) {
+	for name, test := range map[string]struct {
+		fault faultyTalk
+		want  string // in the output; "": no violation
+	}{
+		"no fault": {},
+		"a message is repeated": {want: `has received "1" as message 2`, fault: faultyTalk{
+			down: func(t invitation.Talk) *invitation.Talk {
+				if t.Message != nil && t.Message.Seq == 2 {
+					t.Message = new(*t.Message)
+					t.Message.Text = "1"
+				}
+				return &t
+			},
+		}},
+		"a message is lost": {want: "are not acknowledged", fault: faultyTalk{
+			down: func(t invitation.Talk) *invitation.Talk {
+				if t.Message != nil && t.Message.Seq == 2 {
+					return nil
+				}
+				return &t
+			},
+		}},
+		"the hang-up is lost": {want: "has no end after the hang-up", fault: faultyTalk{
+			up: func(t invitation.Talk) *invitation.Talk {
+				if t.Leg != nil && t.Leg.End != nil {
+					return nil
+				}
+				return &t
+			},
+		}},
+		"the hang-up becomes LOST": {want: "has ended as LOST", fault: faultyTalk{
+			down: func(t invitation.Talk) *invitation.Talk {
+				if t.View != nil && t.View.End != nil {
+					t.View = new(*t.View)
+					t.View.End = &invitation.CallEnd{Reason: invitation.CallLost, By: invitation.Caller}
+				}
+				return &t
+			},
+		}},
+		"nobody is busy": {want: "is not busy during the call", fault: faultyTalk{
+			up: func(t invitation.Talk) *invitation.Talk {
+				if t.Leg != nil {
+					t.Leg = new(*t.Leg)
+					t.Leg.Busy = false
+				}
+				return &t
+			},
+		}},
+		"everybody stays busy": {want: "is still busy", fault: faultyTalk{staysBusy: true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				test.fault.Carrier = startNodes(t, []string{"a"}, "")[0]
+				o, err := parseOptions(strings.Fields(
+					"--target a --users 4 --mix talk=1,long-talk=1 --rate 10 --calls 8 --seed 1"), io.Discard)
+				if err != nil {
+					t.Fatal(err)
+				}
+				o.dialer = func(string) client.Carrier { return &test.fault }
+				var out strings.Builder
+				res, err := o.run(t.Context(), &out)
+				if err != nil {
+					t.Fatal(err)
+				}
+				broken := res.Violations+res.Failed+res.Errors > 0
+				if broken != (test.want != "") || !strings.Contains(out.String(), test.want) || res.Completed != 8 {
+					t.Errorf("want %q, got\n%s", test.want, &out)
+				}
+			})
+		})
+	}
+}
