@@ -20,6 +20,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/tokenfile"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
+	"github.com/ringfleet/ringfleet/push"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -81,6 +82,9 @@ type Config struct {
 	// HistoryRetention enables the history of calls in Store, and is how long a call stays there: a minute or more. All
 	// nodes of a cluster need the same. The default, 0, is no history.
 	HistoryRetention time.Duration
+	// Push wakes the devices of a callee with push notifications; see package [push]. It needs Events.Links, and a store
+	// for the registrations. The default is to send none. All nodes of a cluster need the same settings.
+	Push push.Config
 
 	// AdminAddress is the host:port that the node listens on for health, metrics and status. The default, "", is not to
 	// listen: mount [Node.AdminHandler].
@@ -178,7 +182,8 @@ func (c Config) Check() error {
 	if !s.Timers.InBounds() {
 		c.Gateway.Timers = invitation.DefaultTimers // the errors below name the timers
 	}
-	errs := []error{ambiguous, c.Gateway.Check(), c.Cluster.check(c.Name), c.Events.Check(), c.API.check(), c.checkStore()}
+	errs := []error{ambiguous, c.Gateway.Check(), c.Cluster.check(c.Name), c.Events.Check(), c.API.check()}
+	errs = append(errs, c.checkStore(), c.checkPush())
 	want := func(ok bool, format string, args ...any) {
 		if !ok {
 			errs = append(errs, fmt.Errorf("ringfleet: "+format, args...))

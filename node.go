@@ -98,7 +98,8 @@ func (n *Node) Failure() error { return n.node.Failure() }
 func (n *Node) Reload() error { return n.node.Reload() }
 
 // Handler returns the handler for devices: WebSockets at /v1/connect; /readyz; with Config.Events.Links, signed links
-// at [events.ValidPath], [events.RingingPath] and [events.DeclinePath]; with Config.DemoPage, a page at /.
+// at [events.ValidPath], [events.RingingPath] and [events.DeclinePath]; with Config.Push, those at /v1/unregister/;
+// with Config.DemoPage, a page at /.
 func (n *Node) Handler() http.Handler { return n.node.Handler() }
 
 // AdminHandler returns the handler of health, metrics, status and profiles. It is for operators only; see

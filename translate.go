@@ -65,7 +65,7 @@ func (c Config) node() node.Config {
 		MaxHomes: c.MaxSessions, MaxInvitations: c.MaxInvitations, MaxOutcomes: c.MaxOutcomes, Logger: c.Logger,
 		CallGrace: c.CallGrace, WallClock: c.WallClock, Status: func(s node.State) any { return statusOf(c.Name, s) },
 	}
-	out.Store, out.HistoryRetention = c.Store, c.HistoryRetention
+	out.Store, out.HistoryRetention, out.Push = c.Store, c.HistoryRetention, c.Push
 	if c.Cluster != nil {
 		out.Cluster, out.Balance = c.Cluster.peers(c.Name, boot), !c.Cluster.NoBalance
 	}

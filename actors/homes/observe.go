@@ -88,7 +88,7 @@ func (a *invitationActor) emitEvents(s *home.Summary, now invitation.Time) {
 		if w.sentKinds>>kind&1 == 0 {
 			w.sentKinds |= 1 << kind
 			stage := a.stage(s, now)
-			stage.Unreachable = why
+			stage.Unreachable, stage.Facts = why, a.machine.Facts()
 			e.Happened(kind, stage, false)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // Stage is the report to an [Observer] that an invitation has reached a stage.
@@ -24,6 +25,9 @@ type Stage struct {
 	Unreachable  invitation.Reason // with EventCalleeOffline and EventCallerOffline: why the device does not answer
 	OfflineKnown bool              // with EventClose: EventCalleeOffline was sent, or a lost node may have sent it
 	SentEnded    bool              // with EventClose: the invitation had already ended at its EventSent
+	// Facts has what the callee's devices have reported. It is nil with EventEnded. It must not be changed, and is valid
+	// only during the call.
+	Facts *facts.Facts
 }
 
 // Observer receives the stages of each invitation on this node. Its methods are called by actors: they must be quick,

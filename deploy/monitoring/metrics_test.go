@@ -24,8 +24,10 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/push"
 )
 
 // values are the values of a metric's labels, by label.
@@ -49,9 +51,13 @@ func registered(t *testing.T) (metrics map[string]values, histograms map[string]
 		Cluster:       &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
 		Gateway:       gateway.Config{Authenticator: authenticator},
 		ClientAddress: "127.0.0.1:0", ClientTLS: clientTLS(t),
-		Events: events.Config{Sinks: []events.SinkConfig{{Name: "nowhere", Sink: nowhere{}}}},
-		Trace:  ringfleet.TraceConfig{Exporter: nowhere{}},
-		Store:  testdb.SQLite(t),
+		Events: events.Config{
+			Sinks: []events.SinkConfig{{Name: "nowhere", Sink: nowhere{}}},
+			Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)},
+		},
+		Push:  push.Config{Apps: []push.App{pushmock.Start(t).App(pushmock.Web)}},
+		Trace: ringfleet.TraceConfig{Exporter: nowhere{}},
+		Store: testdb.SQLite(t),
 	})
 	if err != nil {
 		t.Fatal(err)

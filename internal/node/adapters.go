@@ -32,9 +32,7 @@ func (n *Node) newHomes() *homes.Host {
 		Calls:      n.callOptions(),
 		MaxHomes:   n.config.MaxHomes, MaxInvitations: n.config.MaxInvitations,
 	}
-	if n.events != nil {
-		options.Events, options.DelaySent = n.events, n.events.WakesOnSent()
-	}
+	options.Events, options.DelaySent = n.eventConsumers(), n.events != nil && n.events.WakesOnSent()
 	host := homes.New(options)
 	if n.config.Cluster == nil || n.config.Cluster.Fixed() { // else the directory starts when the node joins
 		host.ClusterStarted()

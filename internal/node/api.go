@@ -113,7 +113,8 @@ func (b apiBackend) Do(
 		to.Node = b.node.config.Name
 	}
 	if to.Node == "" {
-		return b.node.remote.Follow(ctx, to.Shard, method, request)
+		response, err := b.node.remote.Follow(ctx, to.Shard, method, request)
+		return b.node.forgetEnded(ctx, request, response, err)
 	}
 	response, err := b.node.remote.DoAt(ctx, to.Node, method, request)
 	if response == nil && err == nil {

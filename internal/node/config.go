@@ -15,6 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/telemetry/tracing"
 	"github.com/ringfleet/ringfleet/invitation/session"
+	"github.com/ringfleet/ringfleet/push"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -34,6 +35,7 @@ type Config struct {
 	Gateway gateway.Config
 	Session session.Config
 	Events  events.Config
+	Push    push.Config
 	Trace   tracing.Config
 
 	Store            *store.Store // nil: none

@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/apiserver"
 	"github.com/ringfleet/ringfleet/internal/files/certs"
+	"github.com/ringfleet/ringfleet/internal/node/pushes"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
 	"github.com/ringfleet/ringfleet/internal/web/pages"
 )
@@ -126,6 +127,9 @@ func (n *Node) Handler() http.Handler {
 	mux.Handle("/", n.gateway.Handler())
 	if n.config.Events.Links != nil {
 		n.links.Register(mux)
+	}
+	if n.pushes != nil {
+		n.links.HandlePost(mux, pushes.UnregisterPath, n.pushes.ServeUnregister)
 	}
 	if n.config.DemoPage {
 		mux.Handle("GET /{$}", pages.Phones())

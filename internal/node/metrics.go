@@ -71,6 +71,7 @@ func (m *metrics) register(n *Node) {
 	if n.tracer != nil {
 		m.registry.MustRegister(n.tracer)
 	}
+	m.registry.MustRegister(n.pushes.Collectors()...)
 	m.process.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	m.registry.MustRegister(
 		m.invitations,

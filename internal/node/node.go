@@ -10,6 +10,7 @@
 //	history        how invitations ended, for missed calls and the API
 //	busy           the users' do-not-disturb
 //	replication    copies the state of the last three to other nodes
+//	pushes         push notifications, and the registrations of devices
 //	storage        the database, with the history of calls that outlasts the nodes
 //
 // Package ringfleet is how programs use it.
@@ -35,6 +36,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/eventsource"
 	"github.com/ringfleet/ringfleet/internal/node/history"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
+	"github.com/ringfleet/ringfleet/internal/node/pushes"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/node/storage"
 	"github.com/ringfleet/ringfleet/internal/node/users"
@@ -63,6 +65,7 @@ type Node struct {
 	remote   *rpc.Nodes
 	users    *users.Users
 	events   *eventsource.Source // nil: there are no sinks
+	pushes   *pushes.Pushes      // nil: there are no push apps
 	outcomes *outcomes.Store     // nil: the node stores none
 	busy     *busy.Users
 	replicas *replication.Group
@@ -146,6 +149,9 @@ func (n *Node) open() (err error) {
 			return n.busy.DoNotDisturb(ctx, user, set)
 		}
 	}
+	if err := n.openPushes(); err != nil {
+		return err
+	}
 	if n.gateway, err = gateway.New(c.Gateway, backend{n}); err != nil {
 		return err
 	}
@@ -186,6 +192,7 @@ func (n *Node) missed(unanswered bool) storage.MissedFunc {
 // connect creates the other parts, and passes each the parts that it needs.
 func (n *Node) connect() {
 	c := &n.config
+	n.pushes.Start(n.system)
 	n.homes = n.newHomes()
 	n.peers = peers.New(peers.Config{
 		Self: n.self(), Cluster: c.Cluster, Homes: n.homes, Logger: c.Logger, Receive: n.receive, CutOff: n.setCutOff,
@@ -221,6 +228,7 @@ func (n *Node) connect() {
 		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.busy, Outcomes: store,
 		Linger: c.Session.Timers.Linger, WallClock: c.WallClock, Carrier: n,
 	})
+	n.pushes.Register(n.remote, n.peers.Names)
 	rpc.Handle(n.remote, rpc.GetNode, n.getNode, rpc.ReadOnly)
 	rpc.Handle(n.remote, rpc.GetStatus, n.getStatus, rpc.ReadOnly)
 	rpc.Handle(n.remote, rpc.DrainNode, n.drainNode)
@@ -308,6 +316,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		n.closeHandlers(ctx)
 		errs = append(errs, n.gateway.Shutdown(ctx), n.listeners.shutdown(ctx))
 		n.events.Drain(ctx)
+		n.pushes.Drain(ctx)
 		n.awaitReconnects(ctx)
 		n.handOver(ctx)
 		n.peers.Leave(ctx)
@@ -319,6 +328,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		errs = append(errs, n.system.Stop(ctx), n.tracer.Shutdown(ctx))
 		n.events.Close()
 		n.storage.Close()
+		n.pushes.Close()
 		n.metrics.unregister()
 		n.stopped = errors.Join(errs...)
 	})

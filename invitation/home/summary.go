@@ -80,6 +80,9 @@ func (v *Invitation) acceptedElsewhere() bool {
 	})
 }
 
+// Facts returns what the invitation knows. The result must not be changed, and is valid until the next input.
+func (v *Invitation) Facts() *facts.Facts { return &v.facts }
+
 // Summary returns the current state.
 func (v *Invitation) Summary() Summary {
 	s := v.supportedState()

@@ -31,6 +31,7 @@ type settings struct {
 	cluster         clusterSettings
 	events          eventSettings
 	store           storeSettings
+	push            pushSettings
 	edge            edgeSettings
 	invite          inviteSettings
 	insecureAdmin   bool
@@ -104,6 +105,7 @@ func (s *settings) register(f *flag.FlagSet) {
 		"allow an admin-address beyond loopback without admin-tokens-file")
 	s.cluster.register(f)
 	s.events.register(f)
+	s.push.register(f, n)
 	s.api.register(f)
 	s.store.register(f, n)
 	s.trace.register(f)
@@ -225,10 +227,11 @@ func (s *settings) resolve(failed bool) error {
 		checkListen("admin-address", s.node.AdminAddress))
 	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node),
 		s.checkNodes(), s.checkAdmin())
-	errs = append(errs, s.store.resolve(&s.node, false))
+	errs = append(errs, s.push.resolve(&s.node), s.store.resolve(&s.node, s.push.file != ""))
 	failed = failed || errors.Join(errs...) != nil
 	s.node.Events, err = s.events.resolve(failed || s.check || s.nodes > 0)
 	errs = append(errs, err)
+	errs = append(errs, s.resolvePushLinks())
 	if s.node.Gateway.Authenticator == nil {
 		s.node.Gateway.Authenticator = auth.Development{} // for Check; errs has the mistake
 	}

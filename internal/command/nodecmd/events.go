@@ -79,8 +79,8 @@ func (s *eventSettings) register(f *flag.FlagSet) {
 		"subject that events are published to, followed by the kind of event")
 	f.StringVar(&s.natsFile, "nats-credentials-file", "", "`file` with the credentials for the NATS server; default: none")
 	f.StringVar(&s.linksURL, "links-url", "",
-		"`URL` at which phones reach this service: callee_offline events (with device-policy multi also sent events) get "+
-			"a signed link that says whether to ring")
+		"`URL` at which phones reach this service: pushes and callee_offline events (with device-policy multi also sent "+
+			"events) get signed links, for example one that says whether to ring")
 	f.StringVar(&s.linksFile, "links-key-file", "",
 		"`file` with the key that signs links, 32 bytes or more in base64; the same on all nodes")
 	f.IntVar(&s.queue, "events-queue", 100_000,

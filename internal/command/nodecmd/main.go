@@ -119,6 +119,7 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 		log.LogAttrs(ctx, slog.LevelWarn, "the API is served without TLS: tokens can be read on the network",
 			hint("--api-tls-cert-file and --api-tls-key-file")...)
 	}
+	s.logPush(log)
 	if err := s.api.listen(s.node.API); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ var fieldSettings = map[string]string{
 	"HistoryRetention":                  "history-retention",
 	"MaxOutcomes":                       "max-outcomes",
 	"Name":                              "name",
+	"Push.Apps":                         "push-apps-file",
 	"Session.MaxDevices":                "max-devices",
 	"Session.MaxIncoming":               "max-incoming",
 	"Session.MaxOutgoing":               "max-outgoing",

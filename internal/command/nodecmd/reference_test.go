@@ -20,7 +20,9 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/telemetry/observe"
+	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
+	"github.com/ringfleet/ringfleet/push"
 )
 
 var update = flag.Bool("update", false, "write docs/reference.md")
@@ -61,7 +63,7 @@ func TestReference(t *testing.T) {
 		strings.ReplaceAll(settingsText, "~", "`"))
 	writeSettings(&want)
 	want.WriteString("\n## Metrics\n\nOf a node in a cluster, beside those of Go and of the process (`go_…`, " +
-		"`process_…`). Those of events, traces and the store are there only\n" +
+		"`process_…`). Those of events, traces, push and the store are there only\n" +
 		"if they are configured; TLS, an issuer of tokens and the API add more.\n\n| metric | kind | labels | what it is " +
 		"|\n|---|---|---|---|\n")
 	writeMetrics(t, &want)
@@ -108,8 +110,12 @@ func writeMetrics(t *testing.T, out io.Writer) {
 		Store:   testdb.SQLite(t),
 		Cluster: &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0"},
 		Gateway: gateway.Config{Authenticator: auth.Development{}},
-		Events:  events.Config{Sinks: []events.SinkConfig{{Name: "nowhere", Sink: discardSink{}}}},
-		Trace:   ringfleet.TraceConfig{Exporter: discardSink{}},
+		Events: events.Config{
+			Sinks: []events.SinkConfig{{Name: "nowhere", Sink: discardSink{}}},
+			Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)},
+		},
+		Push:  push.Config{Apps: []push.App{pushmock.Start(t).App(pushmock.Web)}},
+		Trace: ringfleet.TraceConfig{Exporter: discardSink{}},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,362 @@
+package pushes
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/internal/push/provider"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/push"
+)
+
+const (
+	closeTime   = 5 * time.Minute        // for which a close is retried
+	lookupRetry = time.Second            // after a failed lookup
+	minBackoff  = 500 * time.Millisecond // after the first request that did not reach its provider
+	maxBackoff  = 16 * time.Second
+	// closeMargin is added to the longest life of an invitation. If no EventClose has come by then, the invitation has
+	// moved to another node.
+	closeMargin = 10 * time.Second
+)
+
+// A call is the actor that sends the pushes of one invitation. It looks the registrations up again before each retry
+// and before the close, because a phone may have signed out or changed hands, and a woken app may have registered under
+// another device name.
+type call struct {
+	pushes *Pushes
+	terms  *invitation.Terms
+	// ring and end are the events that have caused the two kinds of pushes. ring is nil if the rings were another node's.
+	ring, end *event
+	seen      []invitation.Device
+
+	chosen  bool // targets is complete
+	targets []*target
+
+	looking     bool      // a lookup is queued or running
+	lookAfter   time.Time // after a failed lookup
+	storeFailed bool      // the last lookup has failed
+	left        atomic.Bool
+}
+
+// The answers to a call's tasks. They name their call, because a later actor of the same invitation may receive them.
+type (
+	lookedUp struct {
+		call *call
+		rows []push.Registration
+		why  reason // of a failure
+	}
+	attempted struct {
+		call   *call
+		target *target
+		result result
+	}
+)
+
+// newCall implements engine.DirectoryOptions.Activate.
+func (p *Pushes) newCall(_ invitation.ID, msg any) engine.Behavior {
+	e, ok := msg.(*event)
+	if !ok || e.kind == invitation.EventRinging && !p.config.AllDevices {
+		return nil
+	}
+	return &call{pushes: p, terms: e.view.Terms}
+}
+
+// Receive implements engine.Behavior.
+func (c *call) Receive(ctx *engine.Context, msg any) {
+	now := time.Now()
+	switch msg := msg.(type) {
+	case *event:
+		c.onEvent(msg, now)
+	case lookedUp:
+		if msg.call == c {
+			c.onLookup(msg, now)
+		}
+	case attempted:
+		if msg.call == c {
+			c.onAttempt(msg.target, msg.result, now)
+		}
+	}
+	c.expire(now)
+	switch next, active := c.advance(now); {
+	case !next.IsZero():
+		ctx.Arm(ctx.Now().Add(next.Sub(now)))
+	case active:
+		ctx.Arm(0)
+	default:
+		c.leave(ctx)
+	}
+}
+
+// OnPanic implements engine.Behavior. The pushes of this invitation are lost.
+func (c *call) OnPanic(ctx *engine.Context, _ any, _ []byte, _ any) { c.leave(ctx) }
+
+func (c *call) leave(ctx *engine.Context) {
+	c.left.Store(true)
+	ctx.Leave()
+}
+
+func (c *call) onEvent(e *event, now time.Time) {
+	if c.end != nil {
+		return
+	}
+	first := c.ring == nil
+	c.seen = e.seen
+	switch {
+	case e.kind == invitation.EventClose:
+		c.end = e
+	case first:
+		c.ring = e
+	}
+	if first && !c.terms.Important && !c.pushes.rates.allow(c.terms.Caller, c.terms.Callee, now) {
+		c.giveUp(rateLimited)
+	}
+	if c.end != nil && c.ring != nil {
+		c.giveUp(ended)
+	}
+	for _, t := range c.targets {
+		switch {
+		case t.kind != push.Ring:
+		case c.end != nil:
+			c.cancel(t, ended)
+			c.close(t, now)
+		case slices.Contains(c.seen, t.row.Device):
+			c.cancel(t, acknowledged)
+		}
+	}
+}
+
+// giveUp ends the search for targets, unless they are known.
+func (c *call) giveUp(why reason) {
+	if !c.chosen {
+		c.chosen = true
+		c.pushes.notSent(c.subject(nil), why)
+	}
+}
+
+// cancel drops a target's push, unless its request has begun.
+func (c *call) cancel(t *target, why reason) {
+	if t.canceled != nil {
+		t.canceled.Store(true)
+	}
+	if !t.due.IsZero() {
+		t.due = time.Time{}
+		c.pushes.notSent(c.subject(t), why)
+	}
+}
+
+// close makes the close for a target due, if it was rung. It waits for a ring in progress, so that a provider receives
+// the two in order.
+func (c *call) close(t *target, now time.Time) {
+	if t.canceled != nil || !t.rung {
+		return
+	}
+	if t.app.kind == push.ProviderAPNsVoIP {
+		if t = t.alert; t == nil || !c.end.missed() {
+			return
+		}
+		if t.canceled != nil { // it rings too, and is closed after that
+			t.rung = true
+			return
+		}
+		c.cancel(t, ended)
+	}
+	if t.kind == push.Ring {
+		t.kind, t.due, t.attempts = push.Close, now, 0
+	}
+}
+
+func (c *call) onLookup(l lookedUp, now time.Time) {
+	c.looking = false
+	if l.why != "" {
+		if !c.storeFailed {
+			c.pushes.notSent(c.subject(nil), l.why)
+		}
+		c.storeFailed, c.lookAfter = true, now.Add(lookupRetry)
+		return
+	}
+	c.storeFailed = false
+	if !c.chosen {
+		c.chooseTargets(l.rows, now)
+	}
+	for _, t := range c.targets {
+		if t.due.IsZero() || t.due.After(now) {
+			continue
+		}
+		i := slices.IndexFunc(l.rows, func(r push.Registration) bool { return r.App == t.row.App && r.Token == t.row.Token })
+		switch {
+		case i < 0:
+			c.cancel(t, unregistered)
+		case t.kind == push.Close && l.rows[i].Device == c.end.view.Chosen:
+			t.due = time.Time{}
+		default:
+			t.row = l.rows[i]
+			c.send(t)
+		}
+	}
+}
+
+func (c *call) chooseTargets(rows []push.Registration, now time.Time) {
+	if len(rows) == 0 {
+		c.giveUp(noRegistration)
+		return
+	}
+	c.chosen = true
+	c.targets = c.pushes.choose(rows, c.seen, now, func(row push.Registration, why reason) {
+		s := c.subject(nil)
+		s.row = &row
+		c.pushes.notSent(s, why)
+	})
+	if c.ring != nil {
+		return
+	}
+	for _, t := range c.targets { // assume that the other node has rung the same targets
+		t.rung, t.due = !t.due.IsZero(), time.Time{}
+	}
+	for _, t := range c.targets {
+		c.close(t, now)
+	}
+}
+
+// send queues an attempt.
+func (c *call) send(t *target) {
+	cause := c.ring
+	if t.kind == push.Close {
+		cause = c.end
+	}
+	t.due, t.canceled = time.Time{}, new(atomic.Bool)
+	c.pushes.submit(&attempt{
+		subject: c.subject(t), app: t.app, payload: c.pushes.payload(cause), number: t.attempts + 1,
+		caused: cause.at, deadline: c.deadline(t.kind), canceled: t.canceled,
+		done: func(r result) { c.pushes.calls.TellLive(c.terms.ID, attempted{c, t, r}) },
+	})
+}
+
+func (c *call) onAttempt(t *target, r result, now time.Time) {
+	canceled, v := t.canceled.Load(), r.verdict
+	t.canceled = nil
+	if v.Action != 0 {
+		t.attempts++
+	}
+	// A request without a response may have arrived.
+	t.rung = t.rung || v.Action == provider.Delivered || v.Action == provider.Retry && v.Status == 0
+	retry := r.pausedUntil
+	if v.Action == provider.Retry {
+		retry = now.Add(retryDelay(v, t.attempts))
+	}
+	switch {
+	case t.kind == push.Ring && c.end != nil:
+		c.close(t, now)
+	case canceled || v.Action == provider.Delivered:
+	case retry.IsZero():
+		c.ringAlert(t, now)
+	case retry.Before(c.deadline(t.kind)):
+		t.due = retry
+	default:
+		c.pushes.notSent(c.subject(t), tooLate)
+		c.ringAlert(t, now)
+	}
+}
+
+// ringAlert rings an iPhone with an alert after its VoIP push has failed.
+func (c *call) ringAlert(voip *target, now time.Time) {
+	if t := voip.alert; t != nil && t.canceled == nil && t.attempts == 0 {
+		t.due = now
+	}
+}
+
+// retryDelay returns the wait after a verdict with the action Retry. Its random part spreads the retries of many calls.
+func retryDelay(v provider.Verdict, attempts int) time.Duration {
+	backoff := min(minBackoff<<min(attempts-1, 10), maxBackoff)
+	return max(v.After, backoff) + rand.N(backoff/2) //nolint:gosec // jitter
+}
+
+// expire drops the pushes whose time is over.
+func (c *call) expire(now time.Time) {
+	if !c.chosen && !now.Before(c.deadline(c.subject(nil).kind)) {
+		c.giveUp(expired)
+	}
+	for _, t := range c.targets {
+		if !t.due.IsZero() && !now.Before(c.deadline(t.kind)) {
+			c.cancel(t, expired)
+		}
+	}
+}
+
+// advance starts a lookup if a push is due. It returns when it must be called again, or the zero time and whether a
+// task will still answer.
+func (c *call) advance(now time.Time) (next time.Time, active bool) {
+	if !c.chosen {
+		next = now
+	}
+	for _, t := range c.targets {
+		active = active || t.canceled != nil
+		if !t.due.IsZero() && (next.IsZero() || t.due.Before(next)) {
+			next = t.due
+		}
+	}
+	switch {
+	case next.IsZero() && c.end == nil:
+		// The stage Ringing may begin until the ring expires.
+		if last := c.ring.expires.Add(c.terms.Timers.Expire + closeMargin); now.Before(last) {
+			return last, active
+		}
+		return time.Time{}, active
+	case next.IsZero():
+		return time.Time{}, active
+	case c.looking:
+	case now.Before(c.lookAfter):
+		return c.lookAfter, true
+	case now.Before(next):
+		return next, true
+	default:
+		c.lookUp()
+	}
+	return time.Time{}, true
+}
+
+// lookUp queues a lookup of the callee's registrations.
+func (c *call) lookUp() {
+	c.looking = true
+	p := c.pushes
+	answer := func(rows []push.Registration, why reason) { p.calls.TellLive(c.terms.ID, lookedUp{c, rows, why}) }
+	p.lookups.submit("", &task{
+		run: func(ctx context.Context) {
+			if c.left.Load() {
+				return
+			}
+			ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+			defer cancel()
+			rows, err := p.store.Registrations(ctx, c.terms.Callee)
+			if err != nil {
+				p.storeFailed("lookup", err)
+				answer(nil, storeDown)
+				return
+			}
+			answer(rows, "")
+		},
+		fail: func(why reason) { answer(nil, why) },
+	})
+}
+
+// deadline returns the time from which a push of that kind is no longer sent.
+func (c *call) deadline(kind push.Kind) time.Time {
+	if kind == push.Ring {
+		return c.ring.expires
+	}
+	return c.end.at.Add(closeTime)
+}
+
+// subject returns what a record about a target is about. Without a target it is about all registrations.
+func (c *call) subject(t *target) subject {
+	switch {
+	case t != nil:
+		return subject{kind: t.kind, terms: c.terms, row: new(t.row)}
+	case c.ring == nil || c.end != nil && len(c.targets) > 0:
+		return subject{kind: push.Close, terms: c.terms}
+	}
+	return subject{kind: push.Ring, terms: c.terms}
+}

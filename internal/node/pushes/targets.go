@@ -1,0 +1,61 @@
+package pushes
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/push"
+)
+
+// A target is a registration that a [call] may push.
+type target struct {
+	row push.Registration // from the latest lookup
+	app *app
+	// alert is the alert registration of the same iPhone, for a VoIP registration. It rings only if the VoIP push
+	// fails, and it receives the missed call, because a close must not be a VoIP push.
+	alert *target
+
+	kind     push.Kind    // of the push that is due or running, or was sent last
+	due      time.Time    // when to try it; zero: it does not wait
+	canceled *atomic.Bool // of the attempt that is queued or running; nil: there is none
+	attempts int          // the requests for kind
+	rung     bool         // a ring may have reached the device
+}
+
+// choose returns the targets among a callee's registrations, which are sorted with the newest first. The targets that
+// must ring are due. skip is called for each registration that is left out.
+func (p *Pushes) choose(
+	rows []push.Registration, seen []invitation.Device, now time.Time, skip func(push.Registration, reason),
+) []*target {
+	var targets []*target
+	var newest invitation.Device
+	for _, row := range rows {
+		a := p.apps[row.App]
+		if a != nil && newest == "" {
+			newest = row.Device
+		}
+		switch {
+		case a == nil:
+			skip(row, unknownApp)
+		case !p.config.AllDevices && row.Device != newest:
+			skip(row, otherDevice)
+		case slices.Contains(seen, row.Device):
+			skip(row, acknowledged)
+		case now.Before(row.SkipUntil):
+			skip(row, skipped)
+		default:
+			targets = append(targets, &target{row: row, app: a, kind: push.Ring, due: now})
+		}
+	}
+	for _, voip := range targets {
+		for _, alert := range targets {
+			if voip.app.kind == push.ProviderAPNsVoIP && alert.app.kind == push.ProviderAPNsAlert &&
+				voip.row.Device == alert.row.Device {
+				voip.alert, alert.due = alert, time.Time{}
+			}
+		}
+	}
+	return targets
+}
