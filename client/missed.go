@@ -36,9 +36,9 @@ type UnansweredLink interface {
 //		fmt.Println(call.Caller, "has called at", call.Ended, call.Reason)
 //	}
 //
-// Nodes keep calls for some minutes (--linger). The error is [errors.ErrUnsupported] if the node keeps none. After a
-// node was lost, and while the client has no connection, MissedCalls waits until ctx is done. LIMIT_EXCEEDED, for
-// queries that come too often, is a [RetryError].
+// Nodes keep calls for some minutes (--linger), or for --history-retention. The error is [errors.ErrUnsupported] if the
+// node keeps none. After a node was lost, and while the client has no connection, MissedCalls waits until ctx is done.
+// LIMIT_EXCEEDED, for queries that come too often, is a [RetryError].
 //
 // To list missed calls for a person, use [Client.UnansweredCalls].
 func (c *Client) MissedCalls(ctx context.Context) ([]invitation.MissedCall, error) {

@@ -49,6 +49,7 @@ type socket struct {
 
 	supportsBusy   atomic.Bool   // the node knows SetBusy
 	supportsMissed atomic.Bool   // the node answers queries for missed calls
+	hasHistory     atomic.Bool   // the node answers queries for history
 	supportsDND    atomic.Bool   // the node knows the request DoNotDisturb
 	maxPresence    atomic.Uint32 // users per presence query; 0: the node answers none
 	maxMessage     atomic.Uint32 // the node's limit for the text of a message
@@ -308,6 +309,8 @@ func (l *socket) received(message []byte) error {
 		l.receiveQueryAnswer(frame.Presence.RequestID, frame)
 	case frame.Missed != nil:
 		l.receiveQueryAnswer(frame.Missed.RequestID, frame)
+	case frame.History != nil:
+		l.receiveQueryAnswer(frame.History.RequestID, frame)
 	case frame.DoNotDisturb != nil:
 		l.receiveQueryAnswer(frame.DoNotDisturb.RequestID, frame)
 	case frame.Heartbeat: // not requested by this client
@@ -316,6 +319,7 @@ func (l *socket) received(message []byte) error {
 		l.maxMessage.Store(frame.Info.MaxMessage)
 		l.supportsMissed.Store(frame.Info.MaxMissed > 0)
 		l.supportsBusy.Store(frame.Info.Busy)
+		l.hasHistory.Store(frame.Info.History)
 		l.supportsDND.Store(frame.Info.DoNotDisturb)
 		l.carrier.maxSent.Store(int64(frame.Info.MaxFrame))
 		l.receiver.Receive(frame.Down)

@@ -66,6 +66,10 @@ type Config struct {
 	// Unanswered is like Missed, but returns only the calls that the user did not answer on any device. It needs Missed.
 	// The default is the result of Missed without the calls that were answered or rejected elsewhere.
 	Unanswered func(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error)
+	// History, if set, returns a page of a user's calls, at most [invitation.MaxPastCalls]. token is unchecked, and "" for
+	// the first page. It must return soon after ctx is done. The client receives INVALID_ARGUMENT for an error that wraps
+	// [invitation.InvalidArgument], and UNAVAILABLE for any other. A node with a history sets it.
+	History func(ctx context.Context, user invitation.User, token string) (invitation.HistoryPage, error)
 	// DoNotDisturb, if set, replaces a user's do-not-disturb with set, unless set is nil, and returns the state after
 	// that. It must return soon after ctx is done. The client receives LIMIT_EXCEEDED for an error that wraps
 	// [invitation.LimitExceeded], and UNAVAILABLE for any other. Without it clients have no do-not-disturb; a node sets

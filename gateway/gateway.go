@@ -177,6 +177,7 @@ func (c *conn) welcomeInfo() *wire.Info {
 		Heartbeat:      heartbeat,
 		Busy:           true,
 		MaxMissed:      maxMissed,
+		History:        g.config.History != nil,
 		DoNotDisturb:   g.config.DoNotDisturb != nil,
 		MaxMessage:     uint32(g.maxMessage()),
 		PushApps:       g.config.Push.apps(),

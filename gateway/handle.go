@@ -131,11 +131,13 @@ func (c *conn) handleMessage(data []byte, over time.Duration, now invitation.Tim
 		c.queryPresence(f.Presence, over)
 	case f.Missed != 0 && c.loggedIn:
 		c.queryMissed(f.Missed, f.ByUser, over)
+	case f.History != nil && c.loggedIn:
+		c.queryHistory(f.History, over)
 	case f.DoNotDisturb != nil && c.loggedIn:
 		c.doNotDisturb(f.DoNotDisturb, over)
 	case f.Push != nil && c.loggedIn:
 		c.push(f.Push, over)
-	case f.Presence != nil, f.Missed != 0, f.DoNotDisturb != nil, f.Push != nil:
+	case f.Presence != nil, f.Missed != 0, f.History != nil, f.DoNotDisturb != nil, f.Push != nil:
 		c.badFrame("a query before the login")
 	case c.loggedIn:
 		return c.handleUp(f.Up, over)

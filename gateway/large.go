@@ -98,6 +98,8 @@ func (c *conn) endLarge(now invitation.Time) {
 		c.queryPresence(f.Presence, l.over)
 	case f.Missed != 0:
 		c.queryMissed(f.Missed, f.ByUser, l.over)
+	case f.History != nil:
+		c.send(wire.ServerFrame{History: &wire.History{RequestID: f.History.RequestID, Error: invitation.InvalidArgument}})
 	case f.DoNotDisturb != nil:
 		answer := wire.DoNotDisturbState{RequestID: f.DoNotDisturb.RequestID, Error: invitation.InvalidArgument}
 		c.send(wire.ServerFrame{DoNotDisturb: &answer})

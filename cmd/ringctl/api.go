@@ -256,6 +256,7 @@ type apiClient struct {
 	groups      apipbconnect.GroupServiceClient
 	calls       apipbconnect.CallServiceClient
 	users       apipbconnect.UserServiceClient
+	history     apipbconnect.HistoryServiceClient
 	nodes       apipbconnect.ClusterServiceClient
 }
 
@@ -269,7 +270,8 @@ func newAPIClient(o *apiOptions, token string, out io.Writer) *apiClient {
 	return &apiClient{
 		options: o, out: out, invitations: apipbconnect.NewInvitationServiceClient(h, url),
 		answers: apipbconnect.NewAnswerServiceClient(h, url), groups: apipbconnect.NewGroupServiceClient(h, url),
-		users: apipbconnect.NewUserServiceClient(h, url), nodes: apipbconnect.NewClusterServiceClient(h, url),
+		history: apipbconnect.NewHistoryServiceClient(h, url),
+		users:   apipbconnect.NewUserServiceClient(h, url), nodes: apipbconnect.NewClusterServiceClient(h, url),
 		calls: apipbconnect.NewCallServiceClient(h, url),
 	}
 }
@@ -406,7 +408,7 @@ func asJSON(m proto.Message) (json.RawMessage, error) {
 	return json.Marshal(json.RawMessage(text))
 }
 
-// getUser shows a user, its live invitations and its last outcomes.
+// getUser shows a user, its live invitations, its last outcomes and its stored history.
 func (c *apiClient) getUser(ctx context.Context, name string) error {
 	user, err := c.users.GetUser(ctx, connect.NewRequest(&apipb.GetUserRequest{User: name}))
 	if err != nil {
@@ -436,18 +438,22 @@ func (c *apiClient) getUser(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	history := c.storedHistory(ctx, name)
 	if c.options.output != "json" {
 		c.user(user.Msg.GetUser(), live, outcomes)
+		c.printHistory(history)
 		return nil
 	}
-	return c.userJSON(user.Msg.GetUser(), live, outcomes)
+	return c.userJSON(user.Msg.GetUser(), live, outcomes, history)
 }
 
-func (c *apiClient) userJSON(user *apipb.User, live, outcomes []*apipb.UserInvitation) error {
+func (c *apiClient) userJSON(user *apipb.User, live, outcomes []*apipb.UserInvitation, history storedHistory) error {
 	all := struct {
-		User        json.RawMessage   `json:"user"`
-		Invitations []json.RawMessage `json:"invitations"`
-		Outcomes    []json.RawMessage `json:"outcomes"`
+		User         json.RawMessage   `json:"user"`
+		Invitations  []json.RawMessage `json:"invitations"`
+		Outcomes     []json.RawMessage `json:"outcomes"`
+		History      []json.RawMessage `json:"history,omitempty"`
+		HistoryError string            `json:"historyError,omitempty"`
 	}{Invitations: []json.RawMessage{}, Outcomes: []json.RawMessage{}}
 	var err error
 	if all.User, err = asJSON(user); err != nil {
@@ -461,6 +467,16 @@ func (c *apiClient) userJSON(user *apipb.User, live, outcomes []*apipb.UserInvit
 			}
 			*list = append(*list, text)
 		}
+	}
+	for _, r := range history.records {
+		text, err := asJSON(r)
+		if err != nil {
+			return err
+		}
+		all.History = append(all.History, text)
+	}
+	if history.err != nil {
+		all.HistoryError = history.err.Error()
 	}
 	return json.NewEncoder(c.out).Encode(all)
 }

@@ -25,6 +25,12 @@ import (
 // apiNode starts a node with an API, and returns a function that runs ringctl with its URL and a token.
 func apiNode(t *testing.T) (*ringfleet.Node, func(args ...string) (int, string, string)) {
 	t.Helper()
+	return configuredAPINode(t, ringfleet.Config{})
+}
+
+// configuredAPINode is apiNode with further settings.
+func configuredAPINode(t *testing.T, config ringfleet.Config) (*ringfleet.Node, func(...string) (int, string, string)) {
+	t.Helper()
 	dir := t.TempDir()
 	secret := strings.Repeat("0123456789abcdef", 4)
 	tokens, mine := filepath.Join(dir, "tokens"), filepath.Join(dir, "mine")
@@ -33,10 +39,9 @@ func apiNode(t *testing.T) (*ringfleet.Node, func(args ...string) (int, string, 
 			t.Fatal(err)
 		}
 	}
-	node, err := ringfleet.Start(ringfleet.Config{
-		Name: "one", API: &ringfleet.APIConfig{Address: "127.0.0.1:0", TokensFile: tokens},
-		Gateway: gateway.Config{Authenticator: auth.Development{}},
-	})
+	config.Name, config.API = "one", &ringfleet.APIConfig{Address: "127.0.0.1:0", TokensFile: tokens}
+	config.Gateway = gateway.Config{Authenticator: auth.Development{}}
+	node, err := ringfleet.Start(config)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -141,8 +141,9 @@ func TestPolicies(t *testing.T) {
 	}
 	for _, overlay := range clusters {
 		want := want
-		if overlay == everything { // components api, events, jwks, may-invite and traces
+		if overlay == everything { // components api, events, jwks, may-invite, store and traces
 			want = append([]string{
+				"ringfleet-store: out to [anywhere] [5432/TCP]",
 				"ringfleet-api: in from [namespace <none>] to [9190/TCP]",
 				"ringfleet-events: out to [anywhere] [443/TCP 4222/TCP]", "ringfleet-issuer: out to [anywhere] [443/TCP]",
 				"ringfleet-may-invite: out to [anywhere] [443/TCP]", "ringfleet-traces: out to [anywhere] [4318/TCP]",

@@ -155,12 +155,12 @@ func environment(t *testing.T, overlay string, c corev1.Container) map[string]st
 		}
 	}
 	for _, v := range c.Env {
-		env[v.Name] = resolve(t, c, v, env)
+		env[v.Name] = resolve(t, overlay, c, v, env)
 	}
 	return env
 }
 
-func resolve(t *testing.T, c corev1.Container, v corev1.EnvVar, before map[string]string) string {
+func resolve(t *testing.T, overlay string, c corev1.Container, v corev1.EnvVar, before map[string]string) string {
 	t.Helper()
 	switch {
 	case v.ValueFrom == nil:
@@ -179,6 +179,12 @@ func resolve(t *testing.T, c corev1.Container, v corev1.EnvVar, before map[strin
 			t.Errorf("%s: unexpected field %s", v.Name, v.ValueFrom.FieldRef.FieldPath)
 		}
 		return value
+	case v.ValueFrom.SecretKeyRef != nil:
+		for _, s := range all[*corev1.Secret](t, overlay) {
+			if value, ok := s.Data[v.ValueFrom.SecretKeyRef.Key]; ok && s.Name == v.ValueFrom.SecretKeyRef.Name {
+				return string(value)
+			}
+		}
 	case v.ValueFrom.ResourceFieldRef != nil:
 		switch v.ValueFrom.ResourceFieldRef.Resource {
 		case "requests.memory":

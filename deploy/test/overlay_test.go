@@ -50,7 +50,7 @@ func TestOwnOverlays(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := regexp.MustCompile(`(?m)^components:\n(  - .*\n)+`).ReplaceAllString(tt.text, "")
-		for _, c := range []string{"monitoring", "hpa", "jwks", "tls", "events", "traces", "api", "may-invite"} {
+		for _, c := range []string{"store", "monitoring", "hpa", "jwks", "tls", "events", "traces", "api", "may-invite"} {
 			if !strings.Contains(text, "\ncomponents:\n") {
 				text += "components:\n"
 			}

@@ -39,7 +39,8 @@ const everythingYAML = `apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ringfleet
 resources: [../default]
-components: [../../components/monitoring, ../../components/hpa, ../../components/jwks, ../../components/tls,
+components: [../../components/store,
+  ../../components/monitoring, ../../components/hpa, ../../components/jwks, ../../components/tls,
   ../../components/events, ../../components/traces, ../../components/api, ../../components/may-invite]
 configMapGenerator:
   - name: ringfleet-settings
@@ -52,6 +53,8 @@ configMapGenerator:
       - RINGFLEET_MAY_INVITE_URL=http://127.0.0.1:1/may-ring
       - RINGFLEET_MAY_INVITE_SECRET_FILE=/etc/ringfleet/may-invite/secret
 secretGenerator:
+  - name: ringfleet-store
+    literals: ["url=postgres://ringfleet@127.0.0.1:1/ringfleet"]
   - name: ringfleet-may-invite
     literals: ["secret=whsec_C2FVsBQIhrscChlQIMV+b5sSYspob7oD"]
   - name: ringfleet-clients # a cert-manager's, in a cluster

@@ -144,6 +144,9 @@ func (n *Node) open() (err error) {
 			c.Gateway.Unanswered = n.missed(true)
 		}
 	}
+	if c.Gateway.History == nil && n.storage.KeepsHistory() {
+		c.Gateway.History = n.storage.Recent
+	}
 	if c.Gateway.DoNotDisturb == nil {
 		c.Gateway.DoNotDisturb = func(ctx context.Context, user invitation.User, set *invitation.Busy) (invitation.Busy, error) {
 			return n.busy.DoNotDisturb(ctx, user, set)

@@ -43,6 +43,8 @@ func EncodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 		s.frame.Frame = &clientpb.ServerFrame_Presence{Presence: presenceMessage(f.Presence)}
 	case f.Missed != nil:
 		s.frame.Frame = &clientpb.ServerFrame_Missed{Missed: missedMessage(f.Missed)}
+	case f.History != nil:
+		s.frame.Frame = &clientpb.ServerFrame_History{History: historyMessage(f.History)}
 	case f.DoNotDisturb != nil:
 		s.frame.Frame = &clientpb.ServerFrame_DoNotDisturb{DoNotDisturb: doNotDisturbStateMessage(f.DoNotDisturb)}
 	case f.Push != nil:
@@ -84,6 +86,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m.Heartbeat = f.Info.Heartbeat
 	m.Busy = f.Info.Busy
 	m.MaxMissedCalls = f.Info.MaxMissed
+	m.History = f.Info.History
 	m.DoNotDisturb = f.Info.DoNotDisturb
 	m.MaxMessageBytes = f.Info.MaxMessage
 	m.PushApps = pushAppMessages(f.Info.PushApps)
@@ -164,6 +167,8 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 		return presenceFrame(m.Presence)
 	case *clientpb.ServerFrame_Missed:
 		return missedFrame(m.Missed)
+	case *clientpb.ServerFrame_History:
+		return historyFrame(m.History)
 	case *clientpb.ServerFrame_DoNotDisturb:
 		return doNotDisturbStateFrame(m.DoNotDisturb)
 	case *clientpb.ServerFrame_PushAnswer:
@@ -196,6 +201,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 			Heartbeat:      m.GetHeartbeat(),
 			Busy:           m.GetBusy(),
 			MaxMissed:      m.GetMaxMissedCalls(),
+			History:        m.GetHistory(),
 			DoNotDisturb:   m.GetDoNotDisturb(),
 			MaxMessage:     m.GetMaxMessageBytes(),
 			PushApps:       parsePushApps(m.GetPushApps()),

@@ -19,6 +19,8 @@ type ClientFrame struct {
 	Missed uint64
 	// ByUser is set with Missed to query only the calls that the user did not answer on any device.
 	ByUser bool
+	// History queries the user's stored history.
+	History *HistoryQuery
 	// DoNotDisturb reads or sets the user's do-not-disturb.
 	DoNotDisturb *DoNotDisturb
 	// Push adds or removes a push registration.
@@ -54,6 +56,7 @@ type ServerFrame struct {
 	Token     *TokenState
 	Presence  *Presence
 	Missed    *Missed
+	History   *History
 	Heartbeat bool
 
 	DoNotDisturb *DoNotDisturbState
@@ -96,6 +99,8 @@ type Info struct {
 	Busy bool
 	// MaxMissed is how many missed calls the node reports at once; 0: it does not answer queries for them.
 	MaxMissed uint32
+	// History: the node answers a [HistoryQuery].
+	History bool
 	// DoNotDisturb: the node knows the request [DoNotDisturb].
 	DoNotDisturb bool
 	// MaxMessage is the largest [invitation.MessageSize] of a text for another device; 0: the node carries none.

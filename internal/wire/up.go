@@ -63,6 +63,8 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 		return presenceQueryFrame(m.QueryPresence)
 	case *clientpb.ClientFrame_QueryMissed:
 		return missedQueryFrame(m.QueryMissed)
+	case *clientpb.ClientFrame_QueryHistory:
+		return historyQueryFrame(m.QueryHistory)
 	case *clientpb.ClientFrame_DoNotDisturb:
 		return doNotDisturbFrame(m.DoNotDisturb)
 	case *clientpb.ClientFrame_RegisterPush:
@@ -284,6 +286,8 @@ func EncodeUp(buf []byte, codec Codec, f ClientFrame) ([]byte, error) {
 		}}
 	case f.Missed != 0:
 		m.Frame = &clientpb.ClientFrame_QueryMissed{QueryMissed: &clientpb.QueryMissed{RequestId: f.Missed, ByUser: f.ByUser}}
+	case f.History != nil:
+		m.Frame = &clientpb.ClientFrame_QueryHistory{QueryHistory: historyQueryMessage(f.History)}
 	case f.DoNotDisturb != nil:
 		m.Frame = &clientpb.ClientFrame_DoNotDisturb{DoNotDisturb: doNotDisturbMessage(f.DoNotDisturb)}
 	case f.Push != nil:

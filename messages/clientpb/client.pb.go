@@ -556,6 +556,7 @@ type ClientFrame struct {
 	//	*ClientFrame_PeerReceipt
 	//	*ClientFrame_RegisterPush
 	//	*ClientFrame_UnregisterPush
+	//	*ClientFrame_QueryHistory
 	Frame         isClientFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -778,6 +779,15 @@ func (x *ClientFrame) GetUnregisterPush() *UnregisterPush {
 	return nil
 }
 
+func (x *ClientFrame) GetQueryHistory() *QueryHistory {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_QueryHistory); ok {
+			return x.QueryHistory
+		}
+	}
+	return nil
+}
+
 type isClientFrame_Frame interface {
 	isClientFrame_Frame()
 }
@@ -862,6 +872,10 @@ type ClientFrame_UnregisterPush struct {
 	UnregisterPush *UnregisterPush `protobuf:"bytes,20,opt,name=unregister_push,json=unregisterPush,proto3,oneof"`
 }
 
+type ClientFrame_QueryHistory struct {
+	QueryHistory *QueryHistory `protobuf:"bytes,21,opt,name=query_history,json=queryHistory,proto3,oneof"`
+}
+
 func (*ClientFrame_Login) isClientFrame_Frame() {}
 
 func (*ClientFrame_Send) isClientFrame_Frame() {}
@@ -902,6 +916,8 @@ func (*ClientFrame_RegisterPush) isClientFrame_Frame() {}
 
 func (*ClientFrame_UnregisterPush) isClientFrame_Frame() {}
 
+func (*ClientFrame_QueryHistory) isClientFrame_Frame() {}
+
 // ServerFrame is what a node says. A device ignores a frame it does not know.
 type ServerFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -927,6 +943,7 @@ type ServerFrame struct {
 	//	*ServerFrame_PeerReceipt
 	//	*ServerFrame_MessageError
 	//	*ServerFrame_PushAnswer
+	//	*ServerFrame_History
 	Frame         isServerFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1131,6 +1148,15 @@ func (x *ServerFrame) GetPushAnswer() *PushAnswer {
 	return nil
 }
 
+func (x *ServerFrame) GetHistory() *History {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_History); ok {
+			return x.History
+		}
+	}
+	return nil
+}
+
 type isServerFrame_Frame interface {
 	isServerFrame_Frame()
 }
@@ -1207,6 +1233,10 @@ type ServerFrame_PushAnswer struct {
 	PushAnswer *PushAnswer `protobuf:"bytes,18,opt,name=push_answer,json=pushAnswer,proto3,oneof"`
 }
 
+type ServerFrame_History struct {
+	History *History `protobuf:"bytes,19,opt,name=history,proto3,oneof"`
+}
+
 func (*ServerFrame_Welcome) isServerFrame_Frame() {}
 
 func (*ServerFrame_Answer) isServerFrame_Frame() {}
@@ -1242,6 +1272,8 @@ func (*ServerFrame_PeerReceipt) isServerFrame_Frame() {}
 func (*ServerFrame_MessageError) isServerFrame_Frame() {}
 
 func (*ServerFrame_PushAnswer) isServerFrame_Frame() {}
+
+func (*ServerFrame_History) isServerFrame_Frame() {}
 
 // Login opens the conversation.
 type Login struct {
@@ -1635,7 +1667,9 @@ type Welcome struct {
 	MaxMessageBytes uint32 `protobuf:"varint,19,opt,name=max_message_bytes,json=maxMessageBytes,proto3" json:"max_message_bytes,omitempty"`
 	// The apps that a device may register for. Empty: the node sends no pushes, and must not be sent RegisterPush or
 	// UnregisterPush.
-	PushApps      []*PushApp `protobuf:"bytes,20,rep,name=push_apps,json=pushApps,proto3" json:"push_apps,omitempty"`
+	PushApps []*PushApp `protobuf:"bytes,20,rep,name=push_apps,json=pushApps,proto3" json:"push_apps,omitempty"`
+	// The node stores a history of calls, and knows QueryHistory.
+	History       bool `protobuf:"varint,21,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1801,6 +1835,13 @@ func (x *Welcome) GetPushApps() []*PushApp {
 		return x.PushApps
 	}
 	return nil
+}
+
+func (x *Welcome) GetHistory() bool {
+	if x != nil {
+		return x.History
+	}
+	return false
 }
 
 // Renew brings a new token of the same user, which counts from then on instead of the one of the Login. It is
@@ -2280,6 +2321,268 @@ func (x *MissedCall) GetEndedTimeMs() uint64 {
 	return 0
 }
 
+// QueryHistory asks for the calls from and to the user, on all devices. It is answered by a History with the same
+// request_id, within about a second. It counts towards the rate of QueryPresence.
+type QueryHistory struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Not 0; chosen by the device.
+	RequestId uint64 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The next_page_token of the page before; empty for the newest calls.
+	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueryHistory) Reset() {
+	*x = QueryHistory{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueryHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueryHistory) ProtoMessage() {}
+
+func (x *QueryHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueryHistory.ProtoReflect.Descriptor instead.
+func (*QueryHistory) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *QueryHistory) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+func (x *QueryHistory) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// History answers a QueryHistory.
+type History struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// OK; INVALID_ARGUMENT: the token is malformed; LIMIT_EXCEEDED: asked too often; UNAVAILABLE: the node is too busy, or
+	// its database is down.
+	Error InvitationApiCallError `protobuf:"varint,2,opt,name=error,proto3,enum=ringfleet.client.v1.InvitationApiCallError" json:"error,omitempty"`
+	// With LIMIT_EXCEEDED and UNAVAILABLE: when to ask again.
+	RetryAfterMs uint32 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	// The newest first, at most 50.
+	Calls []*PastCall `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`
+	// Empty: there are no older calls.
+	NextPageToken string `protobuf:"bytes,5,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *History) Reset() {
+	*x = History{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *History) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*History) ProtoMessage() {}
+
+func (x *History) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use History.ProtoReflect.Descriptor instead.
+func (*History) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *History) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+func (x *History) GetError() InvitationApiCallError {
+	if x != nil {
+		return x.Error
+	}
+	return InvitationApiCallError_INVITATION_API_CALL_ERROR_OK_UNSPECIFIED
+}
+
+func (x *History) GetRetryAfterMs() uint32 {
+	if x != nil {
+		return x.RetryAfterMs
+	}
+	return 0
+}
+
+func (x *History) GetCalls() []*PastCall {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *History) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+// PastCall is an invitation from or to the user that has ended.
+type PastCall struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// The user's side.
+	Side Side `protobuf:"varint,2,opt,name=side,proto3,enum=ringfleet.client.v1.Side" json:"side,omitempty"`
+	// The other user.
+	Peer      string `protobuf:"bytes,3,opt,name=peer,proto3" json:"peer,omitempty"`
+	ChannelId string `protobuf:"bytes,4,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	// Of one call to several users: the same in all its invitations.
+	Group    string `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
+	Accepted bool   `protobuf:"varint,6,opt,name=accepted,proto3" json:"accepted,omitempty"`
+	// The user was the callee, no device accepted or declined the call, and no other user of a group took it.
+	Missed bool `protobuf:"varint,7,opt,name=missed,proto3" json:"missed,omitempty"`
+	// Why it was not accepted, as in the caller's LocalView. There is none if the callee declined it.
+	Reason Reason `protobuf:"varint,8,opt,name=reason,proto3,enum=ringfleet.client.v1.Reason" json:"reason,omitempty"`
+	// When the invitation ended, by the wall clock of a node, in milliseconds since 1970.
+	EndedTimeMs uint64 `protobuf:"varint,9,opt,name=ended_time_ms,json=endedTimeMs,proto3" json:"ended_time_ms,omitempty"`
+	// The talk time. 0 until the call has ended, and if neither app uses calls.
+	TalkMs        uint32 `protobuf:"varint,10,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PastCall) Reset() {
+	*x = PastCall{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PastCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PastCall) ProtoMessage() {}
+
+func (x *PastCall) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PastCall.ProtoReflect.Descriptor instead.
+func (*PastCall) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *PastCall) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *PastCall) GetSide() Side {
+	if x != nil {
+		return x.Side
+	}
+	return Side_SIDE_UNSPECIFIED
+}
+
+func (x *PastCall) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *PastCall) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *PastCall) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *PastCall) GetAccepted() bool {
+	if x != nil {
+		return x.Accepted
+	}
+	return false
+}
+
+func (x *PastCall) GetMissed() bool {
+	if x != nil {
+		return x.Missed
+	}
+	return false
+}
+
+func (x *PastCall) GetReason() Reason {
+	if x != nil {
+		return x.Reason
+	}
+	return Reason_REASON_UNSPECIFIED
+}
+
+func (x *PastCall) GetEndedTimeMs() uint64 {
+	if x != nil {
+		return x.EndedTimeMs
+	}
+	return 0
+}
+
+func (x *PastCall) GetTalkMs() uint32 {
+	if x != nil {
+		return x.TalkMs
+	}
+	return 0
+}
+
 // Heartbeat shows a client that asked for it in its Login that the node is there. It is not answered.
 type Heartbeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2289,7 +2592,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2301,7 +2604,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[14]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2314,7 +2617,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{14}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{17}
 }
 
 // Retell asks for one invitation that the node may have forgotten. The sending device of a live one
@@ -2330,7 +2633,7 @@ type Retell struct {
 
 func (x *Retell) Reset() {
 	*x = Retell{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2342,7 +2645,7 @@ func (x *Retell) String() string {
 func (*Retell) ProtoMessage() {}
 
 func (x *Retell) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[15]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2355,7 +2658,7 @@ func (x *Retell) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retell.ProtoReflect.Descriptor instead.
 func (*Retell) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{15}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Retell) GetInvitationId() string {
@@ -2386,7 +2689,7 @@ type Timers struct {
 
 func (x *Timers) Reset() {
 	*x = Timers{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2398,7 +2701,7 @@ func (x *Timers) String() string {
 func (*Timers) ProtoMessage() {}
 
 func (x *Timers) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[16]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2411,7 +2714,7 @@ func (x *Timers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timers.ProtoReflect.Descriptor instead.
 func (*Timers) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{16}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Timers) GetNoResponseMs() uint32 {
@@ -2478,7 +2781,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2490,7 +2793,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[17]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2503,7 +2806,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{17}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Send) GetRequestId() uint64 {
@@ -2578,7 +2881,7 @@ type Resumed struct {
 
 func (x *Resumed) Reset() {
 	*x = Resumed{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2590,7 +2893,7 @@ func (x *Resumed) String() string {
 func (*Resumed) ProtoMessage() {}
 
 func (x *Resumed) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[18]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2603,7 +2906,7 @@ func (x *Resumed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resumed.ProtoReflect.Descriptor instead.
 func (*Resumed) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{18}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Resumed) GetState() LocalInvitationState {
@@ -2641,7 +2944,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2956,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[19]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2969,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{19}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Cancel) GetRequestId() uint64 {
@@ -2703,7 +3006,7 @@ type Accept struct {
 
 func (x *Accept) Reset() {
 	*x = Accept{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2715,7 +3018,7 @@ func (x *Accept) String() string {
 func (*Accept) ProtoMessage() {}
 
 func (x *Accept) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[20]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2728,7 +3031,7 @@ func (x *Accept) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accept.ProtoReflect.Descriptor instead.
 func (*Accept) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{20}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Accept) GetRequestId() uint64 {
@@ -2765,7 +3068,7 @@ type Refuse struct {
 
 func (x *Refuse) Reset() {
 	*x = Refuse{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2777,7 +3080,7 @@ func (x *Refuse) String() string {
 func (*Refuse) ProtoMessage() {}
 
 func (x *Refuse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[21]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2790,7 +3093,7 @@ func (x *Refuse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refuse.ProtoReflect.Descriptor instead.
 func (*Refuse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{21}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Refuse) GetRequestId() uint64 {
@@ -2825,7 +3128,7 @@ type Query struct {
 
 func (x *Query) Reset() {
 	*x = Query{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +3140,7 @@ func (x *Query) String() string {
 func (*Query) ProtoMessage() {}
 
 func (x *Query) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[22]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +3153,7 @@ func (x *Query) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Query.ProtoReflect.Descriptor instead.
 func (*Query) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{22}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Query) GetRequestId() uint64 {
@@ -2887,7 +3190,7 @@ type Word struct {
 
 func (x *Word) Reset() {
 	*x = Word{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2899,7 +3202,7 @@ func (x *Word) String() string {
 func (*Word) ProtoMessage() {}
 
 func (x *Word) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[23]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2912,7 +3215,7 @@ func (x *Word) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Word.ProtoReflect.Descriptor instead.
 func (*Word) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{23}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Word) GetInvitationId() string {
@@ -3024,7 +3327,7 @@ type Sent struct {
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3036,7 +3339,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[24]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3049,7 +3352,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{24}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Sent) GetRemainingMs() uint32 {
@@ -3073,7 +3376,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3085,7 +3388,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[25]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3098,7 +3401,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{25}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Seen) GetAccepting() *Accepting {
@@ -3126,7 +3429,7 @@ type Accepting struct {
 
 func (x *Accepting) Reset() {
 	*x = Accepting{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3138,7 +3441,7 @@ func (x *Accepting) String() string {
 func (*Accepting) ProtoMessage() {}
 
 func (x *Accepting) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[26]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3151,7 +3454,7 @@ func (x *Accepting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accepting.ProtoReflect.Descriptor instead.
 func (*Accepting) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{26}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Accepting) GetResponse() string {
@@ -3171,7 +3474,7 @@ type Confirmed struct {
 
 func (x *Confirmed) Reset() {
 	*x = Confirmed{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3183,7 +3486,7 @@ func (x *Confirmed) String() string {
 func (*Confirmed) ProtoMessage() {}
 
 func (x *Confirmed) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[27]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3196,7 +3499,7 @@ func (x *Confirmed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Confirmed.ProtoReflect.Descriptor instead.
 func (*Confirmed) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{27}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Confirmed) GetCalleeDevice() string {
@@ -3216,7 +3519,7 @@ type LocalDone struct {
 
 func (x *LocalDone) Reset() {
 	*x = LocalDone{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3228,7 +3531,7 @@ func (x *LocalDone) String() string {
 func (*LocalDone) ProtoMessage() {}
 
 func (x *LocalDone) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[28]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3241,7 +3544,7 @@ func (x *LocalDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalDone.ProtoReflect.Descriptor instead.
 func (*LocalDone) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LocalDone) GetState() LocalInvitationState {
@@ -3262,7 +3565,7 @@ type RemoteDone struct {
 
 func (x *RemoteDone) Reset() {
 	*x = RemoteDone{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3577,7 @@ func (x *RemoteDone) String() string {
 func (*RemoteDone) ProtoMessage() {}
 
 func (x *RemoteDone) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[29]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3287,7 +3590,7 @@ func (x *RemoteDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteDone.ProtoReflect.Descriptor instead.
 func (*RemoteDone) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RemoteDone) GetState() RemoteInvitationState {
@@ -3306,7 +3609,7 @@ type Logout struct {
 
 func (x *Logout) Reset() {
 	*x = Logout{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3621,7 @@ func (x *Logout) String() string {
 func (*Logout) ProtoMessage() {}
 
 func (x *Logout) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[30]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3634,7 @@ func (x *Logout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Logout.ProtoReflect.Descriptor instead.
 func (*Logout) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{33}
 }
 
 // Ping is for clients that cannot send WebSocket pings (browsers). It is answered by a Pong with
@@ -3345,7 +3648,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3357,7 +3660,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[31]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3370,7 +3673,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -3390,7 +3693,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3402,7 +3705,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[32]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3415,7 +3718,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -3449,7 +3752,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3461,7 +3764,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[33]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3474,7 +3777,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Answer) GetRequestId() uint64 {
@@ -3566,7 +3869,7 @@ type LocalView struct {
 
 func (x *LocalView) Reset() {
 	*x = LocalView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3578,7 +3881,7 @@ func (x *LocalView) String() string {
 func (*LocalView) ProtoMessage() {}
 
 func (x *LocalView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[34]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3591,7 +3894,7 @@ func (x *LocalView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalView.ProtoReflect.Descriptor instead.
 func (*LocalView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LocalView) GetInvitationId() string {
@@ -3704,7 +4007,7 @@ type RemoteView struct {
 
 func (x *RemoteView) Reset() {
 	*x = RemoteView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3716,7 +4019,7 @@ func (x *RemoteView) String() string {
 func (*RemoteView) ProtoMessage() {}
 
 func (x *RemoteView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[35]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3729,7 +4032,7 @@ func (x *RemoteView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteView.ProtoReflect.Descriptor instead.
 func (*RemoteView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RemoteView) GetInvitationId() string {
@@ -3827,7 +4130,7 @@ type Ending struct {
 
 func (x *Ending) Reset() {
 	*x = Ending{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3839,7 +4142,7 @@ func (x *Ending) String() string {
 func (*Ending) ProtoMessage() {}
 
 func (x *Ending) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[36]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3852,7 +4155,7 @@ func (x *Ending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ending.ProtoReflect.Descriptor instead.
 func (*Ending) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Ending) GetCode() uint32 {
@@ -3914,7 +4217,7 @@ type Leg struct {
 
 func (x *Leg) Reset() {
 	*x = Leg{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3926,7 +4229,7 @@ func (x *Leg) String() string {
 func (*Leg) ProtoMessage() {}
 
 func (x *Leg) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[37]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3939,7 +4242,7 @@ func (x *Leg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leg.ProtoReflect.Descriptor instead.
 func (*Leg) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Leg) GetInvitationId() string {
@@ -4028,7 +4331,7 @@ type CallEnd struct {
 
 func (x *CallEnd) Reset() {
 	*x = CallEnd{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4040,7 +4343,7 @@ func (x *CallEnd) String() string {
 func (*CallEnd) ProtoMessage() {}
 
 func (x *CallEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[38]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4053,7 +4356,7 @@ func (x *CallEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnd.ProtoReflect.Descriptor instead.
 func (*CallEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CallEnd) GetReason() CallEndReason {
@@ -4105,7 +4408,7 @@ type LegView struct {
 
 func (x *LegView) Reset() {
 	*x = LegView{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4117,7 +4420,7 @@ func (x *LegView) String() string {
 func (*LegView) ProtoMessage() {}
 
 func (x *LegView) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[39]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4130,7 +4433,7 @@ func (x *LegView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegView.ProtoReflect.Descriptor instead.
 func (*LegView) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LegView) GetInvitationId() string {
@@ -4188,7 +4491,7 @@ type PeerLeg struct {
 
 func (x *PeerLeg) Reset() {
 	*x = PeerLeg{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4200,7 +4503,7 @@ func (x *PeerLeg) String() string {
 func (*PeerLeg) ProtoMessage() {}
 
 func (x *PeerLeg) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[40]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4213,7 +4516,7 @@ func (x *PeerLeg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerLeg.ProtoReflect.Descriptor instead.
 func (*PeerLeg) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PeerLeg) GetLegId() uint32 {
@@ -4256,7 +4559,7 @@ type CallMessage struct {
 
 func (x *CallMessage) Reset() {
 	*x = CallMessage{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4268,7 +4571,7 @@ func (x *CallMessage) String() string {
 func (*CallMessage) ProtoMessage() {}
 
 func (x *CallMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[41]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4281,7 +4584,7 @@ func (x *CallMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallMessage.ProtoReflect.Descriptor instead.
 func (*CallMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CallMessage) GetInvitationId() string {
@@ -4337,7 +4640,7 @@ type PeerMessage struct {
 
 func (x *PeerMessage) Reset() {
 	*x = PeerMessage{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4349,7 +4652,7 @@ func (x *PeerMessage) String() string {
 func (*PeerMessage) ProtoMessage() {}
 
 func (x *PeerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[42]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4362,7 +4665,7 @@ func (x *PeerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerMessage.ProtoReflect.Descriptor instead.
 func (*PeerMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PeerMessage) GetPeer() string {
@@ -4409,7 +4712,7 @@ type PeerReceipt struct {
 
 func (x *PeerReceipt) Reset() {
 	*x = PeerReceipt{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4421,7 +4724,7 @@ func (x *PeerReceipt) String() string {
 func (*PeerReceipt) ProtoMessage() {}
 
 func (x *PeerReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[43]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4434,7 +4737,7 @@ func (x *PeerReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerReceipt.ProtoReflect.Descriptor instead.
 func (*PeerReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PeerReceipt) GetPeer() string {
@@ -4486,7 +4789,7 @@ type MessageError struct {
 
 func (x *MessageError) Reset() {
 	*x = MessageError{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4498,7 +4801,7 @@ func (x *MessageError) String() string {
 func (*MessageError) ProtoMessage() {}
 
 func (x *MessageError) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[44]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4511,7 +4814,7 @@ func (x *MessageError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageError.ProtoReflect.Descriptor instead.
 func (*MessageError) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MessageError) GetInvitationId() string {
@@ -4577,7 +4880,7 @@ type PushApp struct {
 
 func (x *PushApp) Reset() {
 	*x = PushApp{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4589,7 +4892,7 @@ func (x *PushApp) String() string {
 func (*PushApp) ProtoMessage() {}
 
 func (x *PushApp) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[45]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4602,7 +4905,7 @@ func (x *PushApp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushApp.ProtoReflect.Descriptor instead.
 func (*PushApp) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PushApp) GetName() string {
@@ -4654,7 +4957,7 @@ type RegisterPush struct {
 
 func (x *RegisterPush) Reset() {
 	*x = RegisterPush{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4666,7 +4969,7 @@ func (x *RegisterPush) String() string {
 func (*RegisterPush) ProtoMessage() {}
 
 func (x *RegisterPush) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[46]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4679,7 +4982,7 @@ func (x *RegisterPush) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterPush.ProtoReflect.Descriptor instead.
 func (*RegisterPush) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RegisterPush) GetRequestId() uint64 {
@@ -4747,7 +5050,7 @@ type UnregisterPush struct {
 
 func (x *UnregisterPush) Reset() {
 	*x = UnregisterPush{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4759,7 +5062,7 @@ func (x *UnregisterPush) String() string {
 func (*UnregisterPush) ProtoMessage() {}
 
 func (x *UnregisterPush) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[47]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4772,7 +5075,7 @@ func (x *UnregisterPush) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterPush.ProtoReflect.Descriptor instead.
 func (*UnregisterPush) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *UnregisterPush) GetRequestId() uint64 {
@@ -4814,7 +5117,7 @@ type PushAnswer struct {
 
 func (x *PushAnswer) Reset() {
 	*x = PushAnswer{}
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4826,7 +5129,7 @@ func (x *PushAnswer) String() string {
 func (*PushAnswer) ProtoMessage() {}
 
 func (x *PushAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_client_v1_client_proto_msgTypes[48]
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4839,7 +5142,7 @@ func (x *PushAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushAnswer.ProtoReflect.Descriptor instead.
 func (*PushAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PushAnswer) GetRequestId() uint64 {
@@ -4874,7 +5177,8 @@ var File_ringfleet_client_v1_client_proto protoreflect.FileDescriptor
 
 const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
-	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\xce\t\n" +
+	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\x98\n" +
+	"\n" +
 	"\vClientFrame\x122\n" +
 	"\x05login\x18\x01 \x01(\v2\x1a.ringfleet.client.v1.LoginH\x00R\x05login\x12/\n" +
 	"\x04send\x18\x02 \x01(\v2\x19.ringfleet.client.v1.SendH\x00R\x04send\x125\n" +
@@ -4896,8 +5200,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\fpeer_message\x18\x11 \x01(\v2 .ringfleet.client.v1.PeerMessageH\x00R\vpeerMessage\x12E\n" +
 	"\fpeer_receipt\x18\x12 \x01(\v2 .ringfleet.client.v1.PeerReceiptH\x00R\vpeerReceipt\x12H\n" +
 	"\rregister_push\x18\x13 \x01(\v2!.ringfleet.client.v1.RegisterPushH\x00R\fregisterPush\x12N\n" +
-	"\x0funregister_push\x18\x14 \x01(\v2#.ringfleet.client.v1.UnregisterPushH\x00R\x0eunregisterPushB\a\n" +
-	"\x05frame\"\xeb\b\n" +
+	"\x0funregister_push\x18\x14 \x01(\v2#.ringfleet.client.v1.UnregisterPushH\x00R\x0eunregisterPush\x12H\n" +
+	"\rquery_history\x18\x15 \x01(\v2!.ringfleet.client.v1.QueryHistoryH\x00R\fqueryHistoryB\a\n" +
+	"\x05frame\"\xa5\t\n" +
 	"\vServerFrame\x128\n" +
 	"\awelcome\x18\x01 \x01(\v2\x1c.ringfleet.client.v1.WelcomeH\x00R\awelcome\x125\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1b.ringfleet.client.v1.AnswerH\x00R\x06answer\x126\n" +
@@ -4918,7 +5223,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\fpeer_receipt\x18\x10 \x01(\v2 .ringfleet.client.v1.PeerReceiptH\x00R\vpeerReceipt\x12H\n" +
 	"\rmessage_error\x18\x11 \x01(\v2!.ringfleet.client.v1.MessageErrorH\x00R\fmessageError\x12B\n" +
 	"\vpush_answer\x18\x12 \x01(\v2\x1f.ringfleet.client.v1.PushAnswerH\x00R\n" +
-	"pushAnswerB\a\n" +
+	"pushAnswer\x128\n" +
+	"\ahistory\x18\x13 \x01(\v2\x1c.ringfleet.client.v1.HistoryH\x00R\ahistoryB\a\n" +
 	"\x05frame\"\xff\x02\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
@@ -4950,7 +5256,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xb3\x05\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xcd\x05\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -4971,7 +5277,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x0edo_not_disturb\x18\x11 \x01(\bR\fdoNotDisturb\x12\"\n" +
 	"\rcall_grace_ms\x18\x12 \x01(\rR\vcallGraceMs\x12*\n" +
 	"\x11max_message_bytes\x18\x13 \x01(\rR\x0fmaxMessageBytes\x129\n" +
-	"\tpush_apps\x18\x14 \x03(\v2\x1c.ringfleet.client.v1.PushAppR\bpushApps\"\x1d\n" +
+	"\tpush_apps\x18\x14 \x03(\v2\x1c.ringfleet.client.v1.PushAppR\bpushApps\x12\x18\n" +
+	"\ahistory\x18\x15 \x01(\bR\ahistory\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -5009,7 +5316,32 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x03 \x01(\tR\tchannelId\x123\n" +
 	"\x06reason\x18\x04 \x01(\x0e2\x1b.ringfleet.client.v1.ReasonR\x06reason\x12\"\n" +
-	"\rended_time_ms\x18\x05 \x01(\x04R\vendedTimeMs\"\v\n" +
+	"\rended_time_ms\x18\x05 \x01(\x04R\vendedTimeMs\"L\n" +
+	"\fQueryHistory\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\"\xee\x01\n" +
+	"\aHistory\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
+	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
+	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x123\n" +
+	"\x05calls\x18\x04 \x03(\v2\x1d.ringfleet.client.v1.PastCallR\x05calls\x12&\n" +
+	"\x0fnext_page_token\x18\x05 \x01(\tR\rnextPageToken\"\xcd\x02\n" +
+	"\bPastCall\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
+	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x12\n" +
+	"\x04peer\x18\x03 \x01(\tR\x04peer\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x04 \x01(\tR\tchannelId\x12\x14\n" +
+	"\x05group\x18\x05 \x01(\tR\x05group\x12\x1a\n" +
+	"\baccepted\x18\x06 \x01(\bR\baccepted\x12\x16\n" +
+	"\x06missed\x18\a \x01(\bR\x06missed\x123\n" +
+	"\x06reason\x18\b \x01(\x0e2\x1b.ringfleet.client.v1.ReasonR\x06reason\x12\"\n" +
+	"\rended_time_ms\x18\t \x01(\x04R\vendedTimeMs\x12\x17\n" +
+	"\atalk_ms\x18\n" +
+	" \x01(\rR\x06talkMs\"\v\n" +
 	"\tHeartbeat\"\\\n" +
 	"\x06Retell\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
@@ -5284,7 +5616,7 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -5308,125 +5640,134 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(*QueryMissed)(nil),         // 19: ringfleet.client.v1.QueryMissed
 	(*Missed)(nil),              // 20: ringfleet.client.v1.Missed
 	(*MissedCall)(nil),          // 21: ringfleet.client.v1.MissedCall
-	(*Heartbeat)(nil),           // 22: ringfleet.client.v1.Heartbeat
-	(*Retell)(nil),              // 23: ringfleet.client.v1.Retell
-	(*Timers)(nil),              // 24: ringfleet.client.v1.Timers
-	(*Send)(nil),                // 25: ringfleet.client.v1.Send
-	(*Resumed)(nil),             // 26: ringfleet.client.v1.Resumed
-	(*Cancel)(nil),              // 27: ringfleet.client.v1.Cancel
-	(*Accept)(nil),              // 28: ringfleet.client.v1.Accept
-	(*Refuse)(nil),              // 29: ringfleet.client.v1.Refuse
-	(*Query)(nil),               // 30: ringfleet.client.v1.Query
-	(*Word)(nil),                // 31: ringfleet.client.v1.Word
-	(*Sent)(nil),                // 32: ringfleet.client.v1.Sent
-	(*Seen)(nil),                // 33: ringfleet.client.v1.Seen
-	(*Accepting)(nil),           // 34: ringfleet.client.v1.Accepting
-	(*Confirmed)(nil),           // 35: ringfleet.client.v1.Confirmed
-	(*LocalDone)(nil),           // 36: ringfleet.client.v1.LocalDone
-	(*RemoteDone)(nil),          // 37: ringfleet.client.v1.RemoteDone
-	(*Logout)(nil),              // 38: ringfleet.client.v1.Logout
-	(*Ping)(nil),                // 39: ringfleet.client.v1.Ping
-	(*Pong)(nil),                // 40: ringfleet.client.v1.Pong
-	(*Answer)(nil),              // 41: ringfleet.client.v1.Answer
-	(*LocalView)(nil),           // 42: ringfleet.client.v1.LocalView
-	(*RemoteView)(nil),          // 43: ringfleet.client.v1.RemoteView
-	(*Ending)(nil),              // 44: ringfleet.client.v1.Ending
-	(*Leg)(nil),                 // 45: ringfleet.client.v1.Leg
-	(*CallEnd)(nil),             // 46: ringfleet.client.v1.CallEnd
-	(*LegView)(nil),             // 47: ringfleet.client.v1.LegView
-	(*PeerLeg)(nil),             // 48: ringfleet.client.v1.PeerLeg
-	(*CallMessage)(nil),         // 49: ringfleet.client.v1.CallMessage
-	(*PeerMessage)(nil),         // 50: ringfleet.client.v1.PeerMessage
-	(*PeerReceipt)(nil),         // 51: ringfleet.client.v1.PeerReceipt
-	(*MessageError)(nil),        // 52: ringfleet.client.v1.MessageError
-	(*PushApp)(nil),             // 53: ringfleet.client.v1.PushApp
-	(*RegisterPush)(nil),        // 54: ringfleet.client.v1.RegisterPush
-	(*UnregisterPush)(nil),      // 55: ringfleet.client.v1.UnregisterPush
-	(*PushAnswer)(nil),          // 56: ringfleet.client.v1.PushAnswer
+	(*QueryHistory)(nil),        // 22: ringfleet.client.v1.QueryHistory
+	(*History)(nil),             // 23: ringfleet.client.v1.History
+	(*PastCall)(nil),            // 24: ringfleet.client.v1.PastCall
+	(*Heartbeat)(nil),           // 25: ringfleet.client.v1.Heartbeat
+	(*Retell)(nil),              // 26: ringfleet.client.v1.Retell
+	(*Timers)(nil),              // 27: ringfleet.client.v1.Timers
+	(*Send)(nil),                // 28: ringfleet.client.v1.Send
+	(*Resumed)(nil),             // 29: ringfleet.client.v1.Resumed
+	(*Cancel)(nil),              // 30: ringfleet.client.v1.Cancel
+	(*Accept)(nil),              // 31: ringfleet.client.v1.Accept
+	(*Refuse)(nil),              // 32: ringfleet.client.v1.Refuse
+	(*Query)(nil),               // 33: ringfleet.client.v1.Query
+	(*Word)(nil),                // 34: ringfleet.client.v1.Word
+	(*Sent)(nil),                // 35: ringfleet.client.v1.Sent
+	(*Seen)(nil),                // 36: ringfleet.client.v1.Seen
+	(*Accepting)(nil),           // 37: ringfleet.client.v1.Accepting
+	(*Confirmed)(nil),           // 38: ringfleet.client.v1.Confirmed
+	(*LocalDone)(nil),           // 39: ringfleet.client.v1.LocalDone
+	(*RemoteDone)(nil),          // 40: ringfleet.client.v1.RemoteDone
+	(*Logout)(nil),              // 41: ringfleet.client.v1.Logout
+	(*Ping)(nil),                // 42: ringfleet.client.v1.Ping
+	(*Pong)(nil),                // 43: ringfleet.client.v1.Pong
+	(*Answer)(nil),              // 44: ringfleet.client.v1.Answer
+	(*LocalView)(nil),           // 45: ringfleet.client.v1.LocalView
+	(*RemoteView)(nil),          // 46: ringfleet.client.v1.RemoteView
+	(*Ending)(nil),              // 47: ringfleet.client.v1.Ending
+	(*Leg)(nil),                 // 48: ringfleet.client.v1.Leg
+	(*CallEnd)(nil),             // 49: ringfleet.client.v1.CallEnd
+	(*LegView)(nil),             // 50: ringfleet.client.v1.LegView
+	(*PeerLeg)(nil),             // 51: ringfleet.client.v1.PeerLeg
+	(*CallMessage)(nil),         // 52: ringfleet.client.v1.CallMessage
+	(*PeerMessage)(nil),         // 53: ringfleet.client.v1.PeerMessage
+	(*PeerReceipt)(nil),         // 54: ringfleet.client.v1.PeerReceipt
+	(*MessageError)(nil),        // 55: ringfleet.client.v1.MessageError
+	(*PushApp)(nil),             // 56: ringfleet.client.v1.PushApp
+	(*RegisterPush)(nil),        // 57: ringfleet.client.v1.RegisterPush
+	(*UnregisterPush)(nil),      // 58: ringfleet.client.v1.UnregisterPush
+	(*PushAnswer)(nil),          // 59: ringfleet.client.v1.PushAnswer
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	10, // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
-	25, // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
-	27, // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
-	28, // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
-	29, // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
-	30, // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
-	31, // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
-	38, // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
-	39, // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
+	28, // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
+	30, // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
+	31, // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
+	32, // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
+	33, // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
+	34, // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
+	41, // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
+	42, // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
 	15, // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
 	17, // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
 	11, // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
 	19, // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
 	12, // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
-	45, // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
-	49, // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	50, // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	51, // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	54, // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
-	55, // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
-	14, // 20: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	41, // 21: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	42, // 22: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	43, // 23: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	44, // 24: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	40, // 25: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	23, // 26: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
-	16, // 27: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
-	18, // 28: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	22, // 29: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	20, // 30: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
-	13, // 31: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	47, // 32: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	49, // 33: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	50, // 34: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	51, // 35: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	52, // 36: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	56, // 37: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
-	31, // 38: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
-	11, // 39: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	11, // 40: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
-	4,  // 41: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	24, // 42: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	53, // 43: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
-	4,  // 44: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 45: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	21, // 46: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
-	5,  // 47: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 48: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	24, // 49: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	26, // 50: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
-	0,  // 51: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	33, // 52: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	35, // 53: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	36, // 54: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	37, // 55: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	32, // 56: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	34, // 57: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
-	0,  // 58: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	1,  // 59: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	4,  // 60: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	42, // 61: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	43, // 62: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	0,  // 63: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,  // 64: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,  // 65: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,  // 66: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,  // 67: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,  // 68: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 69: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	46, // 70: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
-	7,  // 71: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,  // 72: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	48, // 73: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	46, // 74: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	4,  // 75: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 76: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	77, // [77:77] is the sub-list for method output_type
-	77, // [77:77] is the sub-list for method input_type
-	77, // [77:77] is the sub-list for extension type_name
-	77, // [77:77] is the sub-list for extension extendee
-	0,  // [0:77] is the sub-list for field type_name
+	48, // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
+	52, // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	53, // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	54, // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	57, // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
+	58, // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
+	22, // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
+	14, // 21: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
+	44, // 22: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	45, // 23: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	46, // 24: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	47, // 25: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	43, // 26: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	26, // 27: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	16, // 28: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
+	18, // 29: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
+	25, // 30: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	20, // 31: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	13, // 32: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
+	50, // 33: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	52, // 34: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	53, // 35: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	54, // 36: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	55, // 37: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	59, // 38: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	23, // 39: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
+	34, // 40: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	11, // 41: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
+	11, // 42: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	4,  // 43: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	27, // 44: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	56, // 45: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	4,  // 46: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 47: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	21, // 48: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	5,  // 49: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
+	4,  // 50: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	24, // 51: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
+	6,  // 52: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
+	5,  // 53: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
+	6,  // 54: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
+	27, // 55: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	29, // 56: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	0,  // 57: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	36, // 58: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	38, // 59: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	39, // 60: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	40, // 61: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	35, // 62: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	37, // 63: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	0,  // 64: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	1,  // 65: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	4,  // 66: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	45, // 67: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	46, // 68: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	0,  // 69: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,  // 70: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,  // 71: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,  // 72: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,  // 73: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,  // 74: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	6,  // 75: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	49, // 76: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	7,  // 77: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,  // 78: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	51, // 79: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	49, // 80: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	4,  // 81: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 82: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	83, // [83:83] is the sub-list for method output_type
+	83, // [83:83] is the sub-list for method input_type
+	83, // [83:83] is the sub-list for extension type_name
+	83, // [83:83] is the sub-list for extension extendee
+	0,  // [0:83] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -5455,6 +5796,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ClientFrame_PeerReceipt)(nil),
 		(*ClientFrame_RegisterPush)(nil),
 		(*ClientFrame_UnregisterPush)(nil),
+		(*ClientFrame_QueryHistory)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[1].OneofWrappers = []any{
 		(*ServerFrame_Welcome)(nil),
@@ -5475,8 +5817,9 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ServerFrame_PeerReceipt)(nil),
 		(*ServerFrame_MessageError)(nil),
 		(*ServerFrame_PushAnswer)(nil),
+		(*ServerFrame_History)(nil),
 	}
-	file_ringfleet_client_v1_client_proto_msgTypes[23].OneofWrappers = []any{
+	file_ringfleet_client_v1_client_proto_msgTypes[26].OneofWrappers = []any{
 		(*Word_Seen)(nil),
 		(*Word_Confirmed)(nil),
 		(*Word_LocalDone)(nil),
@@ -5489,7 +5832,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   49,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

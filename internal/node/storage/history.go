@@ -42,8 +42,12 @@ func (s *Storage) WithSink(config events.Config) events.Config {
 	return config
 }
 
-// history is Store.History without the records that have expired but were not removed yet.
+// history is Store.History without the records that have expired but were not removed yet. During an outage it
+// fails at once, because waiting queries would use up the room that the gateway has for all kinds of queries.
 func (s *Storage) history(ctx context.Context, q store.Query) ([]store.Record, error) {
+	if err := s.failure.Load(); err != nil {
+		return nil, *err
+	}
 	if oldest := s.config.WallClock().Add(-s.config.Retention); q.Since.Before(oldest) {
 		q.Since = oldest
 	}

@@ -38,7 +38,8 @@ type Config struct {
 type Storage struct {
 	config  Config
 	nodes   *rpc.Nodes
-	up      atomic.Bool
+	up      atomic.Bool           // the last check has passed
+	failure atomic.Pointer[error] // of the last check; nil if it has passed, and before the first
 	stop    context.CancelFunc
 	running sync.WaitGroup
 }
@@ -70,6 +71,11 @@ func (s *Storage) watch(ctx context.Context) {
 		checking, cancel := context.WithTimeout(ctx, checkTimeout)
 		err := s.config.Store.Check(checking)
 		cancel()
+		if err != nil {
+			s.failure.Store(&err)
+		} else {
+			s.failure.Store(nil)
+		}
 		switch wasUp := s.up.Swap(err == nil); {
 		case ctx.Err() != nil:
 			return

@@ -307,9 +307,8 @@ func (h *hanging) Connect(ctx context.Context) (driver.Conn, error) {
 	return h.Connector.Connect(ctx)
 }
 
-func TestHangingDatabase(t *testing.T) {
-	t.Parallel()
-	file, err := sqlite.NewConnector(filepath.Join(t.TempDir(), "store.db") + "?_pragma=busy_timeout(5000)&_txlock=immediate")
+func openHanging(t *testing.T, path string) (*store.Store, *hanging) {
+	file, err := sqlite.NewConnector(path + "?_pragma=busy_timeout(5000)&_txlock=immediate")
 	must(t, err)
 	h := &hanging{Connector: file}
 	db := sql.OpenDB(h)
@@ -317,7 +316,40 @@ func TestHangingDatabase(t *testing.T) {
 	s, err := store.New(store.Config{DB: db, Dialect: store.SQLite})
 	must(t, err)
 	t.Cleanup(func() { s.Close() })
+	return s, h
+}
+
+func TestHangingDatabase(t *testing.T) {
+	t.Parallel()
+	s, h := openHanging(t, filepath.Join(t.TempDir(), "store.db"))
 	testOutage(t, s, func() { h.down.Store(true) }, func() { h.down.Store(false) })
+}
+
+// A node that cannot reach the database leaves. Another node has copies of its changes, and saves them.
+func TestUnsavedChangesOfAnotherNode(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "store.db")
+	s := testdb.Open(t, path)
+	must(t, s.PutDoNotDisturb(t.Context(), []store.DoNotDisturb{
+		{User: "carol", Until: time.Now().Add(time.Hour), Response: "away", Changed: time.Now()},
+	}))
+	unreachable, h := openHanging(t, path)
+	h.down.Store(true)
+	member := func(name string, s *store.Store, join ...string) node {
+		n := start(t, ringfleet.Config{
+			Name: name, Store: s, API: &ringfleet.APIConfig{},
+			Cluster: &ringfleet.ClusterConfig{PeerAddress: "127.0.0.1:0", GossipAddress: "127.0.0.1:0", Join: join},
+		})
+		must(t, n.WaitReady(t.Context()))
+		return n
+	}
+	a := member("a", unreachable)
+	a.setBusy("bob", anHour)
+	a.setBusy("carol", 0)
+	b := member("b", s, a.GossipAddress())
+	b.awaitBusy("bob")
+	must(t, a.Shutdown(t.Context()))
+	awaitSavedBusy(t, s, "bob")
 }
 
 func TestStoppedPostgreSQL(t *testing.T) {

@@ -13,6 +13,8 @@ import { newHandle } from "./invitation.js";
 import type { Handle, IncomingInvitation, Invitation, InviteOptions, OutgoingInvitation } from "./invitation.js";
 import { queryMissed } from "./missed-calls.js";
 import type { MissedCall } from "./missed-calls.js";
+import { queryHistory } from "./recent-calls.js";
+import type { RecentCalls } from "./recent-calls.js";
 import { RingfleetError } from "./outcome.js";
 import { newPeerMessages } from "./peer-messages.js";
 import { newPhone } from "./phone.js";
@@ -131,6 +133,11 @@ export interface Client {
   /** Returns the last calls that the user has not answered on any device, the newest first, at most 100. */
   missedCalls(): Promise<MissedCall[]>;
   /**
+   * Returns a page of the calls from and to the user, on all devices: the newest calls, or those after an earlier page's
+   * `next`. It rejects with UNAVAILABLE if the node keeps no history.
+   */
+  recentCalls(next?: string): Promise<RecentCalls>;
+  /**
    * Returns which of these users are online: true, false, or undefined if the node does not know or may not tell. Not
    * needed before a call: an invitation waits for a callee who comes online.
    */
@@ -149,7 +156,7 @@ interface Terms extends Omit<GroupOptions, "open"> {
   confirm?: () => void;
 }
 
-/** How long `missedCalls` waits. After the loss of a node the others need some seconds before they can answer. */
+/** How long `missedCalls` and `recentCalls` wait. After the loss of a node the others need some seconds to answer. */
 const missedTimeoutMs = 30_000;
 
 const newClient = (url: string | readonly string[], options: ClientOptions = {}) => {
@@ -394,6 +401,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     },
     doNotDisturb: () => doNotDisturb(),
     missedCalls: () => queryMissed(asker("missedCalls()"), { byUser: true, timeoutMs: missedTimeoutMs }),
+    recentCalls: (next) => queryHistory(asker("recentCalls()"), next, missedTimeoutMs),
     async online(...users) {
       users.forEach((id) => {
         checkId("user", id);

@@ -83,6 +83,7 @@ export interface Welcome {
   busy?: boolean;
   doNotDisturb?: boolean;
   maxMissedCalls?: number;
+  history?: boolean;
   callGraceMs?: number;
   maxMessageBytes?: number;
 }
@@ -112,6 +113,22 @@ export interface Presence extends QueryAnswer {
   online?: string[];
   offline?: string[];
   unknown?: string[];
+}
+
+export interface HistoryAnswer extends QueryAnswer {
+  calls?: {
+    invitationId: string;
+    side: string;
+    peer: string;
+    channelId?: string;
+    group?: string;
+    accepted?: boolean;
+    missed?: boolean;
+    reason?: string;
+    endedTimeMs?: string;
+    talkMs?: number;
+  }[];
+  nextPageToken?: string;
 }
 
 export interface MissedAnswer extends QueryAnswer {
@@ -198,6 +215,7 @@ export interface ServerFrame {
   presence?: Presence;
   heartbeat?: object;
   missed?: MissedAnswer;
+  history?: HistoryAnswer;
   doNotDisturb?: DoNotDisturbState;
   leg?: LegView;
   callMessage?: CallMessage;
@@ -229,6 +247,7 @@ export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   ping?: { number: number };
   renew?: { token: string };
   queryPresence?: { requestId: string; users: readonly string[] };
+  queryHistory?: { requestId: string; pageToken?: string };
   queryMissed?: { requestId: string; byUser?: boolean };
   busy?: BusyFrame;
   doNotDisturb?: { requestId: string; set?: BusyFrame };

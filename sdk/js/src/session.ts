@@ -465,7 +465,7 @@ export function newSession(host: SessionHost) {
 
   const receive = (frame: ServerFrame) => {
     const { ending, token } = frame;
-    const answer = frame.presence ?? frame.missed ?? frame.doNotDisturb;
+    const answer = frame.presence ?? frame.missed ?? frame.history ?? frame.doNotDisturb;
     const turnedAway = frame.remote && turnedAwayOf(frame.remote);
     host.observe("received", frame);
     checkSleep();

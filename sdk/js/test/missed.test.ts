@@ -1,6 +1,9 @@
 /** Missed calls, through a real node without an API. */
 
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { TestNode } from "./node.js";
 import { logout, phone, until } from "./phone.js";
@@ -31,4 +34,33 @@ test("after a reload the list has what the user did not answer, and nothing else
   const many = await Promise.all(Array.from({ length: 22 }, () => bob.client.missedCalls())); // more than the node's burst
   assert.ok(many.every((list) => list.length === 1));
   await logout(alice, bob);
+});
+
+test("recent calls list both directions, and need a node with a history", async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), "ringfleet-"));
+  const keeping = await TestNode.start("--store", join(dir, "store.db"), "--history-retention", "1h");
+  t.after(async () => {
+    await keeping.kill();
+    rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
+  });
+  const [alice, bob, carol] = [phone(keeping, "alice"), phone(keeping, "bob"), phone(node, "carol")];
+  await Promise.all([alice.client.login(), bob.client.login(), carol.client.login()]);
+  const call = alice.client.invite("bob", { channelId: "room" });
+  await until(() => call.id !== "");
+  await call.cancel();
+  await until(async () => (await bob.client.recentCalls()).calls.length > 0);
+
+  const common = { id: call.id, channelId: "room", group: "", accepted: false, reason: "CALLER_CANCELED", talkMs: 0 };
+  for (const [{ client }, want] of [
+    [alice, { ...common, direction: "outgoing", peer: "bob", missed: false }],
+    [bob, { ...common, direction: "incoming", peer: "alice", missed: true }],
+  ] as const) {
+    const { calls, next } = await client.recentCalls();
+    const { endedAt, ...rest } = calls[0]!;
+    assert.deepEqual([rest, calls.length, next], [want, 1, undefined]);
+    assert.ok(Math.abs(Date.now() - endedAt.getTime()) < 600_000);
+  }
+  await assert.rejects(bob.client.recentCalls("x"), { code: "INVALID_ARGUMENT" });
+  await assert.rejects(carol.client.recentCalls(), { code: "UNAVAILABLE" });
+  await logout(alice, bob, carol);
 });

@@ -1,0 +1,37 @@
+package main
+
+import (
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+func TestGetUserShowsHistory(t *testing.T) {
+	s := testdb.SQLite(t)
+	ended := invitation.Event{
+		Kind: invitation.EventEnded, ID: invitation.NewID("alice", "phone", "key"), At: time.Now().UnixMicro(),
+		Caller: "alice", Callee: "bob", Outcome: invitation.Accepted, Local: invitation.LocalAcceptedByRemote,
+	}
+	hungUp := ended
+	hungUp.Kind, hungUp.CallEnd = invitation.EventCallEnded, &invitation.CallEnd{Talk: 83 * time.Second}
+	if err := s.AddEvents(t.Context(), []*invitation.Event{&ended, &hungUp}); err != nil {
+		t.Fatal(err)
+	}
+	_, ringctl := configuredAPINode(t, ringfleet.Config{Store: s, HistoryRetention: time.Hour})
+	prints := func(pattern string, args ...string) {
+		t.Helper()
+		if status, out, errs := ringctl(args...); status != exitOK || !regexp.MustCompile(pattern).MatchString(out) {
+			t.Errorf("ringctl %v: status %d, printed %q and %q, want %s", args, status, out, errs, pattern)
+		}
+	}
+	prints(`HISTORY .* TALK\n`+ended.ID.String()+` +from alice .* 1m23s\n`, "get", "user", "bob")
+	prints(`"history":\[.*"talkMs":83000`, "--output", "json", "get", "user", "bob")
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	prints(`(?s)DEVICE.*the stored history is unavailable`, "get", "user", "bob")
+}

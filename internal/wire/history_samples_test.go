@@ -1,0 +1,40 @@
+package wire_test
+
+import (
+	"maps"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// The samples of history; see samples_test.go.
+
+func init() {
+	missed := serverSamples["server_missed"].Missed.Calls[0]
+	maps.Copy(clientSamples, map[string]wire.ClientFrame{
+		"client_query_history": {History: &wire.HistoryQuery{RequestID: number, Token: "AwAAAZ"}},
+	})
+	maps.Copy(serverSamples, map[string]wire.ServerFrame{
+		"server_welcome_history": {
+			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 7}},
+			Info: &wire.Info{Version: 1, User: "alice", History: true},
+		},
+		"server_history": {History: &wire.History{RequestID: number, Page: invitation.HistoryPage{
+			Next: "AwAAAZ",
+			Calls: []invitation.PastCall{
+				{
+					ID: missed.ID, Side: invitation.Caller, Peer: "bob", ChannelID: "房间-7", Group: "team", Accepted: true,
+					Ended: missed.Ended, Talk: time.Minute,
+				},
+				{
+					ID: missed.ID, Side: invitation.Callee, Peer: "carol", Missed: true, Reason: invitation.CallerCanceled,
+					Ended: missed.Ended,
+				},
+			},
+		}}},
+		"server_history_unavailable": {
+			History: &wire.History{RequestID: 7, Error: invitation.Unavailable, RetryAfter: time.Second},
+		},
+	})
+}

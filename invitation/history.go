@@ -1,0 +1,28 @@
+package invitation
+
+import "time"
+
+// MaxPastCalls is the largest number of calls in a [HistoryPage].
+const MaxPastCalls = 50
+
+// PastCall is a call from or to the user, in the history that the nodes store.
+type PastCall struct {
+	ID        ID
+	Side      Side // the user's side
+	Peer      User
+	ChannelID string
+	Group     string // the same in all invitations of one call to several users; "": none
+	Accepted  bool
+	// Missed means that the user was the callee, that none of the user's devices accepted or declined the call, and that
+	// no other user of a group took it.
+	Missed bool
+	Reason Reason        // why it was not accepted, as the caller was told; NoReason if the callee declined it
+	Ended  time.Time     // when the invitation had its outcome, by the wall clock of a node
+	Talk   time.Duration // 0 until the call has ended, and if neither app uses calls
+}
+
+// HistoryPage is a part of a user's history.
+type HistoryPage struct {
+	Calls []PastCall // the newest first
+	Next  string     // the token of the page with the next older calls; "": there are none
+}
