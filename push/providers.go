@@ -54,7 +54,7 @@ type WebPush struct {
 	// Hosts are the push services that devices may name, in addition to those of the browsers:
 	//
 	//   - "ntfy.sh", "*.example.com" or "*" allows HTTPS on port 443, at public addresses only.
-	//   - "https://push.internal:8443" or "http://10.0.0.7:8080" allows exactly that scheme, host and port, at any address.
+	//   - "https://push.internal:8443" or "http://10.0.0.7:8080" allows exactly that origin, at any address.
 	Hosts []string
 }
 

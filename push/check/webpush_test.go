@@ -30,12 +30,12 @@ type subscriber struct {
 }
 
 func subscribe(origin, path string) subscriber {
-	key := must(ecdh.P256().GenerateKey(rand.Reader))
+	key, auth := must(ecdh.P256().GenerateKey(rand.Reader)), []byte(rand.Text()[:16])
 	return subscriber{
 		app: push.App{Name: "web", WebPush: &push.WebPush{
 			Key: pushmock.NewKey(), Subject: "mailto:ops@example.com", Hosts: []string{origin},
 		}},
-		registration: push.Registration{Token: origin + path, P256DH: key.PublicKey().Bytes(), Auth: []byte(rand.Text()[:16])},
+		registration: push.Registration{Token: origin + path, P256DH: key.PublicKey().Bytes(), Auth: auth},
 		key:          key,
 	}
 }

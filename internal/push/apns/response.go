@@ -17,7 +17,7 @@ const (
 	serverErrorWait = 15 * time.Minute
 )
 
-// reasons are Apple's documented reasons. Any other reason becomes a detail, so that metrics keep a fixed set of labels.
+// reasons are Apple's documented reasons. Any other reason becomes a detail, because metrics need a fixed set.
 var reasons = []string{
 	"BadCertificate", "BadCertificateEnvironment", "BadCollapseId", badDeviceToken, "BadEnvironmentKeyIdInToken",
 	"BadEnvironmentKeyInToken", "BadExpirationDate", "BadMessageId", "BadPath", "BadPriority", "BadTopic",

@@ -3,8 +3,7 @@ package provider
 import (
 	"context"
 	"crypto/x509"
-	"io"
-	"log"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -67,7 +66,7 @@ func silentConnection(t *testing.T) (post func() error) {
 	n := &network{accepted: make(chan net.Conn), closed: make(chan struct{})}
 	server := &httptest.Server{Listener: n, EnableHTTP2: true, Config: &http.Server{
 		Handler:  http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}),
-		ErrorLog: log.New(io.Discard, "", 0),
+		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError),
 	}}
 	server.StartTLS()
 	roots := x509.NewCertPool()

@@ -63,7 +63,7 @@ func New(config push.WebPush, roots *x509.CertPool) (*Provider, error) {
 
 var errNotPublic = errors.New("the address is not public")
 
-// onlyPublic runs after a name is resolved and before each connection, so a name that changes its address gains nothing.
+// onlyPublic runs before each connection with the resolved address, so it also stops a name whose address changes.
 func onlyPublic(_, address string, _ syscall.RawConn) error {
 	if target, err := netip.ParseAddrPort(address); err != nil || !hosts.Public(target.Addr()) {
 		return errNotPublic
@@ -115,7 +115,9 @@ func (p *Provider) Send(ctx context.Context, r push.Registration, payload push.P
 	})
 }
 
-func (p *Provider) send(ctx context.Context, e hosts.Endpoint, r push.Registration, m provider.Message) provider.Verdict {
+func (p *Provider) send(
+	ctx context.Context, e hosts.Endpoint, r push.Registration, m provider.Message,
+) provider.Verdict {
 	sent := time.Now()
 	body, err := encrypt(m.Body, r.P256DH, r.Auth)
 	if err != nil {

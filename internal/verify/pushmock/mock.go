@@ -8,7 +8,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"io"
-	"log"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -104,7 +104,7 @@ func (m *Mock) serve(handle func(http.ResponseWriter, *http.Request, []byte)) *h
 		handle(w, r, body)
 	}))
 	server.EnableHTTP2 = true
-	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.StartTLS()
 	m.t.Cleanup(func() {
 		server.CloseClientConnections()
@@ -196,8 +196,8 @@ func (m *Mock) Wait(token string, n int) []Request {
 	}
 }
 
-// answer records a request and returns its response. The rejection of the server's own checks, if it has a status, takes
-// precedence over the script.
+// answer records a request and returns its response. The rejection of the server's own checks, if it has a status,
+// takes precedence over the script.
 func (m *Mock) answer(server *httptest.Server, r *http.Request, request Request, rejection Response) Response {
 	m.mu.Lock()
 	response := rejection
