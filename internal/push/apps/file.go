@@ -47,7 +47,7 @@ var (
 	}
 )
 
-// ReadFile returns the checked apps of a YAML file. It also reads the key files.
+// ReadFile returns the checked apps of a YAML file, whose format is in docs/push.md. It also reads the key files.
 // Their names are relative to the folder of the file.
 func ReadFile(name string) ([]push.App, error) {
 	text, err := textfile.Read(name)

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -109,6 +110,17 @@ func TestFileChoosesEnvironments(t *testing.T) {
 		if a := list[0].APNs; a.Production.KeyID+" "+a.Sandbox.KeyID+" "+a.Sandbox.URL != want {
 			t.Errorf("%q gives the keys %q and %q, and the URL %q", settings, a.Production.KeyID, a.Sandbox.KeyID, a.Sandbox.URL)
 		}
+	}
+}
+
+func TestManualsAppsFile(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/push.md")
+	block := regexp.MustCompile("(?s)```yaml\n(apps:.*?)```").FindSubmatch(page)
+	if block == nil {
+		t.Fatalf("the manual has no apps file: %v", err)
+	}
+	if list, err := reader(t)(string(block[1])); err != nil || len(list) != 4 {
+		t.Errorf("the manual's file has %d apps: %v", len(list), err)
 	}
 }
 
