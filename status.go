@@ -32,6 +32,8 @@ type CallStatus struct {
 type RecentStatus struct {
 	Periods  []PeriodStatus  `json:"periods"`  // those in which something happened, the oldest first
 	Failures []FailureStatus `json:"failures"` // the last 20, however long ago, the newest first
+	// Faults is like Failures, but without the calls that did not reach the callee or that nobody answered.
+	Faults []FailureStatus `json:"faults"`
 }
 
 // PeriodStatus counts the invitations of 30 seconds.
@@ -108,7 +110,7 @@ func statusOf(name string, state node.State) Status {
 	s := Status{
 		Node: name, Ready: state.Ready == nil, Sessions: state.Homes, Devices: state.Devices,
 		Invitations: state.Invitations, Calls: CallStatus{Callers: state.Callers, Callees: state.Callees},
-		Recent: RecentStatus{Periods: []PeriodStatus{}, Failures: []FailureStatus{}},
+		Recent: RecentStatus{Periods: []PeriodStatus{}, Failures: []FailureStatus{}, Faults: []FailureStatus{}},
 		Queues: QueueStatus{Actors: state.QueuedActors, ClientBytes: state.ClientBytes},
 	}
 	if state.Ready != nil {
@@ -119,6 +121,9 @@ func statusOf(name string, state node.State) Status {
 	}
 	for _, f := range state.Failures {
 		s.Recent.Failures = append(s.Recent.Failures, FailureStatus(f))
+	}
+	for _, f := range state.Faults {
+		s.Recent.Faults = append(s.Recent.Faults, FailureStatus(f))
 	}
 	if state.Cluster != nil {
 		if state.Cluster.Link != nil {

@@ -29,7 +29,8 @@ import (
 // apiCommands are the commands that use the API, with the number of arguments of each.
 var apiCommands = map[string]struct{ least, most int }{
 	"get": {2, 3}, "send": {0, 0}, "cancel": {1, 3}, "accept": {1, 1}, "refuse": {1, 1}, "end": {1, 2}, "cluster": {0, 0},
-	"watch": {0, 0}, "drain": {1, 1}, "accept-members": {0, 0}, "hang-up": {1, 2},
+	"watch": {0, 0}, "drain": {1, 1}, "accept-members": {0, 0}, "hang-up": {1, 2}, "why": {1, 1},
+	"push": {2, 2},
 }
 
 // The defaults of the API's commands.
@@ -176,9 +177,12 @@ func (o *apiOptions) validate(words []string) error {
 		return fmt.Errorf("%s: want %s", command, map[string]string{
 			"get": things, "cancel": anID + ", or \"group USER KEY\"", "hang-up": "a user, and maybe " + anID,
 			"accept": anID, "refuse": anID, "end": "a user, and maybe a device", "drain": "a node",
+			"why": "a user, or " + anID, "push": `"test USER"`,
 		}[command])
 	case command == "get" && !slices.Contains([]string{"invitation", "user", "calls", "group"}, rest[0]):
 		return fmt.Errorf("get %s: want %s", rest[0], things)
+	case command == "push" && rest[0] != "test":
+		return fmt.Errorf(`push %s: want "push test USER"`, rest[0])
 	case command == "send" && (o.from == "" || len(o.to) == 0 || o.key == ""):
 		return errors.New("send needs --from, --to and --key")
 	case len(o.to) > 1 && o.important:
@@ -255,6 +259,8 @@ type apiClient struct {
 	answers     apipbconnect.AnswerServiceClient
 	groups      apipbconnect.GroupServiceClient
 	calls       apipbconnect.CallServiceClient
+	pushes      apipbconnect.PushServiceClient
+	diagnosis   apipbconnect.DiagnosisServiceClient
 	users       apipbconnect.UserServiceClient
 	history     apipbconnect.HistoryServiceClient
 	nodes       apipbconnect.ClusterServiceClient
@@ -270,9 +276,9 @@ func newAPIClient(o *apiOptions, token string, out io.Writer) *apiClient {
 	return &apiClient{
 		options: o, out: out, invitations: apipbconnect.NewInvitationServiceClient(h, url),
 		answers: apipbconnect.NewAnswerServiceClient(h, url), groups: apipbconnect.NewGroupServiceClient(h, url),
-		history: apipbconnect.NewHistoryServiceClient(h, url),
-		users:   apipbconnect.NewUserServiceClient(h, url), nodes: apipbconnect.NewClusterServiceClient(h, url),
-		calls: apipbconnect.NewCallServiceClient(h, url),
+		users: apipbconnect.NewUserServiceClient(h, url), nodes: apipbconnect.NewClusterServiceClient(h, url),
+		calls: apipbconnect.NewCallServiceClient(h, url), pushes: apipbconnect.NewPushServiceClient(h, url),
+		diagnosis: apipbconnect.NewDiagnosisServiceClient(h, url), history: apipbconnect.NewHistoryServiceClient(h, url),
 	}
 }
 
@@ -334,6 +340,10 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 			InvitationId: words[1], Response: c.options.response,
 		}))
 		return show(c, r, err, func(m *apipb.RefuseInvitationResponse) { c.invitation(m.GetInvitation()) })
+	case "why":
+		return c.why(ctx, words[1])
+	case "push":
+		return c.testPush(ctx, words[2])
 	case "hang-up":
 		return c.hangUp(ctx, words[1:])
 	case "end":

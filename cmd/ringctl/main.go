@@ -48,6 +48,8 @@ Over the API of a node, for the whole cluster:
   ringctl cancel ID            withdraw what send has sent; with --any-device also
                                what a phone has sent; cancel group USER KEY a team's call
   ringctl accept ID            answer for the callee, with --response TEXT; also refuse ID
+  ringctl why USER             why the latest calls to a user did not ring; also why ID
+  ringctl push test USER       send a push to each of a user's devices
   ringctl get calls USER       a user's calls in progress
   ringctl hang-up USER [ID]    end a user's calls, or one, with --response TEXT
   ringctl end USER [DEVICE]    log a user out, on all devices or on one

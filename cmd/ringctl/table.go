@@ -95,11 +95,7 @@ func clock(ms uint64) string {
 func (c *apiClient) user(u *apipb.User, live, outcomes []*apipb.UserInvitation) {
 	fmt.Fprintf(c.out, "%s, on node %s: %d outgoing, %d incoming\n\n", printable.Text(u.GetUser()), u.GetNode(),
 		u.GetOutgoing(), u.GetIncoming())
-	lines := []string{"DEVICE\tCONNECTED\tNODE"}
-	for _, d := range u.GetDevices() {
-		lines = append(lines, fmt.Sprintf("%s\t%v\t%s", printable.Text(d.GetDevice()), d.GetConnected(), d.GetNode()))
-	}
-	c.table(lines...)
+	c.devices(u.GetDevices())
 	c.busy(u)
 	if node := u.GetAgentNode(); node != "" {
 		fmt.Fprintf(c.out, "\nnode %s makes a call on behalf of the user\n", node)
@@ -108,6 +104,14 @@ func (c *apiClient) user(u *apipb.User, live, outcomes []*apipb.UserInvitation) 
 		return i.GetInvitation().GetStage() == apipb.Stage_STAGE_ENDED // only waits for a device's report
 	}))
 	c.list("OUTCOME", outcomes)
+}
+
+func (c *apiClient) devices(devices []*apipb.Device) {
+	lines := []string{"DEVICE\tCONNECTED\tNODE"}
+	for _, d := range devices {
+		lines = append(lines, fmt.Sprintf("%s\t%v\t%s", printable.Text(d.GetDevice()), d.GetConnected(), d.GetNode()))
+	}
+	c.table(lines...)
 }
 
 // busy shows why calls to a user are refused, if they are.

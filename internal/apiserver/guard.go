@@ -41,6 +41,7 @@ var scopes = map[string]string{
 	apipbconnect.PushServiceTestPushProcedure:               ScopeCall,
 	apipbconnect.PushServiceListPushesProcedure:             ScopeRead,
 	apipbconnect.BusyServiceSetUserBusyProcedure:            ScopeCall,
+	apipbconnect.DiagnosisServiceExplainProcedure:           ScopeRead,
 	apipbconnect.UserServiceGetUserProcedure:                ScopeRead,
 	apipbconnect.UserServiceListUserInvitationsProcedure:    ScopeRead,
 	apipbconnect.UserServiceListUserOutcomesProcedure:       ScopeRead,
@@ -250,6 +251,8 @@ func subjectOf(request any) string {
 		return strings.TrimSpace(truncated(r.GetUser()) + " " + truncated(r.GetInvitationId()))
 	case *apipb.HangUpRequest:
 		return strings.TrimSpace(truncated(r.GetUser()) + " " + truncated(r.GetInvitationId()))
+	case *apipb.ExplainRequest:
+		return truncated(r.GetUser() + r.GetInvitationId())
 	case interface{ GetInvitationId() string }:
 		return truncated(r.GetInvitationId())
 	case interface {

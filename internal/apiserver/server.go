@@ -120,6 +120,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(apipbconnect.NewInvitationServiceHandler(invitations{s}, options...))
 	mux.Handle(apipbconnect.NewAnswerServiceHandler(answers{s}, options...))
 	mux.Handle(apipbconnect.NewGroupServiceHandler(groups{s}, options...))
+	mux.Handle(apipbconnect.NewDiagnosisServiceHandler(diagnosis{s}, options...))
 	mux.Handle(apipbconnect.NewCallServiceHandler(calls{s}, options...))
 	mux.Handle(apipbconnect.NewPushServiceHandler(pushes{s}, options...))
 	mux.Handle(apipbconnect.NewBusyServiceHandler(busy{s}, options...))

@@ -31,7 +31,7 @@ var services = []string{
 	apipbconnect.PushServiceName,
 	apipbconnect.InvitationServiceName, apipbconnect.AnswerServiceName, apipbconnect.GroupServiceName,
 	apipbconnect.CallServiceName, apipbconnect.BusyServiceName, apipbconnect.UserServiceName,
-	apipbconnect.HistoryServiceName, apipbconnect.ClusterServiceName,
+	apipbconnect.HistoryServiceName, apipbconnect.DiagnosisServiceName, apipbconnect.ClusterServiceName,
 }
 
 // addStandard serves health checks and reflection.

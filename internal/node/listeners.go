@@ -143,8 +143,18 @@ func (n *Node) AdminHandler() http.Handler {
 	return observe.Admin{
 		Gatherer: n.metrics.all(), Ready: n.Ready, Status: func() any { return n.config.Status(n.State()) },
 		StatusOfAll: n.statusOfAll, AcceptMembers: n.peers.AcceptMembers, Events: n.eventsHandler(), Tokens: n.tokens,
-		OpenMetrics: n.config.Admin.OpenMetrics, NoPage: n.config.Admin.NoPage,
+		OpenMetrics: n.config.Admin.OpenMetrics, NoPage: n.config.Admin.NoPage, Explain: n.explainHandler(),
 	}.Handler()
+}
+
+// explainHandler is the handler of /explain on the admin address. It shows who has called whom, so without tokens it
+// serves only requests for this machine.
+func (n *Node) explainHandler() http.Handler {
+	handler := apiserver.ExplainHandler(apiBackend{n})
+	if n.tokens == nil {
+		return requireLocalHost(handler)
+	}
+	return handler
 }
 
 // eventsHandler is the handler of /events/ on the admin address:

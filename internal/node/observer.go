@@ -89,6 +89,9 @@ func (o observer) StageReached(s homes.Stage) {
 		now := n.config.WallClock()
 		outcome := outcomes.Of(s.View.Terms.Caller, &s.View, now.Add(-s.Now.Sub(s.Sent)), now)
 		outcome.Replied = s.Answered != 0
+		if s.Rang != 0 {
+			outcome.Rang = now.Add(-s.Now.Sub(s.Rang)).UnixMicro()
+		}
 		n.outcomes.Add(outcome)
 	}
 	if n.config.Ended != nil {

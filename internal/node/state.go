@@ -27,6 +27,7 @@ type State struct {
 	Callees      int              // likewise
 	Periods      []observe.Period
 	Failures     []observe.Failure
+	Faults       []observe.Failure
 	QueuedActors int
 	ClientBytes  int64                 // queued for clients
 	Cluster      *observe.ClusterState // nil for a node that is alone
@@ -39,7 +40,7 @@ func (n *Node) State() State {
 	s := State{
 		Ready: n.Ready(), Homes: live, Devices: n.gateway.Devices(), Invitations: map[string]int64{},
 		Periods: n.metrics.recent.Periods(), Failures: n.metrics.recent.Failures(), QueuedActors: n.system.Stats().Queued,
-		ClientBytes: n.gateway.Buffered(),
+		ClientBytes: n.gateway.Buffered(), Faults: n.metrics.recent.Faults(),
 	}
 	s.Callers, s.Callees = n.homes.Talking()
 	for stage := range invitation.Stage(invitation.Stages) {

@@ -403,7 +403,9 @@ type Invitation struct {
 	// Of one call to several users: the same in all its invitations.
 	Group string `protobuf:"bytes,19,opt,name=group,proto3" json:"group,omitempty"`
 	// A UUID of version 4 for CallKit and others (docs/protocol.md). It cannot be passed in place of the id.
-	CallUuid      string `protobuf:"bytes,20,opt,name=call_uuid,json=callUuid,proto3" json:"call_uuid,omitempty"`
+	CallUuid string `protobuf:"bytes,20,opt,name=call_uuid,json=callUuid,proto3" json:"call_uuid,omitempty"`
+	// When a device of the callee first showed it, like sent_time_ms. 0: none did, or that is not known there.
+	RangTimeMs    uint64 `protobuf:"varint,21,opt,name=rang_time_ms,json=rangTimeMs,proto3" json:"rang_time_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -576,6 +578,13 @@ func (x *Invitation) GetCallUuid() string {
 		return x.CallUuid
 	}
 	return ""
+}
+
+func (x *Invitation) GetRangTimeMs() uint64 {
+	if x != nil {
+		return x.RangTimeMs
+	}
+	return 0
 }
 
 // UserInvitation is an invitation of a user, from the user's side.
@@ -3044,6 +3053,251 @@ func (*SetUserBusyResponse) Descriptor() ([]byte, []int) {
 	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
+// ExplainRequest names a user or an invitation.
+type ExplainRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The callee.
+	User string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// The invitation's id or uuid, but not its call_uuid.
+	InvitationId  string `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExplainRequest) Reset() {
+	*x = ExplainRequest{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExplainRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExplainRequest) ProtoMessage() {}
+
+func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
+func (*ExplainRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *ExplainRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *ExplainRequest) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+// ExplainResponse describes the callee as it is now, and the calls.
+type ExplainResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only its field user is set if the user's node did not answer.
+	User          *User           `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Registrations []*Registration `protobuf:"bytes,2,rep,name=registrations,proto3" json:"registrations,omitempty"`
+	// Whether a call would ring now, and which parts of this response are missing.
+	Findings []string `protobuf:"bytes,3,rep,name=findings,proto3" json:"findings,omitempty"`
+	// At most 10, the newest first.
+	Calls         []*CallReport `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExplainResponse) Reset() {
+	*x = ExplainResponse{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExplainResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExplainResponse) ProtoMessage() {}
+
+func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
+func (*ExplainResponse) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *ExplainResponse) GetUser() *User {
+	if x != nil {
+		return x.User
+	}
+	return nil
+}
+
+func (x *ExplainResponse) GetRegistrations() []*Registration {
+	if x != nil {
+		return x.Registrations
+	}
+	return nil
+}
+
+func (x *ExplainResponse) GetFindings() []string {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+func (x *ExplainResponse) GetCalls() []*CallReport {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+// CallReport explains one invitation.
+type CallReport struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Without content and response.
+	Invitation *Invitation `protobuf:"bytes,1,opt,name=invitation,proto3" json:"invitation,omitempty"`
+	// Whether it rang and, if not, why.
+	Summary string `protobuf:"bytes,2,opt,name=summary,proto3" json:"summary,omitempty"`
+	// The oldest first.
+	Steps         []*CallStep `protobuf:"bytes,3,rep,name=steps,proto3" json:"steps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallReport) Reset() {
+	*x = CallReport{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallReport) ProtoMessage() {}
+
+func (x *CallReport) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallReport.ProtoReflect.Descriptor instead.
+func (*CallReport) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *CallReport) GetInvitation() *Invitation {
+	if x != nil {
+		return x.Invitation
+	}
+	return nil
+}
+
+func (x *CallReport) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *CallReport) GetSteps() []*CallStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// CallStep is something that happened to an invitation.
+type CallStep struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In milliseconds since 1970, by the clock of the node where it happened. 0: not known.
+	TimeMs        uint64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Text          string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallStep) Reset() {
+	*x = CallStep{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallStep) ProtoMessage() {}
+
+func (x *CallStep) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallStep.ProtoReflect.Descriptor instead.
+func (*CallStep) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *CallStep) GetTimeMs() uint64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *CallStep) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 // GetUserRequest names a user.
 type GetUserRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3054,7 +3308,7 @@ type GetUserRequest struct {
 
 func (x *GetUserRequest) Reset() {
 	*x = GetUserRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3066,7 +3320,7 @@ func (x *GetUserRequest) String() string {
 func (*GetUserRequest) ProtoMessage() {}
 
 func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3079,7 +3333,7 @@ func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserRequest.ProtoReflect.Descriptor instead.
 func (*GetUserRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetUserRequest) GetUser() string {
@@ -3099,7 +3353,7 @@ type GetUserResponse struct {
 
 func (x *GetUserResponse) Reset() {
 	*x = GetUserResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3365,7 @@ func (x *GetUserResponse) String() string {
 func (*GetUserResponse) ProtoMessage() {}
 
 func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3124,7 +3378,7 @@ func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserResponse.ProtoReflect.Descriptor instead.
 func (*GetUserResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetUserResponse) GetUser() *User {
@@ -3158,7 +3412,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3170,7 +3424,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3183,7 +3437,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *User) GetUser() string {
@@ -3257,7 +3511,7 @@ type BusyState struct {
 
 func (x *BusyState) Reset() {
 	*x = BusyState{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3269,7 +3523,7 @@ func (x *BusyState) String() string {
 func (*BusyState) ProtoMessage() {}
 
 func (x *BusyState) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3282,7 +3536,7 @@ func (x *BusyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BusyState.ProtoReflect.Descriptor instead.
 func (*BusyState) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BusyState) GetRemainingMs() uint32 {
@@ -3320,7 +3574,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3332,7 +3586,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3345,7 +3599,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Device) GetDevice() string {
@@ -3383,7 +3637,7 @@ type ListUserInvitationsRequest struct {
 
 func (x *ListUserInvitationsRequest) Reset() {
 	*x = ListUserInvitationsRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3395,7 +3649,7 @@ func (x *ListUserInvitationsRequest) String() string {
 func (*ListUserInvitationsRequest) ProtoMessage() {}
 
 func (x *ListUserInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3408,7 +3662,7 @@ func (x *ListUserInvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserInvitationsRequest.ProtoReflect.Descriptor instead.
 func (*ListUserInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListUserInvitationsRequest) GetUser() string {
@@ -3444,7 +3698,7 @@ type ListUserInvitationsResponse struct {
 
 func (x *ListUserInvitationsResponse) Reset() {
 	*x = ListUserInvitationsResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3456,7 +3710,7 @@ func (x *ListUserInvitationsResponse) String() string {
 func (*ListUserInvitationsResponse) ProtoMessage() {}
 
 func (x *ListUserInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3469,7 +3723,7 @@ func (x *ListUserInvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserInvitationsResponse.ProtoReflect.Descriptor instead.
 func (*ListUserInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ListUserInvitationsResponse) GetInvitations() []*UserInvitation {
@@ -3505,7 +3759,7 @@ type ListUserOutcomesRequest struct {
 
 func (x *ListUserOutcomesRequest) Reset() {
 	*x = ListUserOutcomesRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3517,7 +3771,7 @@ func (x *ListUserOutcomesRequest) String() string {
 func (*ListUserOutcomesRequest) ProtoMessage() {}
 
 func (x *ListUserOutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3530,7 +3784,7 @@ func (x *ListUserOutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserOutcomesRequest.ProtoReflect.Descriptor instead.
 func (*ListUserOutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ListUserOutcomesRequest) GetUser() string {
@@ -3580,7 +3834,7 @@ type ListUserOutcomesResponse struct {
 
 func (x *ListUserOutcomesResponse) Reset() {
 	*x = ListUserOutcomesResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3592,7 +3846,7 @@ func (x *ListUserOutcomesResponse) String() string {
 func (*ListUserOutcomesResponse) ProtoMessage() {}
 
 func (x *ListUserOutcomesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3605,7 +3859,7 @@ func (x *ListUserOutcomesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserOutcomesResponse.ProtoReflect.Descriptor instead.
 func (*ListUserOutcomesResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListUserOutcomesResponse) GetOutcomes() []*UserInvitation {
@@ -3632,7 +3886,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3644,7 +3898,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3657,7 +3911,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *EndSessionRequest) GetUser() string {
@@ -3678,7 +3932,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3690,7 +3944,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3703,7 +3957,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *EndSessionResponse) GetDevices() []string {
@@ -3724,7 +3978,7 @@ type EndDeviceRequest struct {
 
 func (x *EndDeviceRequest) Reset() {
 	*x = EndDeviceRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3736,7 +3990,7 @@ func (x *EndDeviceRequest) String() string {
 func (*EndDeviceRequest) ProtoMessage() {}
 
 func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3749,7 +4003,7 @@ func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceRequest.ProtoReflect.Descriptor instead.
 func (*EndDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *EndDeviceRequest) GetUser() string {
@@ -3775,7 +4029,7 @@ type EndDeviceResponse struct {
 
 func (x *EndDeviceResponse) Reset() {
 	*x = EndDeviceResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3787,7 +4041,7 @@ func (x *EndDeviceResponse) String() string {
 func (*EndDeviceResponse) ProtoMessage() {}
 
 func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3800,7 +4054,7 @@ func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceResponse.ProtoReflect.Descriptor instead.
 func (*EndDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{58}
 }
 
 // ListHistoryRequest selects records, and a page of them.
@@ -3826,7 +4080,7 @@ type ListHistoryRequest struct {
 
 func (x *ListHistoryRequest) Reset() {
 	*x = ListHistoryRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +4092,7 @@ func (x *ListHistoryRequest) String() string {
 func (*ListHistoryRequest) ProtoMessage() {}
 
 func (x *ListHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +4105,7 @@ func (x *ListHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ListHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListHistoryRequest) GetUser() string {
@@ -3915,7 +4169,7 @@ type ListHistoryResponse struct {
 
 func (x *ListHistoryResponse) Reset() {
 	*x = ListHistoryResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3927,7 +4181,7 @@ func (x *ListHistoryResponse) String() string {
 func (*ListHistoryResponse) ProtoMessage() {}
 
 func (x *ListHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3940,7 +4194,7 @@ func (x *ListHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ListHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ListHistoryResponse) GetRecords() []*HistoryRecord {
@@ -3976,7 +4230,7 @@ type HistoryRecord struct {
 
 func (x *HistoryRecord) Reset() {
 	*x = HistoryRecord{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3988,7 +4242,7 @@ func (x *HistoryRecord) String() string {
 func (*HistoryRecord) ProtoMessage() {}
 
 func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4001,7 +4255,7 @@ func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRecord.ProtoReflect.Descriptor instead.
 func (*HistoryRecord) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *HistoryRecord) GetSide() clientpb.Side {
@@ -4055,7 +4309,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4067,7 +4321,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4080,7 +4334,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *EndedCall) GetTalkMs() uint32 {
@@ -4121,7 +4375,7 @@ type EraseUserRequest struct {
 
 func (x *EraseUserRequest) Reset() {
 	*x = EraseUserRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4133,7 +4387,7 @@ func (x *EraseUserRequest) String() string {
 func (*EraseUserRequest) ProtoMessage() {}
 
 func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4146,7 +4400,7 @@ func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserRequest.ProtoReflect.Descriptor instead.
 func (*EraseUserRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *EraseUserRequest) GetUser() string {
@@ -4167,7 +4421,7 @@ type EraseUserResponse struct {
 
 func (x *EraseUserResponse) Reset() {
 	*x = EraseUserResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4179,7 +4433,7 @@ func (x *EraseUserResponse) String() string {
 func (*EraseUserResponse) ProtoMessage() {}
 
 func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4192,7 +4446,7 @@ func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserResponse.ProtoReflect.Descriptor instead.
 func (*EraseUserResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *EraseUserResponse) GetRecords() uint32 {
@@ -4218,7 +4472,7 @@ type GetClusterRequest struct {
 
 func (x *GetClusterRequest) Reset() {
 	*x = GetClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4230,7 +4484,7 @@ func (x *GetClusterRequest) String() string {
 func (*GetClusterRequest) ProtoMessage() {}
 
 func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4243,7 +4497,7 @@ func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterRequest.ProtoReflect.Descriptor instead.
 func (*GetClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{65}
 }
 
 // GetClusterResponse has the cluster.
@@ -4256,7 +4510,7 @@ type GetClusterResponse struct {
 
 func (x *GetClusterResponse) Reset() {
 	*x = GetClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4268,7 +4522,7 @@ func (x *GetClusterResponse) String() string {
 func (*GetClusterResponse) ProtoMessage() {}
 
 func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4281,7 +4535,7 @@ func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterResponse.ProtoReflect.Descriptor instead.
 func (*GetClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *GetClusterResponse) GetCluster() *Cluster {
@@ -4300,7 +4554,7 @@ type WatchClusterRequest struct {
 
 func (x *WatchClusterRequest) Reset() {
 	*x = WatchClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4312,7 +4566,7 @@ func (x *WatchClusterRequest) String() string {
 func (*WatchClusterRequest) ProtoMessage() {}
 
 func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4325,7 +4579,7 @@ func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterRequest.ProtoReflect.Descriptor instead.
 func (*WatchClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{67}
 }
 
 // WatchClusterResponse has the cluster as it is from now on.
@@ -4338,7 +4592,7 @@ type WatchClusterResponse struct {
 
 func (x *WatchClusterResponse) Reset() {
 	*x = WatchClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4350,7 +4604,7 @@ func (x *WatchClusterResponse) String() string {
 func (*WatchClusterResponse) ProtoMessage() {}
 
 func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4363,7 +4617,7 @@ func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterResponse.ProtoReflect.Descriptor instead.
 func (*WatchClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *WatchClusterResponse) GetCluster() *Cluster {
@@ -4389,7 +4643,7 @@ type Cluster struct {
 
 func (x *Cluster) Reset() {
 	*x = Cluster{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4401,7 +4655,7 @@ func (x *Cluster) String() string {
 func (*Cluster) ProtoMessage() {}
 
 func (x *Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4414,7 +4668,7 @@ func (x *Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cluster.ProtoReflect.Descriptor instead.
 func (*Cluster) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Cluster) GetName() string {
@@ -4465,7 +4719,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4477,7 +4731,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4490,7 +4744,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Member) GetName() string {
@@ -4559,7 +4813,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4571,7 +4825,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4584,7 +4838,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GetNodeRequest) GetNode() string {
@@ -4604,7 +4858,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4616,7 +4870,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4629,7 +4883,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -4661,7 +4915,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4673,7 +4927,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4686,7 +4940,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Node) GetName() string {
@@ -4762,7 +5016,7 @@ type DrainNodeRequest struct {
 
 func (x *DrainNodeRequest) Reset() {
 	*x = DrainNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4774,7 +5028,7 @@ func (x *DrainNodeRequest) String() string {
 func (*DrainNodeRequest) ProtoMessage() {}
 
 func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4787,7 +5041,7 @@ func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeRequest.ProtoReflect.Descriptor instead.
 func (*DrainNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *DrainNodeRequest) GetNode() string {
@@ -4806,7 +5060,7 @@ type DrainNodeResponse struct {
 
 func (x *DrainNodeResponse) Reset() {
 	*x = DrainNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4818,7 +5072,7 @@ func (x *DrainNodeResponse) String() string {
 func (*DrainNodeResponse) ProtoMessage() {}
 
 func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4831,7 +5085,7 @@ func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeResponse.ProtoReflect.Descriptor instead.
 func (*DrainNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{75}
 }
 
 var File_ringfleet_api_v1_api_proto protoreflect.FileDescriptor
@@ -4843,7 +5097,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x04code\x12\x1c\n" +
 	"\tretryable\x18\x02 \x01(\bR\tretryable\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xf3\x05\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\x95\x06\n" +
 	"\n" +
 	"Invitation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -4870,7 +5124,9 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04uuid\x18\x11 \x01(\tR\x04uuid\x12%\n" +
 	"\x0ecallee_offline\x18\x12 \x01(\bR\rcalleeOffline\x12\x14\n" +
 	"\x05group\x18\x13 \x01(\tR\x05group\x12\x1b\n" +
-	"\tcall_uuid\x18\x14 \x01(\tR\bcallUuid\"}\n" +
+	"\tcall_uuid\x18\x14 \x01(\tR\bcallUuid\x12 \n" +
+	"\frang_time_ms\x18\x15 \x01(\x04R\n" +
+	"rangTimeMs\"}\n" +
 	"\x0eUserInvitation\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +
@@ -5048,7 +5304,25 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12!\n" +
 	"\fremaining_ms\x18\x02 \x01(\rR\vremainingMs\x12\x1a\n" +
 	"\bresponse\x18\x03 \x01(\tR\bresponse\"\x15\n" +
-	"\x13SetUserBusyResponse\"$\n" +
+	"\x13SetUserBusyResponse\"I\n" +
+	"\x0eExplainRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12#\n" +
+	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\"\xd3\x01\n" +
+	"\x0fExplainResponse\x12*\n" +
+	"\x04user\x18\x01 \x01(\v2\x16.ringfleet.api.v1.UserR\x04user\x12D\n" +
+	"\rregistrations\x18\x02 \x03(\v2\x1e.ringfleet.api.v1.RegistrationR\rregistrations\x12\x1a\n" +
+	"\bfindings\x18\x03 \x03(\tR\bfindings\x122\n" +
+	"\x05calls\x18\x04 \x03(\v2\x1c.ringfleet.api.v1.CallReportR\x05calls\"\x96\x01\n" +
+	"\n" +
+	"CallReport\x12<\n" +
+	"\n" +
+	"invitation\x18\x01 \x01(\v2\x1c.ringfleet.api.v1.InvitationR\n" +
+	"invitation\x12\x18\n" +
+	"\asummary\x18\x02 \x01(\tR\asummary\x120\n" +
+	"\x05steps\x18\x03 \x03(\v2\x1a.ringfleet.api.v1.CallStepR\x05steps\"7\n" +
+	"\bCallStep\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x04R\x06timeMs\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"$\n" +
 	"\x0eGetUserRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\"=\n" +
 	"\x0fGetUserResponse\x12*\n" +
@@ -5229,7 +5503,9 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"ListPushes\x12#.ringfleet.api.v1.ListPushesRequest\x1a$.ringfleet.api.v1.ListPushesResponse\"\x03\x90\x02\x012n\n" +
 	"\vBusyService\x12_\n" +
-	"\vSetUserBusy\x12$.ringfleet.api.v1.SetUserBusyRequest\x1a%.ringfleet.api.v1.SetUserBusyResponse\"\x03\x90\x02\x022\x84\x04\n" +
+	"\vSetUserBusy\x12$.ringfleet.api.v1.SetUserBusyRequest\x1a%.ringfleet.api.v1.SetUserBusyResponse\"\x03\x90\x02\x022g\n" +
+	"\x10DiagnosisService\x12S\n" +
+	"\aExplain\x12 .ringfleet.api.v1.ExplainRequest\x1a!.ringfleet.api.v1.ExplainResponse\"\x03\x90\x02\x012\x84\x04\n" +
 	"\vUserService\x12S\n" +
 	"\aGetUser\x12 .ringfleet.api.v1.GetUserRequest\x1a!.ringfleet.api.v1.GetUserResponse\"\x03\x90\x02\x01\x12w\n" +
 	"\x13ListUserInvitations\x12,.ringfleet.api.v1.ListUserInvitationsRequest\x1a-.ringfleet.api.v1.ListUserInvitationsResponse\"\x03\x90\x02\x01\x12n\n" +
@@ -5260,7 +5536,7 @@ func file_ringfleet_api_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_api_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 73)
+var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(Stage)(0),                           // 0: ringfleet.api.v1.Stage
 	(Outcome)(0),                         // 1: ringfleet.api.v1.Outcome
@@ -5308,71 +5584,75 @@ var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(*PushRecord)(nil),                   // 43: ringfleet.api.v1.PushRecord
 	(*SetUserBusyRequest)(nil),           // 44: ringfleet.api.v1.SetUserBusyRequest
 	(*SetUserBusyResponse)(nil),          // 45: ringfleet.api.v1.SetUserBusyResponse
-	(*GetUserRequest)(nil),               // 46: ringfleet.api.v1.GetUserRequest
-	(*GetUserResponse)(nil),              // 47: ringfleet.api.v1.GetUserResponse
-	(*User)(nil),                         // 48: ringfleet.api.v1.User
-	(*BusyState)(nil),                    // 49: ringfleet.api.v1.BusyState
-	(*Device)(nil),                       // 50: ringfleet.api.v1.Device
-	(*ListUserInvitationsRequest)(nil),   // 51: ringfleet.api.v1.ListUserInvitationsRequest
-	(*ListUserInvitationsResponse)(nil),  // 52: ringfleet.api.v1.ListUserInvitationsResponse
-	(*ListUserOutcomesRequest)(nil),      // 53: ringfleet.api.v1.ListUserOutcomesRequest
-	(*ListUserOutcomesResponse)(nil),     // 54: ringfleet.api.v1.ListUserOutcomesResponse
-	(*EndSessionRequest)(nil),            // 55: ringfleet.api.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),           // 56: ringfleet.api.v1.EndSessionResponse
-	(*EndDeviceRequest)(nil),             // 57: ringfleet.api.v1.EndDeviceRequest
-	(*EndDeviceResponse)(nil),            // 58: ringfleet.api.v1.EndDeviceResponse
-	(*ListHistoryRequest)(nil),           // 59: ringfleet.api.v1.ListHistoryRequest
-	(*ListHistoryResponse)(nil),          // 60: ringfleet.api.v1.ListHistoryResponse
-	(*HistoryRecord)(nil),                // 61: ringfleet.api.v1.HistoryRecord
-	(*EndedCall)(nil),                    // 62: ringfleet.api.v1.EndedCall
-	(*EraseUserRequest)(nil),             // 63: ringfleet.api.v1.EraseUserRequest
-	(*EraseUserResponse)(nil),            // 64: ringfleet.api.v1.EraseUserResponse
-	(*GetClusterRequest)(nil),            // 65: ringfleet.api.v1.GetClusterRequest
-	(*GetClusterResponse)(nil),           // 66: ringfleet.api.v1.GetClusterResponse
-	(*WatchClusterRequest)(nil),          // 67: ringfleet.api.v1.WatchClusterRequest
-	(*WatchClusterResponse)(nil),         // 68: ringfleet.api.v1.WatchClusterResponse
-	(*Cluster)(nil),                      // 69: ringfleet.api.v1.Cluster
-	(*Member)(nil),                       // 70: ringfleet.api.v1.Member
-	(*GetNodeRequest)(nil),               // 71: ringfleet.api.v1.GetNodeRequest
-	(*GetNodeResponse)(nil),              // 72: ringfleet.api.v1.GetNodeResponse
-	(*Node)(nil),                         // 73: ringfleet.api.v1.Node
-	(*DrainNodeRequest)(nil),             // 74: ringfleet.api.v1.DrainNodeRequest
-	(*DrainNodeResponse)(nil),            // 75: ringfleet.api.v1.DrainNodeResponse
-	nil,                                  // 76: ringfleet.api.v1.Node.InvitationsEntry
-	(clientpb.InvitationApiCallError)(0), // 77: ringfleet.client.v1.InvitationApiCallError
-	(clientpb.LocalInvitationState)(0),   // 78: ringfleet.client.v1.LocalInvitationState
-	(clientpb.LocalInvitationError)(0),   // 79: ringfleet.client.v1.LocalInvitationError
-	(clientpb.Reason)(0),                 // 80: ringfleet.client.v1.Reason
-	(clientpb.Side)(0),                   // 81: ringfleet.client.v1.Side
-	(*clientpb.Timers)(nil),              // 82: ringfleet.client.v1.Timers
-	(clientpb.CallEndReason)(0),          // 83: ringfleet.client.v1.CallEndReason
+	(*ExplainRequest)(nil),               // 46: ringfleet.api.v1.ExplainRequest
+	(*ExplainResponse)(nil),              // 47: ringfleet.api.v1.ExplainResponse
+	(*CallReport)(nil),                   // 48: ringfleet.api.v1.CallReport
+	(*CallStep)(nil),                     // 49: ringfleet.api.v1.CallStep
+	(*GetUserRequest)(nil),               // 50: ringfleet.api.v1.GetUserRequest
+	(*GetUserResponse)(nil),              // 51: ringfleet.api.v1.GetUserResponse
+	(*User)(nil),                         // 52: ringfleet.api.v1.User
+	(*BusyState)(nil),                    // 53: ringfleet.api.v1.BusyState
+	(*Device)(nil),                       // 54: ringfleet.api.v1.Device
+	(*ListUserInvitationsRequest)(nil),   // 55: ringfleet.api.v1.ListUserInvitationsRequest
+	(*ListUserInvitationsResponse)(nil),  // 56: ringfleet.api.v1.ListUserInvitationsResponse
+	(*ListUserOutcomesRequest)(nil),      // 57: ringfleet.api.v1.ListUserOutcomesRequest
+	(*ListUserOutcomesResponse)(nil),     // 58: ringfleet.api.v1.ListUserOutcomesResponse
+	(*EndSessionRequest)(nil),            // 59: ringfleet.api.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),           // 60: ringfleet.api.v1.EndSessionResponse
+	(*EndDeviceRequest)(nil),             // 61: ringfleet.api.v1.EndDeviceRequest
+	(*EndDeviceResponse)(nil),            // 62: ringfleet.api.v1.EndDeviceResponse
+	(*ListHistoryRequest)(nil),           // 63: ringfleet.api.v1.ListHistoryRequest
+	(*ListHistoryResponse)(nil),          // 64: ringfleet.api.v1.ListHistoryResponse
+	(*HistoryRecord)(nil),                // 65: ringfleet.api.v1.HistoryRecord
+	(*EndedCall)(nil),                    // 66: ringfleet.api.v1.EndedCall
+	(*EraseUserRequest)(nil),             // 67: ringfleet.api.v1.EraseUserRequest
+	(*EraseUserResponse)(nil),            // 68: ringfleet.api.v1.EraseUserResponse
+	(*GetClusterRequest)(nil),            // 69: ringfleet.api.v1.GetClusterRequest
+	(*GetClusterResponse)(nil),           // 70: ringfleet.api.v1.GetClusterResponse
+	(*WatchClusterRequest)(nil),          // 71: ringfleet.api.v1.WatchClusterRequest
+	(*WatchClusterResponse)(nil),         // 72: ringfleet.api.v1.WatchClusterResponse
+	(*Cluster)(nil),                      // 73: ringfleet.api.v1.Cluster
+	(*Member)(nil),                       // 74: ringfleet.api.v1.Member
+	(*GetNodeRequest)(nil),               // 75: ringfleet.api.v1.GetNodeRequest
+	(*GetNodeResponse)(nil),              // 76: ringfleet.api.v1.GetNodeResponse
+	(*Node)(nil),                         // 77: ringfleet.api.v1.Node
+	(*DrainNodeRequest)(nil),             // 78: ringfleet.api.v1.DrainNodeRequest
+	(*DrainNodeResponse)(nil),            // 79: ringfleet.api.v1.DrainNodeResponse
+	nil,                                  // 80: ringfleet.api.v1.Node.InvitationsEntry
+	(clientpb.InvitationApiCallError)(0), // 81: ringfleet.client.v1.InvitationApiCallError
+	(clientpb.LocalInvitationState)(0),   // 82: ringfleet.client.v1.LocalInvitationState
+	(clientpb.LocalInvitationError)(0),   // 83: ringfleet.client.v1.LocalInvitationError
+	(clientpb.Reason)(0),                 // 84: ringfleet.client.v1.Reason
+	(clientpb.Side)(0),                   // 85: ringfleet.client.v1.Side
+	(*clientpb.Timers)(nil),              // 86: ringfleet.client.v1.Timers
+	(clientpb.CallEndReason)(0),          // 87: ringfleet.client.v1.CallEndReason
 }
 var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
-	77, // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
+	81, // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
 	0,  // 1: ringfleet.api.v1.Invitation.stage:type_name -> ringfleet.api.v1.Stage
-	78, // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
-	79, // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
-	80, // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
+	82, // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	83, // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
+	84, // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
 	1,  // 5: ringfleet.api.v1.Invitation.outcome:type_name -> ringfleet.api.v1.Outcome
-	81, // 6: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
+	85, // 6: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
 	5,  // 7: ringfleet.api.v1.UserInvitation.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,  // 8: ringfleet.api.v1.GetInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	82, // 9: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
+	86, // 9: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
 	5,  // 10: ringfleet.api.v1.SendInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,  // 11: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,  // 12: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,  // 13: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	78, // 14: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	82, // 14: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
 	5,  // 15: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
-	77, // 16: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	82, // 17: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
+	81, // 16: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	86, // 17: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
 	17, // 18: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	18, // 19: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
 	17, // 20: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	17, // 21: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	18, // 22: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
 	17, // 23: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	81, // 24: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
+	85, // 24: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
 	27, // 25: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
 	27, // 26: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
 	32, // 27: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
@@ -5380,86 +5660,93 @@ var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
 	43, // 29: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
 	43, // 30: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
 	2,  // 31: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
-	48, // 32: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
-	50, // 33: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
-	49, // 34: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
-	49, // 35: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
-	6,  // 36: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
-	6,  // 37: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
-	81, // 38: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
-	61, // 39: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
-	81, // 40: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
-	5,  // 41: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
-	62, // 42: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
-	83, // 43: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
-	81, // 44: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
-	69, // 45: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	69, // 46: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	70, // 47: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
-	3,  // 48: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
-	73, // 49: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
-	76, // 50: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
-	7,  // 51: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
-	9,  // 52: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
-	11, // 53: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
-	13, // 54: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
-	15, // 55: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
-	19, // 56: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
-	21, // 57: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
-	23, // 58: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
-	25, // 59: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
-	28, // 60: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
-	30, // 61: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
-	33, // 62: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
-	35, // 63: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
-	37, // 64: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
-	39, // 65: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
-	41, // 66: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
-	44, // 67: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
-	46, // 68: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
-	51, // 69: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
-	53, // 70: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
-	55, // 71: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
-	57, // 72: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
-	59, // 73: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
-	63, // 74: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
-	65, // 75: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
-	67, // 76: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
-	71, // 77: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
-	74, // 78: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
-	8,  // 79: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
-	10, // 80: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
-	12, // 81: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
-	14, // 82: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
-	16, // 83: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
-	20, // 84: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
-	22, // 85: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
-	24, // 86: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
-	26, // 87: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
-	29, // 88: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
-	31, // 89: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
-	34, // 90: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
-	36, // 91: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
-	38, // 92: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
-	40, // 93: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
-	42, // 94: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
-	45, // 95: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
-	47, // 96: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
-	52, // 97: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
-	54, // 98: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
-	56, // 99: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
-	58, // 100: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
-	60, // 101: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
-	64, // 102: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
-	66, // 103: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
-	68, // 104: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
-	72, // 105: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
-	75, // 106: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
-	79, // [79:107] is the sub-list for method output_type
-	51, // [51:79] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	52, // 32: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
+	32, // 33: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	48, // 34: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
+	5,  // 35: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
+	49, // 36: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
+	52, // 37: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
+	54, // 38: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
+	53, // 39: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
+	53, // 40: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
+	6,  // 41: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
+	6,  // 42: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
+	85, // 43: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
+	65, // 44: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
+	85, // 45: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
+	5,  // 46: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
+	66, // 47: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
+	87, // 48: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
+	85, // 49: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
+	73, // 50: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	73, // 51: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	74, // 52: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
+	3,  // 53: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
+	77, // 54: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
+	80, // 55: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
+	7,  // 56: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
+	9,  // 57: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
+	11, // 58: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
+	13, // 59: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
+	15, // 60: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
+	19, // 61: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
+	21, // 62: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
+	23, // 63: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
+	25, // 64: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
+	28, // 65: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
+	30, // 66: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
+	33, // 67: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
+	35, // 68: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
+	37, // 69: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
+	39, // 70: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
+	41, // 71: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
+	44, // 72: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
+	46, // 73: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
+	50, // 74: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
+	55, // 75: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
+	57, // 76: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
+	59, // 77: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
+	61, // 78: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
+	63, // 79: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
+	67, // 80: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
+	69, // 81: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
+	71, // 82: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
+	75, // 83: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
+	78, // 84: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
+	8,  // 85: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
+	10, // 86: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
+	12, // 87: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
+	14, // 88: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
+	16, // 89: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
+	20, // 90: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
+	22, // 91: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
+	24, // 92: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
+	26, // 93: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
+	29, // 94: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
+	31, // 95: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
+	34, // 96: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
+	36, // 97: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
+	38, // 98: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
+	40, // 99: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
+	42, // 100: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
+	45, // 101: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
+	47, // 102: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
+	51, // 103: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
+	56, // 104: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
+	58, // 105: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
+	60, // 106: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
+	62, // 107: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
+	64, // 108: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
+	68, // 109: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
+	70, // 110: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
+	72, // 111: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
+	76, // 112: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
+	79, // 113: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
+	85, // [85:114] is the sub-list for method output_type
+	56, // [56:85] is the sub-list for method input_type
+	56, // [56:56] is the sub-list for extension type_name
+	56, // [56:56] is the sub-list for extension extendee
+	0,  // [0:56] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_api_v1_api_proto_init() }
@@ -5473,9 +5760,9 @@ func file_ringfleet_api_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_api_v1_api_proto_rawDesc), len(file_ringfleet_api_v1_api_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   73,
+			NumMessages:   77,
 			NumExtensions: 0,
-			NumServices:   9,
+			NumServices:   10,
 		},
 		GoTypes:           file_ringfleet_api_v1_api_proto_goTypes,
 		DependencyIndexes: file_ringfleet_api_v1_api_proto_depIdxs,

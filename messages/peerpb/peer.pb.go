@@ -2368,7 +2368,9 @@ type RememberedOutcome struct {
 	EndedUs int64  `protobuf:"varint,13,opt,name=ended_us,json=endedUs,proto3" json:"ended_us,omitempty"`
 	Group   string `protobuf:"bytes,14,opt,name=group,proto3" json:"group,omitempty"`
 	// A device of the callee had accepted or refused, even if the caller's cancel then ended the invitation.
-	Replied       bool `protobuf:"varint,15,opt,name=replied,proto3" json:"replied,omitempty"`
+	Replied bool `protobuf:"varint,15,opt,name=replied,proto3" json:"replied,omitempty"`
+	// When a device first showed it, like sent_us. 0: none did, or that is not known.
+	RangUs        int64 `protobuf:"varint,16,opt,name=rang_us,json=rangUs,proto3" json:"rang_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2506,6 +2508,13 @@ func (x *RememberedOutcome) GetReplied() bool {
 		return x.Replied
 	}
 	return false
+}
+
+func (x *RememberedOutcome) GetRangUs() int64 {
+	if x != nil {
+		return x.RangUs
+	}
+	return 0
 }
 
 // Events is what two nodes say to each other about events that are to be delivered to the deployment's back-end.
@@ -5744,7 +5753,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rinvitation_id\x18\x03 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06accept\x18\x04 \x01(\bR\x06accept\x12\x1a\n" +
 	"\bresponse\x18\x05 \x01(\tR\bresponse\"\x10\n" +
-	"\x0eAnswerResponse\"\x8a\x04\n" +
+	"\x0eAnswerResponse\"\xa3\x04\n" +
 	"\x11RememberedOutcome\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x16\n" +
@@ -5762,7 +5771,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\asent_us\x18\f \x01(\x03H\x00R\x06sentUs\x88\x01\x01\x12\x19\n" +
 	"\bended_us\x18\r \x01(\x03R\aendedUs\x12\x14\n" +
 	"\x05group\x18\x0e \x01(\tR\x05group\x12\x18\n" +
-	"\areplied\x18\x0f \x01(\bR\arepliedB\n" +
+	"\areplied\x18\x0f \x01(\bR\areplied\x12\x17\n" +
+	"\arang_us\x18\x10 \x01(\x03R\x06rangUsB\n" +
 	"\n" +
 	"\b_sent_us\"\xd1\x01\n" +
 	"\x06Events\x12\x12\n" +

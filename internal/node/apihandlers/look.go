@@ -68,6 +68,9 @@ func (h *Handlers) live(known *peerwire.KnownInvitation, err error) (*apipb.Invi
 	if known.Sent != 0 {
 		found.SentTimeMs = wallTime(wall, now, known.Sent)
 	}
+	if view.Stage == invitation.Ringing && known.Reached != 0 {
+		found.RangTimeMs = wallTime(wall, now, known.Reached)
+	}
 	if view.Stage == invitation.Ended {
 		found.EndedTimeMs = wallTime(wall, now, known.Reached)
 	}
@@ -101,7 +104,7 @@ func outcomeOf(o *outcomes.Outcome) *apipb.Invitation {
 		Callee: string(o.Callee), CalleeDevice: string(o.CalleeDevice), Stage: apipb.Stage_STAGE_ENDED,
 		LocalState: clientpb.LocalInvitationState(o.Local), LocalError: clientpb.LocalInvitationError(o.Code),
 		Reason: clientpb.Reason(o.Reason), Outcome: apipb.Outcome(o.Outcome), ChannelId: o.ChannelID, Group: o.Group,
-		EndedTimeMs: uint64(max(o.Ended/1_000, 0)),
+		EndedTimeMs: uint64(max(o.Ended/1_000, 0)), RangTimeMs: uint64(max(o.Rang/1_000, 0)),
 	}
 	if o.Sent != 0 {
 		out.SentTimeMs = uint64(max(o.Sent/1_000, 0))

@@ -28,6 +28,7 @@ type Outcome struct {
 	Reason       invitation.Reason
 	Replied      bool  // a device had accepted or refused; CalleeDevice is empty if the caller then canceled
 	Sent         int64 // Unix microseconds; 0: not known
+	Rang         int64 // likewise, when a device first showed it; also 0 if none did
 	Ended        int64 // likewise, when the first node stored the outcome
 }
 

@@ -16,12 +16,13 @@ import (
 const (
 	ScopeMetrics = "metrics" // /metrics
 	ScopeStatus  = "status"  // /status
+	ScopeUsers   = "users"   // /explain, which shows who has called whom
 	ScopeOperate = "operate" // everything that is not read-only
 	ScopeDebug   = "debug"   // /debug/pprof
 )
 
 // Scopes are all of them.
-var Scopes = []string{ScopeMetrics, ScopeStatus, ScopeOperate, ScopeDebug}
+var Scopes = []string{ScopeMetrics, ScopeStatus, ScopeUsers, ScopeOperate, ScopeDebug}
 
 // Admin configures the handler of the admin address.
 type Admin struct {
@@ -32,6 +33,7 @@ type Admin struct {
 	StatusOfAll   func(ctx context.Context) any
 	AcceptMembers func() error // see peers.Peers.AcceptMembers
 	Events        http.Handler // serves what is below /events/
+	Explain       http.Handler // serves /explain
 	// Tokens are needed for everything but /healthz and /readyz. nil: no tokens are needed, and there are no profiles.
 	Tokens *tokenfile.Tokens
 	// OpenMetrics serves /metrics without a token.
@@ -48,6 +50,7 @@ type Admin struct {
 //	/metrics  Prometheus (scope metrics)
 //	/status   the node's state as JSON (scope status)
 //	/status/nodes  the state of all nodes of the cluster as JSON (scope status)
+//	/explain  Explain (scope users)
 //	/cluster/agree, POST: make the members that the node sees now the quorum (scope operate)
 //	/events/  Events (scope operate)
 //	/debug/pprof/  profiles (scope debug)
@@ -72,6 +75,9 @@ func (a Admin) Handler() http.Handler {
 	}))
 	if a.Events != nil {
 		mux.Handle("/events/", a.require(ScopeOperate, a.Events.ServeHTTP))
+	}
+	if a.Explain != nil {
+		mux.Handle("GET /explain", a.require(ScopeUsers, a.Explain.ServeHTTP))
 	}
 	metrics := promhttp.HandlerFor(a.Gatherer, promhttp.HandlerOpts{})
 	if !a.OpenMetrics {

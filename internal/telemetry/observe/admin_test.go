@@ -44,6 +44,7 @@ func admin(t *tokenfile.Tokens, open bool) http.Handler {
 		Gatherer: prometheus.NewRegistry(), Ready: func() error { return errors.New("joining") },
 		Status: func() any { return map[string]string{"node": "a"} }, AcceptMembers: func() error { return nil },
 		StatusOfAll: func(context.Context) any { return map[string]string{"node": "a"} },
+		Explain:     http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}),
 		Tokens:      t, OpenMetrics: open,
 	}.Handler()
 }
@@ -68,6 +69,7 @@ func TestAdminTokens(t *testing.T) {
 		{http.MethodGet, "/metrics", observe.ScopeMetrics},
 		{http.MethodGet, "/status", observe.ScopeStatus},
 		{http.MethodGet, "/status/nodes", observe.ScopeStatus},
+		{http.MethodGet, "/explain?about=bob", observe.ScopeUsers},
 		{http.MethodPost, "/cluster/agree", observe.ScopeOperate},
 		{http.MethodGet, "/debug/pprof/", observe.ScopeDebug},
 		{http.MethodGet, "/debug/pprof/goroutine?debug=1", observe.ScopeDebug},

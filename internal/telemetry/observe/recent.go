@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -37,9 +38,9 @@ type Recent struct {
 	now func() time.Time
 
 	mu       sync.Mutex
-	periods  []period // ascending by start, at most recentPeriods
-	failures []Failure
-	next     int // where the next failure goes, once there are recentFailures
+	periods  []period  // ascending by start, at most recentPeriods
+	failures []Failure // the newest first, at most recentFailures
+	faults   []Failure // likewise
 }
 
 type period struct {
@@ -77,12 +78,14 @@ func (r *Recent) Moved(s homes.Stage) {
 		Time: now.UTC(), Invitation: s.View.Terms.ID.String(), Outcome: s.View.Outcome.String(), Reason: reason.String(),
 		Seconds: s.Now.Sub(s.Sent).Seconds(),
 	}
-	if len(r.failures) < recentFailures {
-		r.failures = append(r.failures, f)
-		return
+	r.failures = prepend(r.failures, f)
+	if s.View.Outcome != invitation.Undelivered && s.View.Outcome != invitation.Unanswered {
+		r.faults = prepend(r.faults, f)
 	}
-	r.failures[r.next] = f
-	r.next = (r.next + 1) % recentFailures
+}
+
+func prepend(list []Failure, f Failure) []Failure {
+	return slices.Insert(list[:min(len(list), recentFailures-1)], 0, f)
 }
 
 // current returns the current period. The caller holds mu.
@@ -125,9 +128,12 @@ func (r *Recent) Periods() []Period {
 func (r *Recent) Failures() []Failure {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	list := make([]Failure, 0, len(r.failures))
-	for i := range r.failures {
-		list = append(list, r.failures[(r.next-1-i+2*len(r.failures))%len(r.failures)])
-	}
-	return list
+	return slices.Clone(r.failures)
+}
+
+// Faults is [Recent.Failures] without the calls that did not reach the callee or that nobody answered.
+func (r *Recent) Faults() []Failure {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.faults)
 }

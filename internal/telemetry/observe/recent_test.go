@@ -42,9 +42,13 @@ func TestRecent(t *testing.T) {
 		t.Errorf("failures %+v", failures)
 	}
 
+	call(invitation.Unconfirmed, invitation.AcceptNotConfirmed)
 	for range 45 { // every 30 s
 		now = now.Add(30 * time.Second)
 		call(invitation.Unanswered, invitation.Expired)
+	}
+	if faults := r.Faults(); len(faults) != 1 || faults[0].Reason != "ACCEPT_NOT_CONFIRMED" {
+		t.Errorf("unanswered calls have replaced the fault: %+v", faults)
 	}
 	if periods := r.Periods(); len(periods) != 20 || periods[19].Start != now.Truncate(30*time.Second) {
 		t.Errorf("after 22 minutes: %d periods, %+v", len(periods), periods)

@@ -115,6 +115,10 @@ var repliedEvents = []*events.Undelivered{{Event: invitation.Event{
 	Kind: invitation.EventEnded, ID: otherID, Caller: "bob", Callee: "alice", Outcome: invitation.Canceled, Replied: true,
 }}}
 
+var rungOutcomes = []outcomes.Outcome{
+	{ID: otherID, Side: invitation.Caller, Caller: "bob", Callee: "alice", Outcome: invitation.Canceled, Rang: 1, Ended: 2},
+}
+
 // body is what a question or an answer between nodes consists of.
 type body struct {
 	message proto.Message // of payload
@@ -128,6 +132,9 @@ func bodies() map[string]body {
 			return peerwire.KnownOf(m.(*peerpb.HomeLookResponse), now)
 		}},
 		"outcomes_replied": {peerwire.OutcomesMessage(repliedOutcomes), repliedOutcomes, func(m proto.Message) (any, error) {
+			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		}},
+		"outcomes_rung": {peerwire.OutcomesMessage(rungOutcomes), rungOutcomes, func(m proto.Message) (any, error) {
 			return peerwire.Outcomes(m.(*peerpb.Outcomes))
 		}},
 		"outcomes": {peerwire.OutcomesMessage(sampleOutcomes), sampleOutcomes, func(m proto.Message) (any, error) {

@@ -22,7 +22,7 @@ func outcomeMessage(o *outcomes.Outcome) *peerpb.RememberedOutcome {
 		InvitationId: idBytes(o.ID), Side: peerpb.Side(o.Side), Caller: string(o.Caller),
 		CallerDevice: string(o.CallerDevice), Callee: string(o.Callee), CalleeDevice: string(o.CalleeDevice),
 		ChannelId: o.ChannelID, Outcome: peerpb.Outcome(o.Outcome), Local: peerpb.LocalState(o.Local), Code: uint32(o.Code),
-		Reason: uint32(o.Reason), EndedUs: o.Ended, Group: o.Group, Replied: o.Replied,
+		Reason: uint32(o.Reason), EndedUs: o.Ended, Group: o.Group, Replied: o.Replied, RangUs: o.Rang,
 	}
 	if o.Sent != 0 {
 		m.SentUs = new(o.Sent)
@@ -54,7 +54,7 @@ func outcome(p *peerpb.RememberedOutcome) (outcomes.Outcome, error) {
 		Caller: invitation.User(p.GetCaller()), CallerDevice: invitation.Device(p.GetCallerDevice()),
 		Callee: invitation.User(p.GetCallee()), CalleeDevice: invitation.Device(p.GetCalleeDevice()),
 		ChannelID: p.GetChannelId(), Sent: p.GetSentUs(), Ended: p.GetEndedUs(), Group: p.GetGroup(),
-		Replied: p.GetReplied(),
+		Replied: p.GetReplied(), Rang: p.GetRangUs(),
 	}
 	var errs [5]error
 	o.ID, errs[0] = parseID(p.GetInvitationId())

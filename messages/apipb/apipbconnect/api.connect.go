@@ -38,6 +38,8 @@ const (
 	PushServiceName = "ringfleet.api.v1.PushService"
 	// BusyServiceName is the fully-qualified name of the BusyService service.
 	BusyServiceName = "ringfleet.api.v1.BusyService"
+	// DiagnosisServiceName is the fully-qualified name of the DiagnosisService service.
+	DiagnosisServiceName = "ringfleet.api.v1.DiagnosisService"
 	// UserServiceName is the fully-qualified name of the UserService service.
 	UserServiceName = "ringfleet.api.v1.UserService"
 	// HistoryServiceName is the fully-qualified name of the HistoryService service.
@@ -99,6 +101,9 @@ const (
 	PushServiceListPushesProcedure = "/ringfleet.api.v1.PushService/ListPushes"
 	// BusyServiceSetUserBusyProcedure is the fully-qualified name of the BusyService's SetUserBusy RPC.
 	BusyServiceSetUserBusyProcedure = "/ringfleet.api.v1.BusyService/SetUserBusy"
+	// DiagnosisServiceExplainProcedure is the fully-qualified name of the DiagnosisService's Explain
+	// RPC.
+	DiagnosisServiceExplainProcedure = "/ringfleet.api.v1.DiagnosisService/Explain"
 	// UserServiceGetUserProcedure is the fully-qualified name of the UserService's GetUser RPC.
 	UserServiceGetUserProcedure = "/ringfleet.api.v1.UserService/GetUser"
 	// UserServiceListUserInvitationsProcedure is the fully-qualified name of the UserService's
@@ -926,6 +931,82 @@ type UnimplementedBusyServiceHandler struct{}
 
 func (UnimplementedBusyServiceHandler) SetUserBusy(context.Context, *connect.Request[apipb.SetUserBusyRequest]) (*connect.Response[apipb.SetUserBusyResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.BusyService.SetUserBusy is not implemented"))
+}
+
+// DiagnosisServiceClient is a client for the ringfleet.api.v1.DiagnosisService service.
+type DiagnosisServiceClient interface {
+	// Explain returns what the cluster knows about the latest calls to a user, or about one call, in sentences for people.
+	// The sentences may change; programs use the other procedures. NOT_FOUND: nobody remembers the call. Scope read.
+	Explain(context.Context, *connect.Request[apipb.ExplainRequest]) (*connect.Response[apipb.ExplainResponse], error)
+}
+
+// NewDiagnosisServiceClient constructs a client for the ringfleet.api.v1.DiagnosisService service.
+// By default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped
+// responses, and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewDiagnosisServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) DiagnosisServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	diagnosisServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("DiagnosisService").Methods()
+	return &diagnosisServiceClient{
+		explain: connect.NewClient[apipb.ExplainRequest, apipb.ExplainResponse](
+			httpClient,
+			baseURL+DiagnosisServiceExplainProcedure,
+			connect.WithSchema(diagnosisServiceMethods.ByName("Explain")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// diagnosisServiceClient implements DiagnosisServiceClient.
+type diagnosisServiceClient struct {
+	explain *connect.Client[apipb.ExplainRequest, apipb.ExplainResponse]
+}
+
+// Explain calls ringfleet.api.v1.DiagnosisService.Explain.
+func (c *diagnosisServiceClient) Explain(ctx context.Context, req *connect.Request[apipb.ExplainRequest]) (*connect.Response[apipb.ExplainResponse], error) {
+	return c.explain.CallUnary(ctx, req)
+}
+
+// DiagnosisServiceHandler is an implementation of the ringfleet.api.v1.DiagnosisService service.
+type DiagnosisServiceHandler interface {
+	// Explain returns what the cluster knows about the latest calls to a user, or about one call, in sentences for people.
+	// The sentences may change; programs use the other procedures. NOT_FOUND: nobody remembers the call. Scope read.
+	Explain(context.Context, *connect.Request[apipb.ExplainRequest]) (*connect.Response[apipb.ExplainResponse], error)
+}
+
+// NewDiagnosisServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewDiagnosisServiceHandler(svc DiagnosisServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	diagnosisServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("DiagnosisService").Methods()
+	diagnosisServiceExplainHandler := connect.NewUnaryHandler(
+		DiagnosisServiceExplainProcedure,
+		svc.Explain,
+		connect.WithSchema(diagnosisServiceMethods.ByName("Explain")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/ringfleet.api.v1.DiagnosisService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case DiagnosisServiceExplainProcedure:
+			diagnosisServiceExplainHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedDiagnosisServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedDiagnosisServiceHandler struct{}
+
+func (UnimplementedDiagnosisServiceHandler) Explain(context.Context, *connect.Request[apipb.ExplainRequest]) (*connect.Response[apipb.ExplainResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.DiagnosisService.Explain is not implemented"))
 }
 
 // UserServiceClient is a client for the ringfleet.api.v1.UserService service.

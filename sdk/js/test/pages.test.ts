@@ -215,7 +215,8 @@ describe("pages", { concurrency: 2, timeout: 600_000 }, () => {
   test("operators see the nodes, with a token where one is needed", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), "ringfleet-pages-"));
     const [right, other] = ["s".repeat(32), "m".repeat(32)];
-    writeFileSync(join(folder, "tokens"), `grafana metrics ${other}\noperator status ${right}\n`, { mode: 0o600 });
+    const tokens = `grafana metrics ${other}\noperator status,users ${right}\n`;
+    writeFileSync(join(folder, "tokens"), tokens, { mode: 0o600 });
     const [gossip, others] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
     const node = await TestNode.start(
       "--name",
@@ -249,7 +250,10 @@ describe("pages", { concurrency: 2, timeout: 600_000 }, () => {
       }
       await login(right);
       await shows(page.locator("#state"), "2 of 2 nodes are ready");
-      await page.locator("#failures").getByText("The callee was offline").waitFor();
+      assert.equal(await page.locator("#failures").isVisible(), false, "an unanswered call is listed as a failure");
+      await page.getByLabel("User or invitation").fill("carol");
+      await click(page.locator("#why"), "Explain");
+      await page.locator("#explanation summary", { hasText: "It did not ring" }).getByText(`from ${markup}`).waitFor();
       assert.equal(
         await page.locator("#totals li", { hasText: "devices online" }).locator("strong").textContent(),
         "1",

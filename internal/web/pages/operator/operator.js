@@ -18,9 +18,6 @@ const kinds = [
 
 // reasons says what happened, and where to look if it happens often.
 const reasons = {
-  CALLEE_OFFLINE: ["The callee was offline", "No device came online in time. Often: does a push wake phones?"],
-  NO_RESPONSE: ["The callee's device did not respond", "It was connected and did not acknowledge. Often: apps that sleep, or lost networks."],
-  EXPIRED: ["Nobody answered", "It rang until its time was over."],
   CALLER_OFFLINE: ["The caller was gone when the call was accepted", "Its device did not come back in time."],
   ACCEPT_NOT_CONFIRMED: ["The caller's device did not confirm the accept", "Often: the caller's app sleeps while it rings."],
   CALLEE_LOST: ["The callee was lost right after accepting", "Its device stayed away for longer than the grace."],
@@ -150,9 +147,19 @@ function showNodes(nodes, members) {
   id("nodes").className = members.some((m) => m.build) ? "" : "no-build";
 }
 
+// link returns a button that explains an invitation.
+function link(invitation) {
+  const onclick = () => {
+    id("about").value = invitation;
+    id("why").requestSubmit();
+    id("why").scrollIntoView();
+  };
+  return element("button", { className: "link", onclick }, invitation);
+}
+
 function showFailures(nodes, now) {
   const failures = nodes
-    .flatMap(({ node, status }) => (status?.recent.failures ?? []).map((failure) => ({ ...failure, node })))
+    .flatMap(({ node, status }) => (status?.recent.faults ?? []).map((failure) => ({ ...failure, node })))
     .sort((a, b) => Date.parse(b.time) - Date.parse(a.time))
     .slice(0, failuresShown);
   const rows = failures.map((failure) => {
@@ -161,7 +168,7 @@ function showFailures(nodes, now) {
     return element("tr", {},
       cell("When", ago(failure.time, now), "", new Date(failure.time).toLocaleString()),
       cell("Why", why, "", failure.reason),
-      cell("Invitation", failure.invitation, "id", `${failure.seconds.toFixed(1)} s after the send`),
+      cell("Invitation", link(failure.invitation), "id", `${failure.seconds.toFixed(1)} s after the send`),
       cell("Node", failure.node),
     );
   });
@@ -208,17 +215,60 @@ function askForToken(why) {
   setState("needs a token", false);
 }
 
+const get = (path) =>
+  fetch(path, {
+    headers: token ? { Authorization: `Bearer ${token}` } : {},
+    cache: "no-store",
+    signal: AbortSignal.timeout(10000),
+  });
+
+const time = (ms) => (Number(ms) ? new Date(Number(ms)).toLocaleString() : "");
+
+// list returns a heading and its list, or nothing if that is empty.
+const list = (title, items) =>
+  items.length ? [element("h3", {}, title), element("ul", {}, ...items.map((item) => element("li", {}, item)))] : [];
+
+function showExplanation({ user, findings, registrations, calls }) {
+  const report = ({ invitation, summary, steps }) => {
+    const first = Number(steps[0]?.timeMs);
+    const offset = (ms) => (first && Number(ms) ? `+${((ms - first) / 1000).toFixed(2)} s` : "");
+    return element("details", { open: calls.length === 1 },
+      element("summary", {}, element("small", {}, `${time(first)} from ${invitation.caller}`), summary),
+      element("ol", {}, ...steps.map((s) => element("li", {}, element("time", {}, offset(s.timeMs)), s.text))),
+      element("p", { className: "hint" }, `Invitation ${invitation.id}`),
+    );
+  };
+  id("explanation").replaceChildren(
+    ...list(`${user.user} now`, findings),
+    ...list("Devices", user.devices.map((d) => `${d.device}: ${d.connected ? "connected to" : "away, last on"} ${d.node}`)),
+    ...list("Registered for pushes", registrations.map((r) =>
+      `${r.device}: ${r.app} (${r.provider}), since ${time(r.registeredTimeMs)}${r.error && `; rejected with ${r.error}`}`)),
+    element("h3", {}, calls.length ? "Calls" : "No call to this user is remembered"),
+    ...calls.map(report),
+  );
+}
+
+id("why").addEventListener("submit", async (event) => {
+  event.preventDefault();
+  const about = id("about").value;
+  try {
+    const answer = await get(`explain?${new URLSearchParams({ about })}`);
+    const body = await answer.text();
+    if (about !== id("about").value) return;
+    if (!answer.ok) throw new Error(body);
+    showExplanation(JSON.parse(body));
+  } catch (error) {
+    id("explanation").replaceChildren(element("p", { className: "bad", role: "alert" }, error.message));
+  }
+});
+
 let timer;
 
 async function refresh() {
   clearTimeout(timer);
   if (document.hidden) return; // the page asks again when it is looked at
   try {
-    const answer = await fetch("status/nodes", {
-      headers: token ? { Authorization: `Bearer ${token}` } : {},
-      cache: "no-store",
-      signal: AbortSignal.timeout(10000),
-    });
+    const answer = await get("status/nodes");
     if (answer.status === 401 || answer.status === 403) {
       askForToken((await answer.text()).trim());
       return;

@@ -1,0 +1,193 @@
+package apiserver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringfleet/ringfleet/internal/apiserver/explain"
+	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
+	"github.com/ringfleet/ringfleet/messages/clientpb"
+)
+
+var _ apipbconnect.DiagnosisServiceHandler = diagnosis{}
+
+// diagnosis implements DiagnosisService.
+type diagnosis struct{ *Server }
+
+// Explain implements apipbconnect.DiagnosisServiceHandler.
+func (s diagnosis) Explain(
+	ctx context.Context, r *connect.Request[apipb.ExplainRequest],
+) (*connect.Response[apipb.ExplainResponse], error) {
+	out, err := explainRequest(ctx, s.config.Backend, r.Msg)
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(out), nil
+}
+
+// ExplainHandler serves DiagnosisService/Explain to the operators' page. The query parameter "about" is the text of
+// [explain.About]. The caller checks the token.
+func ExplainHandler(backend Backend) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithTimeout(r.Context(), explainTimeout)
+		defer cancel()
+		out, err := explain.About(r.FormValue("about"), func(r *apipb.ExplainRequest) (*apipb.ExplainResponse, error) {
+			return explainRequest(ctx, backend, r)
+		})
+		if err != nil {
+			status := http.StatusServiceUnavailable
+			if connect.CodeOf(err) == connect.CodeInvalidArgument {
+				status = http.StatusBadRequest
+			}
+			http.Error(w, messageOf(err), status)
+			return
+		}
+		body, err := protojson.MarshalOptions{EmitUnpopulated: true}.Marshal(out)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Cache-Control", "no-store")
+		_, _ = w.Write(body)
+	})
+}
+
+const (
+	maxReports = 10
+	// partTimeout bounds the wait for each part of an explanation, and explainTimeout that for all of them.
+	partTimeout    = 1500 * time.Millisecond
+	explainTimeout = 8 * time.Second
+)
+
+// inquiry collects the parts of an explanation. People ask when something is broken, so a part that fails becomes a
+// finding, and the other parts are still returned.
+type inquiry struct {
+	backend Backend
+	missing []string
+}
+
+// ask returns one part. It returns nil if that fails, or if the node does not have the feature.
+func ask[Out any](ctx context.Context, q *inquiry, what string, to Target, method string, r proto.Message) *Out {
+	ctx, cancel := context.WithTimeout(ctx, partTimeout)
+	defer cancel()
+	answer, err := q.backend.Do(ctx, to, method, r)
+	if err != nil {
+		if connect.CodeOf(err) != connect.CodeFailedPrecondition {
+			q.missing = append(q.missing, fmt.Sprintf("This answer lacks %s: %s.", what, messageOf(err)))
+		}
+		return nil
+	}
+	out, _ := any(answer).(*Out)
+	return out
+}
+
+func messageOf(err error) string {
+	if typed, ok := errors.AsType[*connect.Error](apierror.Typed(err)); ok {
+		return typed.Message()
+	}
+	return err.Error()
+}
+
+func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainRequest) (*apipb.ExplainResponse, error) {
+	if (r.GetUser() == "") == (r.GetInvitationId() == "") {
+		return nil, invalid("user and invitation_id: want one of them")
+	}
+	user, id := r.GetUser(), r.GetInvitationId()
+	var named *apipb.Invitation
+	if id != "" {
+		to, err := targetOfInvitation(&id)
+		if err != nil {
+			return nil, err
+		}
+		answer, err := backend.Do(ctx, to, rpc.GetInvitation, &apipb.GetInvitationRequest{InvitationId: id})
+		if err != nil {
+			return nil, err
+		}
+		found, _ := answer.(*apipb.GetInvitationResponse)
+		named = found.GetInvitation()
+		user = named.GetCallee()
+	}
+	owner, err := targetOfUser("user", user)
+	if err != nil {
+		return nil, err
+	}
+	q, here := &inquiry{backend: backend}, Target{Here: true}
+	calls := q.callsTo(ctx, owner, user, named)
+	state := ask[apipb.GetUserResponse](ctx, q, "the devices", owner, rpc.GetUser, &apipb.GetUserRequest{User: user})
+	pushes := ask[apipb.ListPushesResponse](ctx, q, "the pushes", here, rpc.ListPushes,
+		&apipb.ListPushesRequest{User: user, InvitationId: id})
+	if nodes := pushes.GetUnreachedNodes(); len(nodes) > 0 {
+		q.missing = append(q.missing, "This answer lacks the pushes of these nodes: "+strings.Join(nodes, ", ")+".")
+	}
+	registered := ask[apipb.ListRegistrationsResponse](ctx, q, "the registrations", here, rpc.ListRegistrations,
+		&apipb.ListRegistrationsRequest{User: user})
+
+	out := &apipb.ExplainResponse{
+		User: cmp.Or(state.GetUser(), &apipb.User{User: user}), Registrations: registered.GetRegistrations(),
+	}
+	if state != nil && pushes != nil && (registered != nil || !pushes.GetEnabled()) {
+		out.Findings = explain.Findings(out.User, out.Registrations, pushes.GetEnabled(), time.Now())
+	}
+	out.Findings = append(out.Findings, q.missing...)
+	for _, i := range calls {
+		i.Content, i.Response = "", ""
+		own := slices.DeleteFunc(slices.Clone(pushes.GetPushes()), func(p *apipb.PushRecord) bool {
+			return p.GetInvitationId() != i.GetId()
+		})
+		out.Calls = append(out.Calls, explain.Report(i, own))
+	}
+	return out, nil
+}
+
+// callsTo returns the latest invitations to a user, or only the named one. An invitation may be live, among the outcomes
+// and in the history. The outcomes have the most details, so they come first.
+func (q *inquiry) callsTo(ctx context.Context, owner Target, user string, named *apipb.Invitation) []*apipb.Invitation {
+	var calls []*apipb.Invitation
+	add := func(i *apipb.Invitation) {
+		known := slices.ContainsFunc(calls, func(other *apipb.Invitation) bool { return other.GetId() == i.GetId() })
+		if !known && i.GetCallee() == user && (named == nil || named.GetId() == i.GetId()) {
+			calls = append(calls, i)
+		}
+	}
+	ended := ask[apipb.ListUserOutcomesResponse](ctx, q, "the recent calls", owner, rpc.ListUserOutcomes,
+		&apipb.ListUserOutcomesRequest{User: user, PageSize: rpc.MaxPage})
+	for _, o := range ended.GetOutcomes() {
+		add(o.GetInvitation())
+	}
+	if named != nil {
+		add(named)
+		return calls
+	}
+	live := ask[apipb.ListUserInvitationsResponse](ctx, q, "the live calls", owner, rpc.ListUserInvitations,
+		&apipb.ListUserInvitationsRequest{User: user, PageSize: rpc.MaxPage})
+	for _, i := range live.GetInvitations() {
+		add(i.GetInvitation())
+	}
+	stored := ask[apipb.ListHistoryResponse](ctx, q, "the stored calls", Target{Here: true}, rpc.ListHistory,
+		&apipb.ListHistoryRequest{User: user, PageSize: maxReports, Side: clientpb.Side_SIDE_CALLEE})
+	for _, r := range stored.GetRecords() {
+		i := r.GetInvitation()
+		if ring := uint64(r.GetRingMs()); ring != 0 && i.GetRangTimeMs() == 0 && i.GetEndedTimeMs() > ring {
+			i.RangTimeMs = i.GetEndedTimeMs() - ring // exact, unless the handshake after an accept took long
+		}
+		add(i)
+	}
+	end := func(i *apipb.Invitation) uint64 { return cmp.Or(i.GetEndedTimeMs(), math.MaxUint64) } // live calls come first
+	slices.SortStableFunc(calls, func(a, b *apipb.Invitation) int { return cmp.Compare(end(b), end(a)) })
+	return calls[:min(len(calls), maxReports)]
+}

@@ -1,0 +1,76 @@
+package node_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/messages/apipb"
+)
+
+// TestExplain: bob is offline for one call, lets the next one ring, and has do not disturb on for the third. Each node
+// of the cluster explains all three.
+func TestExplain(t *testing.T) {
+	callCluster(t, func(t *testing.T, _ *fleet, _ *backEnd, nodes []*ringfleet.Node) {
+		alice := testnode.Dial(t, nodes[0], client.Options{User: "alice", Device: "phone"})
+		callBob := func() *client.Call {
+			c, err := alice.Call(t.Context(), "bob", client.CallOptions{Content: "private"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			<-c.Done()
+			time.Sleep(time.Second)
+			return c
+		}
+		callBob()
+		bob := testnode.Dial(t, nodes[1], client.Options{User: "bob", Device: "tablet", OnCall: func(*client.Call) {}})
+		rang := callBob()
+		must(t, nodes[0], "BusyService/SetUserBusy", &apipb.SetUserBusyRequest{User: "bob", RemainingMs: 61_000},
+			new(apipb.SetUserBusyResponse))
+		callBob()
+		for _, n := range nodes {
+			e := new(apipb.ExplainResponse)
+			must(t, n, "DiagnosisService/Explain", &apipb.ExplainRequest{User: "bob"}, e)
+			got := e.GetFindings()
+			for _, c := range e.GetCalls() {
+				got = append(got, c.GetSummary())
+			}
+			want := []string{
+				"Do not disturb is on for another 1m0s, so only important calls ring.", "A device is connected.",
+				"It did not ring. The user was in a call, had set busy, or had do not disturb on.",
+				"It rang. Nobody answered in time.", "It did not ring. No device connected in time.",
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("%s explains %q, want %q", n.Name(), got, want)
+			}
+			must(t, n, "DiagnosisService/Explain", &apipb.ExplainRequest{InvitationId: rang.ID().String()}, e)
+			if len(e.GetCalls()) != 1 || len(e.GetCalls()[0].GetSteps()) != 3 || strings.Contains(e.String(), "private") {
+				t.Errorf("%s explains the call that rang with %v", n.Name(), e)
+			}
+		}
+		_, _ = alice.Close(), bob.Close()
+		synctest.Wait()
+	})
+}
+
+// TestExplainWithoutTokensIsForThisMachine guards against DNS rebinding, and against an open admin address.
+func TestExplainWithoutTokensIsForThisMachine(t *testing.T) {
+	node := testnode.Start(t, ringfleet.Config{})
+	for url, want := range map[string]int{
+		"http://localhost/explain?about=bob": http.StatusOK, "http://localhost/explain": http.StatusBadRequest,
+		"http://ring.example/explain?about=bob": http.StatusForbidden,
+	} {
+		w := httptest.NewRecorder()
+		node.AdminHandler().ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody))
+		if w.Code != want {
+			t.Errorf("%s: status %d with %s, want %d", url, w.Code, w.Body, want)
+		}
+	}
+}
