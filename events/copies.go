@@ -67,11 +67,15 @@ func isCopied(e *invitation.Event) bool {
 }
 
 // copyID returns the id under which the tables have an outcome. An invitation and its call can both have one that is
-// undelivered, so the call's has the invitation's id with the last byte inverted.
+// undelivered, so the call's has the invitation's id with another last byte. A device can make up a one-sided end, which
+// therefore must not replace the true one.
 func copyID(e *invitation.Event) invitation.ID {
 	id := e.ID
-	if e.Kind == invitation.EventCallEnded {
-		id[idBytes-1] ^= 0xff
+	switch {
+	case e.OneSided:
+		id[idBytes-1] ^= 2
+	case e.Kind == invitation.EventCallEnded:
+		id[idBytes-1] ^= 1
 	}
 	return id
 }

@@ -167,6 +167,30 @@ func TestLostOneAfterTheOther(t *testing.T) {
 	})
 }
 
+// TestEndsOfOneCallHaveTheirOwnCopies: neither the end of a call nor one that a device has made up replaces another
+// undelivered event of the same invitation.
+func TestEndsOfOneCallHaveTheirOwnCopies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, down := downReceiver(t, 0)
+		f := newFleet(t, r, "a", "b")
+		f.streams["a"].Emit(event(0, invitation.EventEnded))
+		for _, oneSided := range []bool{false, true} {
+			e := event(0, invitation.EventCallEnded)
+			e.CallEnd, e.OneSided = &invitation.CallEnd{Reason: invitation.CallHungUp}, oneSided
+			f.streams["a"].Emit(e)
+		}
+		time.Sleep(5 * time.Second)
+		f.lose("a")
+		r.mu.Lock()
+		*down = false
+		r.mu.Unlock()
+		time.Sleep(time.Minute)
+		if messages, kinds := r.got(); len(messages) != 3 {
+			t.Errorf("the receiver got %v, want ended and both call_ended", kinds)
+		}
+	})
+}
+
 // TestKeeperLost: when the node with the copies is lost, another one receives new copies.
 func TestKeeperLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
