@@ -75,9 +75,9 @@ type Config struct {
 	// Events sends your back end an event for each step of an invitation. The default is to send none. All nodes of a
 	// cluster need the same settings.
 	Events events.Config
-	// Store keeps push registrations, do-not-disturb and history over restarts; see package [store]. All nodes of a cluster
-	// need the same database. No call, login or readiness waits for it, and the node does not close it. The default is
-	// none.
+	// Store keeps push registrations, do-not-disturb and history over restarts; see package [store]. All nodes of a
+	// cluster need the same database. No call, login or readiness waits for it, and the node does not close it. The
+	// default is none.
 	Store *store.Store
 	// HistoryRetention enables the history of calls in Store, and is how long a call stays there: a minute or more. All
 	// nodes of a cluster need the same. The default, 0, is no history.

@@ -15,9 +15,9 @@ import (
 const (
 	// deleteBatch is how many rows one transaction deletes, so that other writers wait only briefly.
 	deleteBatch = 1_000
-	// MaxDelay is how long the store remembers that a user was erased, or has turned do-not-disturb off. A write that
+	// maxDelay is how long the store remembers that a user was erased, or has turned do-not-disturb off. A write that
 	// was queued for longer can undo that.
-	MaxDelay = 24 * time.Hour
+	maxDelay = 24 * time.Hour
 )
 
 // Erased counts what [Store.EraseUser] has removed.
@@ -68,11 +68,10 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 		table, key, where string
 		args              []any
 	}
-	settled := now.Add(-MaxDelay)
+	nowMs, settled := now.UnixMilli(), now.Add(-maxDelay)
 	rules := []rule{
 		{"ringfleet_registrations", "id", "registered_at < $1", []any{now.Add(-push.Lifetime).UnixMilli()}},
-		{"ringfleet_do_not_disturb", "user_id", "until_at < $1 AND changed_ns < $2",
-			[]any{now.UnixMilli(), settled.UnixNano()}},
+		{"ringfleet_do_not_disturb", "user_id", "until_at < $1 AND changed_ns < $2", []any{nowMs, settled.UnixNano()}},
 		{"ringfleet_erasures", "user_hash", "erased_at < $1", []any{settled.UnixMilli()}},
 	}
 	if retention > 0 {

@@ -27,8 +27,7 @@ func ended(name string, caller, callee invitation.User, outcome invitation.Outco
 func callEnded(of *invitation.Event, talk int, oneSided bool) *invitation.Event {
 	return &invitation.Event{
 		Kind: invitation.EventCallEnded, ID: of.ID, At: of.At + int64(talk)*1e6, Caller: of.Caller, Callee: of.Callee,
-		OneSided: oneSided,
-		CallEnd:  &invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee, Talk: time.Duration(talk) * time.Second},
+		OneSided: oneSided, CallEnd: &invitation.CallEnd{Talk: time.Duration(talk) * time.Second},
 	}
 }
 
@@ -51,10 +50,13 @@ func names(t testing.TB, s *store.Store, q store.Query) string {
 
 func testHistoryQueries(t *testing.T, d database) {
 	s := d.open(t)
-	busy, replied := ended("busy", "carol", "bob", invitation.Refused, 4), ended("replied", "alice", "bob", invitation.Canceled, 5)
+	busy := ended("busy", "carol", "bob", invitation.Refused, 4)
+	replied := ended("replied", "alice", "bob", invitation.Canceled, 5)
 	busy.CalleeDevice, busy.Reason, replied.Replied = "phone", invitation.CalleeBusy, true
-	add(t, s, ended("talked", "alice", "bob", invitation.Accepted, 1), ended("missed", "alice", "bob", invitation.Unanswered, 2),
-		ended("back", "bob", "alice", invitation.Canceled, 3), busy, replied, ended("others", "carol", "dave", invitation.Accepted, 6))
+	add(t, s, ended("talked", "alice", "bob", invitation.Accepted, 1),
+		ended("missed", "alice", "bob", invitation.Unanswered, 2),
+		ended("back", "bob", "alice", invitation.Canceled, 3), busy, replied,
+		ended("others", "carol", "dave", invitation.Accepted, 6))
 	for want, q := range map[string]store.Query{
 		"others replied busy back missed talked": {},
 		"replied busy back missed talked":        {User: "bob"},
@@ -125,7 +127,8 @@ func testHistoryCorrections(t *testing.T, d database) {
 func testTalkTime(t *testing.T, d database) {
 	s := d.open(t)
 	accepted := func(name string) *invitation.Event { return ended(name, "alice", "bob", invitation.Accepted, 0) }
-	refused, lost := ended("refused", "alice", "bob", invitation.Refused, 0), ended("lost", "alice", "bob", invitation.Lost, 0)
+	refused := ended("refused", "alice", "bob", invitation.Refused, 0)
+	lost := ended("lost", "alice", "bob", invitation.Lost, 0)
 	madeUp := callEnded(accepted("other users"), 9, true)
 	madeUp.Caller = "mallory"
 	for _, e := range []*invitation.Event{
@@ -192,7 +195,8 @@ func testErase(t *testing.T, d database) {
 func testExpire(t *testing.T, d database) {
 	s, ctx := d.open(t), t.Context()
 	const day = 24 * 3600
-	add(t, s, ended("old", "alice", "bob", invitation.Accepted, -2*day), ended("new", "alice", "bob", invitation.Accepted, -60))
+	add(t, s, ended("old", "alice", "bob", invitation.Accepted, -2*day),
+		ended("new", "alice", "bob", invitation.Accepted, -60))
 	must(t, s.PutRegistration(ctx, registration("bob", "old", "old", -int(push.Lifetime/time.Second)-1)))
 	must(t, s.PutRegistration(ctx, registration("bob", "new", "new", -2*day)))
 	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{

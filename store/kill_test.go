@@ -52,7 +52,8 @@ func TestWriter(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	register(ctx, testdb.Open(t, location), os.Getenv("TEST_WRITER_PREFIX"), func(user string) { fmt.Println("ack", user) })
+	prefix := os.Getenv("TEST_WRITER_PREFIX")
+	register(ctx, testdb.Open(t, location), prefix, func(user string) { fmt.Println("ack", user) })
 }
 
 func testKilledWriter(t *testing.T, d database) {

@@ -93,7 +93,8 @@ func testFailedMigration(t *testing.T, d database) {
 	must(t, d.open(t).Check(t.Context()))
 	failing, repaired := d.open(t), d.open(t)
 	failing.AddMigration(1, `CREATE TABLE ringfleet_more (x TEXT)`, `ALTER TABLE missing ADD COLUMN x TEXT`)
-	if err := failing.Check(t.Context()); err == nil || !strings.Contains(err.Error(), fmt.Sprint("migration ", store.Format+1)) {
+	err := failing.Check(t.Context())
+	if err == nil || !strings.Contains(err.Error(), fmt.Sprint("migration ", store.Format+1)) {
 		t.Errorf("got %v, want the number of the migration", err)
 	}
 	repaired.AddMigration(1, `CREATE TABLE ringfleet_more (x TEXT)`) // fails if the first attempt has left its table

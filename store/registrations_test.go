@@ -133,7 +133,8 @@ func testDoNotDisturb(t *testing.T, d database) {
 	s, ctx := d.open(t), t.Context()
 	on := func(user invitation.User, changed int) store.DoNotDisturb {
 		return store.DoNotDisturb{
-			User: user, Until: after(7200), Response: fmt.Sprint("since ", changed), Changed: after(0).Add(time.Duration(changed)),
+			User: user, Until: after(7200), Response: fmt.Sprint("since ", changed),
+			Changed: after(0).Add(time.Duration(changed)),
 		}
 	}
 	off := func(user invitation.User, changed int) store.DoNotDisturb {
@@ -141,7 +142,9 @@ func testDoNotDisturb(t *testing.T, d database) {
 	}
 	expired := on("erin", 1)
 	expired.Until = after(-1)
-	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{on("dave", 1), on("alice", 2), off("bob", 2), on("carol", 1), expired}))
+	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{
+		on("dave", 1), on("alice", 2), off("bob", 2), on("carol", 1), expired,
+	}))
 	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{off("alice", 1), on("bob", 1), off("carol", 2), on("dave", 2)}))
 	first, err := s.ListDoNotDisturb(ctx, "", 1)
 	must(t, err)

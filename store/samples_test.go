@@ -35,13 +35,15 @@ var (
 			Error: "DeviceTokenNotForTopic", SkipUntil: sampleTime(3600),
 		},
 	}
-	sampleOn  = store.DoNotDisturb{User: "bob", Until: sampleTime(900), Response: "开会 'til 5", Changed: sampleTime(0).Add(7)}
+	sampleOn = store.DoNotDisturb{
+		User: "bob", Until: sampleTime(900), Response: "开会 'til 5", Changed: sampleTime(0).Add(7),
+	}
 	sampleOff = store.DoNotDisturb{User: "carol", Changed: sampleTime(9)}
 
 	sampleRecords = []store.Record{
 		{
-			ID: invitation.ID{0, 2, 2}, Caller: "bob", CallerDevice: "phone", Callee: "carol", Group: "team", Outcome: 4, Local: 6,
-			LocalCode: 1, Reason: 4, Unanswered: true, Ended: sampleTime(200),
+			ID: invitation.ID{0, 2, 2}, Caller: "bob", CallerDevice: "phone", Callee: "carol", Group: "team", Outcome: 4,
+			Local: 6, LocalCode: 1, Reason: 4, Unanswered: true, Ended: sampleTime(200),
 		},
 		{
 			ID: invitation.ID{0, 1, 1}, Caller: "alice", CallerDevice: "desk", Callee: "bob", CalleeDevice: "phone",

@@ -136,7 +136,7 @@ func (n *Node) open() (err error) {
 		}
 	}
 	n.storage = storage.New(storage.Config{
-		Store: c.Store, Retention: c.HistoryRetention, WallClock: c.WallClock, Logger: c.Logger,
+		Store: c.Store, Retention: c.HistoryRetention, PushStore: c.Push.Store, WallClock: c.WallClock, Logger: c.Logger,
 	})
 	if c.Gateway.Missed == nil {
 		c.Gateway.Missed = n.missed(false)

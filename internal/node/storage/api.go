@@ -58,6 +58,13 @@ func (s *Storage) eraseUser(ctx context.Context, r *apipb.EraseUserRequest) (*ap
 			return nil, s.unavailable(err)
 		}
 	}
+	if s.config.PushStore != nil {
+		n, err := s.config.PushStore.DeleteRegistrations(ctx, user, "")
+		if err != nil {
+			return nil, s.unavailable(err)
+		}
+		erased.Registrations += n
+	}
 	return &apipb.EraseUserResponse{Records: uint32(erased.Records), Registrations: uint32(erased.Registrations)}, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/push"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -30,6 +31,7 @@ const (
 type Config struct {
 	Store     *store.Store  // nil: there is none
 	Retention time.Duration // of the history; 0: the node keeps none
+	PushStore push.Store    // for erasing users, because it may be another one than Store; nil: there is none
 	WallClock func() time.Time
 	Logger    *slog.Logger
 }

@@ -89,7 +89,9 @@ func (n node) talk(other node) {
 	t := n.t
 	t.Helper()
 	incoming := make(chan *client.Call, 1)
-	bob := testnode.Dial(t, other, client.Options{User: "bob", Device: "phone", OnCall: func(c *client.Call) { incoming <- c }})
+	bob := testnode.Dial(t, other, client.Options{
+		User: "bob", Device: "phone", OnCall: func(c *client.Call) { incoming <- c },
+	})
 	alice := testnode.Dial(t, n, client.Options{User: "alice"})
 	call, err := alice.Call(t.Context(), "bob", client.CallOptions{})
 	must(t, err)
@@ -224,7 +226,7 @@ func TestStoreOutlastsAllNodes(t *testing.T) {
 	nodes[2].miss("dave")
 	const all = "alice accepted and talked, carol canceled, dave canceled"
 	nodes[2].awaitHistory(all)
-	nodes[0].awaitMissed("phone", "carol CALLER_CANCELED, dave CALLER_CANCELED") // each once, though the memory has them too
+	nodes[0].awaitMissed("phone", "carol CALLER_CANCELED, dave CALLER_CANCELED") // each once, though also in memory
 	for _, user := range []string{"bob", "carol", "dave"} {
 		nodes[0].setBusy(user, anHour)
 	}
@@ -394,12 +396,24 @@ func TestDamagedDatabase(t *testing.T) {
 	config.Events.MaxAge = time.Second // so that the shutdown does not wait
 	n := start(t, config)
 	n.talk(n)
-	eventually(t, "the error in the log", true, func() bool { return strings.Contains(log.String(), "database is damaged") })
+	eventually(t, "error logged", true, func() bool { return strings.Contains(log.String(), "database is damaged") })
 	n.awaitUp(0)
 	n.awaitHistory("unavailable")
 	testnode.Shutdown(t, n.Node)
 	if now, err := os.ReadFile(path); err != nil || string(now) != text {
 		t.Errorf("the file was changed: %v", err)
+	}
+}
+
+func TestEraseWithOwnPushStore(t *testing.T) {
+	t.Parallel()
+	own := testdb.SQLite(t)
+	must(t, own.PutRegistration(t.Context(), push.Registration{App: "a", Token: "t", User: "bob", Registered: time.Now()}))
+	n := start(t, ringfleet.Config{API: &ringfleet.APIConfig{}, Push: push.Config{Store: own}})
+	erased, err := n.history.EraseUser(t.Context(), connect.NewRequest(&apipb.EraseUserRequest{User: "bob"}))
+	must(t, err)
+	if left, err := own.Registrations(t.Context(), "bob"); err != nil || len(left) > 0 || erased.Msg.Registrations != 1 {
+		t.Errorf("erased %v, and left %v: %v", erased.Msg, left, err)
 	}
 }
 
