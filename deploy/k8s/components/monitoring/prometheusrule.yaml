@@ -223,3 +223,21 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} has {{ $value | humanize }} events for {{ $labels.sink }} that it does not get rid of"
             runbook: docs/operations.md#ringfleeteventswait
+
+        - alert: RingfleetStoreDown
+          expr: ringfleet_store_up == 0
+          for: 1m
+          labels: {severity: page}
+          annotations:
+            summary: "{{ $labels.instance }} cannot use its database: it wakes no phones and writes no history"
+            runbook: docs/operations.md#ringfleetstoredown
+
+        - alert: RingfleetStoreErrors
+          expr: |
+            sum by (job, namespace, instance) (rate(ringfleet_store_errors_total[2m])) > 0
+              and on (job, namespace, instance) ringfleet_store_up == 1
+          for: 5m
+          labels: {severity: ticket}
+          annotations:
+            summary: "the database answers {{ $labels.instance }}, but operations keep failing"
+            runbook: docs/operations.md#ringfleetstoreerrors
