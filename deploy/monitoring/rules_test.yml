@@ -635,3 +635,43 @@ tests:
             exp_annotations:
               summary: "the database answers full, but operations keep failing"
               runbook: docs/operations.md#ringfleetstoreerrors
+
+  - name: pushes
+    interval: 15s
+    input_series:
+      - series: 'ringfleet_pushes_total{job="ringfleet",namespace="n",instance="a",app="wrong",result="misconfigured"}'
+        values: '0x20 1x20'
+      - series: 'ringfleet_pushes_total{job="ringfleet",namespace="n",instance="a",app="down",result="retry"}'
+        values: '0+4x40'
+      - series: 'ringfleet_pushes_total{job="ringfleet",namespace="n",instance="a",app="down",result="accepted"}'
+        values: '0x40'
+      - series: 'ringfleet_pushes_total{job="ringfleet",namespace="n",instance="a",app="good",result="misconfigured"}'
+        values: '0x40'
+      - series: 'ringfleet_pushes_total{job="ringfleet",namespace="n",instance="a",app="good",result="retry"}'
+        values: '0+1x40'
+      - series: 'ringfleet_pushes_total{job="ringfleet",namespace="n",instance="a",app="good",result="accepted"}'
+        values: '0+9x40'
+      - series: 'ringfleet_pushes_not_sent_total{job="ringfleet",namespace="n",instance="a",reason="QueueFull"}'
+        values: '0x20 5x20'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: RingfleetPushMisconfigured
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: page, app: wrong}
+            exp_annotations:
+              summary: "the push provider rejects the settings of the app wrong"
+              runbook: docs/operations.md#ringfleetpushmisconfigured
+      - eval_time: 9m
+        alertname: RingfleetPushesFail
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: page, app: down}
+            exp_annotations:
+              summary: "most pushes of the app down fail"
+              runbook: docs/operations.md#ringfleetpushesfail
+      - eval_time: 9m
+        alertname: RingfleetPushQueueFull
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a drops pushes because a queue is full"
+              runbook: docs/operations.md#ringfleetpushqueuefull

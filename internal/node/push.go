@@ -51,8 +51,8 @@ func (b bothConsumers) Happened(kind invitation.EventKind, s homes.Stage, final 
 	b.node.events.Happened(kind, s, final)
 }
 
-// forgetEnded completes the API's EndSession and EndDevice: it removes the push registrations, so that a device that was
-// logged out no longer rings. It returns the result of any other request unchanged. The node that has received the
+// forgetEnded completes the API's EndSession and EndDevice: it removes the push registrations, so that a device which
+// was logged out no longer rings. It returns the result of any other request unchanged. The node that has received the
 // request does this, because the user's owner may be an older member.
 func (n *Node) forgetEnded(ctx context.Context, request, response proto.Message, err error) (proto.Message, error) {
 	switch r := request.(type) {

@@ -70,7 +70,8 @@ func (c *pushCluster) pushes(id string) string {
 	must(c.t, c.nodes[2], "PushService/ListPushes", &apipb.ListPushesRequest{InvitationId: id}, list)
 	var parts []string
 	for _, r := range list.GetPushes() {
-		parts = append(parts, strings.Join(strings.Fields(fmt.Sprintln(r.GetKind(), r.GetApp(), r.GetStatus(), r.GetReason())), " "))
+		words := strings.Fields(fmt.Sprintln(r.GetKind(), r.GetApp(), r.GetStatus(), r.GetReason()))
+		parts = append(parts, strings.Join(words, " "))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -113,7 +114,8 @@ func TestEachProviderRingsAndReportsTheMissedCall(t *testing.T) {
 	var ring push.Payload
 	for _, token := range []string{voip, android, web} {
 		ring = c.mock.Wait(token, 1)[0].Payload
-		if ring.Kind != push.Ring || ring.Invitation != local.ID().String() || ring.Caller != "alice" || ring.Content != "hello" {
+		if ring.Kind != push.Ring || ring.Invitation != local.ID().String() ||
+			ring.Caller != "alice" || ring.Content != "hello" {
 			t.Errorf("the ring is %+v", ring)
 		}
 	}
@@ -175,7 +177,8 @@ func TestOperatorTestsAndRemovesRegistrations(t *testing.T) {
 	if got := strings.Join(results, " "); got != "MISCONFIGURED TOKEN_REJECTED TOKEN_DEAD ACCEPTED" {
 		t.Fatalf("the test has the results %v", tested)
 	}
-	if !strings.Contains(tested.GetPushes()[0].GetMessage(), "bundle-id") || !strings.Contains(c.log.String(), "bundle-id") {
+	if !strings.Contains(tested.GetPushes()[0].GetMessage(), "bundle-id") ||
+		!strings.Contains(c.log.String(), "bundle-id") {
 		t.Errorf("the wrong setting is not named in %v or in the log", tested.GetPushes()[0])
 	}
 	c.await("phone3 apns-alert, phone2 apns-alert DeviceTokenNotForTopic, phone0 apns-alert", c.registrations)
@@ -192,7 +195,8 @@ func TestOperatorTestsAndRemovesRegistrations(t *testing.T) {
 
 	endSession := &apipb.EndSessionRequest{User: "bob"}
 	c.store.Fail(errors.New("connection refused"))
-	if f := call(t, c.nodes[0], "UserService/EndSession", endSession, new(apipb.EndSessionResponse)); f.Code != "unavailable" {
+	f := call(t, c.nodes[0], "UserService/EndSession", endSession, new(apipb.EndSessionResponse))
+	if f.Code != "unavailable" {
 		t.Errorf("EndSession without the store: %+v", f)
 	}
 	c.store.Fail(nil)

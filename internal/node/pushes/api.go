@@ -43,7 +43,9 @@ func (p *Pushes) Register(remote *rpc.Nodes, names func() []string) {
 }
 
 // withApps returns do, or a handler that fails if p is nil.
-func withApps[In, Out any](p *Pushes, do func(context.Context, In) (Out, error)) func(context.Context, In) (Out, error) {
+func withApps[In, Out any](
+	p *Pushes, do func(context.Context, In) (Out, error),
+) func(context.Context, In) (Out, error) {
 	if p != nil {
 		return do
 	}
@@ -212,7 +214,9 @@ func listPushes(
 			out.UnreachedNodes = append(out.UnreachedNodes, names[i])
 		}
 	}
-	slices.SortStableFunc(out.Pushes, func(a, b *apipb.PushRecord) int { return cmp.Compare(a.GetTimeMs(), b.GetTimeMs()) })
+	slices.SortStableFunc(out.Pushes, func(a, b *apipb.PushRecord) int {
+		return cmp.Compare(a.GetTimeMs(), b.GetTimeMs())
+	})
 	out.Pushes = latest(out.Pushes)
 	return out
 }

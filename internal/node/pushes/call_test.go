@@ -83,14 +83,20 @@ func TestRingIsRetriedUntilItIsOfNoUse(t *testing.T) {
 		more    []string
 		records string
 	}{
-		"expiry": {func(*fakeInvitation) {}, []string{"ring phone at 20s"}, "ring Down, ring Down, ring Down, ring RetryTooLate"},
-		"close":  {func(i *fakeInvitation) { i.canceled(invitation.CallerCanceled) }, nil, "ring Down, ring Down, ring Ended"},
-		"seen":   {func(i *fakeInvitation) { i.seenBy("phone") }, nil, "ring Down, ring Down, ring Acknowledged"},
+		"expiry": {
+			func(*fakeInvitation) {}, []string{"ring phone at 20s"}, "ring Down, ring Down, ring Down, ring RetryTooLate",
+		},
+		"close": {
+			func(i *fakeInvitation) { i.canceled(invitation.CallerCanceled) }, nil, "ring Down, ring Down, ring Ended",
+		},
+		"seen": {func(i *fakeInvitation) { i.seenBy("phone") }, nil, "ring Down, ring Down, ring Acknowledged"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, false, func(w *world) {
 				w.add("bob", "phone", "fcm", "phone")
-				w.scripts["phone"] = []provider.Verdict{{Action: provider.Retry, Status: 503, Reason: "Down", After: 10 * time.Second}}
+				w.scripts["phone"] = []provider.Verdict{
+					{Action: provider.Retry, Status: 503, Reason: "Down", After: 10 * time.Second},
+				}
 				i := w.invitation("bob").offline()
 				time.Sleep(15 * time.Second)
 				w.expect("ring phone at 0s", "ring phone at 10s")
@@ -118,13 +124,13 @@ func TestCloseWaitsOnlyForTheRingOfItsOwnDevice(t *testing.T) {
 func TestRingsWaitForTheStore(t *testing.T) {
 	inBubble(t, false, func(w *world) {
 		w.add("bob", "phone", "fcm", "phone")
-		w.rowsIn.Fail(errors.New("connection refused"))
+		w.database.Fail(errors.New("connection refused"))
 		expires := w.invitation("bob").offline()
 		time.Sleep(25 * time.Second)
 		waits := w.invitation("bob").offline()
 		w.invitation("bob").offline().canceled(invitation.CallerCanceled).expectRecords("ring StoreUnavailable, ring Ended")
 		time.Sleep(7500 * time.Millisecond)
-		w.rowsIn.Fail(nil)
+		w.database.Fail(nil)
 		time.Sleep(time.Minute)
 		w.expect("ring phone at 33s")
 		expires.expectRecords("ring StoreUnavailable, ring Expired")

@@ -25,10 +25,10 @@ import (
 // a slash is its host.
 type world struct {
 	*Pushes
-	t      *testing.T
-	rowsIn *pushmock.Store
-	start  time.Time
-	keys   int
+	t        *testing.T
+	database *pushmock.Store
+	start    time.Time
+	keys     int
 
 	sentMu  sync.Mutex
 	sent    []string // for example "ring phone at 0s"
@@ -41,14 +41,14 @@ type world struct {
 func inBubble(t *testing.T, allDevices bool, test func(w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{
-			t: t, rowsIn: new(pushmock.Store), start: time.Now(), scripts: map[string][]provider.Verdict{},
+			t: t, database: new(pushmock.Store), start: time.Now(), scripts: map[string][]provider.Verdict{},
 			delays: map[string]time.Duration{},
 		}
 		var err error
 		w.Pushes, err = New(Config{
 			Self: "a", AllDevices: allDevices, WallClock: time.Now, Logger: slog.New(slog.DiscardHandler),
 			Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)},
-			Push: push.Config{Store: w.rowsIn, Apps: []push.App{
+			Push: push.Config{Store: w.database, Apps: []push.App{
 				{Name: "voip", APNs: &push.APNs{VoIP: true}}, {Name: "alert", APNs: &push.APNs{}}, {Name: "fcm", FCM: &push.FCM{}},
 			}},
 			Open: func(push.App) (provider.Provider, error) { return fakeProvider{w}, nil },
@@ -104,7 +104,8 @@ func (f fakeProvider) Send(_ context.Context, r push.Registration, p push.Payloa
 func (w *world) add(user invitation.User, device invitation.Device, app, token string) {
 	w.t.Helper()
 	time.Sleep(time.Millisecond)
-	if err := w.registerDevice(w.t.Context(), push.Registration{User: user, Device: device, App: app, Token: token}); err != nil {
+	r := push.Registration{User: user, Device: device, App: app, Token: token}
+	if err := w.registerDevice(w.t.Context(), r); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -113,7 +114,7 @@ func (w *world) add(user invitation.User, device invitation.Device, app, token s
 func (w *world) registered() []push.Registration {
 	w.t.Helper()
 	synctest.Wait()
-	rows, err := w.rowsIn.Registrations(w.t.Context(), "bob")
+	rows, err := w.database.Registrations(w.t.Context(), "bob")
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -22,7 +22,8 @@ import (
 func TestPushRegistrationInJSON(t *testing.T) {
 	mock, store := pushmock.Start(t), new(pushmock.Store)
 	web, encode := mock.NewRegistration(pushmock.Web), base64.RawURLEncoding.EncodeToString
-	subscription := fmt.Sprintf(`"app":"web","token":%q,"p256dh":%q,"auth":%q`, web.Token, encode(web.P256DH), encode(web.Auth))
+	subscription := fmt.Sprintf(`"app":"web","token":%q,"p256dh":%q,"auth":%q`,
+		web.Token, encode(web.P256DH), encode(web.Auth))
 	iPhone := `"app":"ios-voip","token":"` + strings.Repeat("AB", 32) + `"`
 	bubble(t, ringfleet.Config{
 		Events: events.Config{Links: &events.Links{Base: "https://ring.example", Key: make([]byte, 32)}},
@@ -60,7 +61,8 @@ func TestPushRegistrationInJSON(t *testing.T) {
 			got := bob.until("a PushAnswer", func(f wire.ServerFrame) bool { return f.Push != nil }).Push
 			store.Fail(nil)
 			rows, _ := store.Registrations(w.t.Context(), "bob")
-			explained := (got.Message != "") == (got.Error == invalid) && (got.RetryAfter > 0) == (got.Error == invitation.Unavailable)
+			explained := (got.Message != "") == (got.Error == invalid) &&
+				(got.RetryAfter > 0) == (got.Error == invitation.Unavailable)
 			if got.RequestID != uint64(i+1) || got.Error != step.want || !explained || len(rows) != step.rows {
 				w.t.Errorf("step %d: %+v and %d registrations, want %v and %d", i+1, got, len(rows), step.want, step.rows)
 			}

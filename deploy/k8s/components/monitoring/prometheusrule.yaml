@@ -241,3 +241,27 @@ spec:
           annotations:
             summary: "the database answers {{ $labels.instance }}, but operations keep failing"
             runbook: docs/operations.md#ringfleetstoreerrors
+
+        - alert: RingfleetPushMisconfigured
+          expr: sum by (job, namespace, app) (increase(ringfleet_pushes_total{result="misconfigured"}[10m])) > 0
+          labels: {severity: page}
+          annotations:
+            summary: "the push provider rejects the settings of the app {{ $labels.app }}"
+            runbook: docs/operations.md#ringfleetpushmisconfigured
+
+        - alert: RingfleetPushesFail
+          expr: |
+            sum by (job, namespace, app) (increase(ringfleet_pushes_total{result=~"retry|skip|dropped"}[10m])) > 5
+              > sum by (job, namespace, app) (increase(ringfleet_pushes_total{result="accepted"}[10m]))
+          for: 5m
+          labels: {severity: page}
+          annotations:
+            summary: "most pushes of the app {{ $labels.app }} fail"
+            runbook: docs/operations.md#ringfleetpushesfail
+
+        - alert: RingfleetPushQueueFull
+          expr: sum by (job, namespace, instance) (increase(ringfleet_pushes_not_sent_total{reason="QueueFull"}[10m])) > 0
+          labels: {severity: ticket}
+          annotations:
+            summary: "{{ $labels.instance }} drops pushes because a queue is full"
+            runbook: docs/operations.md#ringfleetpushqueuefull
