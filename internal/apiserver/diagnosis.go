@@ -81,13 +81,13 @@ type inquiry struct {
 	missing []string
 }
 
-// ask returns one part. It returns nil if that fails, or if the node does not have the feature.
+// ask returns one part. It returns nil if that fails, if there is none, or if the node does not have the feature.
 func ask[Out any](ctx context.Context, q *inquiry, what string, to Target, method string, r proto.Message) *Out {
 	ctx, cancel := context.WithTimeout(ctx, partTimeout)
 	defer cancel()
 	answer, err := q.backend.Do(ctx, to, method, r)
 	if err != nil {
-		if connect.CodeOf(err) != connect.CodeFailedPrecondition {
+		if code := connect.CodeOf(err); code != connect.CodeFailedPrecondition && code != connect.CodeNotFound {
 			q.missing = append(q.missing, fmt.Sprintf("This answer lacks %s: %s.", what, messageOf(err)))
 		}
 		return nil
@@ -127,7 +127,6 @@ func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainReques
 		return nil, err
 	}
 	q, here := &inquiry{backend: backend}, Target{Here: true}
-	calls := q.callsTo(ctx, owner, user, named)
 	state := ask[apipb.GetUserResponse](ctx, q, "the devices", owner, rpc.GetUser, &apipb.GetUserRequest{User: user})
 	pushes := ask[apipb.ListPushesResponse](ctx, q, "the pushes", here, rpc.ListPushes,
 		&apipb.ListPushesRequest{User: user, InvitationId: id})
@@ -143,24 +142,28 @@ func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainReques
 	if state != nil && pushes != nil && (registered != nil || !pushes.GetEnabled()) {
 		out.Findings = explain.Findings(out.User, out.Registrations, pushes.GetEnabled(), time.Now())
 	}
-	out.Findings = append(out.Findings, q.missing...)
-	for _, i := range calls {
+	for _, i := range q.callsTo(ctx, owner, user, named, pushes.GetPushes()) {
 		i.Content, i.Response = "", ""
 		own := slices.DeleteFunc(slices.Clone(pushes.GetPushes()), func(p *apipb.PushRecord) bool {
 			return p.GetInvitationId() != i.GetId()
 		})
 		out.Calls = append(out.Calls, explain.Report(i, own))
 	}
+	out.Findings = slices.Concat(out.Findings, explain.WrongSettings(pushes.GetPushes()), q.missing)
 	return out, nil
 }
 
 // callsTo returns the latest invitations to a user, or only the named one. An invitation may be live, among the outcomes
 // and in the history. The outcomes have the most details, so they come first.
-func (q *inquiry) callsTo(ctx context.Context, owner Target, user string, named *apipb.Invitation) []*apipb.Invitation {
+func (q *inquiry) callsTo(
+	ctx context.Context, owner Target, user string, named *apipb.Invitation, pushes []*apipb.PushRecord,
+) []*apipb.Invitation {
 	var calls []*apipb.Invitation
+	known := func(id string) bool {
+		return slices.ContainsFunc(calls, func(i *apipb.Invitation) bool { return i.GetId() == id })
+	}
 	add := func(i *apipb.Invitation) {
-		known := slices.ContainsFunc(calls, func(other *apipb.Invitation) bool { return other.GetId() == i.GetId() })
-		if !known && i.GetCallee() == user && (named == nil || named.GetId() == i.GetId()) {
+		if !known(i.GetId()) && i.GetCallee() == user && (named == nil || named.GetId() == i.GetId()) {
 			calls = append(calls, i)
 		}
 	}
@@ -177,6 +180,17 @@ func (q *inquiry) callsTo(ctx context.Context, owner Target, user string, named 
 		&apipb.ListUserInvitationsRequest{User: user, PageSize: rpc.MaxPage})
 	for _, i := range live.GetInvitations() {
 		add(i.GetInvitation())
+	}
+	// No home of an offline user has a live invitation, but the latest push names it.
+	for _, p := range slices.Backward(pushes) {
+		id := p.GetInvitationId()
+		to, err := targetOfInvitation(&id)
+		if err != nil || known(id) {
+			continue
+		}
+		add(ask[apipb.GetInvitationResponse](ctx, q, "the call of the latest push", to, rpc.GetInvitation,
+			&apipb.GetInvitationRequest{InvitationId: id}).GetInvitation())
+		break
 	}
 	stored := ask[apipb.ListHistoryResponse](ctx, q, "the stored calls", Target{Here: true}, rpc.ListHistory,
 		&apipb.ListHistoryRequest{User: user, PageSize: maxReports, Side: clientpb.Side_SIDE_CALLEE})

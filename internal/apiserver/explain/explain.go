@@ -42,6 +42,22 @@ func Findings(user *apipb.User, registrations []*apipb.Registration, pushOn bool
 	return append(found, offline+", so a call would be pushed.")
 }
 
+// WrongSettings names each app whose settings the provider has rejected in its latest answer. pushes are the oldest
+// first.
+func WrongSettings(pushes []*apipb.PushRecord) []string {
+	var found, seen []string
+	for _, p := range slices.Backward(pushes) {
+		if p.GetAttempt() == 0 || slices.Contains(seen, p.GetApp()) {
+			continue
+		}
+		seen = append(seen, p.GetApp())
+		if p.GetResult() == apipb.PushResult_PUSH_RESULT_MISCONFIGURED {
+			found = append(found, "The latest push through "+p.GetApp()+" has failed. "+sentence(p.GetMessage()))
+		}
+	}
+	return found
+}
+
 // Report explains an invitation. pushes are its records, the oldest first.
 func Report(i *apipb.Invitation, pushes []*apipb.PushRecord) *apipb.CallReport {
 	var between []*apipb.CallStep
