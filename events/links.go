@@ -137,4 +137,6 @@ type Validity struct {
 	State string `json:"state"`
 	// RemainingMs is the time until the invitation times out.
 	RemainingMs int64 `json:"remaining_ms"`
+	// Reason is why the invitation no longer rings, as in the event close: CALLER_CANCELED, ANSWERED_ELSEWHERE and so on.
+	Reason string `json:"reason,omitempty"`
 }

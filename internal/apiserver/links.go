@@ -87,10 +87,16 @@ var stateNames = map[apipb.Stage]string{
 
 func validityOf(found *apipb.Invitation) events.Validity {
 	stage := found.GetStage()
+	view := invitation.View{
+		Stage: invitation.Stage(stage - 1), Chosen: invitation.Device(found.GetCalleeDevice()),
+		Outcome: invitation.Outcome(found.GetOutcome()), Reason: invitation.Reason(found.GetReason()),
+	}
+	_, _, reason := view.Remote("")
 	return events.Validity{
 		Valid:       stage == apipb.Stage_STAGE_OFFERING || stage == apipb.Stage_STAGE_RINGING,
 		State:       stateNames[stage],
 		RemainingMs: int64(found.GetRemainingMs()),
+		Reason:      reason.String(),
 	}
 }
 

@@ -519,7 +519,7 @@ func TestValid(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		ask(`{"valid":false,"state":"ENDED","remaining_ms":0}`)
+		ask(`{"valid":false,"state":"ENDED","remaining_ms":0,"reason":"CALLER_CANCELED"}`)
 		for _, bad := range []string{
 			strings.Replace(link, "expires=", "expires=9", 1), strings.Replace(link, "valid/", "valid/0", 1),
 			link[:len(link)-2] + "AA", events.ValidPath + call.ID().String(),
@@ -604,11 +604,11 @@ func TestDecline(t *testing.T) {
 			{"a response that is no text", http.MethodPost, told.DeclineURL, "\xff", http.StatusBadRequest, ""},
 			{
 				"decline", http.MethodPost, told.DeclineURL, "in a meeting", http.StatusOK,
-				`{"valid":false,"state":"ENDED","remaining_ms":0}`,
+				`{"valid":false,"state":"ENDED","remaining_ms":0,"reason":"REJECTED_ELSEWHERE"}`,
 			},
 			{
 				"decline again", http.MethodPost, told.DeclineURL, "", http.StatusOK,
-				`{"valid":false,"state":"ENDED","remaining_ms":0}`,
+				`{"valid":false,"state":"ENDED","remaining_ms":0,"reason":"REJECTED_ELSEWHERE"}`,
 			},
 		} {
 			w := httptest.NewRecorder()
