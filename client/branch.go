@@ -48,6 +48,7 @@ func (c *Client) followInvitation(inv *common) {
 		b.leg.Accepted(s, "", busy)
 	case inv.list != &c.live: // it has ended, or was rejected
 		b.leg.NotAccepted(s)
+	case inv.expected():
 	default:
 		b.leg.Open(s, inv.id())
 		if busy && b.accepting() {

@@ -202,7 +202,7 @@ func (p *phone) arrived(r *RemoteInvitation) {
 	case r.withheld:
 	case p.busy():
 		p.hold(r, refuseAfter, true)
-	case own == nil:
+	case own == nil, r.branch != nil: // the call of a push does not cross
 		p.ring(r)
 	case p.c.user > r.peer && own.call.cross(own, r):
 		r.withheld = true
@@ -224,10 +224,18 @@ func (p *phone) crossedBy(r *RemoteInvitation) *branch {
 // ring makes a call of an invitation that rings, if the application wants calls.
 func (p *phone) ring(r *RemoteInvitation) {
 	if p.onCall != nil && !r.withheld && r.branch == nil && r.unanswered() {
-		p.add(&r.common)
-		p.c.followInvitation(&r.common)
+		p.addRinging(r)
+	}
+}
+
+// addRinging returns a new call of an incoming invitation, and passes it to OnCall's function unless it is withheld.
+func (p *phone) addRinging(r *RemoteInvitation) *Call {
+	call := p.add(&r.common)
+	p.c.followInvitation(&r.common)
+	if !r.withheld {
 		eventBatches.add(&p.c.events, Event{Kind: callRings, Remote: r})
 	}
+	return call
 }
 
 func (p *phone) hold(r *RemoteInvitation, d time.Duration, duringCall bool) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/binary"
+	"net/http"
 	"sync"
 	"time"
 
@@ -49,6 +50,9 @@ type Options struct {
 	// CallWaiting lets others ring while the user is in a [Call], and lets the device have several calls. Without it
 	// the user is busy from the accept to the end of a call, and other invitations that ring are refused at the accept.
 	CallWaiting bool
+
+	// HTTPClient requests the links of a push; see [Client.Expect]. The default is [http.DefaultClient].
+	HTTPClient *http.Client
 }
 
 var defaults = Options{}.withDefaults()
@@ -56,7 +60,7 @@ var defaults = Options{}.withDefaults()
 // shared returns the options with defaults. Clients with default options share one value, to save memory.
 func (o Options) shared() *Options {
 	if o.Observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 &&
-		o.MaxBackoff == 0 && !o.CallWaiting {
+		o.MaxBackoff == 0 && !o.CallWaiting && o.HTTPClient == nil {
 		return &defaults
 	}
 	return new(o.withDefaults())

@@ -10,6 +10,12 @@ import (
 // applyOutput does what inv's machine asked for.
 func (c *Client) applyOutput(inv *common, out device.Output) {
 	c.register(inv)
+	if inv.expected() {
+		out.Word = invitation.Word{}
+		if inv.terminal() {
+			inv.remote.stopExpecting()
+		}
+	}
 	if out.Word.Kind != invitation.NoWord {
 		c.sendReport(inv, c.recoveryReport(inv, out.Word))
 	}
@@ -70,6 +76,8 @@ func (c *Client) receiveNotice(n *invitation.Notice) {
 		c.observe(inv, Observation{Step: StepNoticed, Notice: n})
 	}
 	switch {
+	case inv != nil && inv.side == n.Side && inv.expected():
+		inv.remote.receiveExpected(n)
 	case inv != nil && inv.side == n.Side:
 		c.observeViolation(inv, inv.violation(n), n)
 		c.applyNotice(inv, n)

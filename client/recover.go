@@ -21,7 +21,7 @@ const (
 // stateReport returns the report for a node that may have lost the invitation. NoWord: there is none.
 func (inv *common) stateReport() invitation.Word {
 	switch {
-	case inv.id().IsZero():
+	case inv.id().IsZero() || inv.expected():
 		return invitation.Word{}
 	case inv.local != nil:
 		return inv.local.machine.Report(inv.remaining())

@@ -16,6 +16,8 @@ type RemoteInvitation struct {
 	shown    bool // it was passed to that function
 	replied  bool // Accept or Refuse was called
 	response string
+
+	expectation *expectation // nil unless only a push has announced it; see expect.go
 }
 
 func newRemote(c *Client, n *invitation.Notice) *RemoteInvitation {
@@ -99,12 +101,15 @@ func (r *RemoteInvitation) beginReply(request invitation.Request, response strin
 	ask := r.machine.Accept
 	if request == invitation.Refuse {
 		ask = r.machine.Refuse
+		if r.expected() {
+			r.refuseExpected()
+		}
 	}
 	if _, err := ask(); err != invitation.OK {
 		return nil, err
 	}
 	r.response, r.replied = response, true
-	if request == invitation.Accept {
+	if request == invitation.Accept && !r.expected() {
 		r.deadline = 0 // the answer has the accept's deadline
 	}
 	p := &pending{inv: &r.common}

@@ -129,7 +129,9 @@ func (c *Client) sendRequest(p *pending) {
 	if call == nil {
 		call = &p.call
 	}
-	p.sent = c.send(invitation.Up{Call: call}) || p.sent
+	if p.inv == nil || !p.inv.expected() {
+		p.sent = c.send(invitation.Up{Call: call}) || p.sent
+	}
 	c.armTimer(p.retryAt)
 }
 
@@ -276,7 +278,7 @@ func (c *Client) onTimer() {
 		r := c.readLazy()
 		if r.forgetAt != 0 && now >= r.forgetAt {
 			r.forgetAt = 0
-			c.endAll(invitation.AlreadyEnd, endForgotten)
+			c.endWhere(invitation.AlreadyEnd, endForgotten, func(inv *common) bool { return !inv.expected() })
 		}
 		if r.forgetAt != 0 {
 			c.armTimer(r.forgetAt)
@@ -343,7 +345,7 @@ func (c *Client) audit() {
 	c.writeLazy().auditAt = 0
 	c.freeLazy()
 	for inv := c.live.first; inv != nil; inv = inv.next {
-		if inv.awaitsNotice && !inv.id().IsZero() {
+		if inv.awaitsNotice && !inv.id().IsZero() && !inv.expected() {
 			c.queryState(inv)
 		}
 		inv.awaitsNotice = false

@@ -182,6 +182,9 @@ func (c *Client) Close() error {
 		if inv.local != nil && inv.local.cancel != nil {
 			c.resolve(inv.local.cancel, ErrClosed)
 		}
+		if inv.expected() {
+			inv.remote.expectation.stopPolling()
+		}
 	}
 	c.disconnect()
 	c.phase, c.loggingOut = closed, false

@@ -51,6 +51,7 @@ type socket struct {
 	supportsMissed atomic.Bool   // the node answers queries for missed calls
 	hasHistory     atomic.Bool   // the node answers queries for history
 	supportsDND    atomic.Bool   // the node knows the request DoNotDisturb
+	supportsPush   atomic.Bool   // the node has push apps
 	maxPresence    atomic.Uint32 // users per presence query; 0: the node answers none
 	maxMessage     atomic.Uint32 // the node's limit for the text of a message
 
@@ -313,6 +314,8 @@ func (l *socket) received(message []byte) error {
 		l.receiveQueryAnswer(frame.History.RequestID, frame)
 	case frame.DoNotDisturb != nil:
 		l.receiveQueryAnswer(frame.DoNotDisturb.RequestID, frame)
+	case frame.Push != nil:
+		l.receiveQueryAnswer(frame.Push.RequestID, frame)
 	case frame.Heartbeat: // not requested by this client
 	case frame.Down.Welcome != nil:
 		l.maxPresence.Store(frame.Info.MaxPresence)
@@ -321,6 +324,7 @@ func (l *socket) received(message []byte) error {
 		l.supportsBusy.Store(frame.Info.Busy)
 		l.hasHistory.Store(frame.Info.History)
 		l.supportsDND.Store(frame.Info.DoNotDisturb)
+		l.supportsPush.Store(len(frame.Info.PushApps) > 0)
 		l.carrier.maxSent.Store(int64(frame.Info.MaxFrame))
 		l.receiver.Receive(frame.Down)
 	case frame.Pong == nil:

@@ -1,0 +1,78 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/push"
+)
+
+// PushLink is a [Link] that can register its device for pushes. The links of a [WebSocket] and of a node in the same
+// program can. Its methods block and fail like the method of [DoNotDisturbLink].
+type PushLink interface {
+	Link
+	RegisterPush(ctx context.Context, r push.Registration) error
+	UnregisterPush(ctx context.Context, app, token string) error
+}
+
+// RegisterPush lets the nodes wake this device for the user's calls. Call it after each Login, and when the token
+// changes. It uses the app, the token and the provider's fields of r. The registration outlasts a Logout.
+//
+//	err := c.RegisterPush(ctx, push.Registration{App: "android", Token: token})
+//
+// RegisterPush returns when the registration is stored. While the nodes' database is down, and while the client has no
+// connection, it waits until ctx is done. The error is INVALID_ARGUMENT for an unknown app or an unusable token,
+// LIMIT_EXCEEDED as a [RetryError] for too many requests, and [errors.ErrUnsupported] if the node sends no pushes.
+func (c *Client) RegisterPush(ctx context.Context, r push.Registration) error {
+	return c.requestPush(ctx, func(link PushLink) error { return link.RegisterPush(ctx, r) })
+}
+
+// UnregisterPush removes the user's registration with this app and token. Without a token it removes this device's
+// registration for the app, and without an app all registrations of this device. Call it when the user signs out,
+// before Logout and after RegisterPush has returned. It waits and fails like [Client.RegisterPush].
+func (c *Client) UnregisterPush(ctx context.Context, app, token string) error {
+	return c.requestPush(ctx, func(link PushLink) error { return link.UnregisterPush(ctx, app, token) })
+}
+
+func (c *Client) requestPush(ctx context.Context, request func(PushLink) error) error {
+	_, err := queryUntilAvailable(ctx, c, func(link Link) (none struct{}, err error) {
+		asked, ok := link.(PushLink)
+		if !ok {
+			return none, fmt.Errorf("client: a push registration by a %T: %w", link, errors.ErrUnsupported)
+		}
+		return none, request(asked)
+	})
+	return err
+}
+
+// RegisterPush implements [PushLink].
+func (l *socket) RegisterPush(ctx context.Context, r push.Registration) error {
+	return l.requestPush(ctx, wire.PushRequest{
+		App: r.App, Token: r.Token, FID: r.FID, Sandbox: r.Sandbox, P256DH: r.P256DH, Auth: r.Auth,
+	})
+}
+
+// UnregisterPush implements [PushLink].
+func (l *socket) UnregisterPush(ctx context.Context, app, token string) error {
+	return l.requestPush(ctx, wire.PushRequest{Unregister: true, App: app, Token: token})
+}
+
+func (l *socket) requestPush(ctx context.Context, request wire.PushRequest) error {
+	frame, err := l.query(ctx, l.supportsPush.Load(), func(id uint64) wire.ClientFrame {
+		request.RequestID = id
+		return wire.ClientFrame{Push: &request}
+	})
+	answer := frame.Push
+	switch {
+	case err != nil:
+		return err
+	case answer == nil:
+		return errWrongAnswer
+	case answer.Message != "":
+		return callError(answer.Error, answer.RetryAfter, &invitation.Refusal{Message: answer.Message})
+	}
+	return callError(answer.Error, answer.RetryAfter, nil)
+}
