@@ -1,5 +1,6 @@
 // A video call between two browsers: ringing, camera, mute, screen sharing and hanging up.
 import { Client } from "ringfleet";
+import { disableWebPush, enableWebPush, receiveWebPushes } from "ringfleet/web-push";
 import { connect } from "ringfleet/webrtc";
 
 const $ = (id) => document.getElementById(id);
@@ -8,6 +9,7 @@ const notify = (text) => ($("notice").textContent = text);
 let client;
 let call; // the call on the screen
 let media; // its connection, its camera and, while it is shared, the screen
+let stopPushes;
 
 async function api(name, user = client.user) {
   const response = await fetch(`api/${name}?${new URLSearchParams({ user })}`);
@@ -15,14 +17,41 @@ async function api(name, user = client.user) {
   return response.json();
 }
 
-async function login(user) {
+async function newClient(user) {
   const { urls } = await api("login", user);
   await client?.logout();
   client = new Client(urls, { user, token: async () => (await api("login", user)).token });
   client.on("call", reportEnd);
   client.on("change", render);
   client.on("connection", (state, error) => notify(state === "connected" ? "" : (error?.message ?? "")));
+  stopPushes?.();
+  stopPushes = user === localStorage.pushUser ? receiveWebPushes(client, accept) : undefined;
+}
+
+async function login(user) {
+  await newClient(user);
   await client.login();
+  if (stopPushes) await enableWebPush(client); // the browser may have a new subscription
+}
+
+// With pushes, worker.js rings while no tab is open. A browser gets the pushes of one user.
+async function togglePushes() {
+  if (stopPushes) {
+    stopPushes();
+    stopPushes = undefined;
+    delete localStorage.pushUser;
+    await disableWebPush(client);
+    return;
+  }
+  navigator.serviceWorker?.register("worker.js", { type: "module" });
+  if (!(await enableWebPush(client))) throw new Error("This browser does not allow notifications.");
+  localStorage.pushUser = client.user;
+  stopPushes = receiveWebPushes(client, accept);
+}
+
+function accept(call) {
+  call.accept();
+  startMedia(call);
 }
 
 async function startMedia(call) {
@@ -96,11 +125,13 @@ function render() {
   }
   call ??= client.calls[0];
   const loggedIn = client.connection === "connected" || client.connection === "reconnecting";
-  $("login").hidden = loggedIn;
+  $("login").hidden = loggedIn || !!call;
   $("dial").hidden = !loggedIn || !!call;
   $("call").hidden = !call;
   $("notice").hidden = !!call;
   $("greeting").textContent = `Hello, ${client.user}`;
+  $("pushes").hidden = !client.pushApps.some(({ provider }) => provider === "webpush");
+  $("pushes").ariaPressed = !!stopPushes;
   if (!call) return;
 
   const ringsHere = call.direction === "incoming" && call.state === "ringing";
@@ -134,13 +165,17 @@ onSubmit("dial", (peer) => {
   startMedia(call);
   render();
 });
-$("accept").onclick = () => {
-  call.accept();
-  startMedia(call);
-};
+$("pushes").onclick = () =>
+  togglePushes()
+    .catch((error) => notify(error.message))
+    .then(render);
+$("accept").onclick = () => accept(call);
 $("hang-up").onclick = () => call.hangUp();
 $("mute").onclick = () => {
   for (const track of media.camera.getAudioTracks()) track.enabled = !track.enabled;
   render();
 };
 $("share").onclick = () => (media.screen ? stopSharing() : startSharing(media).catch(console.warn));
+
+// A click on a notification may have opened this page. Then the client gets the call, and logs in by itself.
+if (localStorage.pushUser) newClient(localStorage.pushUser).catch((error) => notify(error.message));

@@ -47,7 +47,8 @@ export type CallState = "sending" | "ringing" | "accepting" | "ending" | Outcome
 
 export interface Call extends Machine {
   readonly peer: string;
-  readonly content: string;
+  /** A push may lack it. Then the first view brings it. */
+  content: string;
   readonly channelId: string;
   /** The body of the Send, to repeat it; undefined for a callee. */
   readonly terms?: Omit<Request, "requestId">;
@@ -84,6 +85,11 @@ export interface Call extends Machine {
   confirm?: (() => void) | undefined;
   /** Called after each step, also after one that the application does not see. */
   stepped?: () => void;
+  /**
+   * Callee: set while only a push has announced the invitation. The node may not know of it, so nothing about it is sent
+   * on the connection: an accept waits for the first view, and a refusal is passed to `decline`.
+   */
+  expected?: { decline(): void } | undefined;
 }
 
 interface Pending {
@@ -193,7 +199,7 @@ export function newCalls(host: Host) {
   /** The time until the current state ends: 0 if unknown, 1 if it is over. */
   const remaining = (c: Call) => c.deadline && Math.min(Math.max(Math.ceil(c.deadline - now()), 1), Time.MaxTimer);
 
-  const fullReport = (c: Call) => fullReportOf(c, remaining(c), c.response);
+  const fullReport = (c: Call) => (c.expected ? undefined : fullReportOf(c, remaining(c), c.response));
 
   const requestOf = (c: Call, kind: RequestKind) => pending.find((p) => p.call === c && p.kind === kind);
 
@@ -292,7 +298,7 @@ export function newCalls(host: Host) {
   };
 
   const scheduleQuery = (c: Call) => {
-    if (live.has(c)) {
+    if (live.has(c) && !c.expected) {
       c.awaited = true;
       queryAt = queryAt || now() + Time.Query;
       host.wakeAt(queryAt);
@@ -342,12 +348,38 @@ export function newCalls(host: Host) {
 
   const unansweredSends = () => pending.filter((p) => p.kind === "send" && !p.recovery);
 
+  /** Ends an invitation of which the node has sent no offer. */
+  const endExpected = (c: Call, state: State, reason: string, code = state === State.Failed ? "EXPIRE" : "") => {
+    if (!c.expected) return;
+    c.expected = undefined;
+    Object.assign(c, { state, code, reason, settled: true });
+    applyOutput(c, {});
+  };
+
+  /** The node sent the first view of an invitation that a push has announced. */
+  const receiveExpected = (c: Call, u: Update, view: View) => {
+    if (c.ending) return; // the link is refusing it, and the node repeats the view
+    if (u.state > State.Offered) {
+      sendReport(update(newMachine(false), u).report); // as for an invitation that was never shown
+      if (ended(u) && u.state !== State.CalleeAccepted) endExpected(c, u.state, u.reason, u.code);
+      else endExpected(c, State.Failed, "OUTCOME_FORGOTTEN"); // an earlier program of this device has accepted
+      return;
+    }
+    c.expected = undefined;
+    c.deadline = 0;
+    if (c.content !== (view.content ?? "")) c.shown = undefined; // so that the change is shown
+    c.content = view.content ?? "";
+    if (c.state === State.Accepting) applyOutput(c, { request: "accept" });
+    else applyUpdate(c, u, view.remainingMs);
+  };
+
   /** The node sent the state of an invitation. */
   const receiveView = (view: View, caller: boolean) => {
     const u = readView(view, caller);
     let c = known.get(u.id);
     if (u.state < 0 || !u.id || (c && c.caller !== caller)) return; // of a newer or faulty node
-    if (c) {
+    if (c?.expected) receiveExpected(c, u, view);
+    else if (c) {
       if (!c.settled) applyUpdate(c, u, view.remainingMs);
       else if (!u.settled) sendReport(reportOf(c));
     } else if (caller) {
@@ -493,6 +525,34 @@ export function newCalls(host: Host) {
       return c;
     },
 
+    /** Returns the invitation with this id, if it is known. */
+    find(id: string) {
+      const c = known.get(id);
+      if (c && ended(c) && !c.outcome) {
+        c.outcome = outcomeOf(c); // it had ended before it could ring
+        show(c);
+      }
+      return c;
+    },
+
+    /** Shows an incoming invitation that a push has announced; see {@link Call.expected}. */
+    expect(
+      id: string,
+      caller: string,
+      content: string | undefined,
+      channelId: string | undefined,
+      decline: () => void,
+    ) {
+      host.checkSleep(); // a sleep that came before the push must not count for it
+      kept.delete(id); // the node repeats that offer
+      const c = { ...newCall(false, caller, content, channelId), id, state: State.Offered, expected: { decline } };
+      live.add(c);
+      applyOutput(c, {});
+      return c as Call;
+    },
+
+    endExpected,
+
     cancel(c: Call, late?: boolean) {
       c.late = c.late || late;
       const out = cancel(c);
@@ -503,13 +563,15 @@ export function newCalls(host: Host) {
     },
 
     reply(c: Call, accept: boolean, response: string) {
+      const { expected } = c;
+      if (expected && !accept) c.state = State.Offered; // an accept that still waits is withdrawn
       const out = reply(c, accept);
-      if (!out.error) {
-        c.response = response;
-        if (accept) c.deadline = 0; // the answer tells that of the accept
-        applyOutput(c, out);
-      }
-      return out.error;
+      if (out.error) return out.error;
+      c.response = response;
+      if (accept && !expected) c.deadline = 0; // the answer tells that of the accept
+      applyOutput(c, expected ? {} : out);
+      if (!accept) expected?.decline();
+      return undefined;
     },
 
     remaining: (c: Call) => (ended(c) || !c.deadline ? 0 : Math.max(c.deadline - now(), 0)),
@@ -580,7 +642,7 @@ export function newCalls(host: Host) {
         c.deadline = earlier(c.deadline);
         c.sendUntil = earlier(c.sendUntil);
         if (c.endedAt) c.endedAt -= slept;
-        if (ended(c) || !(slept || away > Time.Suspended)) return;
+        if (ended(c) || c.expected || !(slept || away > Time.Suspended)) return;
         c.overdue = c.caller && c.sendUntil! <= now();
         if (!c.caller && c.state === State.Offered && c.deadline && c.deadline <= now())
           applyOutput(c, fail(c, "EXPIRE", "EXPIRED"));
@@ -643,9 +705,12 @@ export function newCalls(host: Host) {
     /**
      * Ends all live invitations on this side, because the node cannot any more. The invitations that this
      * device has sent are canceled with `reason`. Without a reason the session may go on, and all outcomes are unknown.
+     * The invitation of a push ends only with a logout, because it may ring before there is a session.
      */
     endAll(reason?: string) {
       live.forEach((c) => {
+        if (c.expected && reason !== "CALLER_LOGGED_OUT") return;
+        c.expected = undefined;
         const canceled = reason && c.caller && !c.confirmed;
         const offered = !c.caller && c.state === State.Offered;
         applyOutput(

@@ -18,6 +18,10 @@ import type { RecentCalls } from "./recent-calls.js";
 import { RingfleetError } from "./outcome.js";
 import { newPeerMessages } from "./peer-messages.js";
 import { newPhone } from "./phone.js";
+import type { Push } from "./push-links.js";
+import { pushRequests } from "./push-registration.js";
+import type { PushApp, PushRegistration } from "./push-registration.js";
+import { expectPush } from "./pushed-calls.js";
 import type { Query } from "./queries.js";
 import { newSession } from "./session.js";
 import type { ConnectionState, SocketConstructor } from "./session.js";
@@ -77,6 +81,8 @@ export interface Client {
   readonly calls: readonly Call[];
   /** The invitations that have not ended. The array is a new one after each change. */
   readonly invitations: readonly Invitation[];
+  /** The apps that a device may register for. Empty without a session, and if the nodes send no pushes. */
+  readonly pushApps: readonly PushApp[];
   /**
    * Logs in. Rejects with a {@link RingfleetError} if the first connection fails or the node refuses; `signal` gives
    * up. After it has resolved the client reconnects by itself. During a session it does the same as {@link
@@ -96,6 +102,22 @@ export interface Client {
    * rings here, it accepts and returns that call.
    */
   call(callee: string | readonly string[], options?: CallOptions): Call;
+  /**
+   * Returns the call that a push announces, at once. It can be accepted and hung up before there is a connection. The
+   * client logs in or reconnects, tells the caller that it rings, and ends the call if it is already over. The event
+   * `call` comes once for each call, whether its push or the connection was first. Throws if the push is not a ring.
+   */
+  expect(push: Push): IncomingCall;
+  /**
+   * Lets the nodes wake this device for the user's calls. Call it after each `login`, and when the token changes. The
+   * registration outlasts `logout`. Resolves when it is stored; rejects with a {@link RingfleetError}, after 30 s at most.
+   */
+  registerPush(registration: PushRegistration): Promise<void>;
+  /**
+   * Removes one registration of the user, or without an argument all that were made under this client's `device`. Call
+   * it when the user signs out, and wait for it before `logout`.
+   */
+  unregisterPush(registration?: Pick<PushRegistration, "app" | "token">): Promise<void>;
   /**
    * Sends a text to the connected devices of a user, without a call. Resolves to true when a device has it, and to
    * false if the user is offline: the text is not stored. Rejects with a {@link RingfleetError} in all other cases, for
@@ -327,6 +349,11 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
 
   const doNotDisturb = doNotDisturbRequests(asker("do not disturb"));
 
+  // A push token may arrive while the login is in progress.
+  const pushes = pushRequests((query) =>
+    connection === "connecting" ? session.queries.ask(query) : asker("a push registration")(query),
+  );
+
   /**
    * React's StrictMode logs in, out and in again at once. A login that was interrupted in this way ends with the one
    * that has replaced it. An interrupted login without a successor rejects, but the application need not handle that.
@@ -357,6 +384,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     get invitations() {
       return invitations;
     },
+    get pushApps() {
+      return session.pushApps();
+    },
     login({ signal } = {}) {
       const done = login(signal);
       whenAborted(signal, () => {
@@ -375,6 +405,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       whenAborted(signal, () => void call.hangUp());
       return call;
     },
+    expect: (push) => phone.ring(handleOf(expectPush(session, push)).invitation as IncomingInvitation),
+    registerPush: pushes.register,
+    unregisterPush: pushes.unregister,
     sendMessage: messages.send,
     invite,
     inviteGroup(callees, { open = false, ...terms } = {}) {

@@ -5,6 +5,8 @@
  * @module
  */
 
+import type { PushApp, PushRegistration } from "./push-registration.js";
+
 /** The server's state of one invitation, as it comes in `local` and `remote` frames and in answers. */
 export interface View {
   invitationId?: string;
@@ -86,6 +88,7 @@ export interface Welcome {
   history?: boolean;
   callGraceMs?: number;
   maxMessageBytes?: number;
+  pushApps?: PushApp[];
 }
 
 export interface TokenState {
@@ -107,6 +110,7 @@ export interface QueryAnswer {
   requestId?: string;
   error?: string;
   retryAfterMs?: number;
+  message?: string;
 }
 
 export interface Presence extends QueryAnswer {
@@ -222,6 +226,7 @@ export interface ServerFrame {
   peerMessage?: PeerMessage;
   peerReceipt?: PeerReceipt;
   messageError?: MessageError;
+  pushAnswer?: QueryAnswer;
 }
 
 export interface Login {
@@ -255,4 +260,6 @@ export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   callMessage?: CallMessage;
   peerMessage?: PeerMessage;
   peerReceipt?: PeerReceipt;
+  registerPush?: PushRegistration & { requestId: string };
+  unregisterPush?: { requestId: string; app?: string; token?: string };
 }

@@ -106,11 +106,13 @@ export function newHandle(call: Call, calls: Calls): Handle {
     direction: call.caller ? "outgoing" : "incoming",
     key: call.terms?.key ?? call.id,
     peer: call.peer,
-    content: call.content,
     channelId: call.channelId,
     ended,
     get id() {
       return call.id;
+    },
+    get content() {
+      return call.content;
     },
     get callUuid() {
       return callUuidOf(call.id);

@@ -138,7 +138,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
 
   const updateLeg = (branch: Branch) => {
     const { record, leg } = branch;
-    const { id, confirmed } = record;
+    const { confirmed } = record;
+    const id = record.expected ? "" : record.id; // a leg without an id is not sent
     const accepting = !record.caller && record.shown === "accepting";
     const accepted = record.outcome && record.outcome.outcome === "accepted";
     legs.followInvitation(leg, { id, confirmed, accepting, accepted }, now());
@@ -196,7 +197,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (end || peerState === "unsupported") resolveReceipts(Infinity, false);
     const before = state;
     state = currentState();
-    const properties = [state, peerState, main.record.id, leg.legId, !outcome].join();
+    const properties = [state, peerState, main.record.id, leg.legId, !outcome, !main.record.content].join();
     if (properties === shown) return;
     shown = properties;
     events.emit("change", state);

@@ -97,6 +97,10 @@ export function newPhone(host: PhoneHost) {
     ...host,
     live: () => host.live().filter((invitation) => owners.has(invitation)),
     join(invitation, own) {
+      if (owners.has(invitation)) {
+        void invitation.accept(); // a push has made it a call of its own meanwhile
+        return;
+      }
       const live = owners.get(own)!;
       live.join(invitation);
       if (live.call.invitation === invitation) owners.set(invitation, live);
@@ -125,7 +129,11 @@ export function newPhone(host: PhoneHost) {
       all.forEach((live) => live.apply((leg) => markAway(leg, since, sleptMs)));
     },
     tick: () => all.forEach((live) => live.update()),
-    ended: () => all.forEach((live) => live.apply((leg) => endSession(leg, now()))),
+    ended() {
+      all.forEach((live) => {
+        if (!host.recordOf(live.call.invitation).expected) live.apply((leg) => endSession(leg, now()));
+      });
+    },
   });
 
   return {
@@ -140,14 +148,15 @@ export function newPhone(host: PhoneHost) {
     /** An invitation has come. Returns a promise if it must not be shown before that has resolved. */
     arrived(invitation: IncomingInvitation): Promise<unknown> | undefined {
       const engaged = () => calls.filter(({ state }) => isEngaged(state));
-      if (host.callWaiting || !engaged().length) return calls.length ? crossing.arrived(invitation) : undefined;
+      const mayCross = calls.length && !host.recordOf(invitation).expected;
+      if (host.callWaiting || !engaged().length) return mayCross ? crossing.arrived(invitation) : undefined;
       return atMost(declineAfterMs, Promise.all(engaged().map(({ ended }) => ended))).then(() => {
         if (engaged().length && rings(invitation)) decline(invitation);
       });
     },
 
-    /** Makes a call of an invitation that rings. */
-    ring: (invitation: IncomingInvitation) => add([invitation]) as IncomingCall,
+    /** Returns the call of an incoming invitation, and makes it if there is none. */
+    ring: (invitation: IncomingInvitation) => (owners.get(invitation)?.call ?? add([invitation])) as IncomingCall,
 
     /** Returns the call with these users. `invite` sends its invitations, unless there is such a call already. */
     call(users: readonly string[], invite: () => readonly Invitation[]): Call {

@@ -77,7 +77,11 @@ export function newQueries({ now, wakeAt, due }: Clock, send: (frame: ClientFram
         p.resolve(answer);
         return;
       }
-      p.error = new RingfleetError(code, errorTexts[code] ?? "the node refused the request", retryAfterMs);
+      p.error = new RingfleetError(
+        code,
+        answer.message ?? errorTexts[code] ?? "the node refused the request",
+        retryAfterMs,
+      );
       if (p.query.patient && (code === "LIMIT_EXCEEDED" || code === "UNAVAILABLE"))
         p.next = wakeAt(now() + (retryAfterMs || Time.DefaultRetry));
       else fail(id, p, p.error);

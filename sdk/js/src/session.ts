@@ -128,6 +128,13 @@ const parse = (text: string): ServerFrame => {
   }
 };
 
+/** Returns a frame for observers. A push token is a secret, because whoever has it can take over the registration. */
+const withoutPushToken = (frame: ClientFrame): ClientFrame => {
+  const { registerPush, unregisterPush } = frame;
+  if (registerPush) return { registerPush: { ...registerPush, token: "", auth: undefined } };
+  return unregisterPush ? { unregisterPush: { ...unregisterPush, token: undefined } } : frame;
+};
+
 export type Session = ReturnType<typeof newSession>;
 
 export function newSession(host: SessionHost) {
@@ -188,7 +195,7 @@ export function newSession(host: SessionHost) {
   };
 
   const send = (frame: ClientFrame) => {
-    if (welcome) sendNow(frame);
+    if (welcome) sendNow(withoutPushToken(frame), frame);
     return !!welcome;
   };
 
@@ -465,7 +472,7 @@ export function newSession(host: SessionHost) {
 
   const receive = (frame: ServerFrame) => {
     const { ending, token } = frame;
-    const answer = frame.presence ?? frame.missed ?? frame.history ?? frame.doNotDisturb;
+    const answer = frame.presence ?? frame.missed ?? frame.history ?? frame.doNotDisturb ?? frame.pushAnswer;
     const turnedAway = frame.remote && turnedAwayOf(frame.remote);
     host.observe("received", frame);
     checkSleep();
@@ -626,6 +633,8 @@ export function newSession(host: SessionHost) {
     /** The user of the last login, as the node knows it. */
     user,
 
+    pushApps: () => lastWelcome?.pushApps ?? [],
+
     timers: () => (lastWelcome && lastWelcome.timers) || {},
 
     /** Whether invitations can be sent. */
@@ -634,6 +643,7 @@ export function newSession(host: SessionHost) {
     login: enterSession,
 
     logout(): Promise<void> {
+      if (state === "disconnected") calls.endAll("CALLER_LOGGED_OUT"); // so that a pushed call does not log in again
       if (state === "disconnected" || logout) return loggingOut;
       loggingOut = new Promise((resolve) => {
         logout = resolve;

@@ -54,7 +54,12 @@ export class TestNode {
 
   /** Starts a node on a free port and waits until it is ready. */
   static async start(...flags: string[]): Promise<TestNode> {
-    const node = new TestNode(await freePort(), flags);
+    return TestNode.startAt(await freePort(), ...flags);
+  }
+
+  /** The same on a given port, for flags that name the node's own address. */
+  static async startAt(port: number, ...flags: string[]): Promise<TestNode> {
+    const node = new TestNode(port, flags);
     await node.restart();
     return node;
   }

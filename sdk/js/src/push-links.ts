@@ -1,0 +1,60 @@
+/**
+ * The content of a push, and the requests to its signed links (docs/events.md). Pages and service workers share it.
+ *
+ * @module
+ */
+
+/** The data of a push. The event `callee_offline`, for back ends that push by themselves, has the same fields. */
+export interface Push {
+  /** "ring", "close" or "test". Absent means "ring". */
+  readonly kind?: string;
+  readonly invitation?: string;
+  /** For CallKit and the like. */
+  readonly call_uuid?: string;
+  readonly caller?: string;
+  readonly callee?: string;
+  readonly channel_id?: string;
+  /** Only if the nodes are set to send it, and it fits into the push. */
+  readonly content?: string;
+  readonly expires_at?: string;
+  readonly valid_url?: string;
+  readonly ringing_url?: string;
+  readonly decline_url?: string;
+  readonly unregister_url?: string;
+  /** In a close: why the call is over. */
+  readonly reason?: string;
+  /** "true" in a close if none of the user's devices has accepted or refused. */
+  readonly missed?: string;
+}
+
+/** The response of a link. */
+export interface Validity {
+  valid?: boolean;
+  remaining_ms?: number;
+  reason?: string;
+}
+
+const timeoutMs = 4_000;
+
+/** Requests a link. Resolves to undefined if there is none, and after any failure. */
+export async function requestLink(
+  method: "GET" | "POST",
+  url: string | undefined,
+  body?: string,
+): Promise<Validity | undefined> {
+  if (!url) return undefined;
+  const abort = new AbortController();
+  const timer = setTimeout(() => abort.abort(), timeoutMs);
+  try {
+    const response = await fetch(url, { method, body, signal: abort.signal });
+    return response.ok ? (Object(await response.json()) as Validity) : undefined;
+  } catch {
+    return undefined;
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Reports that this device shows the call, and resolves to the status of its invitation. It may be repeated. */
+export const reportRinging = ({ ringing_url, valid_url }: Push): Promise<Validity | undefined> =>
+  ringing_url ? requestLink("POST", ringing_url) : requestLink("GET", valid_url);

@@ -1,0 +1,83 @@
+/**
+ * An invitation that a push has announced, from the push until the node's first view of it (docs/protocol.md).
+ * Meanwhile the links of the push take the place of the connection.
+ *
+ * @module
+ */
+
+import type { Call } from "./calls.js";
+import { checkId, invalid } from "./check.js";
+import { State } from "./machine.js";
+import { reportRinging, requestLink } from "./push-links.js";
+import type { Push } from "./push-links.js";
+import type { Session } from "./session.js";
+
+/** Times in milliseconds. */
+const enum Time {
+  Poll = 2_000,
+  /** A push rings for at least this long unless its link says otherwise, because the device's clock may be wrong. */
+  MinRing = 5_000,
+  /** For a push without a time: the default of the node. */
+  DefaultRing = 30_000,
+  MaxRing = 600_000,
+}
+
+/** Returns for how long a push rings. */
+function ringTime({ expires_at = "" }: Push) {
+  const left = Date.parse(expires_at) - Date.now();
+  return isNaN(left) ? Time.DefaultRing : Math.min(Math.max(left, Time.MinRing), Time.MaxRing);
+}
+
+/** Returns the invitation of a push. It is a new one unless the client knows the id. */
+export function expectPush(session: Session, push: Push): Call {
+  const { kind = "ring", invitation: id = "", caller = "", callee, content, channel_id } = push;
+  if (kind !== "ring" || !/^[\da-v]{26}$/.test(id))
+    throw invalid('expect() needs the data of a push of the kind "ring", with its field "invitation"');
+  checkId("caller", caller);
+  const { calls } = session;
+  const { now } = session.clock;
+  const known = calls.find(id);
+  if (known?.caller) throw invalid("this client has sent the invitation of the push");
+  if (known) {
+    if (!known.outcome) session.reconnect();
+    return known;
+  }
+
+  /** Refuses by the link. The call ends after the first attempt, and further ones follow until its time is over. */
+  const decline = async () => {
+    const done = await requestLink("POST", push.decline_url, c.response);
+    calls.endExpected(c, State.CalleeRefused, "");
+    if (!done && push.decline_url && now() < c.deadline!) setTimeout(() => void decline(), Time.Poll);
+  };
+
+  const c = calls.expect(id, caller, content, channel_id, () => void decline());
+  c.deadline = now() + ringTime(push);
+  const waits = () => c.expected && !c.ending;
+
+  const check = async () => {
+    const { valid, remaining_ms, reason } = (await reportRinging(push)) ?? {};
+    if (!waits()) return;
+    if (valid && remaining_ms) c.deadline = now() + Math.min(remaining_ms, Time.MaxRing);
+    if (valid !== false) return;
+    const canceled = /^CALLER_(?!OFFLINE)|_ELSEWHERE$/.test(reason ?? "");
+    calls.endExpected(c, canceled ? State.Canceled : State.Failed, reason || "OUTCOME_FORGOTTEN");
+  };
+
+  const poll = () => {
+    if (!waits()) return;
+    if (callee && session.user() && callee !== session.user()) {
+      // The device has changed hands, and the earlier user could not remove the registration.
+      void requestLink("POST", push.unregister_url);
+      calls.endExpected(c, State.Failed, "OUTCOME_FORGOTTEN");
+    } else if (now() >= c.deadline!) calls.endExpected(c, State.Failed, "EXPIRED");
+    else {
+      if (session.state() === "disconnected") session.login().catch(() => undefined); // the event `connection` has it
+      void check();
+      setTimeout(poll, Math.min(Time.Poll, c.deadline! - now()));
+    }
+  };
+
+  session.reconnect();
+  poll();
+  return c;
+}

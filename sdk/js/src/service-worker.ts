@@ -1,0 +1,150 @@
+/**
+ * The service worker's part of Web Push: it rings while no page is open (docs/push-apps.md).
+ *
+ * @module
+ */
+
+import { reportRinging, requestLink } from "./push-links.js";
+import type { Push } from "./push-links.js";
+import { pushOf } from "./worker-messages.js";
+import type { WorkerMessage } from "./worker-messages.js";
+
+export type { Push };
+
+/** The look of a notification. All fields but `title` are options of `showNotification`. */
+export interface Look {
+  title?: string;
+  body?: string;
+  icon?: string;
+  /** The buttons of a call that rings. Their actions are "accept" and "decline". */
+  actions?: { action: string; title: string }[];
+  [option: string]: unknown;
+}
+
+export interface WorkerOptions {
+  /** The page that a click opens, unless a page whose address begins with it is open. The default is the scope. */
+  url?: string;
+  /** Returns what is to differ from the default notification, which has the caller's id and English texts. */
+  look?: (push: Push) => Look | undefined;
+}
+
+// The types of workers cannot be combined with the types of pages, so these are the parts that are used.
+interface Page {
+  readonly url: string;
+  focus(): Promise<unknown>;
+  postMessage(message: WorkerMessage): void;
+}
+
+interface WorkerEvent {
+  waitUntil(promise: Promise<unknown>): void;
+}
+
+interface WorkerEvents {
+  push: WorkerEvent & { data: { json(): unknown } | null };
+  notificationclick: WorkerEvent & { action: string; notification: Notification };
+  message: WorkerEvent & { data?: WorkerMessage; source: Page };
+}
+
+interface Scope {
+  readonly registration: ServiceWorkerRegistration;
+  readonly clients: {
+    matchAll(options: object): Promise<Page[]>;
+    openWindow(url: string): Promise<unknown>;
+  };
+  addEventListener<E extends keyof WorkerEvents>(type: E, listener: (event: WorkerEvents[E]) => void): void;
+}
+
+/** How long a click waits for a page, which may have to load and to get a token. */
+const pageWaitMs = 60_000;
+
+function defaultLook({ kind, caller = "", missed }: Push): Look {
+  if (kind === "test") return { title: "Test", body: "Notifications of calls arrive here." };
+  if (kind === "close") return { title: caller, body: missed ? "Missed call" : "The call was answered", silent: true };
+  const actions = [
+    { action: "accept", title: "Accept" },
+    { action: "decline", title: "Decline" },
+  ];
+  return { title: caller, body: "Incoming call", requireInteraction: true, actions };
+}
+
+/** Returns the data of a push; undefined if another sender has made it. */
+function parse(data: WorkerEvents["push"]["data"]): Push | undefined {
+  try {
+    const push = data!.json() as Push;
+    return push.kind === "test" || (push.invitation && /^(ring|close)$/.test(push.kind ?? "ring")) ? push : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Shows a notification for each push of ringfleet, and handles the clicks. Call it when the worker's script starts.
+ * Other pushes and notifications are left to the worker's other listeners.
+ */
+export function handlePushes({ url, look }: WorkerOptions = {}): void {
+  const scope = globalThis as unknown as Scope;
+  const { registration, clients } = scope;
+  const address = new URL(url ?? "", registration.scope).href;
+  /** Passes the last click to a page. */
+  let deliver: ((page: Page) => void) | undefined;
+
+  const show = async (push: Push) => {
+    const tag = push.invitation ?? "ringfleet-test";
+    const earlier = await registration.getNotifications({ tag });
+    // A ring may arrive after its close. Browsers demand a notification for every push, so the close is shown again.
+    const shown = earlier.map(pushOf).find((p) => p?.kind === "close") ?? push;
+    earlier.forEach((notification) => notification.close()); // Safari ignores the tag
+    const { title = "", ...options } = { ...defaultLook(shown), ...look?.(shown) };
+    await registration.showNotification(title, { ...options, tag, data: { ringfleet: shown } });
+  };
+
+  /** The notifications change one after the other, because a close may arrive while its ring is being shown. */
+  let showing: Promise<unknown> = Promise.resolve();
+  const showNext = (push: Push) => (showing = showing.catch(() => undefined).then(() => show(push)));
+
+  const receive = async (push: Push) => {
+    await showNext(push);
+    if ((push.kind ?? "ring") !== "ring") return;
+    const { valid, reason = "" } = (await reportRinging(push)) ?? {};
+    const missed = reason.endsWith("_ELSEWHERE") ? undefined : "true";
+    if (valid === false) await showNext({ ...push, kind: "close", reason, missed });
+  };
+
+  const click = async (push: Push, action: string) => {
+    const rings = (push.kind ?? "ring") === "ring";
+    if (action === "decline") {
+      await requestLink("POST", push.decline_url);
+      return;
+    }
+    const delivered =
+      rings &&
+      new Promise<void>((resolve) => {
+        const own = (page?: Page) => {
+          page?.postMessage({ ringfleet: "push", push, accept: action === "accept" });
+          if (deliver === own) deliver = undefined;
+          clearTimeout(timer);
+          resolve();
+        };
+        const timer = setTimeout(() => own(), pageWaitMs);
+        deliver = own;
+      });
+    const pages = await clients.matchAll({ type: "window", includeUncontrolled: true });
+    const page = pages.find((p) => p.url.startsWith(address));
+    page?.postMessage({ ringfleet: "clicked" });
+    await Promise.all([delivered, page ? page.focus() : clients.openWindow(address)]);
+  };
+
+  scope.addEventListener("push", (event) => {
+    const push = parse(event.data);
+    if (push) event.waitUntil(receive(push));
+  });
+  scope.addEventListener("notificationclick", (event) => {
+    const push = pushOf(event.notification);
+    if (!push) return;
+    event.notification.close();
+    event.waitUntil(click(push, event.action));
+  });
+  scope.addEventListener("message", ({ data, source }) => {
+    if (data?.ringfleet === "ready") deliver?.(source);
+  });
+}

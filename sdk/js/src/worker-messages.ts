@@ -1,0 +1,15 @@
+/**
+ * The messages between the service worker and its pages. After a click on a notification the worker sends `clicked` to
+ * the page that is open. A page sends `ready` then, and when it starts. The worker answers with `push`, once.
+ *
+ * @module
+ */
+
+import type { Push } from "./push-links.js";
+
+export type WorkerMessage =
+  | { readonly ringfleet: "clicked" | "ready" }
+  | { readonly ringfleet: "push"; readonly push: Push; readonly accept: boolean };
+
+/** Returns the push that a notification shows; undefined if the notification is not from ringfleet. */
+export const pushOf = ({ data }: Notification): Push | undefined => (data as { ringfleet?: Push } | null)?.ringfleet;
