@@ -76,7 +76,7 @@ func TestOwnOverlays(t *testing.T) {
 				t.Errorf("%s: %s %s is in the namespace %q, the cluster in %q", name, r.GetKind(), r.GetName(), where, tt.namespace)
 			}
 		}
-		if kinds["HorizontalPodAutoscaler"] != 1 || kinds["ServiceMonitor"] != 1 || kinds["NetworkPolicy"] != 8 ||
+		if kinds["HorizontalPodAutoscaler"] != 1 || kinds["ServiceMonitor"] != 1 || kinds["NetworkPolicy"] != 9 ||
 			kinds["StatefulSet"] != 1 {
 			t.Errorf("%s has %v", name, kinds)
 		}
