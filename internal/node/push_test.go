@@ -162,7 +162,9 @@ func TestOperatorTestsAndRemovesRegistrations(t *testing.T) {
 	c := newPushCluster(t, session.Multi)
 	var tokens []string
 	for i, response := range []pushmock.Response{
-		{}, {Status: 410, Reason: "Unregistered"}, {Status: 400, Reason: "DeviceTokenNotForTopic"},
+		{},
+		{Status: 410, Reason: "Unregistered"},
+		{Status: 400, Reason: "DeviceTokenNotForTopic"},
 		{Status: 400, Reason: "BadTopic"},
 	} {
 		tokens = append(tokens, c.put(fmt.Sprint("phone", i), pushmock.Alert))
