@@ -67,6 +67,7 @@ lint: ## go vet, golangci-lint and buf's rules for the messages
 	scripts/tool golangci-lint run
 	cd compat && $$(../scripts/tool -path golangci-lint) run
 	cd tools/beside && $$(../../scripts/tool -path golangci-lint) run
+	cd push/check && $$(../../scripts/tool -path golangci-lint) run
 	scripts/tool buf lint messages
 
 .PHONY: platforms

@@ -3,7 +3,6 @@ package client_test
 import (
 	"context"
 	"fmt"
-	"log"
 	"strings"
 
 	"github.com/ringfleet/ringfleet"
@@ -16,7 +15,7 @@ func ExampleClient_Call() {
 	ctx := context.Background()
 	check := func(err error) {
 		if err != nil {
-			log.Fatal(err)
+			panic(err)
 		}
 	}
 	// A node in the same program. For one on the network pass a *client.WebSocket to Dial instead.

@@ -75,7 +75,11 @@ func Report(i *apipb.Invitation, pushes []*apipb.PushRecord) *apipb.CallReport {
 		TimeMs: i.GetSentTimeMs(),
 		Text:   fmt.Sprintf("%s called %s from the device %s.", i.GetCaller(), i.GetCallee(), i.GetCallerDevice()),
 	}
-	return &apipb.CallReport{Invitation: i, Summary: summary(i, pushes), Steps: append([]*apipb.CallStep{sent}, between...)}
+	return &apipb.CallReport{
+		Invitation: i,
+		Summary:    summary(i, pushes),
+		Steps:      append([]*apipb.CallStep{sent}, between...),
+	}
 }
 
 // Push describes one attempt to send a push, or the reason why there was none.

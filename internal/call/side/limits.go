@@ -3,9 +3,9 @@ package side
 import "time"
 
 const (
-	// MaxBacklog and MaxBacklogBytes bound the texts of a leg that wait for the other side, and those that wait for the
-	// app.
-	MaxBacklog      = 512
+	// MaxBacklog bounds the texts of a leg that wait for the other side, and those that wait for the app.
+	MaxBacklog = 512
+	// MaxBacklogBytes bounds the size of these texts.
 	MaxBacklogBytes = 256 << 10
 
 	// A device sends texts at half the default frame rate of a node, which leaves room for repeats and other frames.

@@ -250,8 +250,8 @@ func TestTextsAreRepeatedWithGrowingPauses(t *testing.T) {
 	p.send("x", "y")
 	p.message(9, 0, 1, "")
 	p.expect("1 x to 9", "2 y to 9", "acknowledged")
-	for _, pause := range []time.Duration{1, 2, 4, 8, 8} {
-		p.wait(pause*time.Second - 1)
+	for _, seconds := range []int{1, 2, 4, 8, 8} {
+		p.wait(time.Duration(seconds)*time.Second - 1)
 		p.expect()
 		p.wait(1)
 		p.expect("2 y to 9")

@@ -116,7 +116,15 @@ var repliedEvents = []*events.Undelivered{{Event: invitation.Event{
 }}}
 
 var rungOutcomes = []outcomes.Outcome{
-	{ID: otherID, Side: invitation.Caller, Caller: "bob", Callee: "alice", Outcome: invitation.Canceled, Rang: 1, Ended: 2},
+	{
+		ID:      otherID,
+		Side:    invitation.Caller,
+		Caller:  "bob",
+		Callee:  "alice",
+		Outcome: invitation.Canceled,
+		Rang:    1,
+		Ended:   2,
+	},
 }
 
 // body is what a question or an answer between nodes consists of.
