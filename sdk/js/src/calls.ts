@@ -86,8 +86,8 @@ export interface Call extends Machine {
   /** Called after each step, also after one that the application does not see. */
   stepped?: () => void;
   /**
-   * Callee: set while only a push has announced the invitation. The node may not know of it, so nothing about it is sent
-   * on the connection: an accept waits for the first view, and a refusal is passed to `decline`.
+   * Callee: set while only a push has announced the invitation. The node may not know of it, so nothing about it is
+   * sent on the connection: an accept waits for the first view, and a refusal is passed to `decline`.
    */
   expected?: { decline(): void } | undefined;
 }

@@ -110,7 +110,8 @@ export interface Client {
   expect(push: Push): IncomingCall;
   /**
    * Lets the nodes wake this device for the user's calls. Call it after each `login`, and when the token changes. The
-   * registration outlasts `logout`. Resolves when it is stored; rejects with a {@link RingfleetError}, after 30 s at most.
+   * registration outlasts `logout`. Resolves when it is stored, or rejects with a {@link RingfleetError}. It waits
+   * 30 s for a connection and for the nodes' database.
    */
   registerPush(registration: PushRegistration): Promise<void>;
   /**
