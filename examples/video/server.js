@@ -5,6 +5,7 @@ import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 
 const { PORT = 3000, RINGFLEET_URL = "ws://localhost:8080", TURN_URLS, ICE_POLICY = "all" } = process.env;
+/** @param {string | undefined} file */
 const readSecret = async (file) => file && (await readFile(file, "utf8")).trim();
 const tokenSecret = await readSecret(process.env.TOKEN_SECRET_FILE);
 const turnSecret = await readSecret(process.env.TURN_SECRET_FILE);
@@ -13,14 +14,17 @@ if (TURN_URLS && !turnSecret) throw new Error("TURN_URLS needs TURN_SECRET_FILE"
 const inOneHour = () => Math.floor(Date.now() / 1000) + 3600;
 
 // REPLACE THIS with your app's login, such as a session cookie. Here everybody is who they claim to be.
+/** @param {URL} url */
 function userOf(url) {
   const user = url.searchParams.get("user") ?? "";
   return /^[\w.@-]{1,64}$/.test(user) ? user : undefined;
 }
 
 // A JWT that names the user. A node in development mode needs none.
+/** @param {string} user */
 function token(user) {
   if (!tokenSecret) return undefined;
+  /** @param {object} value */
   const encode = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
   const text = `${encode({ alg: "HS256", typ: "JWT" })}.${encode({ sub: user, exp: inOneHour() })}`;
   return `${text}.${createHmac("sha256", tokenSecret).update(text).digest("base64url")}`;
@@ -28,21 +32,24 @@ function token(user) {
 
 // The configuration of an RTCPeerConnection. The TURN server has the same secret, so it can check the credential
 // without asking this server. The time in the user name is when the credential expires.
+/** @param {string} user */
 function rtcConfiguration(user) {
-  if (!TURN_URLS) return {};
+  if (!TURN_URLS || !turnSecret) return {};
   const username = `${inOneHour()}:${user}`;
   const credential = createHmac("sha1", turnSecret).update(username).digest("base64");
   return { iceServers: [{ urls: TURN_URLS.split(","), username, credential }], iceTransportPolicy: ICE_POLICY };
 }
 
-const api = new Map([
-  ["/api/login", (user) => ({ urls: RINGFLEET_URL.split(","), token: token(user) })],
-  ["/api/ice", rtcConfiguration],
-]);
+/** @type {Map<string, (user: string) => object>} */
+const api = new Map();
+api.set("/api/login", (user) => ({ urls: RINGFLEET_URL.split(","), token: token(user) }));
+api.set("/api/ice", rtcConfiguration);
 
+/** @type {Record<string, string>} */
 const types = { html: "text/html; charset=utf-8", css: "text/css", js: "text/javascript" };
 
 // Returns a file of public/, or of the package for /ringfleet/NAME.js. An app with a bundler needs neither.
+/** @param {string} path */
 async function staticFile(path) {
   const [, inPackage, name, type] = /^\/(ringfleet\/)?([\w-]+\.(html|css|js))$/.exec(path) ?? [];
   if (!name) return undefined;
@@ -52,9 +59,10 @@ async function staticFile(path) {
 }
 
 const server = createServer(async (request, response) => {
+  /** @type {(status: number, type: string, body: string | Buffer) => unknown} */
   const reply = (status, type, body) =>
     response.writeHead(status, { "Content-Type": type, "Cache-Control": "no-store" }).end(body);
-  if (!URL.canParse(request.url, "http://localhost")) return reply(400, "text/plain", "Bad request.");
+  if (!request.url || !URL.canParse(request.url, "http://localhost")) return reply(400, "text/plain", "Bad request.");
   const url = new URL(request.url, "http://localhost");
   const handler = api.get(url.pathname);
   if (handler) {
@@ -67,4 +75,7 @@ const server = createServer(async (request, response) => {
 });
 
 // Only on this machine, because userOf checks nothing.
-server.listen(PORT, "127.0.0.1", () => console.log(`Open http://localhost:${server.address().port} in two tabs.`));
+server.listen(Number(PORT), "127.0.0.1", () => {
+  const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
+  console.log(`Open http://localhost:${port} in two tabs.`);
+});

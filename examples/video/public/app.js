@@ -3,20 +3,34 @@ import { Client } from "ringfleet";
 import { disableWebPush, enableWebPush, receiveWebPushes } from "ringfleet/web-push";
 import { connect } from "ringfleet/webrtc";
 
-const $ = (id) => document.getElementById(id);
-const notify = (text) => ($("notice").textContent = text);
+/** @typedef {import("ringfleet").Call} Call */
+/** @typedef {{ connection: RTCPeerConnection, camera: MediaStream, screen?: RTCRtpSender }} Media */
 
+/** @param {string} id */
+const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+const local = /** @type {HTMLVideoElement} */ ($("local"));
+/** @param {string} text */
+const notify = (text) => ($("notice").textContent = text);
+/** @param {unknown} error */
+const messageOf = (error) => (error instanceof Error ? error.message : String(error));
+
+/** @type {Client} */
 let client;
-let call; // the call on the screen
-let media; // its connection, its camera and, while it is shared, the screen
+/** @type {Call | undefined} the call on the screen */
+let call;
+/** @type {Media | undefined} its connection, its camera and, while it is shared, the screen */
+let media;
+/** @type {(() => void) | undefined} */
 let stopPushes;
 
+/** @param {string} name */
 async function api(name, user = client.user) {
   const response = await fetch(`api/${name}?${new URLSearchParams({ user })}`);
   if (!response.ok) throw new Error(await response.text());
   return response.json();
 }
 
+/** @param {string} user */
 async function newClient(user) {
   const { urls } = await api("login", user);
   await client?.logout();
@@ -28,6 +42,7 @@ async function newClient(user) {
   stopPushes = user === localStorage.pushUser ? receiveWebPushes(client, accept) : undefined;
 }
 
+/** @param {string} user */
 async function login(user) {
   await newClient(user);
   await client.login();
@@ -49,11 +64,13 @@ async function togglePushes() {
   stopPushes = receiveWebPushes(client, accept);
 }
 
+/** @param {Call} call */
 function accept(call) {
-  call.accept();
+  if (call.direction === "incoming") call.accept();
   startMedia(call);
 }
 
+/** @param {Call} call */
 async function startMedia(call) {
   try {
     if (!navigator.mediaDevices) throw new Error("the page needs HTTPS or localhost");
@@ -69,13 +86,14 @@ async function startMedia(call) {
     render();
   } catch (error) {
     await call.hangUp("no camera");
-    notify(`The camera cannot be used: ${error.message}`);
+    notify(`The camera cannot be used: ${messageOf(error)}`);
   }
 }
 
 // Each stream of the other side gets a video element: the camera, and the screen while it is shared.
+/** @param {MediaStream} stream */
 function showRemote(stream) {
-  if (Array.from($("remote").children).some((video) => video.srcObject === stream)) return;
+  if (Array.from($("remote").querySelectorAll("video")).some((video) => video.srcObject === stream)) return;
   const video = Object.assign(document.createElement("video"), { autoplay: true, playsInline: true });
   video.srcObject = stream;
   stream.onremovetrack = () => video.remove();
@@ -83,6 +101,7 @@ function showRemote(stream) {
 }
 
 // Adding or removing a track is enough, because connect negotiates the change.
+/** @param {Media} current */
 async function startSharing(current) {
   const stream = await navigator.mediaDevices.getDisplayMedia();
   const [track] = stream.getVideoTracks();
@@ -93,15 +112,17 @@ async function startSharing(current) {
 }
 
 function stopSharing() {
-  media.screen.track.stop();
+  if (!media?.screen) return;
+  media.screen.track?.stop();
   media.connection.removeTrack(media.screen);
   media.screen = undefined;
   render();
 }
 
+/** @param {Call} call */
 async function reportEnd(call) {
   const { reason, by, text, talkMs } = await call.ended;
-  const { outcome } = call;
+  const outcome = await call.answered;
   const ending = reason === "LOST" ? "The connection was lost" : `${by === "self" ? "You" : call.peer} hung up`;
   if (outcome.outcome === "accepted") notify(`${ending} after ${Math.round(talkMs / 1000)} s. ${text}`);
   else if (call.direction === "incoming") notify(by === "self" ? "" : `Missed call from ${call.peer}.`);
@@ -110,7 +131,8 @@ async function reportEnd(call) {
   else notify(by === "self" ? "" : `${call.peer} did not answer.`);
 }
 
-function stateText() {
+/** @param {Call} call */
+function stateText(call) {
   if (call.state === "ending") return "Hanging up …";
   if (call.state === "sending" || call.state === "ringing")
     return call.direction === "outgoing" ? "Calling …" : "is calling";
@@ -131,29 +153,33 @@ function render() {
   $("notice").hidden = !!call;
   $("greeting").textContent = `Hello, ${client.user}`;
   $("pushes").hidden = !client.pushApps.some(({ provider }) => provider === "webpush");
-  $("pushes").ariaPressed = !!stopPushes;
+  $("pushes").ariaPressed = String(!!stopPushes);
   if (!call) return;
 
   const ringsHere = call.direction === "incoming" && call.state === "ringing";
   $("peer").textContent = call.peer;
-  $("state").textContent = stateText();
+  $("state").textContent = stateText(call);
   $("accept").hidden = !ringsHere;
   $("hang-up").textContent = ringsHere ? "Decline" : "Hang up";
-  $("local").hidden = $("mute").hidden = !media;
+  local.hidden = $("mute").hidden = !media;
   $("share").hidden = !media || call.state !== "active" || !navigator.mediaDevices.getDisplayMedia;
   if (!media) return;
-  if ($("local").srcObject !== media.camera) $("local").srcObject = media.camera;
-  $("mute").ariaPressed = !media.camera.getAudioTracks()[0].enabled;
-  $("share").ariaPressed = !!media.screen;
+  if (local.srcObject !== media.camera) local.srcObject = media.camera;
+  $("mute").ariaPressed = String(!media.camera.getAudioTracks()[0].enabled);
+  $("share").ariaPressed = String(!!media.screen);
 }
 
+/**
+ * @param {string} form
+ * @param {(text: string) => unknown} action
+ */
 function onSubmit(form, action) {
   $(form).onsubmit = async (event) => {
     event.preventDefault();
     try {
-      await action($(form).querySelector("input").value.trim());
+      await action($(form).querySelectorAll("input")[0].value.trim());
     } catch (error) {
-      notify(error.message);
+      notify(messageOf(error));
     }
   };
 }
@@ -169,13 +195,13 @@ $("pushes").onclick = () =>
   togglePushes()
     .catch((error) => notify(error.message))
     .then(render);
-$("accept").onclick = () => accept(call);
-$("hang-up").onclick = () => call.hangUp();
+$("accept").onclick = () => call && accept(call);
+$("hang-up").onclick = () => call?.hangUp();
 $("mute").onclick = () => {
-  for (const track of media.camera.getAudioTracks()) track.enabled = !track.enabled;
+  for (const track of media?.camera.getAudioTracks() ?? []) track.enabled = !track.enabled;
   render();
 };
-$("share").onclick = () => (media.screen ? stopSharing() : startSharing(media).catch(console.warn));
+$("share").onclick = () => media && (media.screen ? stopSharing() : startSharing(media).catch(console.warn));
 
 // A click on a notification may have opened this page. Then the client gets the call, and logs in by itself.
 if (localStorage.pushUser) newClient(localStorage.pushUser).catch((error) => notify(error.message));

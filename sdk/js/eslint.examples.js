@@ -1,0 +1,5 @@
+// The rules for examples/video. ESLint checks only files below its working directory, so it is started there.
+import { defineConfig } from "eslint/config";
+import tseslint from "typescript-eslint";
+
+export default defineConfig({ files: ["**/*.js"], extends: [tseslint.configs.strict] });
