@@ -50,7 +50,9 @@ test: ## Run every test (what CI and the README run)
 
 .PHONY: race
 # These packages have no goroutines, or their tests only start other processes.
-RACELESS = /(invitation(/.*)?|internal/verify/sim|deploy/test)$$
+RACELESS = /(invitation(/.*)?|internal/verify/sim|deploy/test$(if $(FULL),,|$(TOOLS)))$$
+# The load generator and the node's command are slow under the detector, and serve no calls. FULL=1 adds them.
+TOOLS = loadtest(/.*)?|internal/command/nodecmd
 # These tests run large clusters for minutes of simulated time. Smaller tests run the same code, and FULL=1 adds them.
 LARGE = BalanceAtAPeak|BalanceGivesUp|BusyUsersSurviveARollingRestart|ShortCutsUnderLoad|ManyCallers|RequestsCostTheSame.*
 
