@@ -221,7 +221,7 @@ func TestKinds(t *testing.T) {
 		loadtest:    {"Job", "Namespace", "NetworkPolicy"},
 		everything: slices.Concat(cluster, []string{
 			"HorizontalPodAutoscaler", "NetworkPolicy", "NetworkPolicy", "NetworkPolicy", "NetworkPolicy", "NetworkPolicy",
-			"PrometheusRule", "Secret", "Secret", "Secret", "Secret", "Service", "ServiceMonitor",
+			"NetworkPolicy", "PrometheusRule", "Secret", "Secret", "Secret", "Secret", "Secret", "Service", "ServiceMonitor",
 		}),
 	} {
 		var got []string
