@@ -2,8 +2,10 @@ package rpc
 
 import (
 	"context"
+	"math"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -27,6 +29,21 @@ func Terms(r *apipb.SendInvitationRequest) (invitation.Terms, invitation.CallErr
 	terms.ID = invitation.NewID(terms.Caller, invitation.Agent, r.GetKey())
 	return terms, terms.Check()
 }
+
+// InvitationID parses the invitation_id of a request. The error is one of the API.
+func InvitationID(r interface{ GetInvitationId() string }) (invitation.ID, error) {
+	id, err := invitation.ParseID(r.GetInvitationId())
+	if err != nil {
+		return id, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
+	}
+	return id, nil
+}
+
+// TimeMs converts a time to milliseconds since 1970. An earlier time, such as the zero time, becomes 0.
+func TimeMs(t time.Time) uint64 { return uint64(max(t.UnixMilli(), 0)) }
+
+// DurationMs converts a duration to whole milliseconds, rounded down and limited to the range of the result.
+func DurationMs(d time.Duration) uint32 { return uint32(min(max(d.Milliseconds(), 0), math.MaxUint32)) }
 
 // Timers converts the timers of a request.
 func Timers(t *clientpb.Timers) invitation.Timers {

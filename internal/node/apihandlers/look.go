@@ -2,7 +2,6 @@ package apihandlers
 
 import (
 	"context"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -20,9 +20,9 @@ import (
 func (h *Handlers) getInvitation(
 	ctx context.Context, r *apipb.GetInvitationRequest,
 ) (*apipb.GetInvitationResponse, error) {
-	id, err := invitation.ParseID(r.GetInvitationId())
+	id, err := rpc.InvitationID(r)
 	if err != nil {
-		return nil, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
+		return nil, err
 	}
 	found, err := h.find(ctx, id)
 	if err != nil {
@@ -79,7 +79,7 @@ func (h *Handlers) live(known *peerwire.KnownInvitation, err error) (*apipb.Invi
 
 // wallTime converts a time of the node's monotonic clock to Unix milliseconds.
 func wallTime(wall time.Time, now, at invitation.Time) uint64 {
-	return uint64(max(wall.Add(-now.Sub(at)).UnixMilli(), 0))
+	return rpc.TimeMs(wall.Add(-now.Sub(at)))
 }
 
 // invitationOf converts a view, without content and response.
@@ -93,7 +93,7 @@ func invitationOf(v *invitation.View, now invitation.Time) *apipb.Invitation {
 		ChannelId: v.Terms.ChannelID, CalleeOffline: v.CalleeOffline, Group: v.Terms.Group,
 	}
 	if v.Stage != invitation.Ended && v.Deadline > now {
-		out.RemainingMs = uint32(min(v.Deadline.Sub(now).Milliseconds(), math.MaxUint32))
+		out.RemainingMs = rpc.DurationMs(v.Deadline.Sub(now))
 	}
 	return out
 }

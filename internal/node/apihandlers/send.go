@@ -177,9 +177,9 @@ func refused(err error) error {
 func (h *Handlers) cancel(
 	ctx context.Context, r *apipb.CancelInvitationRequest,
 ) (*apipb.CancelInvitationResponse, error) {
-	id, err := invitation.ParseID(r.GetInvitationId())
+	id, err := rpc.InvitationID(r)
 	if err != nil {
-		return nil, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
+		return nil, err
 	}
 	found, err := h.find(ctx, id)
 	switch {
@@ -230,9 +230,9 @@ func (of *agent) cancelInvitation(ctx context.Context, id invitation.ID) error {
 func (h *Handlers) cancelHere(
 	ctx context.Context, r *apipb.CancelInvitationRequest,
 ) (*apipb.CancelInvitationResponse, error) {
-	id, err := invitation.ParseID(r.GetInvitationId())
+	id, err := rpc.InvitationID(r)
 	if err != nil {
-		return nil, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
+		return nil, err
 	}
 	found, err := h.findHere(ctx, id)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/push/provider"
+	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/push"
@@ -79,7 +80,7 @@ type subject struct {
 }
 
 func (p *Pushes) newRecord(s subject) *apipb.PushRecord {
-	r := &apipb.PushRecord{TimeMs: milliseconds(p.config.WallClock()), Node: p.config.Self, Kind: string(s.kind)}
+	r := &apipb.PushRecord{TimeMs: rpc.TimeMs(p.config.WallClock()), Node: p.config.Self, Kind: string(s.kind)}
 	if t := s.terms; t != nil {
 		r.InvitationId, r.Caller, r.User = t.ID.String(), string(t.Caller), string(t.Callee)
 	}
@@ -154,6 +155,3 @@ func (r *records) list(user, id string) []*apipb.PushRecord {
 }
 
 func latest(list []*apipb.PushRecord) []*apipb.PushRecord { return list[max(len(list)-maxListed, 0):] }
-
-// milliseconds returns 0 for the zero time.
-func milliseconds(t time.Time) uint64 { return uint64(max(t.UnixMilli(), 0)) }

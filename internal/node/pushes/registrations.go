@@ -28,7 +28,7 @@ func (p *Pushes) register(ctx context.Context, r push.Registration) (push.Regist
 		return r, &invitation.Refusal{Message: err.Error()}
 	}
 	r.Registered = time.Now()
-	return r, p.change(ctx, "register", func(ctx context.Context) error { return p.store.PutRegistration(ctx, r) })
+	return r, p.callStore(ctx, "register", func(ctx context.Context) error { return p.store.PutRegistration(ctx, r) })
 }
 
 // registerDevice implements gateway.Push.Register.
@@ -47,7 +47,7 @@ func (p *Pushes) unregisterDevice(ctx context.Context, r push.Registration) erro
 			r.Token = stored.Token
 		}
 	}
-	return p.change(ctx, "unregister", func(ctx context.Context) (err error) {
+	return p.callStore(ctx, "unregister", func(ctx context.Context) (err error) {
 		switch {
 		case r.Token != "":
 			_, err = p.store.DeleteRegistration(ctx, r.User, r.ID(), time.Time{})
@@ -72,8 +72,8 @@ func (p *Pushes) deleteOfApp(ctx context.Context, r push.Registration) error {
 	return err
 }
 
-// change calls the store for a request from outside, within the limits of time and concurrency.
-func (p *Pushes) change(ctx context.Context, operation string, do func(context.Context) error) error {
+// callStore calls the store for a request from outside, within the limits of time and concurrency.
+func (p *Pushes) callStore(ctx context.Context, operation string, do func(context.Context) error) error {
 	select {
 	case p.changes <- struct{}{}:
 		defer func() { <-p.changes }()

@@ -86,9 +86,9 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 			Callee: string(r.Callee), CalleeDevice: string(r.CalleeDevice), ChannelId: r.ChannelID, Group: r.Group,
 			Stage: apipb.Stage_STAGE_ENDED, Outcome: apipb.Outcome(r.Outcome), Reason: clientpb.Reason(r.Reason),
 			LocalState: clientpb.LocalInvitationState(r.Local), LocalError: clientpb.LocalInvitationError(r.LocalCode),
-			SentTimeMs: unixMillis(r.Sent), EndedTimeMs: unixMillis(r.Ended),
+			SentTimeMs: rpc.TimeMs(r.Sent), EndedTimeMs: rpc.TimeMs(r.Ended),
 		},
-		Unanswered: r.Unanswered, RingMs: millis(r.Ring),
+		Unanswered: r.Unanswered, RingMs: rpc.DurationMs(r.Ring),
 	}
 	switch user {
 	case r.Caller:
@@ -98,8 +98,8 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 	}
 	if c := r.Call; c != nil {
 		out.Call = &apipb.EndedCall{
-			TalkMs: millis(c.Talk), Reason: clientpb.CallEndReason(c.Reason), EndedBy: clientpb.Side(c.By),
-			EndedTimeMs: unixMillis(r.CallEnded),
+			TalkMs: rpc.DurationMs(c.Talk), Reason: clientpb.CallEndReason(c.Reason), EndedBy: clientpb.Side(c.By),
+			EndedTimeMs: rpc.TimeMs(r.CallEnded),
 		}
 	}
 	return out
@@ -112,7 +112,3 @@ func timeOf(ms uint64) time.Time {
 	}
 	return time.UnixMilli(int64(min(ms, math.MaxInt64/1_000)))
 }
-
-func unixMillis(t time.Time) uint64 { return uint64(max(t.UnixMilli(), 0)) }
-
-func millis(d time.Duration) uint32 { return uint32(min(max(d.Milliseconds(), 0), math.MaxUint32)) }

@@ -7,15 +7,13 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringfleet/ringfleet/internal/rpc"
-	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
-	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
 // acknowledge handles [rpc.Acknowledge]: it passes the request to the nodes that have the invitation. Older members
 // announce no locations, so their invitations stay unchanged.
 func (u *Users) acknowledge(ctx context.Context, r *apipb.GetInvitationRequest) (*emptypb.Empty, error) {
-	id, err := invitationID(r)
+	id, err := rpc.InvitationID(r)
 	if err != nil {
 		return nil, err
 	}
@@ -29,18 +27,10 @@ func (u *Users) acknowledge(ctx context.Context, r *apipb.GetInvitationRequest) 
 
 // acknowledgeHere handles [rpc.AcknowledgeHere].
 func (u *Users) acknowledgeHere(_ context.Context, r *apipb.GetInvitationRequest) (*emptypb.Empty, error) {
-	id, err := invitationID(r)
+	id, err := rpc.InvitationID(r)
 	if err != nil {
 		return nil, err
 	}
 	u.Homes.Acknowledge(id)
 	return new(emptypb.Empty), nil
-}
-
-func invitationID(r *apipb.GetInvitationRequest) (invitation.ID, error) {
-	id, err := invitation.ParseID(r.GetInvitationId())
-	if err != nil {
-		return id, apierror.Call(invitation.InvalidArgument, "%s", err.Error())
-	}
-	return id, nil
 }

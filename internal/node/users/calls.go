@@ -3,7 +3,6 @@ package users
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
 
 	"github.com/ringfleet/ringfleet/cluster"
@@ -101,6 +100,6 @@ func callMessage(device invitation.Device, c call.Summary) *apipb.Call {
 	return &apipb.Call{
 		InvitationId: c.ID.String(), Side: clientpb.Side(c.Side), Device: string(device), Connected: c.Connected,
 		Peer: string(c.Peer.User), PeerDevice: string(c.Peer.Name), PeerConnected: c.PeerConnected,
-		PeerUnsupported: c.Unsupported, TalkMs: uint32(min(max(c.Talk.Milliseconds(), 0), math.MaxUint32)),
+		PeerUnsupported: c.Unsupported, TalkMs: rpc.DurationMs(c.Talk),
 	}
 }
