@@ -164,7 +164,7 @@ func (call *Call) State() CallState { return read(call, call.state) }
 // PeerState returns the state of the other side. It does not change after the end.
 func (call *Call) PeerState() PeerState { return read(call, call.peerState) }
 
-// Talk returns the time since the answer: 0 before it, and that of [CallEnd] after the end.
+// Talk returns the time since the answer: 0 before the answer, and CallEnd.Talk after the end.
 func (call *Call) Talk() time.Duration {
 	return read(call, func() time.Duration { return call.main.leg.Talk(call.phone().now()) })
 }

@@ -16,8 +16,8 @@ import (
 // invitations to a busy user, so the call may be over: after a reconnect the offers come before the call's end.
 const refuseAfter = 2 * time.Second
 
-// Call calls a user, and returns when the node has accepted the invitation. The errors are those of
-// [LocalInvitation.Send]. After an error, ctx's included, the call is hung up.
+// Call calls a user, and returns when the node has accepted the invitation. It returns the same errors as
+// [LocalInvitation.Send]. After any error, even a canceled ctx, the call is hung up.
 //
 // If a call to that user is not answered yet, Call returns it, so a double click rings once. If a call of that user
 // rings here, Call accepts and returns it. If the two users call each other at the same time, the call of the user

@@ -34,7 +34,8 @@ type connection struct {
 	next     *connection           // in lazyState.stale
 	flushing bool
 	welcomed bool
-	// callGrace is that of the Welcome in seconds, which fits in the padding. 0: the node does not know calls.
+	// callGrace is the Welcome's call grace, or 0 if the node does not know calls. It is in seconds, so that it fits
+	// in the struct's padding.
 	callGrace uint16
 
 	// The checks of an active client (liveness.go), guarded by the client's mutex.

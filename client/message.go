@@ -28,8 +28,8 @@ func (p *phone) useMail() *mail {
 // returns false if the user has no connected device: the text is not stored. Texts to the same user arrive in order.
 //
 // The node needs the setting --peer-messages, and one of the two users must be allowed to invite the other. Otherwise
-// the error is FORBIDDEN. The other errors are [ErrNoReceipt], [ErrNotLoggedIn], and those of [Call.Send]. When ctx
-// ends first, the text may still arrive.
+// the error is FORBIDDEN. The other errors are [ErrNoReceipt], [ErrNotLoggedIn], and the errors of [Call.Send].
+// When ctx is done first, the text may still arrive.
 func (c *Client) SendMessage(ctx context.Context, to invitation.User, text string) (received bool, err error) {
 	if err := context.Cause(ctx); err != nil {
 		return false, err

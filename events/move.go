@@ -8,8 +8,8 @@ import (
 )
 
 // Rest removes the undelivered events, and returns them by the node that should deliver them when this one shuts down.
-// It omits the last events: the other nodes have copies of those of invitations and calls, and the API has the result
-// of a call to several users.
+// It omits ended and call_ended, because other nodes have copies of them. It also omits group_ended, because the API
+// has that result.
 func (s *Stream) Rest() map[string][]*Undelivered {
 	rest := map[string][]*Undelivered{}
 	s.removeEvents(func(e *invitation.Event) bool {

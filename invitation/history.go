@@ -16,7 +16,7 @@ type PastCall struct {
 	// Missed means that the user was the callee, that none of the user's devices accepted or declined the call, and that
 	// no other user of a group took it.
 	Missed bool
-	Reason Reason        // why it was not accepted, as the caller was told; NoReason if the callee declined it
+	Reason Reason        // the caller's reason if it was not accepted; NoReason if the callee declined it
 	Ended  time.Time     // when the invitation had its outcome, by the wall clock of a node
 	Talk   time.Duration // 0 until the call has ended, and if neither app uses calls
 }

@@ -42,7 +42,7 @@ type Leg struct {
 	Answered   bool          // the invitation has ended as accepted on this device
 	Busy       bool          // new invitations to this user are refused until the leg ends
 	Talk       time.Duration // with Answered: the time since then, or until the end
-	End        *CallEnd      // the device's own end, or that of a LegView; nil: the call goes on
+	End        *CallEnd      // the device's own end, or the end from a LegView; nil: the call goes on
 }
 
 // CallEndReason is why a call has ended.

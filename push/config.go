@@ -35,7 +35,7 @@ type App struct {
 // Provider names a push service, and for Apple the kind of push.
 type Provider string
 
-// The providers, as the apps file spells them.
+// These are the names of the providers in the apps file.
 const (
 	ProviderAPNsVoIP  Provider = "apns-voip"
 	ProviderAPNsAlert Provider = "apns-alert"

@@ -51,7 +51,7 @@ type WebPush struct {
 	Key []byte
 	// Subject tells push services how to reach you: "mailto:ops@example.com", or an https URL.
 	Subject string
-	// Hosts are the push services that devices may name, in addition to those of the browsers:
+	// Hosts are the push services that devices may name, in addition to the browsers' services:
 	//
 	//   - "ntfy.sh", "*.example.com" or "*" allows HTTPS on port 443, at public addresses only.
 	//   - "https://push.internal:8443" or "http://10.0.0.7:8080" allows exactly that origin, at any address.

@@ -24,8 +24,8 @@ type DoNotDisturb struct {
 
 const doNotDisturbColumns = `user_id, until_at, response, changed_ns`
 
-// PutDoNotDisturb stores changes in one transaction. It skips a change if the user has a later one, or was erased
-// later.
+// PutDoNotDisturb stores changes in one transaction. It skips a change if the store has a later change for the
+// user, or if the user was erased after the change.
 func (s *Store) PutDoNotDisturb(ctx context.Context, changes []DoNotDisturb) error {
 	if len(changes) == 0 {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// operation is a kind of work, as the metrics name it.
+// operation is a kind of work. It is a label of the metrics.
 type operation string
 
 const (

@@ -59,7 +59,8 @@ func (h *Host) Talking() (callers, callees int) {
 	return int(h.talking.callers.Load()), int(h.talking.callees.Load())
 }
 
-// Calls returns the calls in progress of a device on this node. An actor must not call it. The error is that of ctx.
+// Calls returns the calls in progress of a device on this node. An actor must not call it. It fails only when
+// ctx is done.
 func (h *Host) Calls(ctx context.Context, d facts.Device) ([]call.Summary, error) {
 	l := inspect[[]call.Summary]{make(chan *[]call.Summary, 1)}
 	if h.options.Calls == nil || !h.homes.TellLive(d, l) {
@@ -73,7 +74,7 @@ func (h *Host) Calls(ctx context.Context, d facts.Device) ([]call.Summary, error
 }
 
 // HangUp ends a call of a device on this node for the back end, and reports whether the device was in that call. Both
-// sides receive text. An actor must not call it. The error is that of ctx.
+// sides receive text. An actor must not call it. It fails only when ctx is done.
 func (h *Host) HangUp(ctx context.Context, d facts.Device, id invitation.ID, text string) (bool, error) {
 	m := hangUp{inspect[bool]{make(chan *bool, 1)}, id, text}
 	if h.options.Calls == nil || !h.homes.TellLive(d, m) {

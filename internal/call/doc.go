@@ -26,7 +26,7 @@
 //  1. Keep a Home beside each [home.Home] that gets an input of this package, until it is Done. Both take their inputs
 //     one at a time.
 //  2. Call Update after each input of the home.Home, within the same step, and when Deadline is due.
-//  3. Carry out the effects of the home.Step first, then those of the [Step].
+//  3. Carry out the effects in the home.Step first, and then the effects in the [Step].
 //  4. Pass a received [Envelope] with the route Lookup to [Forward], and any other to the home of To.Device. If there
 //     is no such home, send what [WithoutHome] returns.
 package call

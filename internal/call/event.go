@@ -26,7 +26,7 @@ func (l *leg) emitIfDue(s *Step) {
 	}
 	p := &l.peers[0]
 	endedAtBoth := p.end != nil && l.side == invitation.Caller // the callee's home waits in that case
-	// The device is told of the back end's hang-up at once, and no later home would take its word for that.
+	// The device gets the back end's hang-up at once. If it then moves, its next home cannot verify who hung up.
 	cannotWait := p.missingSince(s.Now) != 0 || l.end.By == 0
 	if l.origin == endedByPeer || endedAtBoth || cannotWait || l.reached(s.Now, l.endedAt.Add(eventDelay)) {
 		l.emit(s)

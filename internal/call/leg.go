@@ -61,7 +61,7 @@ type origin uint8
 const (
 	endedHere   origin = iota + 1 // by this device, this home, or the back end through this home
 	endedByPeer                   // the other side's home has sent it
-	endedBefore                   // the device was told of it by an earlier home
+	endedBefore                   // the device repeats an end that it got from an earlier home
 )
 
 // newLeg returns the record for the first report of a leg to this home.

@@ -44,9 +44,9 @@
 //  6. Settle. Alice's device reports "done", so Invitation.allReported is true. The invitation tells both sides that it
 //     is settled, and closes. Each home keeps a tombstone, so that a late message cannot start the call again.
 //
-// Bob is told "accepted" only after the confirm, because Alice's cancel may be on its way while the invitation handles
+// Bob receives "accepted" only after the confirm, because Alice's cancel may be in flight while the invitation handles
 // his accept. No node can know that; only Alice's device can. It confirms or cancels, never both (device.Local), so
-// after the confirm no cancel can follow, even if nodes are lost. Likewise, Alice is told "accepted" only after the
+// after the confirm no cancel can follow, even if nodes are lost. Likewise, Alice gets "accepted" only after the
 // report of Bob's device, because that device may have failed before the confirm arrived.
 //
 // No single check makes Bob wait. Invitation.confirm records the fact Confirmed, and [facts.Facts.State] returns the
@@ -63,9 +63,9 @@
 //  2. Alice's device connects to another node, and its login reports the invitation. [Home.Connect] gives the device a
 //     higher place, and Home.report creates an Invitation without terms. Invitation.awaitInvite asks the device to
 //     repeat its send.
-//  3. Invitation.resume restores the deadline from that send. What the device says about Bob's side is only a claim
-//     until that side supports it (claims.go). The invitation asks the directory and Bob's homes for their facts, and
-//     decides nothing meanwhile, because Bob may have replied already.
+//  3. Invitation.resume restores the deadline from that send. The device's report about Bob is only a claim until
+//     one of Bob's homes supports it (claims.go). The invitation asks the directory and Bob's homes for their facts,
+//     and decides nothing meanwhile, because Bob may have replied already.
 //  4. incoming.receive merges the caller's higher place, and incoming.inform answers. Invitation.finishAsking ends the
 //     question, and the call continues like any other.
 //

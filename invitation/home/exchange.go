@@ -21,7 +21,7 @@ type exchange struct {
 	firstID uint64
 }
 
-// digest is the part of a notice whose change the device must be told. The remaining time is not part of it.
+// digest has the fields of a notice whose changes must be sent to the device. It omits the remaining time.
 type digest struct {
 	valid         bool // false in the zero value only
 	local         invitation.LocalState

@@ -4701,7 +4701,7 @@ type PeerReceipt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The other user.
 	Peer string `protobuf:"bytes,1,opt,name=peer,proto3" json:"peer,omitempty"`
-	// Those of the PeerMessage.
+	// stream and seq are copied from the PeerMessage.
 	Stream uint32 `protobuf:"varint,2,opt,name=stream,proto3" json:"stream,omitempty"`
 	Seq    uint32 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// In a ServerFrame: the user has no connected device, and the message was dropped.

@@ -2709,10 +2709,10 @@ type Event struct {
 	// Of a close: only a link in the event "sent" gave reason to wake a device.
 	SentOnly bool   `protobuf:"varint,23,opt,name=sent_only,json=sentOnly,proto3" json:"sent_only,omitempty"`
 	Group    string `protobuf:"bytes,24,opt,name=group,proto3" json:"group,omitempty"`
-	// Of a call_ended.
+	// Only a call_ended event has these two fields.
 	CallEnd  *LegEnd `protobuf:"bytes,25,opt,name=call_end,json=callEnd,proto3" json:"call_end,omitempty"`
 	OneSided bool    `protobuf:"varint,26,opt,name=one_sided,json=oneSided,proto3" json:"one_sided,omitempty"`
-	// Of an ended: a device had accepted or refused.
+	// In an ended event: a device had accepted or refused.
 	Replied       bool `protobuf:"varint,27,opt,name=replied,proto3" json:"replied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5555,14 +5555,14 @@ func (x *PeerTextReceipt) GetOffline() bool {
 	return false
 }
 
-// DeviceCallsRequest asks the node that has the home of a device to list its calls, or to hang up. The response is that
-// of the API's procedure.
+// DeviceCallsRequest asks the node that has the home of a device to list its calls, or to hang up. The response is the
+// API's ListUserCallsResponse or HangUpResponse.
 type DeviceCallsRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Device *DeviceName            `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
 	// 16 bytes. Empty: all calls of the device.
 	InvitationId []byte `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	// Of a hang-up.
+	// The text that both apps receive with a hang-up.
 	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -26,8 +26,8 @@ const (
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 5 * time.Second, Count: 3}
 
 // Open returns the store in the database at url, such as "postgres://user:password@host/database?sslmode=verify-full".
-// The parameters, and the variables such as PGPASSWORD, are those of libpq. It does not connect. The store uses at
-// most 8 connections.
+// It takes the same parameters as libpq, and the same variables, such as PGPASSWORD. It does not connect. The store
+// uses at most 8 connections.
 func Open(url string) (*store.Store, error) {
 	config, err := pgx.ParseConfig(url)
 	if err != nil {

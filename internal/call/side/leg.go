@@ -36,7 +36,7 @@ const (
 	ringing   stage = iota // the invitation has not ended
 	talking                // it has ended as accepted
 	hangingUp              // the leg has ended by the app's hang-up, and waits for the node's view of that
-	ended                  // the app was told the end
+	ended                  // the app has received the end
 )
 
 // Leg is the device's part in the call that belongs to one invitation. Create it with [Device.NewLeg].

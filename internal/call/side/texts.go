@@ -153,8 +153,8 @@ func (t *texts) find(legID uint32) *stream {
 	return nil
 }
 
-// receiveMessage handles a text or an acknowledgement. It drops those of a leg that no view has listed, because the
-// device of that leg is not known. The sender repeats them.
+// receiveMessage handles a text or an acknowledgement. It drops a message from a leg that no view has listed, because
+// that leg's device is not known. The sender repeats the message.
 func (l *Leg) receiveMessage(s *Step, m *invitation.CallMessage) {
 	t := &l.texts
 	from := t.find(m.PeerLegID)

@@ -62,8 +62,8 @@ func TestReference(t *testing.T) {
 	want.WriteString("<!-- Written by `go test ./internal/command/nodecmd -run Reference -update`. -->\n\n" +
 		strings.ReplaceAll(settingsText, "~", "`"))
 	writeSettings(&want)
-	want.WriteString("\n## Metrics\n\nOf a node in a cluster, beside those of Go and of the process (`go_…`, " +
-		"`process_…`). Those of events, traces, push and the store are there only\n" +
+	want.WriteString("\n## Metrics\n\nA node in a cluster has these metrics, in addition to `go_…` and " +
+		"`process_…`. The metrics for events, traces, push and the store exist only\n" +
 		"if they are configured; TLS, an issuer of tokens and the API add more.\n\n| metric | kind | labels | what it is " +
 		"|\n|---|---|---|---|\n")
 	writeMetrics(t, &want)

@@ -29,7 +29,7 @@ type liar struct {
 	gone bool
 }
 
-// sharedIDs are the ids of invitations that all liars know, including those of other users.
+// sharedIDs are the ids of invitations that all liars know, including other users' invitations.
 type sharedIDs struct {
 	mu  sync.Mutex
 	all []invitation.ID

@@ -54,7 +54,7 @@ func (m *Mock) Apps() []push.App {
 	return []push.App{m.App(VoIP), m.App(Alert), m.App(FCM), m.App(Web)}
 }
 
-// App returns the app with that name. All its addresses are those of the mock.
+// App returns the app with that name. All its addresses point to the mock.
 func (m *Mock) App(name string) push.App {
 	app := push.App{Name: name, RootCAs: x509.NewCertPool()}
 	app.RootCAs.AddCert(m.web.Certificate()) // all servers of httptest have the same one

@@ -52,7 +52,7 @@ var rules = []rule{
 	{
 		in:     []string{"./internal/call"},
 		only:   []string{"./invitation", "./invitation/facts", "./invitation/home", "cmp", "slices", "time"},
-		reason: "the rules of calls are as pure as those of invitations, so that the simulator runs them, too",
+		reason: "the rules of calls must be pure, so that the simulator can run them",
 		bites:  sample{"internal/call/leg.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},
 	{

@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The checks of what apps and the back end are told about calls: the promises of docs/calls.md. talk_audit.go has the
-// checks of what must happen in time.
+// This file checks what apps and the back end receive against the promises of docs/calls.md. talk_audit.go checks the
+// deadlines.
 
 // The kinds of failure of calls.
 const (
@@ -98,25 +98,25 @@ func (t *talks) judgeText(p *part, e *side.Event) {
 	p.received[from], from.waitsAt = n, w.now
 }
 
-// judgeAcknowledged checks that the texts have arrived of which the sender is told so.
+// judgeAcknowledged checks that each acknowledged text has arrived.
 func (t *talks) judgeAcknowledged(p *part) {
 	n := int(p.Acknowledged())
 	if !lies(p.peer) && !slices.ContainsFunc(t.parts, func(o *part) bool {
 		return o.received[p] >= n && (p.answeredAt == 0 || p.side == invitation.Callee || o.app.phone.Device == p.confirmed())
 	}) {
-		t.world.fail(Garbled, "%v is told that %d texts have arrived", p, n)
+		t.world.fail(Garbled, "%v got acknowledgements for %d texts", p, n)
 	}
 }
 
 // atOnce is how long a hang-up or a message may take if nothing goes wrong.
 const atOnce = 300 * time.Millisecond
 
-// judgeEnded checks the end that an app is told.
+// judgeEnded checks the end that an app receives.
 func (t *talks) judgeEnded(p *part) {
 	w, end := t.world, p.End()
 	if p.answeredAt == 0 {
 		if end.Reason != invitation.CallNotAccepted && end.Reason != invitation.CallLoggedOut {
-			w.fail(FalseEnd, "%v was not answered, and is told %+v", p, *end)
+			w.fail(FalseEnd, "%v was not answered, but got the end %+v", p, *end)
 		}
 		return
 	}
@@ -128,10 +128,10 @@ func (t *talks) judgeEnded(p *part) {
 	answeredAt := max(p.answeredAt, other.answeredAt)
 	hungUpAt := max(invitation.Earliest(invitation.Earliest(p.hungUpAt, other.hungUpAt), t.hungUp[p.id]), answeredAt)
 	if late := w.now.Sub(hungUpAt); late > atOnce {
-		w.fail(LateEnd, "%v is told %v after the hang-up", p, late)
+		w.fail(LateEnd, "%v got the end %v after the hang-up", p, late)
 	}
 	if talk := hungUpAt.Sub(answeredAt); (end.Talk - talk).Abs() > atOnce {
-		w.fail(FalseEnd, "%v is told that the call has lasted %v, want %v", p, end.Talk, talk)
+		w.fail(FalseEnd, "%v got the talk time %v, want %v", p, end.Talk, talk)
 	}
 }
 
@@ -234,7 +234,7 @@ func (t *talks) judgeAll() {
 	}
 }
 
-// judgeEvents checks how often the back end was told the end of an answered part's call.
+// judgeEvents checks how many call_ended events an answered call has caused.
 func (t *talks) judgeEvents(p *part) {
 	w, other := t.world, t.otherSide(p)
 	n := 0

@@ -47,7 +47,7 @@ func (t *talks) judgeLetter(a *talker, e *side.Event) {
 	l.readers = append(l.readers, a)
 }
 
-// judgeReceipt checks what the sender of a message without a call is told.
+// judgeReceipt checks the receipt for a message without a call.
 func (t *talks) judgeReceipt(a *talker, e *side.Event) {
 	w := t.world
 	i := slices.IndexFunc(t.letters, func(l *letter) bool { return l.from == a && l.seq == e.Seq })

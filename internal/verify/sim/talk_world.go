@@ -37,7 +37,7 @@ type TalkMutant struct {
 
 const (
 	callGrace = invitation.DefaultCallGrace
-	// firstMoment is after those of [World.soon], so that no app is started twice at once.
+	// firstMoment is later than any time from [World.soon], so that no app is started twice at once.
 	firstMoment = 4200 * time.Millisecond
 	// lastHangUp is when users hang up at the latest. The rest of a world is for the homes to forget their legs.
 	lastHangUp = 8 * time.Minute
@@ -281,7 +281,7 @@ func (n *node) CheckCall(d facts.Device, c *legs.Check) {
 // CallEnded passes an event to the back end.
 func (n *node) CallEnded(e *legs.Ended) {
 	t := n.world.talks
-	t.world.log("### the back end is told by %s: the call %s has ended: %+v", n.name(), shortID(e.ID), e.End)
+	t.world.log("### %s emits call_ended for %s: %+v", n.name(), shortID(e.ID), e.End)
 	t.events = append(t.events, *e)
 	t.judgeEvent(e)
 }

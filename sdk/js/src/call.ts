@@ -82,7 +82,7 @@ export interface CallBase {
   readonly ended: Promise<CallEnd>;
   /** The same, undefined until then. */
   readonly end: CallEnd | undefined;
-  /** The time since the answer; 0 before it, and that of `end` afterwards. */
+  /** The time since the answer; 0 before the answer, and `end.talkMs` after the end. */
   readonly talkMs: number;
   /**
    * Sends a text of at most 32,768 bytes to the other side, also while it rings. Texts arrive in order and once.

@@ -568,7 +568,7 @@ export function newCalls(host: Host) {
       const out = reply(c, accept);
       if (out.error) return out.error;
       c.response = response;
-      if (accept && !expected) c.deadline = 0; // the answer tells that of the accept
+      if (accept && !expected) c.deadline = 0; // the node's answer has the accept's deadline
       applyOutput(c, expected ? {} : out);
       if (!accept) expected?.decline();
       return undefined;

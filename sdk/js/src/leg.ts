@@ -218,7 +218,7 @@ export function takeFrame(leg: Leg, graceMs: number, now: number): LegFrame | un
   };
 }
 
-/** The end, once the app may be told of it. */
+/** Returns the end if it may be shown to the app. */
 export const finalEnd = (leg: Leg): LegEnd | undefined => (leg.waitUntil ? undefined : leg.end);
 
 /** The state of the other side of an answered leg; undefined while it is not known. */
