@@ -161,13 +161,13 @@ func TestCallEndedOutlivesItsNode(t *testing.T) {
 		b.down.Store(true)
 		c := converse(t, nodes[0], nodes[1])
 		time.Sleep(7 * time.Second)
-		c.out.HangUp("bye")
+		c.in.HangUp("bye") // the home that receives a hang-up emits the event
 		time.Sleep(5 * time.Second)
 		c.close()
 		f.kill("a")
 		b.down.Store(false)
 		time.Sleep(2 * time.Minute)
-		const event = `alice/phone to bob/tablet: HUNG_UP by caller after 7 s, "bye", one-sided false`
+		const event = `alice/phone to bob/tablet: HUNG_UP by callee after 7 s, "bye", one-sided false`
 		if got, kinds := b.callEnds(), b.kinds(); got != event || kinds != "ended call_ended" {
 			t.Errorf("the back end got %s, with %s; want also %s", kinds, got, event)
 		}
