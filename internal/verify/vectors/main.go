@@ -1,10 +1,10 @@
-// Command vectors writes sdk/js/testdata/machines.json: every step that the device machines of package
+// Command vectors writes sdk/conformance/machines.json: every step that the device machines of package
 // [github.com/ringfleet/ringfleet/invitation/device] can take, from every state that they can reach. The tests of the
-// TypeScript client replay them, so that both languages behave the same. Run it by `go generate
+// other SDKs replay them, so that all languages behave the same. Run it by `go generate
 // ./internal/verify/vectors`; a test fails while the file is not what it would write.
 package main
 
-//go:generate go run . ../../../sdk/js/testdata/machines.json
+//go:generate go run . ../../../sdk/conformance/machines.json
 
 import (
 	"bytes"

@@ -18,12 +18,12 @@ func TestVectorsAreCurrent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := os.ReadFile(filepath.Join("..", "..", "..", "sdk", "js", "testdata", "machines.json"))
+	got, err := os.ReadFile(filepath.Join("..", "..", "..", "sdk", "conformance", "machines.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(got, want) {
-		t.Error("sdk/js/testdata/machines.json is not what the machines do; run `go generate ./internal/verify/vectors`")
+		t.Error("sdk/conformance/machines.json is not what the machines do; run `go generate ./internal/verify/vectors`")
 	}
 }
 

@@ -42,7 +42,8 @@ interface Side {
   }[];
 }
 
-const vectors = JSON.parse(readFileSync(new URL("../../testdata/machines.json", import.meta.url), "utf8")) as {
+const file = new URL("../../../conformance/machines.json", import.meta.url);
+const vectors = JSON.parse(readFileSync(file, "utf8")) as {
   local: Side;
   remote: Side;
   ends: Record<string, string>;
