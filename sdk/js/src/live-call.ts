@@ -74,7 +74,7 @@ function endedBy(outcome: CallOutcome, caller: boolean): CallEnd["by"] {
   if (outcome.outcome === "refused") return caller ? "peer" : "self";
   if (outcome.outcome !== "canceled") return "server";
   if (caller) return "self";
-  return outcome.reason.endsWith("_ELSEWHERE") ? "server" : "peer";
+  return ["ANSWERED_ELSEWHERE", "REJECTED_ELSEWHERE"].includes(outcome.reason) ? "server" : "peer";
 }
 
 function publicEnd(leg: Leg, end: LegEnd, outcome: CallOutcome): CallEnd {

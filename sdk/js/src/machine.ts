@@ -77,8 +77,9 @@ export interface Update {
   readonly calleeOffline: boolean;
 }
 
-/** The name of an enumeration's value without the enumeration's prefix. */
-export const plain = (name?: string): string => (name ? name.replace(/^.*?(STATE|ERROR|REASON)_/, "") : "");
+/** The name of an enumeration's value without the enumeration's prefix. A value without a name comes as a number. */
+export const plain = (name?: string | number): string =>
+  name ? String(name).replace(/^.*?(STATE|ERROR|REASON)_/, "") : "";
 
 /** Converts a view. An unknown state is -1. */
 export const readView = (view: View, caller: boolean): Update => ({
