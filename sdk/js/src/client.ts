@@ -1,8 +1,8 @@
 import { countDown, doNotDisturbRequests } from "./availability.js";
 import type { DoNotDisturb, TurnedAway } from "./availability.js";
 import type { Call, CallOptions, IncomingCall } from "./call.js";
-import { randomKey } from "./calls.js";
-import type { Call as InvitationRecord, CallState as InvitationState } from "./calls.js";
+import { randomKey } from "./invitation-table.js";
+import type { Call as InvitationRecord, CallState as InvitationState } from "./invitation-table.js";
 import { checkDevice, checkId, checkText, checkTimer, checkUrls, invalid, maxChannel, maxText } from "./check.js";
 import { newCrossing } from "./crossing-calls.js";
 import { emitter } from "./emitter.js";

@@ -4,8 +4,8 @@
  * @module
  */
 
-import { randomKey } from "./calls.js";
-import type { CallState as InvitationState } from "./calls.js";
+import { randomKey } from "./invitation-table.js";
+import type { CallState as InvitationState } from "./invitation-table.js";
 import { invalid } from "./check.js";
 import type { DeprecatedInviteOptions } from "./deprecated.js";
 import type { InviteOptions, OutgoingInvitation } from "./invitation.js";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Call, Calls, CallState } from "./calls.js";
+import type { Call, Calls, CallState } from "./invitation-table.js";
 import { checkText, maxText, repairText } from "./check.js";
 import type { DeprecatedCancelOptions, DeprecatedInviteOptions } from "./deprecated.js";
 import { emitter } from "./emitter.js";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { randomId } from "./calls.js";
+import { randomId } from "./invitation-table.js";
 import { checkId, invalid } from "./check.js";
 import type { MessageError, PeerMessage, PeerReceipt } from "./frames.js";
 import { plain } from "./machine.js";

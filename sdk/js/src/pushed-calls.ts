@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { Call } from "./calls.js";
+import type { Call } from "./invitation-table.js";
 import { checkId, invalid } from "./check.js";
 import { State } from "./machine.js";
 import { reportRinging, requestLink } from "./push-links.js";

@@ -5,8 +5,8 @@
  * @module
  */
 
-import { randomKey } from "./calls.js";
-import type { Call } from "./calls.js";
+import { randomKey } from "./invitation-table.js";
+import type { Call } from "./invitation-table.js";
 import { checkId, checkText, checkUrls, maxChannel, maxText, repairText } from "./check.js";
 import { localStates, remoteStates, State } from "./machine.js";
 import { newNodeEmitter } from "./node-emitter.js";

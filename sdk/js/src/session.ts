@@ -6,8 +6,8 @@
 
 import { newBusyState, turnedAwayOf } from "./availability.js";
 import type { TurnedAway } from "./availability.js";
-import { jsonBytes, newCalls } from "./calls.js";
-import type { Call } from "./calls.js";
+import { jsonBytes, newCalls } from "./invitation-table.js";
+import type { Call } from "./invitation-table.js";
 import { invalid } from "./check.js";
 import { newClock } from "./clock.js";
 import { attach } from "./deprecated.js";

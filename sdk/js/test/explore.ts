@@ -5,7 +5,7 @@
 
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import type { Call, Calls, Host } from "../src/calls.js";
+import type { Call, Calls, Host } from "../src/invitation-table.js";
 import type { Answer, ClientFrame, RequestKind, View } from "../src/frames.js";
 import type { Machine } from "../src/machine.js";
 
@@ -34,7 +34,7 @@ const compile = async () => {
   const resolveDir = fileURLToPath(new URL("../../src", import.meta.url));
   const { outputFiles } = await build({
     stdin: {
-      contents: 'export { newCalls } from "./calls.js"; export { taken } from "./machine.js";',
+      contents: 'export { newCalls } from "./invitation-table.js"; export { taken } from "./machine.js";',
       resolveDir,
       loader: "ts",
     },
