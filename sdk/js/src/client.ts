@@ -2,7 +2,7 @@ import { countDown, doNotDisturbRequests } from "./availability.js";
 import type { DoNotDisturb, TurnedAway } from "./availability.js";
 import type { Call, CallOptions, IncomingCall } from "./call.js";
 import { randomKey } from "./invitation-table.js";
-import type { Call as InvitationRecord, CallState as InvitationState } from "./invitation-table.js";
+import type { InvitationRecord, InvitationState } from "./invitation-table.js";
 import { checkDevice, checkId, checkText, checkTimer, checkUrls, invalid, maxChannel, maxText } from "./check.js";
 import { newCrossing } from "./crossing-calls.js";
 import { emitter } from "./emitter.js";
@@ -203,13 +203,13 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   const handleOf = (call: InvitationRecord) => {
     let handle = handles.get(call);
     if (!handle) {
-      handles.set(call, (handle = newHandle(call, session.calls)));
+      handles.set(call, (handle = newHandle(call, session.invitations)));
       records.set(handle.invitation, call);
     }
     return handle;
   };
 
-  const live = () => Array.from(session.calls.live, (call) => handleOf(call).invitation);
+  const live = () => Array.from(session.invitations.live, (call) => handleOf(call).invitation);
 
   const announce = () => {
     unannounced.forEach((call) => {
@@ -283,7 +283,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   });
 
   const supersede = (invitation: OutgoingInvitation) => {
-    session.calls.cancel(records.get(invitation)!, true);
+    session.invitations.cancel(records.get(invitation)!, true);
     return invitation.ended;
   };
 
@@ -328,10 +328,10 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     const wait = noResponseMs || session.timers().noResponseMs || 30000;
     const error = session.open() ? "" : "NOT_LOGGED_IN";
     const timers = { expireMs, noResponseMs };
-    const call = session.calls.invite(callee, content, channelId, timers, wait, error, group, phone.hangingUp());
+    const call = session.invitations.invite(callee, content, channelId, timers, wait, error, group, phone.hangingUp());
     call.confirm = confirm;
     whenAborted(signal, () => {
-      session.calls.cancel(call);
+      session.invitations.cancel(call);
     });
     findCrossing();
     return handleOf(call).invitation as OutgoingInvitation;
@@ -454,7 +454,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       // In a later microtask, so that listeners which are added together all get the calls that wait.
       void Promise.resolve().then(() => {
         announce();
-        session.calls.showKept();
+        session.invitations.showKept();
       });
       return remove;
     },

@@ -5,7 +5,7 @@
  */
 
 import { randomKey } from "./invitation-table.js";
-import type { CallState as InvitationState } from "./invitation-table.js";
+import type { InvitationState } from "./invitation-table.js";
 import { invalid } from "./check.js";
 import type { DeprecatedInviteOptions } from "./deprecated.js";
 import type { InviteOptions, OutgoingInvitation } from "./invitation.js";

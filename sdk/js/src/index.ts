@@ -32,7 +32,7 @@ export type { MissedCall } from "./missed-calls.js";
 export type { PastCall, RecentCalls } from "./recent-calls.js";
 export type { Push } from "./push-links.js";
 export type { PushApp, PushRegistration } from "./push-registration.js";
-export type { CallState as InvitationState } from "./invitation-table.js";
+export type { InvitationState } from "./invitation-table.js";
 export { RingfleetError } from "./outcome.js";
 export type { Accepted, Canceled, Failed, FailureCode, Outcome, Reason, Refused } from "./outcome.js";
 export type { ConnectionState, Socket, SocketConstructor } from "./session.js";

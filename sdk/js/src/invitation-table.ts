@@ -32,20 +32,20 @@ import type { FailureCode, Outcome, Reason } from "./outcome.js";
 
 /** The session, as seen by its invitations. */
 export interface Host extends Pick<Clock, "now" | "wakeAt" | "due"> {
-  /** Calls {@link Calls.markSleep} if the device may have slept since the last check. */
+  /** Calls {@link InvitationTable.markSleep} if the device may have slept since the last check. */
   checkSleep(): void;
   /** Sends a frame; false if there is no connection to send it on. */
   send(frame: ClientFrame): boolean;
-  /** Whether an offer may be shown now. If not, it is kept for {@link Calls.showKept}. */
+  /** Whether an offer may be shown now. If not, it is kept for {@link InvitationTable.showKept}. */
   listening(): boolean;
   /** The application's view of an invitation has changed. */
-  changed(call: Call): void;
+  changed(call: InvitationRecord): void;
 }
 
 /** The state of an invitation as the application sees it: one word for both sides. */
-export type CallState = "sending" | "ringing" | "accepting" | "ending" | Outcome["outcome"];
+export type InvitationState = "sending" | "ringing" | "accepting" | "ending" | Outcome["outcome"];
 
-export interface Call extends Machine {
+export interface InvitationRecord extends Machine {
   readonly peer: string;
   /** A push may lack it. Then the first view brings it. */
   content: string;
@@ -53,7 +53,7 @@ export interface Call extends Machine {
   /** The body of the Send, to repeat it; undefined for a callee. */
   readonly terms?: Omit<Request, "requestId">;
   /** The state in the last change event. */
-  shown?: CallState;
+  shown?: InvitationState;
   /** The callee has no connected device, by the node's last view. Only valid while the state is `sending`. */
   calleeOffline: boolean;
   outcome?: Outcome;
@@ -94,7 +94,7 @@ export interface Call extends Machine {
 
 interface Pending {
   readonly kind: RequestKind;
-  readonly call: Call;
+  readonly call: InvitationRecord;
   body: Request;
   /** A Send that answers a Retell: the application does not wait for it. */
   readonly recovery: boolean;
@@ -139,17 +139,17 @@ const maxSettled = 256;
 const maxLoginWords = 1_000;
 
 /** Whether the other side's outcome may depend on the report about an invitation. */
-const urgent = (c: Call) =>
+const urgent = (c: InvitationRecord) =>
   c.caller ? !!c.confirmed : c.state === State.Accepting || c.state === State.CalleeAccepted;
 
-const stateOf = (c: Call): CallState => {
+const stateOf = (c: InvitationRecord): InvitationState => {
   if (c.outcome) return c.outcome.outcome;
   if (c.ending) return "ending";
   if (c.caller ? c.confirmed : c.state === State.Accepting) return "accepting";
   return c.caller && c.state < State.Ringing ? "sending" : "ringing";
 };
 
-const outcomeOf = (c: Call, answer?: Answer): Outcome => {
+const outcomeOf = (c: InvitationRecord, answer?: Answer): Outcome => {
   const reason = (c.reason || undefined) as Reason;
   if (c.state === State.Canceled) return { outcome: "canceled", reason };
   if (c.state === State.Failed) {
@@ -160,13 +160,13 @@ const outcomeOf = (c: Call, answer?: Answer): Outcome => {
   return { outcome: accepted ? "accepted" : "refused", response: c.response, ...(c.reason && { reason }) } as Outcome;
 };
 
-export type Calls = ReturnType<typeof newCalls>;
+export type InvitationTable = ReturnType<typeof newInvitationTable>;
 
-export function newCalls(host: Host) {
+export function newInvitationTable(host: Host) {
   const { now, due } = host;
-  const live = new Set<Call>();
+  const live = new Set<InvitationRecord>();
   /** Live and ended invitations by their ids, those that ended last at the end. */
-  const known = new Map<string, Call>();
+  const known = new Map<string, InvitationRecord>();
   /** Offers that wait for a listener, by their ids, with the time of their arrival. They are not reported. */
   const kept = new Map<string, { readonly view: View; readonly at: number }>();
   /** Requests without an answer, the oldest first. */
@@ -175,12 +175,18 @@ export function newCalls(host: Host) {
   let fastRetryUntil = 0;
   let queryAt = 0;
   /** Invitations whose reports are still to be sent, some at a time. */
-  let unreported: Call[] = [];
+  let unreported: InvitationRecord[] = [];
   let reportAt = 0;
   /** The node has asked for all reports. */
   let reportAll = false;
 
-  const newCall = (caller: boolean, peer = "", content = "", channelId = "", terms?: Call["terms"]): Call => ({
+  const newCall = (
+    caller: boolean,
+    peer = "",
+    content = "",
+    channelId = "",
+    terms?: InvitationRecord["terms"],
+  ): InvitationRecord => ({
     ...newMachine(caller),
     peer,
     content,
@@ -197,13 +203,14 @@ export function newCalls(host: Host) {
   const sendReport = (word?: Report) => word && host.send({ word });
 
   /** The time until the current state ends: 0 if unknown, 1 if it is over. */
-  const remaining = (c: Call) => c.deadline && Math.min(Math.max(Math.ceil(c.deadline - now()), 1), Time.MaxTimer);
+  const remaining = (c: InvitationRecord) =>
+    c.deadline && Math.min(Math.max(Math.ceil(c.deadline - now()), 1), Time.MaxTimer);
 
-  const fullReport = (c: Call) => (c.expected ? undefined : fullReportOf(c, remaining(c), c.response));
+  const fullReport = (c: InvitationRecord) => (c.expected ? undefined : fullReportOf(c, remaining(c), c.response));
 
-  const requestOf = (c: Call, kind: RequestKind) => pending.find((p) => p.call === c && p.kind === kind);
+  const requestOf = (c: InvitationRecord, kind: RequestKind) => pending.find((p) => p.call === c && p.kind === kind);
 
-  const request = (kind: RequestKind, call: Call, fields: Omit<Request, "requestId">, recovery = false) => {
+  const request = (kind: RequestKind, call: InvitationRecord, fields: Omit<Request, "requestId">, recovery = false) => {
     const p: Pending = {
       kind,
       call,
@@ -232,7 +239,7 @@ export function newCalls(host: Host) {
   const maybeReceived = (p: Pending) => !!p.body.resumed || (p.sent && !p.busy);
 
   /** A node gives a Send without a state its whole time again. So an overdue one says that its time is over. */
-  const resumed = (c: Call) =>
+  const resumed = (c: InvitationRecord) =>
     c.overdue && !c.state ? resumedOf({ ...c, state: State.Sent }, 1) : resumedOf(c, remaining(c));
 
   const resend = (p: Pending, soon = false) => {
@@ -242,7 +249,7 @@ export function newCalls(host: Host) {
   };
 
   /** Does what a machine asks for. */
-  const applyOutput = (c: Call, out: Output, answer?: Answer) => {
+  const applyOutput = (c: InvitationRecord, out: Output, answer?: Answer) => {
     if (c.id) known.set(c.id, c);
     if (out.report && !c.settled) {
       // A node that repeats an offer may have lost when it began to ring, or the accept.
@@ -273,7 +280,7 @@ export function newCalls(host: Host) {
   };
 
   /** Keeps an ended invitation, so that its report can be repeated, and a late offer does not ring. */
-  const keep = (c: Call) => {
+  const keep = (c: InvitationRecord) => {
     known.delete(c.id);
     known.set(c.id, c);
     if (known.size - live.size <= maxSettled) return;
@@ -283,7 +290,7 @@ export function newCalls(host: Host) {
     over.slice(0, -maxSettled).forEach((old) => known.delete(old.id));
   };
 
-  const show = (c: Call) => {
+  const show = (c: InvitationRecord) => {
     const state = stateOf(c);
     if (c.shown !== state) {
       c.shown = state;
@@ -291,13 +298,13 @@ export function newCalls(host: Host) {
     }
   };
 
-  const scheduleCheck = (c: Call, after: number) => {
+  const scheduleCheck = (c: InvitationRecord, after: number) => {
     c.checkAt = now() + after * 2 ** c.checks;
     c.checks = Math.min(c.checks + 1, 3);
     host.wakeAt(c.checkAt);
   };
 
-  const scheduleQuery = (c: Call) => {
+  const scheduleQuery = (c: InvitationRecord) => {
     if (live.has(c) && !c.expected) {
       c.awaited = true;
       queryAt = queryAt || now() + Time.Query;
@@ -305,21 +312,21 @@ export function newCalls(host: Host) {
     }
   };
 
-  const query = (c: Call) => {
+  const query = (c: InvitationRecord) => {
     c.awaited = false;
     if (c.id && !requestOf(c, "query")) transmit(request("query", c, { invitationId: c.id }));
   };
 
-  const recovering = (c: Call) => now() < c.askedAt! + Time.Recovery; // false if that is absent
+  const recovering = (c: InvitationRecord) => now() < c.askedAt! + Time.Recovery; // false if that is absent
 
   /** Whether to ignore NOT_FOUND as the answer to a Query: the first one is not final. */
-  const ignoreNotFound = (c: Call) => {
+  const ignoreNotFound = (c: InvitationRecord) => {
     if (!c.askedAt || now() > c.askedAt + Time.NextRecovery) c.askedAt = now();
     return recovering(c);
   };
 
   /** Reports an invitation to a node that has lost it. */
-  const restore = (c: Call) => {
+  const restore = (c: InvitationRecord) => {
     if (!c.caller || ended(c)) {
       sendReport(fullReport(c));
       return;
@@ -330,7 +337,7 @@ export function newCalls(host: Host) {
     if (c.confirmed) sendReport(reportOf(c));
   };
 
-  const applyUpdate = (c: Call, u: Update, remainingMs = 0) => {
+  const applyUpdate = (c: InvitationRecord, u: Update, remainingMs = 0) => {
     if (u.state < 0) return; // a state of a newer version
     c.awaited = false;
     const out = update(c, u);
@@ -349,7 +356,12 @@ export function newCalls(host: Host) {
   const unansweredSends = () => pending.filter((p) => p.kind === "send" && !p.recovery);
 
   /** Ends an invitation of which the node has sent no offer. */
-  const endExpected = (c: Call, state: State, reason: string, code = state === State.Failed ? "EXPIRE" : "") => {
+  const endExpected = (
+    c: InvitationRecord,
+    state: State,
+    reason: string,
+    code = state === State.Failed ? "EXPIRE" : "",
+  ) => {
     if (!c.expected) return;
     c.expected = undefined;
     Object.assign(c, { state, code, reason, settled: true });
@@ -357,7 +369,7 @@ export function newCalls(host: Host) {
   };
 
   /** The node sent the first view of an invitation that a push has announced. */
-  const receiveExpected = (c: Call, u: Update, view: View) => {
+  const receiveExpected = (c: InvitationRecord, u: Update, view: View) => {
     if (c.ending) return; // the link is refusing it, and the node repeats the view
     if (u.state > State.Offered) {
       sendReport(update(newMachine(false), u).report); // as for an invitation that was never shown
@@ -476,14 +488,14 @@ export function newCalls(host: Host) {
   };
 
   /** Ends an invitation whose Send no node has received; false if one may have. */
-  const endUnsent = (c: Call, out: () => Output) => {
+  const endUnsent = (c: InvitationRecord, out: () => Output) => {
     const p = requestOf(c, "send");
     if (!p || maybeReceived(p)) return false;
     applyOutput(c, out());
     return true;
   };
 
-  const calls = {
+  const invitations = {
     /** The live invitations, in the order in which they began. */
     live,
 
@@ -535,7 +547,7 @@ export function newCalls(host: Host) {
       return c;
     },
 
-    /** Shows an incoming invitation that a push has announced; see {@link Call.expected}. */
+    /** Shows an incoming invitation that a push has announced; see {@link InvitationRecord.expected}. */
     expect(
       id: string,
       caller: string,
@@ -548,12 +560,12 @@ export function newCalls(host: Host) {
       const c = { ...newCall(false, caller, content, channelId), id, state: State.Offered, expected: { decline } };
       live.add(c);
       applyOutput(c, {});
-      return c as Call;
+      return c as InvitationRecord;
     },
 
     endExpected,
 
-    cancel(c: Call, late?: boolean) {
+    cancel(c: InvitationRecord, late?: boolean) {
       c.late = c.late || late;
       const out = cancel(c);
       const canceled = () =>
@@ -562,7 +574,7 @@ export function newCalls(host: Host) {
       return out.error;
     },
 
-    reply(c: Call, accept: boolean, response: string) {
+    reply(c: InvitationRecord, accept: boolean, response: string) {
       const { expected } = c;
       if (expected && !accept) c.state = State.Offered; // an accept that still waits is withdrawn
       const out = reply(c, accept);
@@ -574,7 +586,7 @@ export function newCalls(host: Host) {
       return undefined;
     },
 
-    remaining: (c: Call) => (ended(c) || !c.deadline ? 0 : Math.max(c.deadline - now(), 0)),
+    remaining: (c: InvitationRecord) => (ended(c) || !c.deadline ? 0 : Math.max(c.deadline - now(), 0)),
 
     /** Whether a call is live, or has ended within the grace and the node may still lack its final report. */
     active: () =>
@@ -663,7 +675,7 @@ export function newCalls(host: Host) {
         if (tell) c.askedAt = now();
         scheduleQuery(c);
       });
-      calls.tick(true);
+      invitations.tick(true);
     },
 
     receive(frame: ServerFrame) {
@@ -677,7 +689,7 @@ export function newCalls(host: Host) {
     tick(connected: boolean) {
       unansweredSends().forEach((p) => {
         const c = p.call;
-        if (!c.ending && due(c.sendUntil!) && !endUnsent(c, () => fail(c, "UNAVAILABLE", ""))) calls.cancel(c);
+        if (!c.ending && due(c.sendUntil!) && !endUnsent(c, () => fail(c, "UNAVAILABLE", ""))) invitations.cancel(c);
       });
       if (!connected) return;
       pending.forEach((p) => {
@@ -728,7 +740,7 @@ export function newCalls(host: Host) {
       kept.clear();
     },
   };
-  return calls;
+  return invitations;
 }
 
 /** The size of a value in JSON, at most. A UTF-16 unit has up to 3 bytes. */

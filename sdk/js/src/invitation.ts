@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Call, Calls, CallState } from "./invitation-table.js";
+import type { InvitationRecord, InvitationTable, InvitationState } from "./invitation-table.js";
 import { checkText, maxText, repairText } from "./check.js";
 import type { DeprecatedCancelOptions, DeprecatedInviteOptions } from "./deprecated.js";
 import { emitter } from "./emitter.js";
@@ -41,7 +41,7 @@ export interface InvitationBase {
    * `sending`, `ringing`, `accepting` (accepted, and the other side is about to confirm), `ending` (this side has
    * canceled or refused, and the server is about to confirm), then the outcome.
    */
-  readonly state: CallState;
+  readonly state: InvitationState;
   /** Resolves to the outcome when the invitation has ended. It never rejects. */
   readonly ended: Promise<Outcome>;
   /** The same, undefined until then. */
@@ -49,7 +49,7 @@ export interface InvitationBase {
   /** The time until the state ends by itself; 0 if unknown. */
   readonly remainingMs: number;
   /** Calls the listener after each change of `state` or `calleeOffline`. Returns a function that removes it. */
-  on(event: "change", listener: (state: CallState) => void): () => void;
+  on(event: "change", listener: (state: InvitationState) => void): () => void;
 }
 
 /** An invitation that this client has sent. */
@@ -84,7 +84,7 @@ export type Invitation = OutgoingInvitation | IncomingInvitation;
 /** An invitation with the function that reports its changes. */
 export interface Handle {
   readonly invitation: Invitation;
-  readonly changed: (state: CallState) => void;
+  readonly changed: (state: InvitationState) => void;
 }
 
 /** Returns the first 128 bits of an id, with the version and the variant of a UUID (docs/protocol.md). */
@@ -96,8 +96,8 @@ const callUuidOf = (id: string) => {
     .replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 };
 
-export function newHandle(call: Call, calls: Calls): Handle {
-  const changes = emitter<{ change: [CallState] }>();
+export function newHandle(call: InvitationRecord, invitations: InvitationTable): Handle {
+  const changes = emitter<{ change: [InvitationState] }>();
   let end: (outcome: Outcome) => void;
   const ended = new Promise<Outcome>((resolve) => {
     end = resolve;
@@ -127,20 +127,20 @@ export function newHandle(call: Call, calls: Calls): Handle {
       return call.calleeOffline && call.shown === "sending";
     },
     get remainingMs() {
-      return calls.remaining(call);
+      return invitations.remaining(call);
     },
     on: changes.on,
     cancel({ late }: { late?: boolean } = {}) {
-      calls.cancel(call, late);
+      invitations.cancel(call, late);
       return ended;
     },
     async accept(response = "") {
       checkText("response", response, maxText);
-      calls.reply(call, true, response);
+      invitations.reply(call, true, response);
       return ended;
     },
     refuse(response?: string) {
-      calls.reply(call, false, repairText(response, maxText));
+      invitations.reply(call, false, repairText(response, maxText));
       return ended;
     },
   } as unknown as Invitation;

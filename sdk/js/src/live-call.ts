@@ -7,7 +7,7 @@
 
 import type { Call, CallEnd, CallEndReason, CallEvents, CallOutcome, CallState, PeerState } from "./call.js";
 import { randomId } from "./invitation-table.js";
-import type { Call as InvitationRecord } from "./invitation-table.js";
+import type { InvitationRecord } from "./invitation-table.js";
 import { repairText } from "./check.js";
 import { emitter } from "./emitter.js";
 import type { CallMessage, LegEnd, LegView } from "./frames.js";

@@ -7,7 +7,7 @@
 
 import type { TurnedAway } from "./availability.js";
 import type { Call, CallState, IncomingCall } from "./call.js";
-import type { Call as InvitationRecord } from "./invitation-table.js";
+import type { InvitationRecord } from "./invitation-table.js";
 import { newCrossing } from "./crossing-calls.js";
 import type { CrossingHost } from "./crossing-calls.js";
 import type { IncomingInvitation, Invitation } from "./invitation.js";

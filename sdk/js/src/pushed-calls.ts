@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { Call } from "./invitation-table.js";
+import type { InvitationRecord } from "./invitation-table.js";
 import { checkId, invalid } from "./check.js";
 import { State } from "./machine.js";
 import { reportRinging, requestLink } from "./push-links.js";
@@ -29,14 +29,14 @@ function ringTime({ expires_at = "" }: Push) {
 }
 
 /** Returns the invitation of a push. It is a new one unless the client knows the id. */
-export function expectPush(session: Session, push: Push): Call {
+export function expectPush(session: Session, push: Push): InvitationRecord {
   const { kind = "ring", invitation: id = "", caller = "", callee, content, channel_id } = push;
   if (kind !== "ring" || !/^[\da-v]{26}$/.test(id))
     throw invalid('expect() needs the data of a push of the kind "ring", with its field "invitation"');
   checkId("caller", caller);
-  const { calls } = session;
+  const { invitations } = session;
   const { now } = session.clock;
-  const known = calls.find(id);
+  const known = invitations.find(id);
   if (known?.caller) throw invalid("this client has sent the invitation of the push");
   if (known) {
     if (!known.outcome) session.reconnect();
@@ -46,11 +46,11 @@ export function expectPush(session: Session, push: Push): Call {
   /** Refuses by the link. The call ends after the first attempt, and further ones follow until its time is over. */
   const decline = async () => {
     const done = await requestLink("POST", push.decline_url, c.response);
-    calls.endExpected(c, State.CalleeRefused, "");
+    invitations.endExpected(c, State.CalleeRefused, "");
     if (!done && push.decline_url && now() < c.deadline!) setTimeout(() => void decline(), Time.Poll);
   };
 
-  const c = calls.expect(id, caller, content, channel_id, () => void decline());
+  const c = invitations.expect(id, caller, content, channel_id, () => void decline());
   c.deadline = now() + ringTime(push);
   const waits = () => c.expected && !c.ending;
 
@@ -60,7 +60,7 @@ export function expectPush(session: Session, push: Push): Call {
     if (valid && remaining_ms) c.deadline = now() + Math.min(remaining_ms, Time.MaxRing);
     if (valid !== false) return;
     const canceled = /^CALLER_(?!OFFLINE)|_ELSEWHERE$/.test(reason ?? "");
-    calls.endExpected(c, canceled ? State.Canceled : State.Failed, reason || "OUTCOME_FORGOTTEN");
+    invitations.endExpected(c, canceled ? State.Canceled : State.Failed, reason || "OUTCOME_FORGOTTEN");
   };
 
   const poll = () => {
@@ -68,8 +68,8 @@ export function expectPush(session: Session, push: Push): Call {
     if (callee && session.user() && callee !== session.user()) {
       // The device has changed hands, and the earlier user could not remove the registration.
       void requestLink("POST", push.unregister_url);
-      calls.endExpected(c, State.Failed, "OUTCOME_FORGOTTEN");
-    } else if (now() >= c.deadline!) calls.endExpected(c, State.Failed, "EXPIRED");
+      invitations.endExpected(c, State.Failed, "OUTCOME_FORGOTTEN");
+    } else if (now() >= c.deadline!) invitations.endExpected(c, State.Failed, "EXPIRED");
     else {
       if (session.state() === "disconnected") session.login().catch(() => undefined); // the event `connection` has it
       void check();

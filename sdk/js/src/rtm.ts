@@ -6,7 +6,7 @@
  */
 
 import { randomKey } from "./invitation-table.js";
-import type { Call } from "./invitation-table.js";
+import type { InvitationRecord } from "./invitation-table.js";
 import { checkId, checkText, checkUrls, maxChannel, maxText, repairText } from "./check.js";
 import { localStates, remoteStates, State } from "./machine.js";
 import { newNodeEmitter } from "./node-emitter.js";
@@ -134,7 +134,7 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
   let loggedIn = false;
   let renewing = false;
   /** The listeners to the changes of invitations. */
-  const observers = new WeakMap<Call, () => void>();
+  const observers = new WeakMap<InvitationRecord, () => void>();
 
   const connection = (state: SessionState, error?: RingfleetError) => {
     const code = error ? error.code : "";
@@ -191,7 +191,7 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
     connection,
   };
   const session = newSession(host);
-  const { calls } = session;
+  const { invitations } = session;
 
   const messages = newPeerMessages(session, {
     listening: () => !config.sendMessageToPeer && client.listenerCount("MessageFromPeer") > 0,
@@ -200,11 +200,11 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
 
   const subscriptions = newSubscriptions(session.online, (changes) => emit("PeersOnlineStatusChanged", changes));
 
-  const newRemote = (call: Call): RemoteInvitation => {
+  const newRemote = (call: InvitationRecord): RemoteInvitation => {
     const reply = (accept: boolean) => {
       const response = accept ? invitation.response : repairText(invitation.response, maxText);
       check(1, () => checkText("response", response, maxText));
-      warnRejected(accept ? "accept" : "refuse", calls.reply(call, accept, response));
+      warnRejected(accept ? "accept" : "refuse", invitations.reply(call, accept, response));
     };
     const invitation = withEvents<RemoteInvitation>({
       callerId: call.peer,
@@ -280,7 +280,7 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
     },
 
     createLocalInvitation(calleeId) {
-      let call: Call | undefined;
+      let call: InvitationRecord | undefined;
       let rang = false;
       const invitation = withEvents<LocalInvitation>({
         calleeId: `${calleeId}`,
@@ -304,7 +304,7 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
             checkText("channelId", channelId, maxChannel);
           });
           const emit = delayedEmitter(invitation);
-          const sent = (call = calls.invite(
+          const sent = (call = invitations.invite(
             invitation.calleeId,
             content,
             channelId,
@@ -330,7 +330,7 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
           });
         },
         cancel() {
-          warnRejected("cancel", call ? calls.cancel(call) : "NOT_STARTED");
+          warnRejected("cancel", call ? invitations.cancel(call) : "NOT_STARTED");
         },
       });
       return invitation;
@@ -423,7 +423,7 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
     updateConfig: () => warnOnce("updateConfig() has no effect"),
     setParameters: () => warnOnce("setParameters() has no effect"),
   };
-  const client = withEvents<RtmClient>(methods, () => void Promise.resolve().then(calls.showKept));
+  const client = withEvents<RtmClient>(methods, () => void Promise.resolve().then(invitations.showKept));
   const emit = (event: keyof RtmClientEvents, ...args: unknown[]) =>
     void Promise.resolve().then(() => client.emit(event, ...args));
   return client;

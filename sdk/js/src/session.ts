@@ -1,13 +1,13 @@
 /**
- * The session of one device: its connections, reconnecting, its token, and through {@link newCalls} its invitations.
+ * The session of one device: its connections, reconnecting, its token, and the table of its invitations.
  *
  * @module
  */
 
 import { newBusyState, turnedAwayOf } from "./availability.js";
 import type { TurnedAway } from "./availability.js";
-import { jsonBytes, newCalls } from "./invitation-table.js";
-import type { Call } from "./invitation-table.js";
+import { jsonBytes, newInvitationTable } from "./invitation-table.js";
+import type { InvitationRecord } from "./invitation-table.js";
 import { invalid } from "./check.js";
 import { newClock } from "./clock.js";
 import { attach } from "./deprecated.js";
@@ -56,7 +56,7 @@ export interface SessionHost {
   /** Called with every frame, without tokens. */
   observe(direction: "sent" | "received", frame: Frame): void;
   listening(): boolean;
-  changed(call: Call): void;
+  changed(call: InvitationRecord): void;
   /** The connection has changed. The error says why, where there was a fault. */
   connection(state: ConnectionState, error?: RingfleetError): void;
 }
@@ -201,7 +201,7 @@ export function newSession(host: SessionHost) {
 
   const events = emitter<{ turnedAway: [TurnedAway] }>();
 
-  const calls = newCalls({
+  const invitations = newInvitationTable({
     ...clock,
     send,
     checkSleep: () => checkSleep(),
@@ -222,7 +222,7 @@ export function newSession(host: SessionHost) {
 
   const busy = newBusyState(() => welcome, send);
 
-  const active = () => calls.active() || queries.active() || !!logout || extensions.some((e) => e.active());
+  const active = () => invitations.active() || queries.active() || !!logout || extensions.some((e) => e.active());
 
   const liveness = newLiveness(clock, {
     active,
@@ -235,8 +235,8 @@ export function newSession(host: SessionHost) {
       if (!maybeSlept) return;
       maybeSlept = false;
       slept = 0;
-      calls.ignoreSleep();
-      calls.showKept();
+      invitations.ignoreSleep();
+      invitations.showKept();
     },
   });
 
@@ -352,7 +352,7 @@ export function newSession(host: SessionHost) {
       resume: true,
       stamp,
       missedWelcomes: missedWelcomes++ || undefined,
-      ...calls.words(lingerTime(), room),
+      ...invitations.words(lingerTime(), room),
     };
   };
 
@@ -370,7 +370,7 @@ export function newSession(host: SessionHost) {
     const lateAttempt = before && gaveUpAt > 0 && now() < gaveUpAt + Time.LateAttempt;
     const over =
       byNode && (code >= End.Final || (code === End.Replaced && !lateAttempt)) && !triesAnotherToken(code, error);
-    const left = before && logoutSent && !calls.undecided() && !calls.unsettled();
+    const left = before && logoutSent && !invitations.undecided() && !invitations.unsettled();
     if (over || left || (login && !byNode)) {
       endSession(code, error);
       return;
@@ -406,7 +406,9 @@ export function newSession(host: SessionHost) {
     retryAt = logoutUntil = forgetAt = failures = refusals = 0;
     unwatchPage?.();
     busy.clear();
-    calls.endAll(leaving || code === End.RemoteLogin || code === End.LoggedOut ? "CALLER_LOGGED_OUT" : "CALLER_GONE");
+    invitations.endAll(
+      leaving || code === End.RemoteLogin || code === End.LoggedOut ? "CALLER_LOGGED_OUT" : "CALLER_GONE",
+    );
     queries.failAll(error);
     extensions.forEach((e) => e.ended(error));
     clock.stop();
@@ -421,7 +423,7 @@ export function newSession(host: SessionHost) {
 
   /** Sends the Logout, once the outcome of every confirmed accept is known. */
   const sendLogout = () => {
-    if (logout && !logoutSent && !calls.undecided()) logoutSent = send({ logout: {} });
+    if (logout && !logoutSent && !invitations.undecided()) logoutSent = send({ logout: {} });
   };
 
   const receiveWelcome = (w: Welcome) => {
@@ -445,7 +447,7 @@ export function newSession(host: SessionHost) {
       if (login) login.resolve();
       login = undefined;
     }
-    calls.welcomed(first, !!w.tell);
+    invitations.welcomed(first, !!w.tell);
     extensions.forEach((e) => e.welcomed(w));
     if (w.tell) logoutSent = false;
     sendLogout();
@@ -489,7 +491,7 @@ export function newSession(host: SessionHost) {
       else (host.expiring || fetchAndRenew)();
     } else if (answer) queries.receive(answer);
     else {
-      calls.receive(frame);
+      invitations.receive(frame);
       extensions.forEach((e) => e.receive(frame));
     }
     liveness.check();
@@ -497,13 +499,13 @@ export function newSession(host: SessionHost) {
 
   const markSleep = (ms: number) => {
     slept += ms;
-    calls.markSleep(ms);
+    invitations.markSleep(ms);
   };
 
   /** Counts the time that the device has slept as time without a connection. */
   const countSleep = () => {
     markSleep(clock.gap());
-    calls.disconnected(liveness.heardAt(), lingerTime());
+    invitations.disconnected(liveness.heardAt(), lingerTime());
     const since = Math.min(now(), liveness.noticedBy(lastWelcome)); // earlier if the program was suspended
     extensions.forEach((e) => e.disconnected?.(since, slept));
     slept = 0;
@@ -527,7 +529,7 @@ export function newSession(host: SessionHost) {
 
   const tick = () => {
     checkSleep();
-    if (calls.live.size) wakeAt(now() + Time.Second); // to notice sleep
+    if (invitations.live.size) wakeAt(now() + Time.Second); // to notice sleep
     if (isDue(attemptUntil)) connectionLost(0, timeout());
     if (isDue(openAnotherAt)) {
       openAnotherAt = 0;
@@ -543,15 +545,15 @@ export function newSession(host: SessionHost) {
     }
     if (isDue(forgetAt)) {
       forgetAt = 0;
-      calls.endAll();
+      invitations.endAll();
     }
     if (isDue(logoutUntil)) {
-      if (calls.undecided()) logoutUntil = wakeAt(now() + Time.Second);
+      if (invitations.undecided()) logoutUntil = wakeAt(now() + Time.Second);
       else finishLogout();
     }
     liveness.check();
     queries.tick(welcome);
-    calls.tick(!!welcome);
+    invitations.tick(!!welcome);
     extensions.forEach((e) => e.tick());
   };
 
@@ -570,7 +572,7 @@ export function newSession(host: SessionHost) {
 
   /** Logs out, because the next page may log in as the same user, and because this one must stop ringing others. */
   const leavePage = () => {
-    if (!calls.undecided()) send({ logout: {} });
+    if (!invitations.undecided()) send({ logout: {} });
     if (logout) {
       finishLogout();
       return;
@@ -579,7 +581,7 @@ export function newSession(host: SessionHost) {
     pageLeft = true;
     resumable = false;
     retryAt = forgetAt = 0;
-    calls.endAll("CALLER_LOGGED_OUT");
+    invitations.endAll("CALLER_LOGGED_OUT");
     const error = new RingfleetError("HIDDEN", "the page was left");
     extensions.forEach((e) => e.ended(error));
     if (!login) setState("reconnecting", error);
@@ -611,7 +613,7 @@ export function newSession(host: SessionHost) {
   };
 
   const session = {
-    calls,
+    invitations,
     queries,
     busy,
     events,
@@ -643,7 +645,8 @@ export function newSession(host: SessionHost) {
     login: enterSession,
 
     logout(): Promise<void> {
-      if (state === "disconnected") calls.endAll("CALLER_LOGGED_OUT"); // so that a pushed call does not log in again
+      // A pushed call must not log in again.
+      if (state === "disconnected") invitations.endAll("CALLER_LOGGED_OUT");
       if (state === "disconnected" || logout) return loggingOut;
       loggingOut = new Promise((resolve) => {
         logout = resolve;

@@ -5,7 +5,7 @@
 
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import type { Call, Calls, Host } from "../src/invitation-table.js";
+import type { InvitationRecord, InvitationTable, Host } from "../src/invitation-table.js";
 import type { Answer, ClientFrame, RequestKind, View } from "../src/frames.js";
 import type { Machine } from "../src/machine.js";
 
@@ -34,7 +34,7 @@ const compile = async () => {
   const resolveDir = fileURLToPath(new URL("../../src", import.meta.url));
   const { outputFiles } = await build({
     stdin: {
-      contents: 'export { newCalls } from "./invitation-table.js"; export { taken } from "./machine.js";',
+      contents: 'export { newInvitationTable } from "./invitation-table.js"; export { taken } from "./machine.js";',
       resolveDir,
       loader: "ts",
     },
@@ -54,7 +54,7 @@ const compile = async () => {
     ],
   });
   return (await import(`data:text/javascript,${encodeURIComponent(outputFiles[0]!.text)}`)) as {
-    newCalls: (host: Host) => Calls;
+    newInvitationTable: (host: Host) => InvitationTable;
     taken: Taken[];
   };
 };
@@ -62,13 +62,13 @@ const compile = async () => {
 /** One client with one invitation. */
 class World {
   time = 1;
-  call: Call | undefined;
+  call: InvitationRecord | undefined;
   /** The unanswered requests, by kind. */
   readonly open = new Map<string, string>();
-  readonly calls: Calls;
+  readonly invitations: InvitationTable;
 
-  constructor(newCalls: (host: Host) => Calls) {
-    this.calls = newCalls({
+  constructor(newInvitationTable: (host: Host) => InvitationTable) {
+    this.invitations = newInvitationTable({
       now: () => this.time,
       wakeAt: (time) => time,
       checkSleep: () => undefined,
@@ -85,7 +85,7 @@ class World {
 
   /** The state that decides which actions are possible. */
   get state(): string {
-    const { call, calls, open } = this;
+    const { call, invitations, open } = this;
     if (!call) return "";
     const {
       id,
@@ -103,7 +103,7 @@ class World {
     const machine = [id, state, code, reason, response, settled, sending, ending, confirmed, answer];
     // ignoreNotFound depends on it. It adds no step to a caller's machine, but doubles the states.
     const learning = !call.caller && !!learningSince && this.time - learningSince < 5000;
-    return JSON.stringify([machine, learning, calls.live.has(call), Array.from(open.keys()).sort()]);
+    return JSON.stringify([machine, learning, invitations.live.has(call), Array.from(open.keys()).sort()]);
   }
 }
 
@@ -126,47 +126,51 @@ const actionsIn = (now: World, caller: boolean, views: readonly View[]): Action[
   ];
   const answer =
     (kind: string, body: Answer): Action =>
-    ({ calls, open }) => {
+    ({ invitations, open }) => {
       const requestId = open.get(kind)!;
       open.delete(kind);
-      calls.receive({ answer: { requestId, ...body } });
+      invitations.receive({ answer: { requestId, ...body } });
     };
   const pass =
     (ms: number): Action =>
     (world) => {
       world.time += ms;
-      world.calls.tick(true);
+      world.invitations.tick(true);
     };
   const user: Action[] = caller
-    ? [({ calls, call }) => calls.cancel(call!)]
-    : [({ calls, call }) => calls.reply(call!, true, ""), ({ calls, call }) => calls.reply(call!, false, "")];
+    ? [({ invitations, call }) => invitations.cancel(call!)]
+    : [
+        ({ invitations, call }) => invitations.reply(call!, true, ""),
+        ({ invitations, call }) => invitations.reply(call!, false, ""),
+      ];
   return [
     ...(now.call ? user : []),
     ...(now.call || !caller
       ? []
-      : [(world: World) => (world.call = world.calls.invite("bob", "", "", undefined, 30_000))]),
+      : [(world: World) => (world.call = world.invitations.invite("bob", "", "", undefined, 30_000))]),
     ...views.map(
       (view): Action =>
-        ({ calls }) =>
-          calls.receive({ [side]: view }),
+        ({ invitations }) =>
+          invitations.receive({ [side]: view }),
     ),
     ...Array.from(now.open.keys()).flatMap((kind) => answers(kind).map((body) => answer(kind, body))),
-    ({ calls }) => calls.receive({ retell: { invitationId, side: caller ? "SIDE_CALLER" : "SIDE_CALLEE" } }),
+    ({ invitations }) =>
+      invitations.receive({ retell: { invitationId, side: caller ? "SIDE_CALLER" : "SIDE_CALLEE" } }),
     pass(2500),
     pass(31_000),
-    ({ calls }) => calls.welcomed(true, false),
-    ({ calls }) => calls.welcomed(false, true),
-    ({ calls }) => calls.endAll(),
-    ({ calls }) => calls.endAll("CALLER_CANCELED"),
+    ({ invitations }) => invitations.welcomed(true, false),
+    ({ invitations }) => invitations.welcomed(false, true),
+    ({ invitations }) => invitations.endAll(),
+    ({ invitations }) => invitations.endAll("CALLER_CANCELED"),
   ];
 };
 
 /** Takes every action in every state of the client that the actions lead to. */
 export async function explore(caller: boolean, views: readonly View[]): Promise<Taken[]> {
-  const { newCalls, taken } = await compile();
+  const { newInvitationTable, taken } = await compile();
   const steps = new Map<string, Taken>();
   const run = async (actions: readonly Action[]) => {
-    const world = new World(newCalls);
+    const world = new World(newInvitationTable);
     for (const action of actions) {
       const isNew = !world.call;
       taken.length = 0;
