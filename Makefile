@@ -123,8 +123,13 @@ js-package: sdk/js/node_modules/.package-lock.json ## Install the TypeScript cli
 js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client and video calls between tabs of Chromium (needs coturn)
 	cd sdk/js && npm run build && npm run test:browser
 
+.PHONY: conformance-broken
+conformance-broken: ## Show that the conformance suite fails clients that are broken on purpose (needs Node.js 20)
+	sdk/conformance/adapters/typescript build --broken
+	go test ./internal/verify/conformance/conversation -count=1 -run TestBrokenClients -broken
+
 .PHONY: generate
-generate: ## Generate the Go code of the messages and the test data of the TypeScript client
+generate: ## Generate the Go code of the messages and the vectors of the machines
 	go generate ./...
 
 .PHONY: generate-check
