@@ -28,3 +28,10 @@ plugins:
       - ringfleet.client.v1.RemoteView
       - ringfleet.peer.v1.HomeMessage
       - ringfleet.peer.v1.Replicas
+  # The JSON of the client protocol without reflection, in package internal/wire/clientjson.
+  - local: ["go", "run", "./internal/wire/clientjson/generator"]
+    out: .
+    opt: module=github.com/ringfleet/ringfleet
+    types:
+      - ringfleet.client.v1.ClientFrame
+      - ringfleet.client.v1.ServerFrame

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringfleet/ringfleet/internal/wire/clientjson"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -100,6 +101,9 @@ var (
 // unmarshal decodes data into m. Unknown fields are dropped: they are of a newer peer.
 func (c Codec) unmarshal(data []byte, m proto.Message) error {
 	if c == JSON {
+		if clientjson.Unmarshal(data, m) {
+			return nil
+		}
 		return unmarshalJSON.Unmarshal(data, m)
 	}
 	return unmarshalBinary.Unmarshal(data, m)
@@ -108,6 +112,9 @@ func (c Codec) unmarshal(data []byte, m proto.Message) error {
 // append appends the encoding of m to buf.
 func (c Codec) append(buf []byte, m proto.Message) ([]byte, error) {
 	if c == JSON {
+		if out, ok := clientjson.Append(buf, m); ok {
+			return out, nil
+		}
 		return marshalJSON.MarshalAppend(buf, m)
 	}
 	return marshalBinary.MarshalAppend(buf, m)

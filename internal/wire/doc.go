@@ -22,7 +22,8 @@
 // # Generated code
 //
 // The most frequent binary frames are encoded and decoded by code that vtprotobuf generates, all others by the protobuf
-// library (fast.go, docs/adr/0012-peer-codec.md).
+// library (fast.go). JSON frames are encoded and decoded by the generated code of package clientjson, which leaves
+// unusual and malformed frames to protojson (docs/adr/0012-peer-codec.md).
 //
 // # Units
 //

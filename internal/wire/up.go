@@ -19,7 +19,7 @@ func DecodeUp(codec Codec, data []byte) (ClientFrame, error) {
 	return decodeUp(codec, data)
 }
 
-// decodeUp is DecodeUp with the protobuf library.
+// decodeUp is DecodeUp without the fast path for binary frames.
 func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 	var f clientpb.ClientFrame
 	if err := codec.unmarshal(data, &f); err != nil {

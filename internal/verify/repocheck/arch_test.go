@@ -159,8 +159,11 @@ var rules = []rule{
 		bites:  sample{"client/client.go", "github.com/ringfleet/ringfleet/gateway"},
 	},
 	{
-		in:     []string{"./internal/wire"},
-		only:   []string{"std", "google.golang.org/protobuf/...", "./invitation", "./messages/clientpb"},
+		in: []string{"./internal/wire", "./internal/wire/clientjson"},
+		only: []string{
+			"std", "google.golang.org/protobuf/...", "github.com/go-json-experiment/json/jsontext", "./invitation",
+			"./internal/wire/clientjson", "./messages/clientpb",
+		},
 		reason: "the codec is shared by both ends and may not drag one end into the other",
 		bites:  sample{"internal/wire/codec.go", "github.com/ringfleet/ringfleet/invitation/device"},
 	},
