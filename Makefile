@@ -128,6 +128,10 @@ conformance-broken: ## Show that the conformance suite fails clients that are br
 	sdk/conformance/adapters/typescript build --broken
 	go test ./internal/verify/conformance/conversation -count=1 -run TestBrokenClients -broken
 
+.PHONY: dart
+dart: ## Check and test the Dart SDK in sdk/dart (needs Dart or micromamba)
+	scripts/with-dart sdk/dart/tool/check
+
 .PHONY: generate
 generate: ## Generate the Go code of the messages and the vectors of the machines
 	go generate ./...

@@ -1,0 +1,152 @@
+import 'dart:async';
+import 'dart:math';
+
+import '../call.dart';
+import '../events.dart';
+import 'limits.dart';
+
+/// The messages that the app has sent in one call. All exchanges of the call share their numbers, which start at 1.
+final class Outbox {
+  Outbox({required bool isCaller}) : keepThrough = isCaller ? null : 0;
+
+  final _messages = <SizedText>[];
+
+  /// The results of `send` that are open, by the numbers of their messages.
+  final _receipts = <int, Completer<bool>>{};
+
+  /// How many messages were removed from the front.
+  var _dropped = 0;
+
+  /// Messages are removed only when a higher number than this is acknowledged, because until then a new leg may need
+  /// them all. It is null while a caller's invitation rings.
+  int? keepThrough;
+
+  int get lastSeq => _dropped + _messages.length;
+
+  /// The messages that wait for a leg. Without an exchange these are all messages that are kept.
+  Iterable<SizedText> backlog(Exchange? exchange) => _messages.skip(max((exchange?._acked ?? 0) - _dropped, 0));
+
+  Future<bool> add(SizedText message) {
+    _messages.add(message);
+    return (_receipts[lastSeq] = Completer()).future;
+  }
+
+  /// Completes the open results with false.
+  void giveUp() => _settle(lastSeq, delivered: false);
+
+  void clear() => _dropThrough(lastSeq);
+
+  void _acknowledged(int seq) {
+    _settle(seq, delivered: true);
+    if (keepThrough case final kept? when seq > kept) _dropThrough(seq);
+  }
+
+  void _settle(int through, {required bool delivered}) {
+    while (_receipts.isNotEmpty && _receipts.keys.first <= through) {
+      _receipts.remove(_receipts.keys.first)?.complete(delivered);
+    }
+  }
+
+  void _dropThrough(int seq) {
+    if (seq <= _dropped) return;
+    _messages.removeRange(0, seq - _dropped);
+    _dropped = seq;
+  }
+}
+
+/// The messages to and from one leg of the other side (docs/protocol-calls.md, "Messages in a call").
+final class Exchange {
+  Exchange(this.legId);
+
+  static const _firstWaitMs = 1000;
+  static const _maxWaitMs = 8000;
+  static const _maxUnacked = 32;
+  static const _maxUnackedBytes = 65536;
+
+  final int legId;
+
+  /// The last number that was taken for the app.
+  int received = 0;
+
+  /// When the unacknowledged messages are repeated.
+  int? repeatAt;
+  var _connected = false;
+  var _acked = 0;
+
+  /// The last number that was sent. It goes back to [_acked] for a repetition.
+  var _sent = 0;
+  var _wait = _firstWaitMs;
+
+  bool get connected => _connected;
+
+  /// Notes whether a view lists the other leg as connected. Its unacknowledged messages are due again.
+  set connected(bool value) {
+    _connected = value;
+    _rewind(_firstWaitMs);
+  }
+
+  void _rewind(int wait) {
+    _sent = _acked;
+    repeatAt = null;
+    _wait = wait;
+  }
+
+  /// Returns the message that may be sent now, if any. [markSent] follows when it is sent.
+  SizedText? next(Outbox outbox, int now) {
+    if (repeatAt case final time? when time <= now) _rewind(min(2 * _wait, _maxWaitMs));
+    final unacked = _sent - _acked;
+    if (!connected || _acked < outbox._dropped || _sent >= outbox.lastSeq || unacked >= _maxUnacked) return null;
+    final window = outbox.backlog(this).take(unacked + 1);
+    return window.skip(1).bytes <= _maxUnackedBytes ? window.last : null;
+  }
+
+  /// Returns the number of the message.
+  int markSent(int now) {
+    repeatAt ??= now + _wait;
+    return ++_sent;
+  }
+
+  void acknowledge(Outbox outbox, int ack, int now) {
+    if (ack <= _acked || ack > outbox.lastSeq) return;
+    _acked = ack;
+    _sent = max(_sent, ack);
+    _wait = _firstWaitMs;
+    repeatAt = _sent > ack ? now + _firstWaitMs : null;
+    outbox._acknowledged(ack);
+  }
+}
+
+/// The received messages that wait for a listener. While it is full, further messages are not acknowledged.
+final class Inbox {
+  final _waiting = <({SizedText message, String from, Exchange exchange})>[];
+  late final _events = Events<TextMessage>(onListen: _deliver);
+  var _closing = false;
+
+  Stream<TextMessage> get stream => _events.stream;
+
+  /// Takes a message if it is the next one of its exchange, and if there is room.
+  void offer(Exchange exchange, int seq, String text, String from) {
+    final message = SizedText(text);
+    if (seq != exchange.received + 1 || !_waiting.map((entry) => entry.message).hasRoomFor(message)) return;
+    exchange.received = seq;
+    _waiting.add((message: message, from: from, exchange: exchange));
+    _deliver();
+  }
+
+  /// Drops the messages of the devices that have not answered the call.
+  void retain(Exchange? exchange) => _waiting.retainWhere((entry) => entry.exchange == exchange);
+
+  /// Ends the stream after the messages that wait.
+  void close() {
+    _closing = true;
+    _deliver();
+  }
+
+  void _deliver() => scheduleMicrotask(() {
+    while (_waiting.isNotEmpty && _events.hasActiveListener) {
+      final entry = _waiting.removeAt(0);
+      _events.addNow((text: entry.message.text, from: entry.from));
+    }
+    if (_closing && _waiting.isEmpty) _events.close();
+  });
+}

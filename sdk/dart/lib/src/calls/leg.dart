@@ -1,0 +1,210 @@
+import 'dart:math';
+
+import '../call.dart';
+import '../invitation.dart';
+import '../invitations/record.dart';
+import '../outcome.dart';
+import '../wire/ids.dart';
+import '../wire/json.dart';
+import '../wire/view.dart';
+import 'exchange.dart';
+
+/// How long the device's own hang-up waits for the node's view, which has the talk time of both sides.
+const hangUpWaitMs = 1000;
+
+/// The end of a leg. `by` is the wire name of a side, and is empty if the back end has hung up.
+typedef LegEnd = ({CallEndReason reason, String by, String text, int talkMs});
+
+/// This device's part in a call for one invitation (docs/protocol-calls.md, "Legs"). It has no clock and no socket.
+final class Leg {
+  Leg(this.record, {required this.callWaiting});
+
+  /// For how long a leg that has ended is reported at most.
+  static const _lingerMs = 300000;
+
+  /// Bounds the exchanges if ever new devices of the callee appear.
+  static const _maxExchanges = 64;
+
+  final InvitationRecord record;
+  final bool callWaiting;
+  final int legId = randomId();
+
+  /// The legs of the other side that views have listed, by device.
+  final exchanges = <String, Exchange>{};
+
+  /// The id of the invitation. It is empty until the node knows that this device has the invitation.
+  String id = '';
+  int? answeredAt;
+  LegEnd? end;
+  int endedAt = 0;
+
+  /// Whether the node needs no more reports.
+  bool settled = false;
+
+  /// Whether the node lacks the current state.
+  bool changed = false;
+
+  /// The one device of the other side. A caller has none until the answer.
+  String? _peerDevice;
+  var _peerUnsupported = false;
+  var _busy = false;
+
+  /// A hang-up, or the end of a view, that came before the invitation had ended.
+  LegEnd? _earlyEnd;
+
+  /// Until when the own hang-up waits for a view.
+  int? _waitUntil;
+
+  /// The call grace of the last node that was sent the leg.
+  int? _graceMs;
+
+  /// Since when the leg cannot be sent, and when it ends because of that.
+  ({int since, int lostAt})? _away;
+
+  Side get side => record.machine.side;
+
+  Exchange? get peerExchange => exchanges[_peerDevice];
+
+  /// The end, once it may be shown to the app.
+  LegEnd? get finalEnd => _waitUntil == null ? end : null;
+
+  int talkMs(int now) => end?.talkMs ?? max(now - (answeredAt ?? now), 0);
+
+  /// Whether the node has to acknowledge a message or the end of an answered call.
+  bool awaitsNode(int now) =>
+      end == null ? peerExchange?.repeatAt != null : answeredAt != null && !settled && now < endedAt + (_graceMs ?? 0);
+
+  PeerState? peerState({required bool nodeKnowsCalls}) => switch (peerExchange) {
+    Exchange(:final connected) => connected && nodeKnowsCalls ? PeerState.connected : PeerState.reconnecting,
+    null => _peerUnsupported || !nodeKnowsCalls ? PeerState.unsupported : null,
+  };
+
+  /// Applies the state of the invitation.
+  void followInvitation(int now) {
+    if (answeredAt != null || end != null) return;
+    if (!record.isExpected && id != record.id) {
+      id = record.id;
+      changed = true;
+    }
+    final outcome = record.outcome;
+    final asksToAccept = side == Side.callee && record.state == InvitationState.accepting;
+    if ((asksToAccept || outcome is Accepted) && !_busy && !callWaiting) _busy = changed = true;
+    if (outcome is Accepted) {
+      answeredAt = now;
+      changed = true;
+      if (record case Outgoing(:final machine)) _peerDevice = machine.confirmed;
+      exchanges.removeWhere((device, _) => device != _peerDevice);
+      if (_waitUntil != null) _waitUntil = now + hangUpWaitMs;
+      if (_earlyEnd case final end?) _setEnd(end, now);
+    } else if (outcome != null) {
+      _waitUntil = null;
+      _setEnd(_ownEnd(CallEndReason.notAccepted, now), now);
+    }
+  }
+
+  /// The app hangs up. If the invitation has not ended, the caller of this method also cancels or refuses it.
+  void hangUp(String text, int now) {
+    if (end != null || _earlyEnd != null) return;
+    _waitUntil = now + hangUpWaitMs;
+    _endAfterInvitation(_ownEnd(CallEndReason.hungUp, now, text), now);
+  }
+
+  void applyView(Json view, int now) {
+    if (view.integer('legId') != legId || settled) return;
+    _peerUnsupported = view.flag('unsupported');
+    for (final exchange in exchanges.values) {
+      exchange.connected = false;
+    }
+    view.objects('peers').forEach(_notePeer);
+    final json = view.object('end');
+    if (json == null) return;
+    final talkMs = json.integer('talkMs');
+    if (end case final own? when _waitUntil != null) {
+      end = (reason: own.reason, by: own.by, text: own.text, talkMs: talkMs);
+    }
+    _waitUntil = null;
+    settled = view.flag('settled');
+    final reason = CallEndReason(json.enumeration('reason') ?? 'UNSPECIFIED');
+    _endAfterInvitation((reason: reason, by: json.string('by'), text: json.string('text'), talkMs: talkMs), now);
+  }
+
+  void _notePeer(Json peer) {
+    final (device, peerLegId) = (peer.string('device'), peer.integer('legId'));
+    if (side == Side.callee) _peerDevice ??= device;
+    if (_peerDevice != null && device != _peerDevice) return;
+    final known = exchanges[device];
+    if (known == null && exchanges.length >= _maxExchanges) return;
+    // An app that is started again while it rings has a new leg, which needs all messages.
+    final exchange = exchanges[device] = known != null && known.legId == peerLegId ? known : Exchange(peerLegId);
+    exchange.connected = peer.flag('connected');
+  }
+
+  /// The leg cannot be sent, because there is no connection or because its node does not know calls.
+  void markAway(int since, {int sleptMs = 0}) {
+    final graceMs = _graceMs;
+    if (graceMs == null) return;
+    final away = _away ?? (since: since, lostAt: since + 2 * graceMs);
+    _away = (since: away.since, lostAt: away.lostAt - sleptMs);
+  }
+
+  /// The session has ended, after its invitations. The node tells the other side.
+  void endSession(int now) {
+    settled = true;
+    _waitUntil = null;
+    if (end == null) _setEnd(_ownEnd(CallEndReason.loggedOut, _away?.since ?? now), now);
+  }
+
+  /// Applies the time limits that have passed, and returns the next one.
+  int? advance(int now) {
+    if (end == null) {
+      final away = _away;
+      if (answeredAt == null || away == null) return null;
+      if (now < away.lostAt) return away.lostAt;
+      _setEnd(_ownEnd(CallEndReason.lost, away.since), now);
+    }
+    if (now >= (_waitUntil ?? now)) _waitUntil = null;
+    if (now >= endedAt + _lingerMs) settled = true;
+    return _waitUntil ?? (settled ? null : endedAt + _lingerMs);
+  }
+
+  /// Returns the Leg that is due for a node with this call grace, if any.
+  Frame? takeFrame(int graceMs, int now) {
+    if (!changed || id.isEmpty || settled) return null;
+    changed = false;
+    _graceMs = graceMs;
+    _away = null;
+    return {
+      'invitationId': id,
+      'legId': legId,
+      'side': side.wireName,
+      'peer': record.peer,
+      'peerDevice': _peerDevice,
+      'peerSeen': peerExchange != null,
+      'answered': answeredAt != null,
+      'busy': _busy,
+      'talkMs': talkMs(now),
+      if (end case (:final reason, :final by, :final text, :final talkMs))
+        'end': {'reason': 'CALL_END_REASON_${reason.name}', 'by': by, 'text': text, 'talkMs': talkMs},
+    };
+  }
+
+  LegEnd _ownEnd(CallEndReason reason, int until, [String text = '']) =>
+      (reason: reason, by: side.wireName, text: text, talkMs: talkMs(until));
+
+  /// A leg ends only after its invitation, so that both sides agree on whether the call was answered.
+  void _endAfterInvitation(LegEnd next, int now) {
+    if (answeredAt == null) {
+      _earlyEnd ??= next;
+    } else if (end == null) {
+      _setEnd(next, now);
+    }
+  }
+
+  void _setEnd(LegEnd next, int now) {
+    end = next;
+    endedAt = now;
+    changed = true;
+    settled |= _graceMs == null; // No node knows the leg.
+    if (settled) _waitUntil = null;
+  }
+}

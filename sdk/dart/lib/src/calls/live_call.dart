@@ -1,0 +1,298 @@
+import 'dart:async';
+
+import '../call.dart';
+import '../events.dart';
+import '../invitation.dart';
+import '../invitations/record.dart';
+import '../outcome.dart';
+import '../session/session.dart';
+import '../wire/checks.dart';
+import '../wire/json.dart';
+import '../wire/view.dart';
+import 'exchange.dart';
+import 'leg.dart';
+import 'phone.dart';
+
+/// One call on this device. It connects the call's invitations, legs and messages to the session and to the app.
+final class LiveCall implements Call {
+  /// Makes a call of one incoming invitation, or of the outgoing invitations to a user or a team. Call [update] next.
+  LiveCall(this._phone, List<InvitationRecord> records)
+    : _session = _phone.session,
+      key = records.first.invitation.key,
+      _outbox = Outbox(isCaller: records.first is Outgoing) {
+    _use(records);
+  }
+
+  static const _maxEndTextBytes = 256;
+
+  final Phone _phone;
+  final Session _session;
+  final Outbox _outbox;
+  final _inbox = Inbox();
+  final _changes = Events<CallState>();
+  final _peerChanges = Events<PeerState>();
+  final _answered = Completer<Outcome>();
+  final _ended = Completer<CallEnd>();
+
+  /// The legs that decide the outcome.
+  late List<Leg> _legs;
+
+  /// The leg with the user who accepts, and the first leg until then.
+  late Leg _main;
+
+  /// The legs that are not settled. After a join this includes the earlier legs.
+  final _open = <Leg>{};
+
+  /// While this is positive the call does not end with its invitations, because it may join another call.
+  var _holds = 0;
+  var _hungUp = false;
+  Object? _published;
+
+  @override
+  final String key;
+
+  @override
+  CallState state = CallState.sending;
+
+  @override
+  PeerState? peerState;
+
+  @override
+  Outcome? outcome;
+
+  @override
+  CallEnd? end;
+
+  InvitationRecord get record => _main.record;
+
+  /// Whether the call has ended, and none of its legs has to be reported any more.
+  bool get isDone => end != null && _open.isEmpty;
+
+  bool get awaitsNode => _main.awaitsNode(_now);
+
+  int get _now => _session.scheduler.now;
+
+  /// Null without a connection, and if the node does not know calls.
+  int? get _graceMs => _session.welcome?.callGrace;
+
+  @override
+  String get id => record.id;
+
+  @override
+  String get callUuid => record.callUuid;
+
+  @override
+  String get peer => record.peer;
+
+  @override
+  String get content => record.content;
+
+  @override
+  String get channelId => record.channelId;
+
+  @override
+  CallDirection get direction => record is Outgoing ? CallDirection.outgoing : CallDirection.incoming;
+
+  @override
+  Invitation get invitation => record.invitation;
+
+  @override
+  List<Invitation> get invitations => List.unmodifiable(_legs.map((leg) => leg.record.invitation));
+
+  @override
+  Stream<CallState> get changes => _changes.stream;
+
+  @override
+  Stream<PeerState> get peerChanges => _peerChanges.stream;
+
+  @override
+  Stream<TextMessage> get messages => _inbox.stream;
+
+  @override
+  Future<Outcome> get answered => _answered.future;
+
+  @override
+  Future<CallEnd> get ended => _ended.future;
+
+  @override
+  Duration get talkTime => Duration(milliseconds: _main.talkMs(_now));
+
+  @override
+  Future<Outcome> accept([String response = '']) async {
+    if (record case final Incoming incoming) await incoming.accept(response);
+    return answered;
+  }
+
+  @override
+  Future<bool> send(String text) {
+    final message = _phone.limits.check(text);
+    if (_hungUp || end != null) return Future.value(false);
+    _phone.limits.admit(message, _outbox.backlog(_main.peerExchange));
+    final delivered = _outbox.add(message);
+    update();
+    return delivered;
+  }
+
+  @override
+  Future<CallEnd> hangUp([String text = '']) {
+    if (_hungUp || end != null) return ended;
+    _hungUp = true;
+    final repaired = repairText(text, _maxEndTextBytes);
+    for (final leg in _legs) {
+      leg.hangUp(repaired, _now);
+    }
+    for (final leg in _legs) {
+      unawaited(switch (leg.record) {
+        final Outgoing outgoing => outgoing.cancel(),
+        final Incoming incoming => incoming.refuse(repaired),
+      });
+    }
+    update();
+    return ended;
+  }
+
+  void holdUntil(Future<void> decided) {
+    _holds++;
+    decided.whenComplete(() {
+      _holds--;
+      update();
+    });
+  }
+
+  /// Continues the call with an offer of the other user in place of its own invitations, and accepts that offer.
+  void join(Incoming offer) {
+    if (_hungUp || outcome != null || record is Incoming || !offer.isRinging) return;
+    _use([offer]);
+    _outbox.keepThrough = 0;
+    unawaited(offer.accept());
+  }
+
+  void _use(List<InvitationRecord> records) {
+    _legs = [for (final record in records) Leg(record..onStep = update, callWaiting: _phone.callWaiting)];
+    _main = _legs.first;
+    _open.addAll(_legs);
+    _phone.own(records, this);
+  }
+
+  Leg? legOf(String id) => _open.where((leg) => leg.id == id).firstOrNull;
+
+  /// Changes each leg, and does what follows from that.
+  void changeLegs(void Function(Leg leg) change) {
+    _open.forEach(change);
+    update();
+  }
+
+  void receiveMessage(Leg leg, Json message) {
+    final peerLegId = message.integer('peerLegId');
+    final exchange = leg.exchanges.values.where((exchange) => exchange.legId == peerLegId).firstOrNull;
+    // After the answer, other members of a team may still ring for a moment.
+    if (exchange == null || (outcome == null ? leg.end != null : leg != _main)) return;
+    exchange.acknowledge(_outbox, message.integer('ack'), _now);
+    if (message.optionalInteger('seq') case final seq?) {
+      if (leg.end == null) _inbox.offer(exchange, seq, message.string('text'), leg.record.peer);
+      _sendMessage(leg, exchange, {'ack': exchange.received});
+    }
+    update();
+  }
+
+  /// Does what is due.
+  void update() {
+    [..._open].forEach(_updateLeg);
+    if (outcome == null) _decideOutcome();
+    for (final leg in outcome == null ? _legs : [_main]) {
+      if (_graceMs == null || leg.end != null) continue;
+      for (final exchange in leg.exchanges.values) {
+        _sendMessages(leg, exchange);
+      }
+    }
+    if (end == null) _publish();
+    _phone.updated(this);
+  }
+
+  void _updateLeg(Leg leg) {
+    leg.followInvitation(_now);
+    if (leg.advance(_now) case final next?) _session.scheduler.wakeAt(next);
+    if (_graceMs case final graceMs?) {
+      if (leg.takeFrame(graceMs, _now) case final frame?) _session.send({'leg': frame});
+    }
+    if (leg.end != null && leg.settled) _open.remove(leg);
+  }
+
+  void _decideOutcome() {
+    final taken = _legs.where((leg) => leg.answeredAt != null).firstOrNull;
+    _main = taken ?? _legs.where((leg) => leg.record.state == InvitationState.accepting).firstOrNull ?? _legs.first;
+    if (taken == null && (_holds > 0 || _legs.any((leg) => leg.end == null))) return;
+    final deciding = taken ?? _legs.reduce((a, b) => b.endedAt > a.endedAt ? b : a);
+    if (taken != null) {
+      if (taken.side == Side.caller) _outbox.keepThrough = _outbox.lastSeq;
+      _inbox.retain(taken.peerExchange);
+    }
+    _answered.complete(outcome = deciding.record.outcome);
+  }
+
+  void _sendMessages(Leg leg, Exchange exchange) {
+    for (var message = exchange.next(_outbox, _now); message != null; message = exchange.next(_outbox, _now)) {
+      if (_phone.limits.pace(message) case final pause when pause > 0) {
+        _session.scheduler.wakeIn(pause);
+        break;
+      }
+      _sendMessage(leg, exchange, {'seq': exchange.markSent(_now), 'text': message.text});
+    }
+    if (exchange.repeatAt case final time?) _session.scheduler.wakeAt(time);
+  }
+
+  void _sendMessage(Leg leg, Exchange exchange, Frame fields) => _session.send({
+    'callMessage': {'invitationId': leg.id, 'peerLegId': exchange.legId, ...fields},
+  });
+
+  /// Tells the app what has changed.
+  void _publish() {
+    if (_main.answeredAt != null && _main.end == null && _session.welcome != null) {
+      final next = _main.peerState(nodeKnowsCalls: _graceMs != null);
+      if (next != null && next != peerState) _peerChanges.add(peerState = next);
+    }
+    if ((outcome, _main.finalEnd) case (final outcome?, final legEnd?)) end = _describe(legEnd, outcome);
+    if (end != null || peerState == PeerState.unsupported) _outbox.giveUp();
+    final before = state;
+    state = _currentState;
+    final properties = (state, peerState, _main, id, content, outcome);
+    if (properties == _published) return;
+    _published = properties;
+    _changes.add(state);
+    if (end case final end?) {
+      _outbox.clear();
+      _inbox.close();
+      _changes.close();
+      _peerChanges.close();
+      _ended.complete(end);
+    }
+    _phone.callChanged(this, before);
+  }
+
+  CallState get _currentState {
+    if (end != null) return CallState.ended;
+    if (_hungUp) return CallState.ending;
+    if (outcome != null) return CallState.active;
+    final states = {for (final leg in _legs) leg.record.state};
+    if (states.contains(InvitationState.accepting)) return CallState.accepting;
+    if (states.contains(InvitationState.ringing)) return CallState.ringing;
+    if (states.contains(InvitationState.sending)) return CallState.sending;
+    return _holds > 0 ? state : CallState.ending;
+  }
+
+  CallEnd _describe(LegEnd end, Outcome outcome) {
+    final (caller, callee) = record is Outgoing ? (EndedBy.self, EndedBy.peer) : (EndedBy.peer, EndedBy.self);
+    return switch (outcome) {
+      Accepted() => CallEnd(
+        end.reason,
+        by: {Side.caller.wireName: caller, Side.callee.wireName: callee}[end.by] ?? EndedBy.server,
+        text: end.text,
+        talkTime: Duration(milliseconds: end.talkMs),
+      ),
+      Refused(:final response) => CallEnd(end.reason, by: callee, text: response),
+      Canceled(reason: Reason(isElsewhere: true)) when record is Incoming => CallEnd(end.reason, by: EndedBy.server),
+      Canceled() => CallEnd(end.reason, by: caller),
+      Failed() => CallEnd(end.reason, by: EndedBy.server),
+    };
+  }
+}

@@ -1,0 +1,178 @@
+import 'dart:async';
+import 'dart:math';
+
+import '../call.dart';
+import '../exception.dart';
+import '../invitation.dart';
+import '../invitations/crossing.dart';
+import '../invitations/invitations.dart';
+import '../invitations/record.dart';
+import '../session/part.dart';
+import '../session/session.dart';
+import '../wire/json.dart';
+import '../wire/welcome.dart';
+import 'leg.dart';
+import 'limits.dart';
+import 'live_call.dart';
+
+/// All calls of one client, and the rules between them (docs/protocol-calls.md, "Several calls on one device").
+final class Phone extends SessionPart {
+  Phone(this._invitations, this.limits, {required this.callWaiting, required this.onChange, required this.onTurnedAway})
+    : session = _invitations.session;
+
+  /// How long an offer that arrives during a call waits before it is declined. The node refuses invitations to a busy
+  /// user, so the call may be over: after a reconnect the device gets offers before it learns of the end.
+  static const _declineAfterMs = 2000;
+
+  final Invitations _invitations;
+  final Session session;
+  final MessageLimits limits;
+  final bool callWaiting;
+  final void Function() onChange;
+  final void Function(TurnedAway call) onTurnedAway;
+
+  /// The calls that have not ended, or whose legs are still reported.
+  final _all = <LiveCall>{};
+  final _owners = Expando<LiveCall>();
+
+  /// The hang-ups that a new invitation waits for.
+  final _hangUps = <Future<void>>{};
+
+  /// For how long the device may have slept, while it is unknown whether it did.
+  var _slept = 0;
+
+  late final _crossing = Crossing(
+    _invitations,
+    mayJoin: owns,
+    onJoining: (own, decided) => _owners[own]?.holdUntil(decided),
+    // A push may have made a call of the offer meanwhile.
+    join: (offer, own) async => owns(offer) ? unawaited(offer.accept()) : _owners[own]?.join(offer),
+  );
+
+  Iterable<LiveCall> get calls => _all.where((call) => call.end == null);
+
+  Iterable<LiveCall> get _engaged => calls.where((call) => _isEngaged(call.state));
+
+  Iterable<Incoming> get _ringing => _invitations.live.whereType<Incoming>().where((offer) => offer.isRinging);
+
+  /// A future if a new invitation has to wait, because its callee may still be busy with this device.
+  Future<void>? get hangingUp => _hangUps.isEmpty ? null : Future.wait(_hangUps);
+
+  static bool _isEngaged(CallState state) => state == CallState.accepting || state == CallState.active;
+
+  bool owns(InvitationRecord record) => _owners[record] != null;
+
+  void own(List<InvitationRecord> records, LiveCall call) {
+    for (final record in records) {
+      _owners[record] = call;
+    }
+  }
+
+  /// An offer has arrived. Returns a future if the offer must not be shown before that has completed.
+  Future<void>? arrived(Incoming offer) {
+    if (callWaiting || _engaged.isEmpty) return offer.isExpected ? null : _crossing.arrived(offer);
+    return session.scheduler.atMost(_declineAfterMs, Future.wait(_engaged.map((call) => call.ended))).then((_) {
+      if (_engaged.isNotEmpty && offer.isRinging) _decline(offer);
+    });
+  }
+
+  /// Returns the call of an incoming invitation, and makes it if there is none.
+  Call callOf(Incoming offer) => _owners[offer] ?? _add([offer]);
+
+  /// Returns the call with these users. [invite] sends its invitations, unless such a call already exists.
+  Call call(Set<String> users, List<Outgoing> Function() invite) {
+    bool isSame(Call call) => switch (call.direction) {
+      CallDirection.incoming => users.contains(call.peer),
+      CallDirection.outgoing =>
+        call.invitations.length == users.length && users.containsAll(call.invitations.map((member) => member.peer)),
+    };
+    final unanswered = calls.where((call) => call.outcome == null && call.state != CallState.ending);
+    final offer = _ringing.where((offer) => users.contains(offer.peer)).firstOrNull;
+    final call = unanswered.where(isSame).firstOrNull ?? (offer == null ? _add(invite()) : callOf(offer));
+    if (call.direction == CallDirection.incoming) unawaited(call.accept());
+    return call;
+  }
+
+  /// The app's view of a call has changed.
+  void callChanged(LiveCall call, CallState before) {
+    onChange();
+    if (call.state == CallState.ending && _isEngaged(before)) {
+      final wait = session.scheduler.atMost(hangUpWaitMs, call.ended);
+      _hangUps.add(wait);
+      wait.whenComplete(() => _hangUps.remove(wait));
+    }
+    if (_isEngaged(call.state) && !_isEngaged(before) && !callWaiting) _ringing.toList().forEach(_decline);
+  }
+
+  void updated(LiveCall call) {
+    if (call.isDone) _all.remove(call);
+    if (call.awaitsNode && session.welcome != null && !session.liveness.knowsActivity) session.changed();
+  }
+
+  LiveCall _add(List<InvitationRecord> records) {
+    final call = LiveCall(this, records);
+    _all.add(call);
+    return call..update();
+  }
+
+  void _decline(Incoming offer) {
+    if (!offer.isRinging) return;
+    unawaited(offer.refuse());
+    if (!owns(offer)) onTurnedAway(offer.summary);
+  }
+
+  void _changeLegs(void Function(Leg leg) change) {
+    for (final call in [..._all]) {
+      call.changeLegs(change);
+    }
+  }
+
+  @override
+  bool get isActive => _all.any((call) => call.awaitsNode);
+
+  @override
+  bool get needsConnection => _all.isNotEmpty;
+
+  @override
+  void receive(Json frame) {
+    final json = frame.object('leg') ?? frame.object('callMessage') ?? frame.object('messageError');
+    final id = json?.optionalString('invitationId');
+    if (json == null || id == null) return;
+    for (final call in [..._all]) {
+      final leg = call.legOf(id);
+      if (leg == null) continue;
+      if (frame.has('callMessage')) return call.receiveMessage(leg, json);
+      if (frame.has('leg')) leg.applyView(json, session.scheduler.now);
+      // The exchange repeats a message that was rejected, but the node may also lack the leg.
+      if (json.error?.code == ErrorCode.notFound) leg.changed = true;
+      return call.update();
+    }
+  }
+
+  @override
+  void welcomed(Welcome welcome, {required bool first}) =>
+      _changeLegs((leg) => welcome.callGrace == null ? leg.markAway(session.scheduler.now) : leg.changed = true);
+
+  @override
+  void tick() => _changeLegs((_) {});
+
+  @override
+  void maybeSlept(int ms) => _slept += ms;
+
+  @override
+  void stayedConnected() => _slept = 0;
+
+  @override
+  void disconnected() {
+    // The connection was lost earlier than now if the system had paused the app.
+    final since = min(session.scheduler.now, session.liveness.noticedBy);
+    final sleptMs = _slept;
+    _slept = 0;
+    _changeLegs((leg) => leg.markAway(since, sleptMs: sleptMs));
+  }
+
+  @override
+  void ended(RingfleetException error, {required bool loggedOut}) => _changeLegs((leg) {
+    if (!leg.record.isExpected) leg.endSession(session.scheduler.now);
+  });
+}

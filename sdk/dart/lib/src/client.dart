@@ -1,0 +1,301 @@
+import 'dart:async';
+
+import 'call.dart';
+import 'calls/limits.dart';
+import 'calls/peer_messages.dart';
+import 'connection.dart';
+import 'events.dart';
+import 'exception.dart';
+import 'history.dart';
+import 'invitation.dart';
+import 'invitations/invitations.dart';
+import 'invitations/pushed.dart';
+import 'invitations/record.dart';
+import 'outcome.dart';
+import 'platform/clock.dart';
+import 'platform/network.dart';
+import 'push.dart';
+import 'session/busy.dart';
+import 'session/queries.dart';
+import 'session/renewal.dart';
+import 'session/session.dart';
+import 'switchboard.dart';
+import 'wire/checks.dart';
+import 'wire/ids.dart';
+import 'wire/view.dart';
+
+/// One device of one user.
+///
+/// Methods report invalid arguments and failed requests with a [RingfleetException]. A call that does not come about
+/// is no failure: it has an [Outcome].
+interface class Client {
+  /// Creates a client for the node at [url], such as `wss://ring.example.com`. It does nothing before [login].
+  ///
+  /// The client uses [url] and [moreUrls] in turn.
+  ///
+  /// [token] returns a token that your server has signed for the user. It is called for each connection, and when a
+  /// token is about to expire, unless you pass [onTokenExpiring] and call [renewToken] yourself. A node in development
+  /// mode needs only [user].
+  ///
+  /// [device] is random by default. Keep it across starts if the app registers for pushes. Two clients must never use
+  /// the same device at the same time.
+  ///
+  /// With [callWaiting] the user never becomes busy, so other calls ring during a call.
+  Client(
+    String url, {
+    Iterable<String> moreUrls = const [],
+    FutureOr<String> Function()? token,
+    void Function()? onTokenExpiring,
+    String? user,
+    String? device,
+    bool callWaiting = false,
+    Network? network,
+    Clock? clock,
+  }) {
+    if (user != null) checkUser('user', user);
+    if (device != null) checkDevice(device);
+    _session = Session(
+      urls: [url, ...moreUrls].map(nodeAddress).toList(),
+      user: user ?? '',
+      device: device ?? 'dart-${randomKey()}',
+      token: token,
+      network: network ?? Network.system(),
+      clock: clock ?? Clock.system(),
+      onStatus: (change) {
+        _connectionChanges.add(change);
+        _changes.add(null);
+      },
+    );
+    final limits = MessageLimits(_session);
+    _board = Switchboard(_invitations, limits, callWaiting: callWaiting, changes: _changes);
+    _messages = PeerMessages(_session, limits);
+    _renewal = Renewal(_session, onTokenExpiring);
+    // The phone follows the invitations, because a leg ends only after its invitation.
+    _session.parts.addAll([_renewal, _busy, _invitations, _queries, _board.phone, _messages]);
+  }
+
+  final _connectionChanges = Events<ConnectionChange>();
+  final _changes = Events<void>();
+  late final Session _session;
+  late final Switchboard _board;
+  late final PeerMessages _messages;
+  late final Renewal _renewal;
+  late final _invitations = Invitations(_session);
+  late final _queries = Queries(_session);
+  late final _busy = Busy(_session);
+
+  /// The user, as the node knows it from the login on.
+  String get user => _session.user;
+  String get device => _session.device;
+  ConnectionStatus get connection => _session.status;
+
+  /// Why the last connection or attempt has failed; null while the client is connected.
+  RingfleetException? get connectionError => _session.lastError;
+
+  /// The calls that have not ended, the oldest first.
+  List<Call> get calls => List.unmodifiable(_board.phone.calls);
+
+  /// The invitations that have not ended, the oldest first.
+  List<Invitation> get invitations => List.unmodifiable(_board.invitations);
+
+  /// The apps that a device may register for. Empty without a session, and if the nodes send no pushes.
+  List<PushApp> get pushApps => [
+    for (final app in _session.limits.pushApps) (name: app.string('name'), provider: app.string('provider')),
+  ];
+
+  /// The calls to this user. Each subscription gets each call once, including the calls that already ring.
+  ///
+  /// While nobody listens to this stream or to [incomingInvitations], calls wait, and callers do not see them ring.
+  Stream<Call> get incomingCalls => _board.incomingCalls.stream;
+
+  /// The same as [incomingCalls], for an app that uses only invitations.
+  Stream<IncomingInvitation> get incomingInvitations => _board.incomingInvitations.stream;
+
+  /// The calls that were refused without ringing, because the user is busy or does not want to be disturbed.
+  Stream<TurnedAway> get turnedAway => _board.turnedAwayCalls.stream;
+
+  /// The texts that other users send with [sendMessage]. The device confirms texts only while somebody listens.
+  Stream<TextMessage> get messages => _messages.received.stream;
+
+  Stream<ConnectionChange> get connectionChanges => _connectionChanges.stream;
+
+  /// Has an event whenever [connection], [calls], [invitations] or one of their elements has changed.
+  Stream<void> get changes => _changes.stream;
+
+  /// Logs in, and fails if the first connection does. From then on the client reconnects by itself.
+  ///
+  /// During a session it does the same as [networkChanged].
+  Future<void> login() => _session.login();
+
+  /// Ends the session and its calls. Push registrations stay.
+  Future<void> logout() => _session.logout();
+
+  /// Logs out, and closes the streams of the client.
+  Future<void> close() async {
+    await logout();
+    _board.close();
+    _messages.received.close();
+    _connectionChanges.close();
+    _changes.close();
+  }
+
+  /// Gives the current connection a new token, and fails if the node refuses it.
+  Future<void> renewToken(String token) => _renewal.renew(token);
+
+  /// Tells the client that the app is in the background.
+  ///
+  /// As soon as no call or request is in progress, the client closes its connection without logging out, so that the
+  /// nodes push at once. It connects again for [expect] and for requests, and stays connected after [resume].
+  void suspend() => _session.suspend();
+
+  /// Tells the client that the app is in the foreground again. It connects, or checks its connection, at once.
+  void resume() => _session.resume();
+
+  /// Checks the connection now, and replaces it if it is dead. It ends no call, and does nothing without a session.
+  void networkChanged() => _session.reconnect();
+
+  /// Calls a user. If a call to that user is not answered yet, or one from that user rings here, that call is used.
+  ///
+  /// The options are the same as for [invite].
+  Call call(String callee, {String content = '', String channelId = '', Duration? expire, Duration? noResponse}) {
+    final terms = Terms(content, channelId, expire, noResponse);
+    return _board.phone.call({callee}, () => [_board.invite(callee, terms)]);
+  }
+
+  /// Calls several users. The first to accept takes the call, and the others stop ringing.
+  Call callTeam(
+    Iterable<String> callees, {
+    String content = '',
+    String channelId = '',
+    Duration? expire,
+    Duration? noResponse,
+  }) {
+    final (users, terms) = (_board.members(callees), Terms(content, channelId, expire, noResponse));
+    return _board.phone.call(users, () => _board.inviteGroup(users, terms, isOpen: false).invitations);
+  }
+
+  /// Invites a user.
+  ///
+  /// [content] has at most 8,192 bytes of UTF-8, and [channelId] at most 64. [expire] is how long it may ring, and
+  /// [noResponse] how long a device of the callee may take to show it. Both are from 1 second to 10 minutes; the
+  /// node's defaults are 60 and 30 seconds.
+  OutgoingInvitation invite(
+    String callee, {
+    String content = '',
+    String channelId = '',
+    Duration? expire,
+    Duration? noResponse,
+  }) => _board.invite(callee, Terms(content, channelId, expire, noResponse));
+
+  /// Invites several users. At most one accept counts, unless the group is [open] for all to join.
+  GroupInvitation inviteGroup(
+    Iterable<String> callees, {
+    bool open = false,
+    String content = '',
+    String channelId = '',
+    Duration? expire,
+    Duration? noResponse,
+  }) => _board.inviteGroup(_board.members(callees), Terms(content, channelId, expire, noResponse), isOpen: open);
+
+  /// While this stream has a listener, two invitations that cross become one. Calls do that by themselves.
+  ///
+  /// The invitation of the user whose id sorts first goes on. The other user's client cancels its own invitation,
+  /// accepts, and gets an event.
+  Stream<Joined> joinCrossing() => _board.joined.stream;
+
+  /// Returns the call that a push announces, at once. It can be accepted and hung up before there is a connection.
+  ///
+  /// The client logs in or reconnects, tells the caller that it rings, and ends the call if it is already over. A
+  /// repeated push returns the same call. Throws unless the [Push] in [data] has the kind [PushKind.ring].
+  Call expect(Map<Object?, Object?> data) {
+    final push = Push.parse(data, network: _session.network, clock: _session.scheduler.clock);
+    return _board.phone.callOf(expectPush(_invitations, push));
+  }
+
+  /// Lets the nodes wake this device. Call it after each [login], and when the system's token changes.
+  ///
+  /// [app] is one of [pushApps]. Set [sandbox] for an APNs token of a debug build, and [fid] for a Firebase
+  /// installation id.
+  Future<void> registerPush({required String app, required String token, bool sandbox = false, bool fid = false}) =>
+      _queries.ask(QueryKind.registerPush, () => {'app': app, 'token': token, 'sandbox': sandbox, 'fid': fid});
+
+  /// Removes the registrations of this device, or only the one for [app]. Await it before the user's last [logout].
+  ///
+  /// With [token] it also finds a registration that was made under another device name.
+  Future<void> unregisterPush({String? app, String? token}) =>
+      _queries.ask(QueryKind.unregisterPush, () => {'app': app, 'token': token});
+
+  /// Sends a text to the connected devices of a user, without a call.
+  ///
+  /// The result is true when a device has the text, and false if the user is offline; the text is not stored. It fails
+  /// in all other cases, for example after 10 seconds without a confirmation.
+  Future<bool> sendMessage(String user, String text) => _messages.send(user, text);
+
+  /// Refuses new calls with [response] for a time, or until the session ends. A zero time ends that.
+  void setBusy(Duration time, {String response = ''}) => _busy.set(Countdown(_session.scheduler.clock, time, response));
+
+  /// Refuses new calls with [response] for a time, 49 days at most. A zero time ends that.
+  ///
+  /// The setting belongs to the user: it outlasts the session, and any device or the back end may change it.
+  Future<void> setDoNotDisturb(Duration time, {String response = ''}) async {
+    final setting = Countdown(_session.scheduler.clock, time, response);
+    await _queries.ask(QueryKind.doNotDisturb, () => {'set': setting.frame});
+  }
+
+  /// Returns the user's do not disturb, or null if it is off.
+  Future<({Duration remaining, String response})?> doNotDisturb() async {
+    final state = await _queries.ask(QueryKind.doNotDisturb, () => {});
+    final remaining = state.duration('remainingMs');
+    return remaining == null ? null : (remaining: remaining, response: state.string('response'));
+  }
+
+  /// Returns which users are online. The value is null if the node does not know, or may not tell.
+  ///
+  /// A call does not need this, because it waits for a callee who comes online.
+  Future<Map<String, bool?>> online(Iterable<String> users) async {
+    final ids = users.toList();
+    for (final id in ids) {
+      checkUser('user', id);
+    }
+    final answer = await _queries.ask(QueryKind.presence, () => {'users': ids});
+    final (online, offline) = (answer.strings('online').toSet(), answer.strings('offline').toSet());
+    return {for (final id in ids) id: online.contains(id) ? true : (offline.contains(id) ? false : null)};
+  }
+
+  /// Returns the last calls that the user has not answered on any device, the newest first.
+  Future<List<MissedCall>> missedCalls() async => [
+    for (final call in (await _queries.ask(QueryKind.missed, () => {'byUser': true})).objects('calls'))
+      // Older nodes ignore byUser.
+      if (!(call.reason?.isElsewhere ?? false))
+        (
+          id: call.string('invitationId'),
+          peer: call.string('caller'),
+          channelId: call.string('channelId'),
+          reason: call.reason,
+          endedAt: call.time('endedTimeMs'),
+        ),
+  ];
+
+  /// Returns the newest calls from and to the user, or the calls after an earlier page's `next`.
+  ///
+  /// Fails with [ErrorCode.unavailable] if the nodes keep no history.
+  Future<RecentCalls> recentCalls({String? next}) async {
+    final page = await _queries.ask(QueryKind.history, () => {'pageToken': next});
+    final calls = [
+      for (final call in page.objects('calls'))
+        PastCall(
+          id: call.string('invitationId'),
+          direction: call.string('side') == Side.caller.wireName ? CallDirection.outgoing : CallDirection.incoming,
+          peer: call.string('peer'),
+          channelId: call.string('channelId'),
+          group: call.string('group'),
+          accepted: call.flag('accepted'),
+          missed: call.flag('missed'),
+          reason: call.reason,
+          endedAt: call.time('endedTimeMs'),
+          talkTime: call.duration('talkMs') ?? Duration.zero,
+        ),
+    ];
+    return (calls: calls, next: page.optionalString('nextPageToken'));
+  }
+}

@@ -1,0 +1,45 @@
+import 'call.dart';
+import 'outcome.dart';
+
+/// A call to the user that has ended without an answer. `peer` is the caller.
+typedef MissedCall = ({String id, String peer, String channelId, Reason? reason, DateTime endedAt});
+
+/// A call from or to the user that no longer rings.
+final class PastCall {
+  const PastCall({
+    required this.id,
+    required this.direction,
+    required this.peer,
+    required this.endedAt,
+    this.channelId = '',
+    this.group = '',
+    this.accepted = false,
+    this.missed = false,
+    this.reason,
+    this.talkTime = Duration.zero,
+  });
+
+  final String id;
+  final CallDirection direction;
+  final String peer;
+  final String channelId;
+
+  /// The same for all callees of one call to a team, and otherwise empty.
+  final String group;
+  final bool accepted;
+
+  /// Whether the call was to the user, and nobody accepted or declined it.
+  final bool missed;
+
+  /// Null if the call was accepted or declined.
+  final Reason? reason;
+
+  /// When the call stopped ringing.
+  final DateTime endedAt;
+
+  /// Zero until the call has ended, and if both apps use only invitations.
+  final Duration talkTime;
+}
+
+/// Up to 50 calls, the newest first. `next` requests the older calls, and is null if there are none.
+typedef RecentCalls = ({List<PastCall> calls, String? next});

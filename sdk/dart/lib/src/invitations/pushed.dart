@@ -1,0 +1,101 @@
+import 'dart:async';
+import 'dart:math';
+
+import '../connection.dart';
+import '../outcome.dart';
+import '../push.dart';
+import '../session/session.dart';
+import '../wire/checks.dart';
+import '../wire/view.dart';
+import 'invitations.dart';
+import 'record.dart';
+
+/// Returns the invitation of a push. It is a new invitation unless the client knows the id.
+Incoming expectPush(Invitations invitations, Push push) {
+  if (push.kind != PushKind.ring) throw invalid('expect() needs a push of the kind "ring", with invitation and caller');
+  switch (invitations[push.id]) {
+    case Outgoing():
+      throw invalid('this client has sent the invitation of the push');
+    case final Incoming known:
+      if (known.outcome == null) invitations.session.reconnect();
+      return known;
+    case null:
+      return _Pushed(invitations, push).start();
+  }
+}
+
+/// An invitation from its push until the node's first view of it (docs/protocol.md, "A call from a push").
+///
+/// Meanwhile the links of the push take the place of the connection.
+final class _Pushed {
+  _Pushed(this._invitations, this._push)
+    : _session = _invitations.session,
+      _record = Incoming(_invitations, peer: _push.caller, content: _push.content, channelId: _push.channelId);
+
+  static const _pollMs = 2000;
+
+  final Invitations _invitations;
+  final Session _session;
+  final Push _push;
+  final Incoming _record;
+
+  bool get _waits => _record.isExpected && !_record.machine.ending;
+
+  int get _remainingMs => (_record.deadline ?? 0) - _invitations.now;
+
+  Incoming start() {
+    _session.checkSleep(); // A sleep before the push must not count for it.
+    _record
+      ..machine.id = _push.id
+      ..machine.stage = Stage.ringing
+      ..deadline = _invitations.now + _push.ringTime.inMilliseconds
+      ..declineByLink = _decline;
+    _invitations.expect(_record);
+    _poll();
+    if (_waits) {
+      _session
+        ..wake()
+        ..reconnect();
+    }
+    return _record;
+  }
+
+  void _poll() {
+    if (!_waits) return;
+    if (_push.callee.isNotEmpty && _session.user.isNotEmpty && _push.callee != _session.user) {
+      // The device has changed hands, and the earlier user could not remove the registration.
+      unawaited(_push.unregister());
+      _invitations.endExpected(_record, Stage.failed, Reason.outcomeForgotten);
+    } else if (_remainingMs <= 0) {
+      _invitations.endExpected(_record, Stage.failed, Reason.expired);
+    } else {
+      // The app learns of a failed login from the status of the connection.
+      if (_session.status == ConnectionStatus.disconnected) _session.login().ignore();
+      unawaited(_reportRinging());
+      _session.scheduler.after(min(_pollMs, _remainingMs), _poll);
+    }
+  }
+
+  Future<void> _reportRinging() async {
+    final status = await _push.reportRinging();
+    if (status == null || !_waits) return;
+    final (:valid, :remaining, :reason) = status;
+    if (valid) {
+      if (remaining != null) _record.deadline = _invitations.now + min(remaining.inMilliseconds, maxTimerMs);
+      return;
+    }
+    final stage = switch (reason) {
+      Reason.callerCanceled || Reason.callerLoggedOut || Reason.callerGone => Stage.canceled,
+      Reason.answeredElsewhere || Reason.rejectedElsewhere => Stage.canceled,
+      _ => Stage.failed,
+    };
+    _invitations.endExpected(_record, stage, reason ?? Reason.outcomeForgotten);
+  }
+
+  /// The invitation ends after the first attempt. Further attempts follow until its time is over.
+  Future<void> _decline() async {
+    final done = await _push.decline(_record.machine.response);
+    _invitations.endExpected(_record, Stage.refused);
+    if (!done && _push.data.containsKey('decline_url') && _remainingMs > 0) _session.scheduler.after(_pollMs, _decline);
+  }
+}

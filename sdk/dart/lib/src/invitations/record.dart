@@ -1,0 +1,236 @@
+import 'dart:async';
+import 'dart:math';
+
+import '../events.dart';
+import '../exception.dart';
+import '../invitation.dart';
+import '../outcome.dart';
+import '../wire/checks.dart';
+import '../wire/ids.dart';
+import '../wire/json.dart';
+import '../wire/view.dart';
+import 'group.dart';
+import 'invitations.dart';
+import 'machine.dart';
+
+/// The longest time limit of a state, in milliseconds.
+const maxTimerMs = 600000;
+
+/// All that a client keeps about one invitation. The app sees it through the interfaces of [Invitation].
+sealed class InvitationRecord {
+  InvitationRecord(this.owner, {required this.peer, required this.content, required this.channelId})
+    : beganAt = owner.now;
+
+  final Invitations owner;
+  final String peer;
+  final String channelId;
+  final int beganAt;
+  String content;
+  Outcome? outcome;
+  int? endedAt;
+
+  /// When the current stage ends by itself.
+  int? deadline;
+
+  /// When a node that had lost the invitation asked for it.
+  int? retoldAt;
+
+  /// For how long the device may have slept, while it is unknown whether it did.
+  int slept = 0;
+
+  /// Called after each step, also after a step that the app does not see.
+  void Function()? onStep;
+
+  final _changes = Events<InvitationState>();
+  final _ended = Completer<Outcome>();
+  Object? _published;
+
+  Machine get machine;
+  Invitation get invitation;
+
+  /// Whether only a push has announced the invitation. Nothing about it is sent on the connection then.
+  bool get isExpected => false;
+  bool get calleeOffline => false;
+
+  /// Whether the other side's outcome may depend on the report about this invitation.
+  bool get isDecisive;
+
+  String get id => machine.id;
+  String get callUuid => callUuidOf(id);
+  Stream<InvitationState> get changes => _changes.stream;
+  Future<Outcome> get ended => _ended.future;
+
+  InvitationState get state => switch (outcome) {
+    Accepted() => InvitationState.accepted,
+    Refused() => InvitationState.refused,
+    Canceled() => InvitationState.canceled,
+    Failed() => InvitationState.failed,
+    null when machine.ending => InvitationState.ending,
+    null when isDecisive => InvitationState.accepting,
+    null => machine.stage == Stage.ringing ? InvitationState.ringing : InvitationState.sending,
+  };
+
+  Duration? get remaining => switch (deadline) {
+    final time? when outcome == null => Duration(milliseconds: max(time - owner.now, 0)),
+    _ => null,
+  };
+
+  /// The remaining time for a report. It is at least 1, because 0 means "unknown".
+  int? get reportedMs => remaining?.inMilliseconds.clamp(1, maxTimerMs);
+
+  Frame? get fullReport => isExpected ? null : machine.fullReport(reportedMs, machine.response);
+
+  /// Moves the times back by the sleep, because the monotonic clock has stopped meanwhile.
+  void countSleep() {
+    if (deadline case final time?) deadline = time - slept;
+    if (endedAt case final time?) endedAt = time - slept;
+    slept = 0;
+  }
+
+  /// Takes the outcome from the machine, which has ended.
+  void finish([RingfleetException? error]) {
+    final Machine(:stage, :code, :reason, :response) = machine;
+    endedAt = owner.now;
+    outcome = switch (stage) {
+      Stage.accepted => Accepted(response),
+      Stage.refused => Refused(response, reason: reason),
+      Stage.canceled => Canceled(reason: reason),
+      _ => Failed(code ?? ErrorCode.expire, reason: reason, error: error),
+    };
+  }
+
+  /// Tells the listeners if a property has changed, and returns whether one has.
+  bool publish() {
+    final properties = (state, id, content, calleeOffline);
+    if (properties == _published || _ended.isCompleted) return false;
+    _published = properties;
+    _changes.add(state);
+    if (outcome case final outcome?) {
+      _changes.close();
+      _ended.complete(outcome);
+    }
+    return true;
+  }
+}
+
+/// The options of an invitation. The constructor throws if a node would reject them.
+final class Terms {
+  Terms(this.content, this.channelId, this.expire, this.noResponse) {
+    checkText('content', content, maxTextBytes);
+    checkText('channelId', channelId, maxChannelBytes);
+    checkTimer('expire', expire);
+    checkTimer('noResponse', noResponse);
+  }
+
+  final String content;
+  final String channelId;
+  final Duration? expire;
+  final Duration? noResponse;
+}
+
+final class Outgoing extends InvitationRecord implements OutgoingInvitation {
+  Outgoing(super.owner, String callee, this._terms, {required this.sendUntil, this.group})
+    : super(peer: callee, content: _terms.content, channelId: _terms.channelId);
+
+  final Terms _terms;
+  final Group? group;
+
+  @override
+  final CallerMachine machine = CallerMachine();
+
+  @override
+  final String key = randomKey();
+
+  /// When the Send is given up.
+  int sendUntil;
+
+  /// Whether the device has slept past [sendUntil].
+  bool overdue = false;
+
+  /// Whether the invitation is canceled because another one is accepted in its place.
+  bool superseded = false;
+
+  /// The field `callee_offline` of the newest view.
+  bool sawOffline = false;
+
+  @override
+  Invitation get invitation => this;
+
+  @override
+  bool get isDecisive => machine.confirmed != null;
+
+  @override
+  bool get calleeOffline => sawOffline && state == InvitationState.sending;
+
+  Frame get sendFields => {
+    'key': key,
+    'callee': peer,
+    'content': content,
+    'channelId': channelId,
+    'group': group?.id,
+    if (_terms.expire != null || _terms.noResponse != null)
+      'timers': {'expireMs': _terms.expire?.inMilliseconds, 'noResponseMs': _terms.noResponse?.inMilliseconds},
+  };
+
+  /// A node gives a Send without a state its whole time again, so an overdue Send says that its time is over.
+  Frame get resumed => overdue && machine.stage == Stage.idle
+      ? {'state': Side.caller.stageName(Stage.sent), 'remainingMs': 1}
+      : machine.resumed(reportedMs);
+
+  @override
+  void countSleep() {
+    sendUntil -= slept;
+    super.countSleep();
+  }
+
+  @override
+  Future<Outcome> cancel() {
+    owner.cancel(this);
+    return ended;
+  }
+
+  /// Cancels with the reason ANSWERED_ELSEWHERE, so that the callee has no missed call.
+  Future<Outcome> supersede() {
+    superseded = true;
+    return cancel();
+  }
+}
+
+final class Incoming extends InvitationRecord implements IncomingInvitation {
+  Incoming(super.owner, {required super.peer, required super.content, required super.channelId});
+
+  @override
+  final CalleeMachine machine = CalleeMachine();
+
+  /// Refuses by the link of the push. It is set while the invitation [isExpected].
+  void Function()? declineByLink;
+
+  @override
+  Invitation get invitation => this;
+
+  @override
+  String get key => id;
+
+  @override
+  bool get isExpected => declineByLink != null;
+
+  @override
+  bool get isDecisive => machine.stage == Stage.accepting || machine.stage == Stage.accepted;
+
+  bool get isRinging => state == InvitationState.ringing;
+
+  TurnedAway get summary => (id: id, peer: peer, content: content, channelId: channelId);
+
+  @override
+  Future<Outcome> accept([String response = '']) async {
+    checkText('response', response, maxTextBytes);
+    owner.reply(this, response, accept: true);
+    return ended;
+  }
+
+  @override
+  Future<Outcome> refuse([String response = '']) {
+    owner.reply(this, repairText(response, maxTextBytes), accept: false);
+    return ended;
+  }
+}

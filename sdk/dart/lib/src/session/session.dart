@@ -1,0 +1,366 @@
+import 'dart:async';
+
+import '../connection.dart';
+import '../exception.dart';
+import '../platform/clock.dart';
+import '../platform/network.dart';
+import '../wire/endings.dart';
+import '../wire/json.dart';
+import '../wire/welcome.dart';
+import 'backoff.dart';
+import 'dialer.dart';
+import 'liveness.dart';
+import 'part.dart';
+import 'scheduler.dart';
+
+const timedOut = RingfleetException(ErrorCode.timeout, 'the node did not answer in time');
+const _loggedOut = RingfleetException(ErrorCode.loggedOut, 'logout() was called');
+
+/// The login of one device, over as many connections as it takes. Its [parts] handle the frames.
+final class Session {
+  Session({
+    required List<Uri> urls,
+    required String user,
+    required this.device,
+    required this.token,
+    required this.network,
+    required Clock clock,
+    required this.onStatus,
+  }) : _addresses = Addresses(urls),
+       _givenUser = user {
+    scheduler = Scheduler(clock, tick);
+    liveness = Liveness(scheduler, isActive: _isActive, send: send, onSilent: _silent);
+  }
+
+  static const _attemptMs = 10000;
+  static const _logoutMs = 10000;
+
+  /// [reconnect] replaces an attempt that is older than this.
+  static const _staleAttemptMs = 1000;
+
+  /// The size of a Login without its token and the fields of the parts, at most.
+  static const _loginBytes = 2048;
+
+  final String device;
+  final FutureOr<String> Function()? token;
+  final Network network;
+  final void Function(ConnectionChange change) onStatus;
+  final parts = <SessionPart>[];
+  late final Scheduler scheduler;
+  late final Liveness liveness;
+  final Addresses _addresses;
+  final String _givenUser;
+  final _backoff = Backoff();
+
+  ConnectionStatus status = ConnectionStatus.disconnected;
+
+  /// Why the last connection or attempt has failed; null from the next Welcome on.
+  RingfleetException? lastError;
+
+  /// The first Welcome of the current connection.
+  Welcome? welcome;
+  Welcome? _lastWelcome;
+  Dialer? _dialer;
+  Completer<void>? _login;
+  Completer<void>? _logout;
+  Timer? _attemptTimer;
+  Timer? _retryTimer;
+  Timer? _lingerTimer;
+  Timer? _logoutTimer;
+  var _missedWelcomes = 0;
+  var _logoutSent = false;
+  var _inBackground = false;
+
+  /// The wall clock has jumped, and the probe that tells sleep from a change of the clock is unanswered.
+  var _maybeSlept = false;
+
+  /// The last Welcome of this session, or the defaults.
+  Welcome get limits => _lastWelcome ?? Welcome.defaults;
+
+  String get user => limits.user.isEmpty ? _givenUser : limits.user;
+
+  /// Whether the app may make requests.
+  bool get isOpen => _lastWelcome != null && _logout == null;
+
+  /// Whether a new offer may ring now.
+  bool get mayRing => _logout == null && !_maybeSlept;
+
+  bool _isActive() => _logout != null || parts.any((part) => part.isActive);
+
+  /// Sends a frame, and returns false if there is no connection to send it on.
+  bool send(Frame frame) {
+    if (welcome != null) _dialer?.send(encodeFrame(frame));
+    return welcome != null;
+  }
+
+  Future<void> login() {
+    if (_logout case final logout?) return logout.future.then((_) => login());
+    if (status != ConnectionStatus.disconnected) {
+      reconnect();
+      return _login?.future ?? Future.value();
+    }
+    final done = _login = Completer<void>();
+    lastError = null;
+    _setStatus(ConnectionStatus.connecting);
+    _connect();
+    return done.future;
+  }
+
+  Future<void> logout() {
+    if (_logout case final logout?) return logout.future;
+    final done = _logout = Completer<void>();
+    if (_lastWelcome == null) {
+      _end(_loggedOut); // Without a session this still ends a pushed call, which would log in again.
+    } else {
+      _logoutTimer = scheduler.after(_logoutMs, _giveUpLogout);
+      wake();
+      changed();
+    }
+    return done.future;
+  }
+
+  /// Makes sure that there is a working connection, without the usual waits.
+  void reconnect() {
+    if (status != ConnectionStatus.connected && status != ConnectionStatus.reconnecting) return;
+    checkSleep();
+    final dialer = _dialer;
+    if (welcome != null) {
+      if (!liveness.isProbing) liveness.probe();
+    } else if (dialer == null || scheduler.now > dialer.startedAt + _staleAttemptMs) {
+      _backoff.hurry();
+      _connect();
+    }
+  }
+
+  void suspend() {
+    _inBackground = true;
+    changed();
+  }
+
+  void resume() {
+    _inBackground = false;
+    wake();
+    reconnect();
+  }
+
+  /// Connects if the session is suspended. In the background it is suspended again when no part needs the connection.
+  void wake() {
+    if (status != ConnectionStatus.suspended) return;
+    _setStatus(ConnectionStatus.reconnecting);
+    _awaitLinger();
+    _connect();
+  }
+
+  /// A part may have begun or stopped to wait for the node.
+  void changed() {
+    if (status == ConnectionStatus.disconnected || status == ConnectionStatus.suspended) return;
+    if (_logout != null && !_logoutSent && !parts.any((part) => part.delaysLogout)) {
+      _logoutSent = send({'logout': <String, Object?>{}});
+    }
+    scheduler.wakeIn(0);
+  }
+
+  /// Looks for a jump of the wall clock (docs/protocol.md, "Sleep").
+  void checkSleep() {
+    final gap = scheduler.takeGap();
+    if (gap == 0) return;
+    _each((part) => part.maybeSlept(gap));
+    if (welcome != null) {
+      _maybeSlept = true;
+      liveness.probe();
+    } else {
+      _each((part) => part.disconnected());
+      if (_retryTimer?.isActive ?? false) _retryIn(0);
+    }
+  }
+
+  void tick() {
+    checkSleep();
+    liveness.check();
+    _each((part) => part.tick());
+    if (!_inBackground || !isOpen || status == ConnectionStatus.suspended) return;
+    if (parts.any((part) => part.needsConnection)) {
+      scheduler.wakeIn(1000);
+    } else {
+      _disconnect();
+      _lingerTimer?.cancel();
+      _backoff.reset();
+      scheduler.stop();
+      _setStatus(ConnectionStatus.suspended);
+    }
+  }
+
+  void _each(void Function(SessionPart part) action) => parts.forEach(action);
+
+  void _setStatus(ConnectionStatus next, [RingfleetException? error]) {
+    if (status != next) onStatus((status: status = next, error: error));
+  }
+
+  void _connect() {
+    _closeConnection();
+    var credential = '';
+    final dialer = _dialer = Dialer(
+      network,
+      scheduler,
+      _addresses,
+      isFirstLogin: _login != null,
+      isActive: _isActive,
+      onOpen: (afterMs) {
+        liveness.opened(afterMs);
+        _sendLogin(credential);
+      },
+      onText: (text) => _receive(Json.parse(text)),
+      onLost: _lost,
+    );
+    _attemptTimer = scheduler.after(_attemptMs, () => _lost(timedOut, null));
+    Future.microtask(token ?? () => '').then(
+      (value) {
+        credential = value;
+        if (_dialer == dialer) dialer.dial();
+      },
+      onError: (Object error) {
+        if (_dialer == dialer) _lost(RingfleetException(ErrorCode.token, 'no token: $error'), null);
+      },
+    );
+  }
+
+  void _sendLogin(String token) {
+    checkSleep();
+    final resume = _lastWelcome != null;
+    final login = <String, Object?>{
+      'minVersion': 1,
+      'maxVersion': 1,
+      'user': user,
+      'device': device,
+      'token': token,
+      'heartbeat': true,
+      if (resume) ...{'resume': true, 'stamp': limits.stamp, 'missedWelcomes': _missedWelcomes++},
+    };
+    for (final part in parts) {
+      login.addAll(part.loginFields(resume: resume, room: limits.maxFrameBytes - _loginBytes - frameBytes(login)));
+    }
+    _dialer?.send(encodeFrame({'login': login}));
+  }
+
+  void _receive(Json frame) {
+    checkSleep();
+    if (frame.object('ending') case final json?) {
+      // An Ending may have waited in a buffer, so it does not count as a sign of life.
+      final ending = Ending.from(json.integer('code'));
+      final error = RingfleetException(
+        ending?.name ?? ErrorCode.unreachable,
+        json.string('message'),
+        cause: json.optionalString('cause'),
+        retryAfter: json.duration('retryAfterMs'),
+      );
+      return _lost(error, ending);
+    }
+    if (liveness.heard(frame) && _maybeSlept) {
+      _maybeSlept = false;
+      _each((part) => part.stayedConnected());
+    }
+    if (frame.object('welcome') case final json?) return _welcomed(Welcome(json));
+    _each((part) => part.receive(frame));
+    liveness.check();
+    if (_inBackground) changed();
+  }
+
+  void _welcomed(Welcome next) {
+    if (limits.user.isNotEmpty && next.user.isNotEmpty && next.user != limits.user) {
+      final message = 'the token is for "${next.user}", but the session is for "$user"';
+      return _end(RingfleetException(ErrorCode.unauthorized, message, cause: 'TOKEN_OTHER_USER'));
+    }
+    final first = welcome == null;
+    _lastWelcome = next;
+    _missedWelcomes = 0;
+    if (first) {
+      welcome = next;
+      lastError = null;
+      _attemptTimer?.cancel();
+      _lingerTimer?.cancel();
+      _backoff.welcomed(scheduler.now);
+      liveness.welcomed(next);
+      _setStatus(ConnectionStatus.connected);
+      _login?.complete();
+      _login = null;
+    }
+    _each((part) => part.welcomed(next, first: first));
+    // In the background the tick waits for the app, which may make a request as soon as its login has completed.
+    if (!_inBackground) tick();
+    changed();
+  }
+
+  void _silent({required bool probed}) {
+    _lost(timedOut, null);
+    if (probed) reconnect();
+  }
+
+  /// A connection, or an attempt to open one, has ended.
+  void _lost(RingfleetException error, Ending? ending) {
+    final now = scheduler.now;
+    final wasWelcomed = welcome != null;
+    lastError = error;
+    _disconnect();
+    final hasOtherToken = token != null && _login == null && _logout == null;
+    final refused = ending == null
+        ? _login != null
+        : _backoff.endsSession(ending, error, now, wasWelcomed: wasWelcomed, hasOtherToken: hasOtherToken);
+    final left = wasWelcomed && _logoutSent && !parts.any((part) => part.owesReport);
+    if (refused || left) return _end(error);
+    _logoutSent = false;
+    if (wasWelcomed) _awaitLinger();
+    _retryIn(_backoff.next(ending, error, now));
+    // A node that shuts down hands its clients over. The app only hears of that if the next attempt fails.
+    final handedOver = wasWelcomed && ending == Ending.shutdown && error.retryAfter != null;
+    if (_login == null && !handedOver) _setStatus(ConnectionStatus.reconnecting, error);
+    if (_inBackground) changed();
+  }
+
+  void _retryIn(int ms) {
+    _retryTimer?.cancel();
+    _retryTimer = scheduler.after(ms, _connect);
+  }
+
+  void _awaitLinger() => _lingerTimer = scheduler.after(limits.linger, () => _each((part) => part.lingerPassed()));
+
+  void _closeConnection() {
+    if (welcome == null && (_dialer?.isOpen ?? false)) _backoff.abandonedLogin(scheduler.now);
+    _dialer?.close();
+    _dialer = welcome = null;
+    _maybeSlept = false;
+    _attemptTimer?.cancel();
+    _retryTimer?.cancel();
+    liveness.closed();
+  }
+
+  /// Closes the connection, and counts the time that the device has slept as time without one.
+  void _disconnect() {
+    _closeConnection();
+    checkSleep();
+    _each((part) => part.disconnected());
+  }
+
+  void _giveUpLogout() {
+    if (!parts.any((part) => part.delaysLogout)) return _end(_loggedOut);
+    _logoutTimer = scheduler.after(1000, _giveUpLogout);
+  }
+
+  void _end(RingfleetException error) {
+    final (login, logout) = (_login, _logout);
+    _closeConnection();
+    _lastWelcome = _login = _logout = null;
+    _logoutSent = false;
+    _lingerTimer?.cancel();
+    _logoutTimer?.cancel();
+    _backoff.reset();
+    final loggedOut = logout != null || error.code == ErrorCode.remoteLogin || error.code == ErrorCode.loggedOut;
+    _each((part) => part.ended(error, loggedOut: loggedOut));
+    scheduler.stop();
+    lastError = logout == null ? error : null;
+    _setStatus(ConnectionStatus.disconnected, lastError);
+    // An app that logs out during its login need not handle the failure of that login.
+    if (logout != null) login?.future.ignore();
+    login?.completeError(error);
+    logout?.complete();
+  }
+}

@@ -1,0 +1,28 @@
+import 'json.dart';
+
+/// A node's answer to a Login. Times are milliseconds, and absent limits have the node's defaults.
+extension type const Welcome(Json _json) {
+  /// The defaults, for the time before the first Welcome.
+  static const defaults = Welcome(Json({}));
+
+  String get user => _json.string('user');
+  String get stamp => _json.digits('stamp');
+  int get maxFrameBytes => _json.optionalInteger('maxFrameBytes') ?? 131072;
+  int get maxMessageBytes => _json.optionalInteger('maxMessageBytes') ?? 32768;
+  int get linger => _json.object('timers')?.optionalInteger('lingerMs') ?? 300000;
+  int get noResponse => _json.object('timers')?.optionalInteger('noResponseMs') ?? 30000;
+
+  /// The interval of the node's heartbeats; null if it sends none.
+  int? get heartbeat => _json.flag('heartbeat') ? _json.integer('pingIntervalMs') : null;
+
+  /// Null if the node knows neither calls nor messages.
+  int? get callGrace => _json.optionalInteger('callGraceMs');
+
+  bool get tokenExpires => _json.integer('tokenRemainingMs') > 0;
+  bool get hasPresence => _json.integer('maxPresenceUsers') > 0;
+  bool get hasMissedCalls => _json.integer('maxMissedCalls') > 0;
+  bool get hasHistory => _json.flag('history');
+  bool get hasBusy => _json.flag('busy');
+  bool get hasDoNotDisturb => _json.flag('doNotDisturb');
+  Iterable<Json> get pushApps => _json.objects('pushApps');
+}

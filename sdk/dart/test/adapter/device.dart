@@ -1,0 +1,176 @@
+import 'dart:async';
+
+import 'package:ringfleet/platform.dart';
+import 'package:ringfleet/ringfleet.dart';
+
+import 'lines.dart';
+import 'refs.dart';
+
+var _lastAsk = 0;
+
+/// One client, and the commands of its app.
+final class Device {
+  Device(Command create, this._emit, Network? network, Clock? clock) : _refs = Refs(_emit) {
+    _client = Client(
+      create.texts('urls').firstOrNull ?? '',
+      moreUrls: create.texts('urls').skip(1),
+      user: create.optionalText('user'),
+      device: create.optionalText('device'),
+      token: create.flag('tokens') ? _askForToken : null,
+      callWaiting: create.flag('callWaiting'),
+      network: network,
+      clock: clock,
+    );
+    _client
+      ..connectionChanges.listen((c) => _emit('connection', {'state': c.status.name, 'code': c.error?.code.name}))
+      ..turnedAway.listen((call) => _emit('turnedAway', {'caller': call.peer}));
+    if (create.flag('messages')) _client.messages.listen((m) => _emit('message', {'from': m.from, 'text': m.text}));
+    if (create.flag('joinCrossing')) {
+      _client.joinCrossing().listen((joined) {
+        _emit('joined', {'ref': 'in:${joined.incoming.id}', 'own': _refs.refOf(joined.own)});
+        _refs.addInvitation('in:${joined.incoming.id}', joined.incoming);
+      });
+    }
+    _listen(create.text('listen'));
+  }
+
+  final Emit _emit;
+  final Refs _refs;
+  final _asks = <int, Completer<String>>{};
+  late final Client _client;
+
+  /// Carries out a command, and returns the fields of its result.
+  Future<Fields?> handle(Command command) async {
+    final (ref, text, response) = (command.text('ref'), command.text('text'), command.text('response'));
+    final time = command.duration('ms') ?? Duration.zero;
+    switch (command.name) {
+      case 'listen':
+        _listen(command.text('listen'));
+      case 'token':
+        final (ask, error) = (_asks.remove(command.number('ask')), command.optionalText('error'));
+        error == null ? ask?.complete(command.text('token')) : ask?.completeError(Exception(error));
+      case 'login':
+        await _client.login();
+        return {'user': _client.user};
+      case 'logout':
+        await _client.logout();
+      case 'suspend':
+        _client.suspend();
+      case 'resume':
+        _client.resume();
+      case 'networkChanged':
+        _client.networkChanged();
+      case 'invite' || 'inviteGroup' || 'call':
+        return _start(ref, command);
+      case 'expect':
+        final call = _client.expect(command.fields['push'] as Fields? ?? {});
+        _refs.addCall('in:${call.id}', call);
+        return {'ref': 'in:${call.id}'};
+      case 'accept':
+        final target = _refs[ref];
+        final outcome = target is Call ? target.accept(response) : (target as IncomingInvitation).accept(response);
+        // The future fails at once if the response is invalid. Otherwise it waits for the outcome.
+        await Future.any([outcome, Future.microtask(() {}).then((_) => Future.microtask(() {}))]);
+      case 'refuse':
+        final target = _refs[ref];
+        unawaited(((target is Call ? target.invitation : target) as IncomingInvitation).refuse(response));
+      case 'cancel':
+        final target = _refs[ref];
+        target is GroupInvitation ? target.cancel() : unawaited((target as OutgoingInvitation).cancel());
+      case 'hangUp':
+        unawaited((_refs[ref] as Call).hangUp(text));
+      case 'send':
+        return {'delivered': await (_refs[ref] as Call).send(text)};
+      case 'sendMessage':
+        return {'delivered': await _client.sendMessage(command.text('user'), text)};
+      case 'online':
+        return {'online': await _client.online(command.texts('users'))};
+      case 'setBusy':
+        _client.setBusy(time, response: response);
+      case 'setDoNotDisturb':
+        await _client.setDoNotDisturb(time, response: response);
+      case 'doNotDisturb':
+        final state = await _client.doNotDisturb();
+        return {'remainingMs': state?.remaining.inMilliseconds ?? 0, 'response': state?.response};
+      case 'missedCalls':
+        final calls = await _client.missedCalls();
+        return {
+          'calls': [
+            for (final call in calls) {'id': call.id, 'caller': call.peer, 'reason': call.reason?.name},
+          ],
+        };
+      case 'recentCalls':
+        final (:calls, :next) = await _client.recentCalls(next: command.optionalText('next'));
+        return {
+          'calls': [
+            for (final call in calls) {'id': call.id},
+          ],
+          'next': next,
+        };
+      case 'registerPush':
+        final (app, token) = (command.text('app'), command.text('token'));
+        await _client.registerPush(app: app, token: token, sandbox: command.flag('sandbox'));
+      case 'unregisterPush':
+        await _client.unregisterPush(app: command.optionalText('app'), token: command.optionalText('token'));
+      default:
+        throw UnsupportedError('the adapter has no command ${command.name}');
+    }
+    return null;
+  }
+
+  Fields? _start(String ref, Command command) {
+    final (content, channelId) = (command.text('content'), command.text('channelId'));
+    final (expire, noResponse) = (command.duration('expireMs'), command.duration('noResponseMs'));
+    final callees = command.texts('callees');
+    switch (command.name) {
+      case 'invite':
+        final callee = command.text('callee');
+        _refs.addInvitation(
+          ref,
+          _client.invite(callee, content: content, channelId: channelId, expire: expire, noResponse: noResponse),
+        );
+      case 'inviteGroup':
+        final group = _client.inviteGroup(
+          callees,
+          open: command.flag('open'),
+          content: content,
+          channelId: channelId,
+          expire: expire,
+          noResponse: noResponse,
+        );
+        _refs.addGroup(ref, group);
+      default:
+        final call = callees.length == 1
+            ? _client.call(callees[0], content: content, channelId: channelId, expire: expire, noResponse: noResponse)
+            : _client.callTeam(callees, content: content, channelId: channelId, expire: expire, noResponse: noResponse);
+        final same = _refs.refOf(call);
+        _refs.addCall(ref, call);
+        return {'same': same};
+    }
+    return null;
+  }
+
+  void _listen(String what) {
+    String announce(Invitation invitation) {
+      final Invitation(:id, :callUuid, :peer, :content, :channelId) = invitation;
+      final ref = 'in:$id';
+      _emit('incoming', {
+        'ref': ref,
+        'id': id,
+        'callUuid': callUuid,
+        'peer': peer,
+        'content': content,
+        'channelId': channelId,
+      });
+      return ref;
+    }
+
+    if (what == 'call') _client.incomingCalls.listen((call) => _refs.addCall(announce(call.invitation), call));
+    if (what == 'invitation') _client.incomingInvitations.listen((i) => _refs.addInvitation(announce(i), i));
+  }
+
+  Future<String> _askForToken() {
+    _emit('token', {'ask': ++_lastAsk});
+    return (_asks[_lastAsk] = Completer()).future;
+  }
+}

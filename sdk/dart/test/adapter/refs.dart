@@ -1,0 +1,84 @@
+import 'package:ringfleet/ringfleet.dart';
+
+import 'lines.dart';
+
+/// The invitations, groups and calls of one client by their refs, and the events about them.
+final class Refs {
+  Refs(this._emit);
+
+  final Emit _emit;
+  final _targets = <String, Object>{};
+  final _refs = Expando<String>();
+
+  Object operator [](String ref) => _targets[ref]!;
+
+  String? refOf(Object target) => _refs[target];
+
+  void addInvitation(String ref, Invitation invitation) {
+    if (!_add(ref, invitation)) return;
+    _watch(ref, invitation.state, invitation.changes, invitation.ended, () => invitation);
+  }
+
+  void addGroup(String ref, GroupInvitation group) {
+    _add(ref, group);
+    for (final member in group.invitations) {
+      addInvitation('$ref/${member.peer}', member);
+    }
+    group.ended.then((accepted) {
+      final decisive = accepted ?? group.invitations.last;
+      return decisive.ended.then((outcome) => _emitOutcome(ref, decisive, outcome));
+    });
+  }
+
+  void addCall(String ref, Call call) {
+    if (!_add(ref, call)) return;
+    // The listener for invitations and expect() may both get the same invitation, which has one outcome.
+    if (refOf(call.invitation) != ref) _watch(ref, call.state, call.changes, call.answered, () => call.invitation);
+    _refs[call.invitation] = ref;
+    call
+      ..peerChanges.listen((state) => _emit('peer', {'ref': ref, 'state': state.name}))
+      ..messages.listen((message) => _emit('message', {'ref': ref, 'from': message.from, 'text': message.text}));
+    call.answered.then((_) => call.ended).then((end) {
+      final CallEnd(:reason, :by, :text, :talkTime) = end;
+      _emit('ended', {
+        'ref': ref,
+        'reason': reason.name,
+        'by': by.name,
+        'text': text,
+        'talkMs': talkTime.inMilliseconds,
+      });
+    });
+  }
+
+  bool _add(String ref, Object target) {
+    if (refOf(target) != null) return false;
+    _targets[ref] = target;
+    _refs[target] = ref;
+    return true;
+  }
+
+  void _watch(String ref, Enum first, Stream<Enum> states, Future<Outcome> outcome, Invitation Function() current) {
+    Enum? shown;
+    void show(Enum state) {
+      if (state != shown) _emit('state', {'ref': ref, 'id': current().id, 'state': (shown = state).name});
+    }
+
+    show(first);
+    states.listen(show);
+    outcome.then((outcome) => _emitOutcome(ref, current(), outcome));
+  }
+
+  void _emitOutcome(String ref, Invitation invitation, Outcome outcome) => _emit('outcome', {
+    'ref': ref,
+    'id': invitation.id,
+    'peer': invitation.peer,
+    'direction': invitation is OutgoingInvitation ? 'outgoing' : 'incoming',
+    'reason': outcome.reason?.name,
+    ...switch (outcome) {
+      Accepted(:final response) => {'outcome': 'accepted', 'response': response},
+      Refused(:final response) => {'outcome': 'refused', 'response': response},
+      Canceled() => {'outcome': 'canceled'},
+      Failed(:final code) => {'outcome': 'failed', 'code': code.name},
+    },
+  });
+}
