@@ -28,15 +28,16 @@ VIA ?=
 COMMIT ?=
 NETWORKFLAGS ?=
 VERBOSE ?= -v
+SDK ?=
 
 # Build tags for everything that a run builds, the nodes included: make chaos-smoke TAGS=brokenrecovery.
 export GOFLAGS := $(strip $(GOFLAGS) $(if $(TAGS),-tags=$(TAGS)))
 
 .PHONY: help
 help: ## Show this list
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-17s %s\n", $$1, $$2 }' Makefile
 	@echo
-	@awk -F ' \\?= ' '/^[A-Z]+ \?= / { printf "  %-16s default %s\n", $$1, $$2 }' Makefile
+	@awk -F ' \\?= ' '/^[A-Z]+ \?= / { printf "  %-17s default %s\n", $$1, $$2 }' Makefile
 
 .PHONY: build
 build: ## Build everything; the commands go to bin/
@@ -122,6 +123,14 @@ js-package: sdk/js/node_modules/.package-lock.json ## Install the TypeScript cli
 .PHONY: js-browser
 js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client and video calls between tabs of Chromium (needs coturn)
 	cd sdk/js && npm run build && npm run test:browser
+
+.PHONY: conformance
+conformance: $(if $(SDK)$(ONLY),,conformance-broken) ## Test the SDKs against the protocol and real nodes (SDK=go,dart and ONLY=push/ select)
+	go run ./sdk/conformance --sdk '$(SDK)' --only '$(ONLY)'
+
+.PHONY: conformance-mixed
+conformance-mixed: ## Make 2,000 calls between SDKs of different languages, with cuts and a killed node
+	go run ./sdk/conformance --sdk '$(SDK)' --mixed 2000
 
 .PHONY: conformance-broken
 conformance-broken: ## Show that the conformance suite fails clients that are broken on purpose (needs Node.js 20)

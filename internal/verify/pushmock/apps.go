@@ -99,7 +99,7 @@ func (m *Mock) AppsFile() string {
 		"ca.pem":      pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: m.web.Certificate().Raw}),
 	} {
 		if err := os.WriteFile(filepath.Join(folder, name), data, 0o600); err != nil {
-			m.t.Fatal(err)
+			m.t.Fatalf("pushmock: %v", err)
 		}
 	}
 	return filepath.Join(folder, "apps.yaml")

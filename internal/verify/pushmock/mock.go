@@ -13,7 +13,6 @@ import (
 	"net/http/httptest"
 	"slices"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/ringfleet/ringfleet/push"
@@ -53,9 +52,18 @@ type Response struct {
 	Disconnect bool
 }
 
+// T is the part of testing.TB that a mock uses, so that a program can start one, too.
+type T interface {
+	Helper()
+	Cleanup(func())
+	TempDir() string
+	Errorf(format string, args ...any)
+	Fatalf(format string, args ...any)
+}
+
 // A Mock is one server for each provider. It is safe for concurrent use.
 type Mock struct {
-	t                                testing.TB
+	t                                T
 	ctx                              context.Context // ends before the servers close
 	production, sandbox, google, web *httptest.Server
 
@@ -80,7 +88,7 @@ type device struct {
 }
 
 // Start starts the servers, and stops them when the test ends.
-func Start(t testing.TB) *Mock {
+func Start(t T) *Mock {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &Mock{

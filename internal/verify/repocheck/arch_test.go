@@ -238,8 +238,9 @@ var rules = []rule{
 		bites:  sample{"node.go", "testing"},
 	},
 	{
-		in:     []string{"./..."},
-		except: []string{"./internal/verify/...", "./loadtest"}, // the load generator has a command that injects faults
+		in: []string{"./..."},
+		// The load generator has a command that injects faults, and the conformance suite is a rig with a public command.
+		except: []string{"./internal/verify/...", "./loadtest", "./sdk/conformance"},
 		never:  []string{"./internal/verify/..."},
 		reason: "internal/verify has the test rigs; the node, the commands and the SDKs ship without them",
 		bites:  sample{"cmd/node/main.go", "github.com/ringfleet/ringfleet/internal/verify/fleet"},

@@ -1,0 +1,139 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/push"
+)
+
+// call runs the command "call", and writes its result.
+func (a *app) call(c command) {
+	options := client.CallOptions{Content: c.Content, ChannelID: c.ChannelID, Timers: timersOf(c)}
+	var returned *client.Call
+	sent := begin(a.ctx, func(ctx context.Context) (err error) {
+		if len(c.Callees) == 1 {
+			returned, err = a.client.Call(ctx, invitation.User(c.Callees[0]), options)
+		} else {
+			returned, err = a.client.CallTeam(ctx, users(c.Callees), options)
+		}
+		return err
+	})
+	// Call returns only after the node's answer, but the next command may be about the call. So look it up. It does not
+	// exist yet while the SDK waits for an earlier hang-up.
+	call := a.callWithoutRef()
+	for ; call == nil && !sent.over(); call = a.callWithoutRef() {
+		sent.next()
+	}
+	if call == nil {
+		call = returned
+	}
+	switch err := invalid(sent); {
+	case err != nil:
+		a.host.finish(c, event{}, err)
+	case call == nil:
+		a.host.finish(c, event{}, nil)
+		a.emit(event{Event: "outcome", Ref: c.Ref, Direction: "outgoing", Outcome: "failed", Code: codeOf(sent.err)})
+		a.emit(event{Event: "ended", Ref: c.Ref, Reason: invitation.CallNotAccepted.String(), By: "server"})
+	default:
+		ref, isNew := a.nameCall(call, c.Ref)
+		if !isNew {
+			a.host.finish(c, event{Same: ref}, nil)
+			return
+		}
+		a.host.finish(c, event{}, nil)
+		a.followCall(call, sent)
+	}
+}
+
+func (a *app) callWithoutRef() *client.Call {
+	for _, call := range a.client.Calls() {
+		if call.Side() == invitation.Caller && a.findRef(call) == "" {
+			return call
+		}
+	}
+	return nil
+}
+
+func (a *app) nameCall(call *client.Call, ref string) (string, bool) {
+	return a.giveRef(call, ref, func() (invitation.ID, string) {
+		state := call.State().String() // first, because the id is known from the state "ringing" on
+		return call.ID(), state
+	})
+}
+
+// followCall writes the events of a call until its end. sent is nil for an incoming call.
+func (a *app) followCall(call *client.Call, sent *task) {
+	ref := a.findRef(call)
+	call.OnPeer(func(state client.PeerState) { a.emit(event{Event: "peer", Ref: ref, State: state.String()}) })
+	received := make(chan struct{})
+	go func() {
+		defer close(received)
+		for m := range call.Messages(a.ctx) {
+			a.emit(event{Event: "message", Ref: ref, From: string(m.From), Text: m.Text})
+		}
+	}()
+	go func() {
+		answer, err := call.Answered(a.ctx)
+		if err != nil {
+			return
+		}
+		outcome := callOutcome(call, answer)
+		if answer.Outcome == invitation.NoOutcome && sent != nil {
+			outcome.Code = codeOf(sent.wait())
+		}
+		outcome.Event, outcome.Ref = "outcome", ref
+		a.showStates()
+		a.emit(outcome)
+		<-received
+		if end, err := call.Ended(a.ctx); err == nil {
+			a.conclude("ended", ref, event{
+				Reason: end.Reason.String(), By: end.By.String(), Text: end.Text, TalkMs: float64(end.Talk.Milliseconds()),
+			})
+		}
+	}()
+}
+
+func (a *app) send(ctx context.Context, c command) (delivered bool, err error) {
+	call, ok := a.find(c.Ref).(*client.Call)
+	if !ok {
+		return false, fmt.Errorf("%w: there is no call %q", errCommand, c.Ref)
+	}
+	if err = call.Send(c.Text); err == nil {
+		err = call.Flush(ctx)
+	}
+	if errors.Is(err, client.ErrCallEnded) || errors.Is(err, errors.ErrUnsupported) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// expect passes a push to the SDK. It also logs in, because the Go SDK leaves that to the program.
+func (a *app) expect(c command) (string, error) {
+	var payload push.Payload
+	if err := json.Unmarshal(c.Push, &payload); err != nil {
+		return "", fmt.Errorf("%w: %w", invitation.InvalidArgument, err)
+	}
+	call, err := a.client.Expect(payload)
+	if err != nil {
+		return "", err
+	}
+	ref, isNew := a.nameCall(call, incomingRef(call.ID()))
+	if isNew {
+		a.followCall(call, nil)
+	}
+	if a.disconnected() {
+		begin(a.ctx, func(ctx context.Context) error {
+			for a.login(ctx) != nil && ctx.Err() == nil && call.State() != client.CallEnded {
+				time.Sleep(2 * time.Second)
+			}
+			return nil
+		})
+	}
+	return ref, nil
+}
