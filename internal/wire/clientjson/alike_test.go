@@ -3,11 +3,13 @@ package clientjson_test
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -34,7 +36,8 @@ func decodesAlike(t *testing.T, frame proto.Message, data []byte) bool {
 		return false
 	}
 	clear(input) // got must not refer to it
-	if err := (protojson.UnmarshalOptions{RecursionLimit: 8}).Unmarshal(data, want); err != nil || !proto.Equal(got, want) {
+	err := protojson.UnmarshalOptions{RecursionLimit: 8}.Unmarshal(data, want)
+	if err != nil || !proto.Equal(got, want) {
 		t.Fatalf("%q: got %v; protojson gives %v, %v", data, got, want, err)
 	}
 	return true
@@ -171,6 +174,24 @@ func TestDamagedFramesDecodeAlike(t *testing.T) {
 	if accepted < 1000 {
 		t.Errorf("only %d edited frames were compared", accepted)
 	}
+}
+
+// TestConcurrentDecoders checks that the pool never gives one decoder to two goroutines.
+func TestConcurrentDecoders(t *testing.T) {
+	var group sync.WaitGroup
+	for id := range uint64(4) {
+		group.Go(func() {
+			data := fmt.Appendf(nil, `{"ping":{"number":%d}}`, id)
+			for range 1000 {
+				var frame clientpb.ClientFrame
+				if !clientjson.Unmarshal(data, &frame) || frame.GetPing().GetNumber() != id {
+					t.Errorf("%s is decoded as %v", data, &frame)
+					return
+				}
+			}
+		})
+	}
+	group.Wait()
 }
 
 // TestUnmarshalReplaces checks that nothing stays of a frame's earlier content.
