@@ -1,0 +1,91 @@
+// The states and codes of Agora's RTM SDK 1.x, with its names and numbers. Some of them never occur here, and exist so
+// that an app's `switch` compiles.
+
+public enum AgoraRtmLocalInvitationState: Int, Sendable {
+    case idle, sentToRemote, receivedByRemote, acceptedByRemote, refusedByRemote, canceled, failure
+}
+
+public enum AgoraRtmRemoteInvitationState: Int, Sendable {
+    case idle, invitationReceived, acceptSentToLocal, refused, accepted, canceled, failure
+}
+
+public enum AgoraRtmLocalInvitationErrorCode: Int, Sendable {
+    case ok, remoteOffline, remoteNoResponse, expire, notLoggedIn
+}
+
+public enum AgoraRtmRemoteInvitationErrorCode: Int, Sendable {
+    case ok, localOffline, acceptFailure, expire
+}
+
+/// The result of `send`, `cancel`, `accept` and `refuse`. The codes from 100 on are ringfleet's (docs/codes.md).
+public enum AgoraRtmInvitationApiCallErrorCode: Int, Sendable {
+    /// The old SDK spells it so.
+    case invalidAugment = 1
+    case notStarted, alreadyEnd, alreadyAccept, alreadySent
+    case limitExceeded = 100
+    case notFound, forbidden, unavailable
+    case ok = 0
+}
+
+public enum AgoraRtmConnectionState: Int, Sendable {
+    case disconnected = 1
+    case connecting, connected, reconnecting, aborted
+}
+
+public enum AgoraRtmConnectionChangeReason: Int, Sendable {
+    case login = 1
+    case loginSuccess, loginFailure, loginTimeout, interrupted, logout, bannedByServer, remoteLogin, tokenExpired
+}
+
+public enum AgoraRtmLoginErrorCode: Int, Sendable {
+    case ok, unknown, rejected, invalidArgument, invalidAppId, invalidToken, tokenExpired, notAuthorized
+    case alreadyLogin, timeout, loginTooOften
+    case loginNotInitialized = 101
+}
+
+public enum AgoraRtmLogoutErrorCode: Int, Sendable {
+    case ok, rejected
+    case notInitialized = 101
+    case notLoggedIn
+}
+
+public enum AgoraRtmRenewTokenErrorCode: Int, Sendable {
+    case ok, failure, invalidArgument, rejected, tooOften, tokenExpired, invalidToken
+    case notInitialized = 101
+    case notLoggedIn
+}
+
+public enum AgoraRtmPeerOnlineState: Int, Sendable {
+    case online, unreachable, offline
+}
+
+public enum AgoraRtmQueryPeersOnlineErrorCode: Int, Sendable {
+    case ok, failure, invalidArgument, rejected, timeout, tooOften
+    case notInitialized = 101
+    case notLoggedIn
+}
+
+public enum AgoraRtmPeerSubscriptionStatusErrorCode: Int, Sendable {
+    case ok, failure, invalidArgument, rejected, timeout, tooOften, overflow
+    case notInitialized = 101
+    case notLoggedIn
+}
+
+public enum AgoraRtmSendPeerMessageErrorCode: Int, Sendable {
+    case ok, failure, timeout, peerUnreachable, cachedByServer, tooOften, invalidUserId, invalidMessage
+    case incompatibleMessage
+    case notInitialized = 101
+    case notLoggedIn
+}
+
+public enum AgoraRtmMessageType: Int, Sendable {
+    case undefined, text, raw
+}
+
+public enum AgoraRtmLogFilter: Int, Sendable {
+    case off = 0
+    case critical = 0x08
+    case error = 0x0C
+    case warn = 0x0E
+    case info = 0x0F
+}

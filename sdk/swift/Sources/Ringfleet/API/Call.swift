@@ -1,0 +1,198 @@
+import Foundation
+
+/// A call: an invitation, and the messages and the hang-up that follow it (docs/calls.md).
+///
+/// The properties of ``Status`` are also properties of the call, such as `call.state`. The methods return at once, and
+/// have no effect in a state in which they make no sense.
+@dynamicMemberLookup
+public struct Call: Identifiable, Hashable, @unchecked Sendable {
+    public enum State: String, Sendable {
+        /// The states of the invitation.
+        case sending, ringing, accepting
+        case active
+        /// This side has hung up, and waits for the node.
+        case ending
+        case ended
+    }
+
+    /// The other side of an active call.
+    public enum PeerState: String, Sendable {
+        case connected, reconnecting
+        /// It knows only invitations. Messages do not arrive, and the call lasts until this side hangs up.
+        case unsupported
+    }
+
+    /// A call at one moment.
+    public struct Status: Identifiable, Sendable, Hashable {
+        /// The ``Call/id``.
+        public let id: UUID
+        /// The id in events and in the API. An outgoing call gets it when the node has taken it.
+        public let invitationID: String?
+        /// An outgoing call becomes incoming if it crosses a call of the other user and that call goes on. So the two
+        /// sides of an answered call always have different directions.
+        public let direction: Direction
+        /// The other user. In a call to a team it is the first member until one has accepted.
+        public let peer: String
+        public let content: String
+        public let channelID: String
+        public let state: State
+        /// No device of the callee is connected, so nothing rings yet.
+        public let isCalleeOffline: Bool
+        /// Nil until the call is answered and the node has told about the other side.
+        public internal(set) var peerState: PeerState?
+        /// The outcome of the invitation.
+        public let outcome: Outcome?
+        public let end: End?
+
+        /// The `call_uuid` of events and of the API.
+        public var callUUID: UUID? { invitationID.flatMap(UUID.init(invitationID:)) }
+
+        init(
+            id: UUID, _ invitation: Invitation.Status, state: State, peerState: PeerState? = nil,
+            outcome: Outcome? = nil, end: End? = nil
+        ) {
+            self.id = id
+            invitationID = invitation.invitationID
+            direction = invitation.direction
+            peer = invitation.peer
+            content = invitation.content
+            channelID = invitation.channelID
+            isCalleeOffline = invitation.isCalleeOffline && state == .sending
+            self.state = state
+            self.peerState = peerState
+            self.outcome = outcome
+            self.end = end
+        }
+    }
+
+    /// How a call has ended.
+    public struct End: Sendable, Hashable {
+        /// A newer node may name other reasons.
+        public struct Reason: RawRepresentable, Sendable, Hashable, CustomStringConvertible {
+            public let rawValue: String
+
+            public init(rawValue: String) {
+                self.rawValue = rawValue
+            }
+
+            public var description: String { rawValue }
+
+            public static let hungUp = Reason(rawValue: "HUNG_UP")
+            public static let loggedOut = Reason(rawValue: "LOGGED_OUT")
+            public static let lost = Reason(rawValue: "LOST")
+            /// The call's outcome has the details.
+            public static let notAccepted = Reason(rawValue: "NOT_ACCEPTED")
+            public static let limitExceeded = Reason(rawValue: "LIMIT_EXCEEDED")
+        }
+
+        public enum Party: String, Sendable {
+            /// This device.
+            case local = "self"
+            case peer
+            /// Your back end, or a time limit of the invitation.
+            case server
+        }
+
+        public let reason: Reason
+        /// Who has hung up, has logged out or was lost.
+        public let by: Party
+        /// The text that was passed to ``Call/hangUp(text:)``. It may be empty.
+        public let text: String
+        /// The time from the answer to the end, without a last absence of a device.
+        public let talkTime: Duration
+    }
+
+    /// The result of ``Call/send(_:)``.
+    public struct Receipt: Sendable {
+        let promise: Promise<Bool>
+
+        /// Waits until a device of the other side has the text. It is false if the call ends first, or if the other
+        /// side is ``PeerState/unsupported``.
+        public var isDelivered: Bool {
+            get async { await promise.value }
+        }
+    }
+
+    let core: Core
+    let record: CallRecord
+
+    init(_ core: Core, _ record: CallRecord) {
+        self.core = core
+        self.record = record
+    }
+
+    /// Exists from the start and never changes, so it suits lists and CallKit. For a call that has rung here it equals
+    /// ``Status/callUUID``.
+    public var id: UUID { record.key }
+
+    public var status: Status { core.read { record.status } }
+
+    public subscript<Value>(dynamicMember property: KeyPath<Status, Value>) -> Value {
+        status[keyPath: property]
+    }
+
+    /// The current status and each later one. The stream finishes after the end.
+    public var updates: AsyncStream<Status> {
+        core.read { record.updates.stream(startingWith: [record.status], isOver: record.status.end != nil) }
+    }
+
+    /// The invitation with the peer.
+    public var invitation: Invitation { core.read { Invitation(core, record.main.invitation) } }
+
+    /// One invitation for each member of a team, otherwise only ``invitation``.
+    public var invitations: [Invitation] { core.read { record.legs.map { Invitation(core, $0.invitation) } } }
+
+    /// The time since the answer. It stops at the end.
+    public var talkTime: Duration { core.read { record.main.talkTime(at: core.scheduler.clock.now) } }
+
+    /// Waits for the outcome of the invitation, also if nobody accepts. Canceling the task neither hangs up nor ends
+    /// the wait.
+    public var answered: Outcome {
+        get async { await record.answered.value }
+    }
+
+    /// Waits for the end, which comes after ``answered``. Canceling the task neither hangs up nor ends the wait.
+    public var ended: End {
+        get async { await record.ended.value }
+    }
+
+    /// The texts of the other side, in order, beginning with the first that is unread. Each text goes to one reader.
+    /// Until the answer they may come from each device that rings. The stream finishes after the end.
+    public var messages: AsyncStream<Message> { record.inbox.stream }
+
+    /// Accepts an incoming call. Begin the media only when ``answered`` is ``Outcome/accepted(response:)``, because the
+    /// caller may have hung up in the same moment.
+    public func accept() {
+        invitation.accept()
+    }
+
+    /// Accepts with a text for the caller.
+    ///
+    /// - Throws: ``RingfleetError`` if the text has more than 8,192 bytes of UTF-8, or has U+0000.
+    public func accept(response: String) throws {
+        try invitation.accept(response: response)
+    }
+
+    /// Sends a text of at most 32,768 bytes to the other side, also while it rings. Texts arrive in order and once.
+    ///
+    /// - Throws: ``RingfleetError`` with the cause `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`. Then the text
+    ///   was not sent.
+    @discardableResult
+    public func send(_ text: String) throws -> Receipt {
+        try core.run { Receipt(promise: try record.send(text)) }
+    }
+
+    /// Cancels, refuses or hangs up, whichever the state asks for. The other side gets the first 256 bytes of the text,
+    /// unless the call is canceled.
+    public func hangUp(text: String = "") {
+        core.run { record.hangUp(text: text) }
+    }
+
+    public static func == (left: Call, right: Call) -> Bool {
+        left.record === right.record
+    }
+
+    public func hash(into hasher: inout Hasher) {
+        hasher.combine(id)
+    }
+}

@@ -1,0 +1,111 @@
+extension Client {
+    // MARK: Availability
+
+    /// Refuses new calls to the user for a time, or until this session ends. Zero ends it. Callers get the response and
+    /// ``Reason/calleeBusy``. A ``Call`` makes the user busy by itself.
+    public func setBusy(for time: Duration, response: String = "") throws {
+        try core.run { core.busy.set(try Countdown(time, response: response, now: core.scheduler.now)) }
+    }
+
+    /// Refuses new calls to the user for a time, 49 days at most. Zero ends it. The setting belongs to the user: it
+    /// outlasts the session, and any device or the back end may read and change it.
+    public func setDoNotDisturb(for time: Duration, response: String = "") async throws {
+        let countdown = try Countdown(time, response: response, now: core.scheduler.clock.now)
+        try await ask(Query(kind: .doNotDisturb, countdown: countdown, lane: .doNotDisturb))
+    }
+
+    /// Returns the user's do not disturb, or nil if it is off.
+    public func doNotDisturb() async throws -> DoNotDisturb? {
+        let answer = try await ask(Query(kind: .doNotDisturb, lane: .doNotDisturb))
+        return Duration(wire: answer.remainingMs).map { DoNotDisturb(remaining: $0, response: answer.response ?? "") }
+    }
+
+    /// Returns which of up to 256 users are online. A user is missing if the node does not know, or may not tell.
+    ///
+    /// A call does not need this, because it waits for a callee who comes online.
+    public func online(_ users: [String]) async throws -> [String: Bool] {
+        try await presence(of: users).known
+    }
+
+    package func presence(of users: [String]) async throws -> (known: [String: Bool], unknown: Set<String>) {
+        for user in users { try Check.user(user, named: "user") }
+        let answer = try await ask(
+            Query(kind: .queryPresence, frame: QueryFrame(users: users), timeout: .seconds(10), isPatient: false))
+        let known = (answer.online ?? []).map { ($0, true) } + (answer.offline ?? []).map { ($0, false) }
+        return (Dictionary(known) { first, _ in first }, Set(answer.unknown ?? []))
+    }
+
+    // MARK: Past calls
+
+    /// Returns the last calls that the user has not answered on any device, the newest first, at most 100.
+    public func missedCalls() async throws -> [MissedCall] {
+        let answer = try await ask(Query(kind: .queryMissed, frame: QueryFrame(byUser: true)))
+        let calls = (answer.calls ?? []).map { call in
+            MissedCall(
+                id: call.invitationId ?? "", peer: call.caller ?? "", channelID: call.channelId ?? "",
+                reason: call.reason?.name.map(Reason.init), endedAt: call.endDate)
+        }
+        return calls.filter { $0.reason?.isElsewhere != true }  // Older nodes ignore `by_user`.
+    }
+
+    /// Returns a page of the calls from and to the user, on all devices. It needs nodes that keep a history.
+    public func recentCalls(next: String? = nil) async throws -> RecentCalls {
+        let answer = try await ask(Query(kind: .queryHistory, frame: QueryFrame(pageToken: next)))
+        let calls = (answer.calls ?? []).map { call in
+            PastCall(
+                id: call.invitationId ?? "", direction: Direction(side: call.side), peer: call.peer ?? "",
+                channelID: call.channelId ?? "", group: call.group?.nonEmpty, isAccepted: call.accepted ?? false,
+                isMissed: call.missed ?? false, reason: call.reason?.name.map(Reason.init), endedAt: call.endDate,
+                talkTime: .milliseconds(call.talkMs ?? 0))
+        }
+        return RecentCalls(calls: calls, next: answer.nextPageToken?.nonEmpty)
+    }
+
+    // MARK: Messages without a call
+
+    /// The texts that users send with ``sendMessage(_:to:)``. Each text goes to one reader. The client takes texts from
+    /// the first use of this property on, and keeps up to 512 that are unread.
+    public var messages: AsyncStream<Message> {
+        core.run {
+            let inbox = core.peerMessages.inbox ?? Mailbox()
+            core.peerMessages.inbox = inbox
+            return inbox.stream
+        }
+    }
+
+    /// Sends a text to the connected devices of a user. The nodes need `--peer-messages`.
+    ///
+    /// - Returns: True when a device has the text, and false if the user is offline. The text is not stored.
+    /// - Throws: ``RingfleetError`` in all other cases, for example after 10 seconds without a confirmation.
+    @discardableResult
+    public func sendMessage(_ text: String, to user: String) async throws -> Bool {
+        try await beginMessage(text, to: user).get()
+    }
+
+    // MARK: Push
+
+    /// The apps that a device may register for. Empty without a session, and if the nodes send no pushes.
+    public var pushApps: [PushApp] {
+        let apps = core.read { core.session.lastWelcome?.pushApps ?? [] }
+        return apps.map { PushApp(name: $0.name ?? "", provider: $0.provider ?? "") }
+    }
+
+    /// Lets the nodes wake this device for the user's calls. Call it after each login, and when the token changes. The
+    /// registration outlasts the logout. It waits 30 seconds for a connection and for the nodes' database.
+    public func registerPush(_ registration: PushRegistration) async throws {
+        let frame = QueryFrame(app: registration.app, token: registration.token, sandbox: registration.sandbox.ifSet)
+        try await ask(Query(kind: .registerPush, frame: frame, lane: .push))
+    }
+
+    /// Removes one registration of the user, or without an argument all that were made under this ``device``. When the
+    /// user signs out, wait for it before ``logout()``.
+    public func unregisterPush(_ registration: PushRegistration? = nil) async throws {
+        let frame = QueryFrame(app: registration?.app, token: registration?.token.nonEmpty)
+        try await ask(Query(kind: .unregisterPush, frame: frame, lane: .push))
+    }
+
+    @discardableResult
+    private func ask(_ query: Query) async throws -> QueryAnswer {
+        try await core.run { core.queries.ask(query) }.get()
+    }
+}

@@ -1,0 +1,154 @@
+import Foundation
+
+/// Keeps the system's call screen and a client's calls in step, by the rules of iOS.
+///
+/// - Every VoIP push is reported as a call at once, also a stale, repeated or broken push. Otherwise iOS ends the app,
+///   and in time stops delivering pushes. A call that is over is then ended.
+/// - The user may answer before there is a connection. The answer is fulfilled when both sides have the call.
+/// - Outgoing calls are reported, because the caller's app must run to confirm an accept.
+///
+/// The app goes on using ``Client`` and ``Call`` as usual: the coordinator sees every call by itself.
+@MainActor
+public final class CallCoordinator {
+    public typealias Completion = @MainActor @Sendable () -> Void
+
+    @MainActor
+    private final class Entry {
+        let call: Call
+        /// The direction that the system knows. It stays when two calls cross.
+        let direction: Direction
+        /// The system shows the call, or is about to.
+        var isShown = true
+        /// The system knows that the call is answered.
+        var isAnswered = false
+
+        init(_ call: Call) {
+            self.call = call
+            direction = call.direction
+        }
+    }
+
+    /// How long a hang-up may keep the system waiting. A decline over HTTP takes at most that long.
+    private static let endWait = Duration.seconds(4)
+
+    private let client: Client
+    private let system: any SystemCalls
+    private var entries: [UUID: Entry] = [:]
+    private let tasks = TaskBag()
+
+    /// Create it when the app starts, before PushKit can deliver a push, and keep it.
+    public init(client: Client, system: any SystemCalls) {
+        self.client = client
+        self.system = system
+        let core = client.core
+        let changes = core.read { core.phone.changes.stream(startingWith: [[]], limit: 1) }
+        let incomingCalls = client.incomingCalls
+        tasks.add { [weak self] in
+            for await _ in changes { self?.showNewCalls() }
+        }
+        tasks.add {
+            for await _ in incomingCalls {}  // Calls ring only while this stream has a reader.
+        }
+    }
+
+    /// Handles a VoIP push. Call it from PushKit's delegate method, and not from a task that this method starts.
+    public func receive(_ push: Push, completion: @escaping Completion) {
+        guard let call = try? client.expect(push) else {
+            return Self.showAndEnd(push, on: system, completion: completion)
+        }
+        guard let entry = entries[call.id] else { return show(call, completion: completion) }
+        // The system refuses a call that it already has, and that counts as a report.
+        system.reportIncoming(call.id, from: call.peer) { [system] isNew in
+            if isNew && !entry.isShown { system.reportEnded(call.id, reason: SystemEndReason(call.status)) }
+            completion()
+        }
+    }
+
+    /// Handles a VoIP push while no user is signed in. It also asks the nodes to send no more pushes to this device.
+    public static func reject(
+        _ push: Push, on system: any SystemCalls, using transport: any Transport = SystemTransport(),
+        completion: @escaping Completion
+    ) {
+        if let request = push.unregisterRequest { transport.perform(request) { _ in } }
+        showAndEnd(push, on: system, completion: completion)
+    }
+
+    /// The user has answered on the system's screen. `completion` gets whether the call has begun.
+    public func answer(_ id: UUID, completion: @escaping @MainActor @Sendable (Bool) -> Void) {
+        guard let entry = entries[id] else { return completion(false) }
+        entry.isAnswered = true
+        entry.call.accept()
+        Task { completion(await entry.call.answered.isAccepted) }
+    }
+
+    /// The user has declined or hung up on the system's screen. `completion` comes when the node knows it, or after
+    /// 4 seconds. The system keeps the app running until then.
+    public func end(_ id: UUID, completion: @escaping Completion) {
+        guard let entry = entries[id] else { return completion() }
+        entry.isShown = false
+        entry.call.hangUp()
+        let clock = client.core.scheduler.clock
+        let done = Promise<Void>()
+        let cancelTimer = clock.schedule(at: clock.now + Self.endWait) { done.resolve(()) }
+        entry.call.record.ended.observe { _ in done.resolve(()) }
+        Task {
+            await done.value
+            cancelTimer()
+            completion()
+        }
+    }
+
+    /// The system has dropped all calls.
+    public func reset() {
+        for id in entries.keys { end(id) {} }
+    }
+
+    private func showNewCalls() {
+        for call in client.calls where entries[call.id] == nil { show(call) {} }
+    }
+
+    private func show(_ call: Call, completion: @escaping Completion) {
+        let entry = Entry(call)
+        entries[call.id] = entry
+        // The system must have taken a call before it can be told anything else about it.
+        let reported: @MainActor @Sendable (Bool) -> Void = { [self] isShown in
+            if !isShown {
+                entry.isShown = false
+                call.hangUp()
+            }
+            follow(entry, with: call.status)
+            completion()
+            Task {
+                for await status in call.updates { follow(entry, with: status) }
+                entries[call.id] = nil
+            }
+        }
+        switch entry.direction {
+        case .incoming: system.reportIncoming(call.id, from: call.peer, completion: reported)
+        case .outgoing: system.reportOutgoing(call.id, to: call.peer, completion: reported)
+        }
+    }
+
+    private func follow(_ entry: Entry, with status: Call.Status) {
+        guard entry.isShown else { return }
+        if status.state == .ended {
+            entry.isShown = false
+            system.reportEnded(status.id, reason: SystemEndReason(status))
+        } else if status.state == .active && !entry.isAnswered {
+            entry.isAnswered = true
+            if entry.direction == .outgoing {
+                system.reportConnected(status.id)
+            } else {
+                system.reportAnswered(status.id)
+            }
+        }
+    }
+
+    private static func showAndEnd(_ push: Push, on system: any SystemCalls, completion: @escaping Completion) {
+        let id = UUID()
+        system.reportIncoming(id, from: push.caller ?? "") { isShown in
+            if isShown { system.reportEnded(id, reason: .failed) }
+            completion()
+        }
+    }
+}

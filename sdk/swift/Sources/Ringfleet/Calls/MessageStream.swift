@@ -1,0 +1,98 @@
+/// The messages that the app has sent in one call. All streams of the call share their numbers, which start at 1.
+struct Outbox {
+    private var texts: [Text] = []
+    private var dropped = 0
+    /// Messages are dropped only when a higher number than this is acknowledged, because until then a new leg may need
+    /// them all.
+    var keepThrough: Int
+
+    init(_ direction: Direction) {
+        keepThrough = direction == .outgoing ? .max : 0
+    }
+
+    var lastNumber: Int { dropped + texts.count }
+
+    /// The messages after a number; nil if some of them were dropped.
+    func texts(after number: Int) -> ArraySlice<Text>? {
+        number < dropped ? nil : texts.dropFirst(number - dropped)
+    }
+
+    func backlog(of stream: MessageStream?) -> ArraySlice<Text> {
+        texts(after: stream?.acknowledged ?? 0) ?? texts[...]
+    }
+
+    mutating func append(_ text: Text) {
+        texts.append(text)
+    }
+
+    mutating func drop(through number: Int) {
+        guard number > keepThrough, number > dropped else { return }
+        texts.removeFirst(number - dropped)
+        dropped = number
+    }
+
+    mutating func discard() {
+        dropped = lastNumber
+        texts = []
+    }
+}
+
+/// The exchange of messages with one leg of the other side (docs/protocol-calls.md, "Messages in a call").
+struct MessageStream {
+    private static let firstInterval = Duration.seconds(1)
+    private static let maxInterval = Duration.seconds(8)
+    private static let maxUnacknowledged = 32
+    private static let maxUnacknowledgedBytes = 65_536
+
+    let legID: UInt32
+    /// The last number that was handed to the app.
+    var received: UInt32 = 0
+    private(set) var isConnected = false
+    private(set) var acknowledged = 0
+    private(set) var repeatAt: Duration?
+    /// The last number that was sent. It goes back to `acknowledged` for a repetition.
+    private var sent = 0
+    private var interval = firstInterval
+
+    init(legID: UInt32) {
+        self.legID = legID
+    }
+
+    /// Notes what a view says about the other leg. Its unacknowledged messages are due again.
+    mutating func setConnected(_ isConnected: Bool) {
+        self.isConnected = isConnected
+        rewind(interval: Self.firstInterval)
+    }
+
+    /// Returns the messages that are due and that `mayTransmit` lets pass, with their numbers.
+    mutating func takeDue(from outbox: Outbox, at now: Duration, mayTransmit: (Text) -> Bool) -> [(Int, Text)] {
+        if let repeatAt, repeatAt <= now { rewind(interval: min(interval * 2, Self.maxInterval)) }
+        guard isConnected, let backlog = outbox.texts(after: acknowledged) else { return [] }
+        var due: [(Int, Text)] = []
+        var bytes = 0
+        for (offset, text) in backlog.prefix(Self.maxUnacknowledged).enumerated() {
+            bytes += offset == 0 ? 0 : text.size
+            if acknowledged + offset < sent { continue }
+            guard bytes <= Self.maxUnacknowledgedBytes, mayTransmit(text) else { break }
+            sent += 1
+            repeatAt = repeatAt ?? now + interval
+            due.append((sent, text))
+        }
+        return due
+    }
+
+    mutating func acknowledge(_ number: Int, in outbox: inout Outbox, at now: Duration) {
+        guard number > acknowledged, number <= outbox.lastNumber else { return }
+        acknowledged = number
+        sent = max(sent, number)
+        interval = Self.firstInterval
+        repeatAt = sent > number ? now + interval : nil
+        outbox.drop(through: number)
+    }
+
+    private mutating func rewind(interval: Duration) {
+        sent = acknowledged
+        repeatAt = nil
+        self.interval = interval
+    }
+}

@@ -1,0 +1,129 @@
+/// All calls and groups of one client, and the rules between calls (docs/protocol-calls.md, "Several calls on one
+/// device"): a double tap rings once, and a user who takes a call declines the others.
+final class Phone: SessionPart {
+    var allowsCallWaiting = false
+    /// The statuses of the calls that have not ended, after each change.
+    let changes = Broadcast<[Call.Status]>()
+
+    private unowned let core: Core
+    /// The calls that have not ended, or whose legs are still reported.
+    private var all: [CallRecord] = []
+    /// The last incoming calls that are over. A late push must find its call, and not make a new one.
+    private var past: [CallRecord] = []
+    /// The groups that have live invitations.
+    private var groups: [GroupRecord] = []
+
+    init(core: Core) {
+        self.core = core
+    }
+
+    var calls: [CallRecord] { all.filter { $0.status.end == nil } }
+    var isEngaged: Bool { all.contains(where: \.isEngaged) }
+    var isHangingUp: Bool { all.contains { $0.hangUpDeadline != nil } }
+    var isInCall: Bool { isEngaged || isHangingUp }
+    var isActive: Bool { all.contains(where: \.isWaiting) }
+    var needsConnection: Bool { isActive || !calls.isEmpty }
+
+    private var legs: [Leg] { all.flatMap(\.openLegs) }
+
+    // MARK: What the app does
+
+    func checkCallee(_ callee: String) throws {
+        try Check.user(callee, named: "callee")
+        if callee == core.session.user { throw Check.invalid("a user cannot invite itself") }
+    }
+
+    /// Returns the users of a list without the caller and without duplicates.
+    func callees(of list: [String]) throws -> [String] {
+        var seen = Set([core.session.user])
+        let callees = list.filter { seen.insert($0).inserted }
+        try callees.forEach(checkCallee)
+        if callees.isEmpty { throw Check.invalid("a call needs a callee other than the caller") }
+        return callees
+    }
+
+    func inviteGroup(_ callees: [String], _ terms: InvitationTerms, isOpen: Bool) -> GroupRecord {
+        let group = GroupRecord(terms: terms, isOpen: isOpen)
+        for callee in callees { group.invite(callee, with: core.invitations) }
+        watch(group)
+        return group
+    }
+
+    func watch(_ group: GroupRecord) {
+        if !groups.contains(where: { $0 === group }) { groups.append(group) }
+    }
+
+    /// Returns the call of an incoming invitation, and makes it if there is none.
+    func ring(_ invitation: InvitationRecord) -> CallRecord {
+        invitation.call ?? add([invitation])
+    }
+
+    /// Returns the call with these users. `invite` sends its invitations, unless there is such a call already.
+    func call(_ users: Set<String>, invite: () -> [InvitationRecord]) -> CallRecord {
+        let existing = calls.first { call in
+            guard call.status.outcome == nil, call.status.state != .ending else { return false }
+            return call.status.direction == .incoming
+                ? users.contains(call.status.peer) : Set(call.legs.map(\.invitation.peer)) == users
+        }
+        let ringing = core.invitations.live.first { $0.isRingingHere && users.contains($0.peer) }
+        let call = existing ?? ringing.map(ring) ?? add(invite())
+        core.invitations.reply(to: call.main.invitation, accept: true)  // It has no effect on an outgoing call.
+        return call
+    }
+
+    private func add(_ invitations: [InvitationRecord]) -> CallRecord {
+        let call = CallRecord(invitations[0], others: Array(invitations.dropFirst()), core: core)
+        all.append(call)
+        changed()
+        return call
+    }
+
+    private func changed() {
+        changes.send(calls.map(\.status), on: core.scheduler)
+        core.scheduler.tickAgain()
+    }
+
+    // MARK: The session
+
+    func receive(_ frame: ServerFrame) {
+        guard let id = frame.leg?.invitationId ?? frame.callMessage?.invitationId ?? frame.messageError?.invitationId
+        else { return }
+        for call in all {
+            guard let leg = call.openLegs.first(where: { $0.invitation.id == id }) else { continue }
+            if let view = frame.leg { leg.apply(view, at: core.scheduler.now) }
+            if let message = frame.callMessage { call.receive(message, on: leg) }
+            // The stream's timer repeats a message that was rejected, but the node may also lack the leg.
+            if RingfleetError.Code(wire: frame.messageError?.error) == .notFound { leg.needsReport = true }
+        }
+    }
+
+    func welcomed(_ welcome: Welcome) {
+        for leg in legs {
+            if welcome.callGrace == nil { leg.markAway(since: core.scheduler.now) } else { leg.needsReport = true }
+        }
+    }
+
+    func disconnected(since: Duration) {
+        for leg in legs { leg.markAway(since: since) }
+    }
+
+    func ended(_ error: RingfleetError, isLogout: Bool) {
+        for leg in legs where !leg.invitation.isExpected { leg.endSession(at: core.scheduler.now) }
+    }
+
+    func tick() {
+        for group in groups { group.tick(core.invitations) }
+        groups.removeAll(where: \.isOver)
+        for call in all {
+            let wasEngaged = call.isEngaged
+            guard call.tick() else { continue }
+            changed()
+            if call.isEngaged && !wasEngaged && !allowsCallWaiting {
+                for other in core.invitations.live where other.isRingingHere { core.arrivals.decline(other) }
+            }
+        }
+        past += all.filter { $0.isOver && $0.status.direction == .incoming }
+        past.removeFirst(max(past.count - 2 * Invitations.maxSettled, 0))
+        all.removeAll(where: \.isOver)
+    }
+}

@@ -1,0 +1,123 @@
+import Foundation
+
+/// All that the client knows about one invitation. ``Invitation`` is its public handle.
+final class InvitationRecord {
+    let key: UUID
+    let peer: String
+    let channelID: String
+    /// A push may lack it. Then the first view brings it.
+    var content: String
+    var machine: Machine
+    /// The first Send, for repeating it.
+    var terms = Request()
+    var isCalleeOffline = false
+    /// The Cancel says `answered_elsewhere`, so that the callee has no missed call.
+    var isSuperseded = false
+    /// Only a push has announced the invitation. The node may not know it, so nothing is sent about it.
+    var isExpected = false
+    /// The app has been told that it rings, or would have been if it had listened.
+    var isAnnounced = false
+    /// The device has slept, and the node has not been heard from since.
+    var hasSlept = false
+    /// The device has slept past `sendDeadline`.
+    var isOverdue = false
+    var outcome: Outcome?
+    weak var group: GroupRecord?
+    weak var call: CallRecord?
+
+    /// Its place among the invitations of the client, in the order in which they have got their ids.
+    var position = 0
+    let beganAt: Duration
+    var endedAt: Duration?
+    /// When the current state ends by itself, if the node has said so.
+    var deadline: Duration?
+    /// When an unanswered Send is given up.
+    var sendDeadline: Duration?
+    /// When the node last sent a Retell.
+    var retoldAt: Duration?
+
+    let ended = Promise<Outcome>()
+    let updates = Broadcast<Invitation.Status>()
+    private var published: Invitation.Status?
+
+    init(_ direction: Direction, id: String = "", peer: String, content: String, channelID: String, now: Duration) {
+        key = UUID(invitationID: id) ?? UUID()
+        machine = Machine(direction: direction, id: id)
+        self.peer = peer
+        self.content = content
+        self.channelID = channelID
+        beganAt = now
+    }
+
+    var id: String { machine.id }
+    var direction: Direction { machine.direction }
+    var isRingingHere: Bool { direction == .incoming && state == .ringing }
+
+    var state: Invitation.State {
+        switch machine.phase {
+        case .accepted: .accepted
+        case .refused: .refused
+        case .canceled: .canceled
+        case .failed: .failed
+        case _ where machine.isEnding: .ending
+        case _ where machine.confirmedDevice != nil: .accepting
+        case .accepting: .accepting
+        case .ringing: .ringing
+        case .idle, .sent: .sending
+        }
+    }
+
+    var status: Invitation.Status {
+        Invitation.Status(
+            invitationID: id.nonEmpty, direction: direction, peer: peer, content: content, channelID: channelID,
+            state: state, isCalleeOffline: isCalleeOffline && state == .sending, outcome: outcome, phase: machine.phase)
+    }
+
+    /// Whether the other side's outcome may depend on this device's report.
+    var isDecisive: Bool {
+        direction == .outgoing
+            ? machine.confirmedDevice != nil : machine.phase == .accepting || machine.phase == .accepted
+    }
+
+    func fullReport(at now: Duration) -> Report? {
+        isExpected ? nil : machine.fullReport(remainingMs: remainingMs(at: now))
+    }
+
+    /// A node gives a Send without a state its whole time again, so an overdue Send says that its time is over.
+    func resumed(at now: Duration) -> Request.Resumed {
+        if isOverdue && machine.phase == .idle { return .init(state: Phase.sent.wire(direction), remainingMs: 1) }
+        return machine.resumed(remainingMs: remainingMs(at: now))
+    }
+
+    /// At least 1, because 0 means "not known".
+    private func remainingMs(at now: Duration) -> UInt32? {
+        deadline.map { min(max(($0 - now).wire, 1), 600_000) }
+    }
+
+    /// Notes the end that the machine has reached. `refusal` is the node's answer to a Send that it has not taken.
+    func conclude(at now: Duration, refusal: RingfleetError? = nil) {
+        endedAt = now
+        switch machine.phase {
+        case .accepted:
+            outcome = .accepted(response: machine.response)
+        case .refused:
+            outcome = .refused(response: machine.response, reason: machine.reason)
+        case .canceled:
+            outcome = .canceled(machine.reason ?? .callerCanceled)
+        default:
+            let code = machine.code ?? .expire
+            let error = refusal?.code == code ? refusal : nil
+            outcome = .failed(error ?? RingfleetError(code, "the invitation has failed"), reason: machine.reason)
+        }
+    }
+
+    /// Tells the app what has changed.
+    func publish(on scheduler: Scheduler) {
+        let status = status
+        guard status != published else { return }
+        published = status
+        updates.send(status, isLast: outcome != nil, on: scheduler)
+        if let outcome { ended.resolve(outcome, on: scheduler) }
+        scheduler.tickAgain()
+    }
+}

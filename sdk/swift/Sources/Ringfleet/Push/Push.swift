@@ -1,0 +1,95 @@
+import Foundation
+
+/// The payload of a push of the nodes (docs/push.md). The event `callee_offline` has the same fields.
+///
+/// Make it only from what the system's push service delivers, because the client requests the links in it.
+public struct Push: Sendable, Hashable {
+    public enum Kind: String, Sendable {
+        /// A user calls. Pass it to ``Client/expect(_:)``.
+        case ring
+        /// A call is over. Remove its notification, and show a missed call if ``Push/isMissed`` is set.
+        case close
+        case test
+    }
+
+    private let fields: [String: String]
+
+    /// Takes `PKPushPayload.dictionaryPayload`, or the `userInfo` of a notification. Any dictionary is a push, but not
+    /// every push is a ring.
+    public init(_ payload: [AnyHashable: Any]) {
+        var fields: [String: String] = [:]
+        for (key, value) in payload {
+            if let key = key as? String, let value = value as? String { fields[key] = value.nonEmpty }
+        }
+        self.fields = fields
+    }
+
+    /// Nil for a kind of a newer version.
+    public var kind: Kind? { Kind(rawValue: fields["kind"] ?? "ring") }
+    public var invitationID: String? { fields["invitation"] }
+    /// The ``Call/id`` of the call.
+    public var callUUID: UUID? { invitationID.flatMap(UUID.init(invitationID:)) }
+    public var caller: String? { fields["caller"] }
+    public var callee: String? { fields["callee"] }
+    public var channelID: String? { fields["channel_id"] }
+    /// Only if the nodes are set to send it, and it fits into the push.
+    public var content: String? { fields["content"] }
+    /// In a close: why the call is over.
+    public var reason: Reason? { fields["reason"].map(Reason.init) }
+    /// In a close: none of the user's devices has accepted or refused.
+    public var isMissed: Bool { fields["missed"] == "true" }
+
+    public var expiresAt: Date? {
+        guard let text = fields["expires_at"] else { return nil }
+        let formatter = ISO8601DateFormatter()
+        if text.contains(".") { formatter.formatOptions.insert(.withFractionalSeconds) }
+        return formatter.date(from: text)
+    }
+
+    /// Refuses the call over HTTP, without a client. This suits the action of a notification.
+    ///
+    /// - Returns: Whether a node has answered.
+    @discardableResult
+    public func decline(response: String = "", using transport: any Transport = SystemTransport()) async -> Bool {
+        guard let request = declineRequest(response: Check.repaired(response)) else { return false }
+        let answer = Promise<Bool>()
+        transport.perform(request) { answer.resolve(Validity($0) != nil) }
+        return await answer.value
+    }
+
+    func declineRequest(response: String) -> HTTPRequest? {
+        request("POST", "decline_url", body: response)
+    }
+
+    /// Tells the caller that it rings, if the push has that link. The answer says whether the call is still valid.
+    var ringingRequest: HTTPRequest? { request("POST", "ringing_url") ?? request("GET", "valid_url") }
+
+    var unregisterRequest: HTTPRequest? { request("POST", "unregister_url") }
+
+    private func request(_ method: String, _ link: String, body: String = "") -> HTTPRequest? {
+        guard let url = fields[link].flatMap(URL.init(string:)), url.scheme == "https" || url.scheme == "http" else {
+            return nil
+        }
+        return HTTPRequest(method: method, url: url, body: Data(body.utf8), timeout: .seconds(4))
+    }
+}
+
+/// The answer of a push's link.
+struct Validity: Decodable {
+    var valid: Bool?
+    var remainingMs: UInt32?
+    var reason: String?
+
+    private enum CodingKeys: String, CodingKey {
+        case valid, reason
+        case remainingMs = "remaining_ms"
+    }
+
+    /// Nil if the request has failed.
+    init?(_ response: HTTPResponse?) {
+        guard let response, (200..<300).contains(response.status),
+            let validity = try? JSONDecoder().decode(Validity.self, from: response.body)
+        else { return nil }
+        self = validity
+    }
+}

@@ -1,0 +1,61 @@
+/// Received messages that wait for the app. A message leaves only when a reader takes it, so a slow reader loses
+/// nothing: when the mailbox is full, the client stops acknowledging, and the sender repeats.
+final class Mailbox: Sendable {
+    private struct State {
+        var letters: [(message: Message, text: Text, legID: UInt32)] = []
+        var isClosed = false
+        var readers: [Promise<Void>] = []
+    }
+
+    private let state = Locked(State())
+
+    var stream: AsyncStream<Message> {
+        AsyncStream(unfolding: { await self.next() })
+    }
+
+    func hasRoom(for text: Text) -> Bool {
+        state.withLock { text.fits(behind: $0.letters.map(\.text)) }
+    }
+
+    func add(_ text: Text, from sender: String, legID: UInt32 = 0, on scheduler: Scheduler) {
+        change(on: scheduler) { $0.letters.append((Message(text: text.value, sender: sender), text, legID)) }
+    }
+
+    /// Drops the unread messages of devices that have not taken the call.
+    func keepOnly(legID: UInt32?) {
+        state.withLock { $0.letters.removeAll { $0.legID != legID } }
+    }
+
+    /// Ends the streams after the unread messages.
+    func close(on scheduler: Scheduler) {
+        change(on: scheduler) { $0.isClosed = true }
+    }
+
+    private func change(on scheduler: Scheduler, _ change: (inout State) -> Void) {
+        let readers = state.withLock { state in
+            change(&state)
+            defer { state.readers = [] }
+            return state.readers
+        }
+        for reader in readers { reader.resolve((), on: scheduler) }
+    }
+
+    private func next() async -> Message? {
+        while !Task.isCancelled {
+            let reader = Promise<Void>()
+            let (message, isClosed) = state.withLock { state -> (Message?, Bool) in
+                if !state.letters.isEmpty { return (state.letters.removeFirst().message, false) }
+                if !state.isClosed { state.readers.append(reader) }
+                return (nil, state.isClosed)
+            }
+            if message != nil || isClosed { return message }
+            await withTaskCancellationHandler {
+                await reader.value
+            } onCancel: {
+                reader.resolve(())
+            }
+            state.withLock { $0.readers.removeAll { $0 === reader } }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,119 @@
+/// A request that concerns no invitation, such as presence or a push registration.
+struct Query {
+    /// The requests of one lane go out one after the other, so that a repeated request cannot undo a newer one.
+    enum Lane {
+        case doNotDisturb, push
+    }
+
+    let kind: FrameKind
+    var frame = QueryFrame()
+    /// A do-not-disturb to set. Each transmission has the time that remains of it.
+    var countdown: Countdown?
+    var lane: Lane?
+    var timeout = Duration.seconds(30)
+    /// Whether to ask again while the node answers that it is busy, or that it is asked too often.
+    var isPatient = true
+
+    /// Why the node that has sent this Welcome cannot answer.
+    func obstacle(in welcome: Welcome) -> String? {
+        switch kind {
+        case .queryPresence where welcome.maxPresenceUsers ?? 0 == 0: "this node cannot tell who is online"
+        case .queryMissed where welcome.maxMissedCalls ?? 0 == 0: "this node keeps no calls"
+        case .queryHistory where welcome.history != true: "this node keeps no history: it needs --history-retention"
+        case .doNotDisturb where welcome.doNotDisturb != true: "this node is too old for do not disturb"
+        case _ where lane == .push && welcome.pushApps?.isEmpty ?? true: "this node sends no pushes"
+        default: nil
+        }
+    }
+}
+
+/// Repeats each query until it is answered, or until its time is over.
+final class Queries: SessionPart {
+    private final class Pending {
+        var query: Query
+        let attempt = Attempt<QueryAnswer>()
+        /// Nil while it waits in its lane.
+        var deadline: Duration?
+        var next = Duration.zero
+        /// The node's last answer, if it was "try again".
+        var error: RingfleetError?
+
+        init(_ query: Query) {
+            self.query = query
+        }
+    }
+
+    private static let maxPending = 1024
+    private static let askAgain = Duration.seconds(3)
+
+    private unowned let session: Session
+    private var pending: [Pending] = []
+
+    init(session: Session) {
+        self.session = session
+    }
+
+    var isActive: Bool { !pending.isEmpty }
+
+    func ask(_ query: Query) -> Attempt<QueryAnswer> {
+        // A push token may arrive while the login is in progress.
+        guard session.isOpen || (query.lane == .push && session.state == .connecting) else {
+            return Attempt(.failure(RingfleetError(.notLoggedIn, "this request needs a login")))
+        }
+        guard pending.count < Self.maxPending else {
+            return Attempt(.failure(RingfleetError(.limitExceeded, "too many requests wait for the node")))
+        }
+        let request = Pending(query)
+        request.query.frame.requestId = session.nextRequestID()
+        pending.append(request)
+        return request.attempt
+    }
+
+    func welcomed(_ welcome: Welcome) {
+        for request in pending { request.next = session.scheduler.now }
+    }
+
+    func receive(_ frame: ServerFrame) {
+        guard let answer = frame.presence ?? frame.missed ?? frame.history ?? frame.doNotDisturb ?? frame.pushAnswer,
+            let request = pending.first(where: { $0.query.frame.requestId == answer.requestId?.text })
+        else { return }
+        guard let code = RingfleetError.Code(wire: answer.error) else { return finish(request, .success(answer)) }
+        let error = RingfleetError(
+            code, answer.message ?? "the node has refused the request", retryAfter: Duration(wire: answer.retryAfterMs))
+        guard request.query.isPatient && error.isTemporary else { return finish(request, .failure(error)) }
+        request.error = error
+        request.next = session.scheduler.now + (error.retryAfter ?? .seconds(1))
+    }
+
+    func tick() {
+        let scheduler = session.scheduler
+        var usedLanes: Set<Query.Lane> = []
+        for request in pending {
+            if let lane = request.query.lane, !usedLanes.insert(lane).inserted { continue }
+            if request.deadline == nil {
+                request.deadline = scheduler.now + request.query.timeout
+                request.next = scheduler.now
+            }
+            if scheduler.isDue(request.deadline) {
+                finish(request, .failure(request.error ?? .timeout))
+            } else if let obstacle = session.welcome.flatMap(request.query.obstacle) {
+                finish(request, .failure(RingfleetError(.unavailable, obstacle)))
+            } else if session.welcome != nil && scheduler.isDue(request.next) {
+                request.next = scheduler.now + Self.askAgain
+                let setting = request.query.countdown?.frame(at: scheduler.now)
+                request.query.frame.set = setting
+                session.send(request.query.kind, request.query.frame)
+            }
+        }
+    }
+
+    func ended(_ error: RingfleetError, isLogout: Bool) {
+        for request in pending { finish(request, .failure(error)) }
+    }
+
+    private func finish(_ request: Pending, _ result: Result<QueryAnswer, RingfleetError>) {
+        pending.removeAll { $0 === request }
+        request.attempt.resolve(result, on: session.scheduler)
+        session.scheduler.tickAgain()
+    }
+}

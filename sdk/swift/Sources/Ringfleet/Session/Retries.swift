@@ -1,0 +1,59 @@
+/// Decides whether and when a client connects again (docs/protocol.md, "The end of a connection").
+struct Retries {
+    private static let firstBackoff = Duration.milliseconds(250)
+    private static let maxBackoff = Duration.seconds(10)
+    /// A connection that has lasted this long resets the backoff.
+    private static let stable = Duration.seconds(10)
+    /// How long after it was abandoned a Login may still reach the node, and replace a newer connection.
+    private static let lateLogin = Duration.seconds(60)
+    /// So many refused tokens in a row end the session.
+    private static let maxRefusals = 8
+
+    /// When the next attempt begins; nil while there is an attempt or a connection.
+    var nextAt: Duration?
+    private var failures = 0
+    private var refusals = 0
+    private var welcomedAt: Duration?
+    private var abandonedLoginAt: Duration?
+
+    mutating func welcomed(at now: Duration) {
+        welcomedAt = now
+        refusals = 0
+    }
+
+    mutating func abandonedLogin(at now: Duration) {
+        abandonedLoginAt = now
+    }
+
+    mutating func reset() {
+        nextAt = nil
+        failures = 0
+    }
+
+    /// Whether the node has ended the session. `hasOtherToken` is asked after a refused token.
+    mutating func isFinal(_ loss: Loss, wasWelcomed: Bool, at now: Duration, hasOtherToken: () -> Bool) -> Bool {
+        guard let ending = loss.ending else { return false }
+        switch loss.error.code {
+        case .replaced:
+            return !(wasWelcomed && abandonedLoginAt.map { now < $0 + Self.lateLogin } ?? false)
+        case .unauthorized:
+            refusals += 1
+            return loss.error.cause == "TOKEN_OTHER_USER" || refusals >= Self.maxRefusals || !hasOtherToken()
+        default:
+            return ending >= 4500
+        }
+    }
+
+    mutating func schedule(after loss: Loss, at now: Duration, notBefore earliest: Duration) {
+        if let welcomedAt = welcomedAt.takeValue(), now >= welcomedAt + Self.stable { failures = 0 }
+        let backoff = min(Self.firstBackoff * (1 << min(failures, 8)), Self.maxBackoff)
+        failures += 1
+        // The time of a REPLACED is meant for another program, and the time of a refused upgrade for one address.
+        let pause = loss.ending == nil || loss.error.code == .replaced ? nil : loss.error.retryAfter
+        if loss.error.code == .shutdown, let pause {
+            nextAt = now + pause.jittered
+        } else {
+            nextAt = max(now + (pause ?? .zero), earliest) + backoff.jittered
+        }
+    }
+}

@@ -1,0 +1,301 @@
+/// The session of one device: its login, its connections one after the other, and its logout.
+final class Session {
+    private struct Logout {
+        let done = Promise<Void>()
+        var deadline: Duration
+        var isSent = false
+    }
+
+    private static let attemptTime = Duration.seconds(10)
+    /// An attempt that is older is replaced when the app asks for a reconnect.
+    private static let staleAttempt = Duration.seconds(1)
+    private static let logoutTime = Duration.seconds(10)
+
+    let scheduler: Scheduler
+    let transport: any Transport
+    let addresses: Addresses
+    let tokens: TokenSource
+    let device: String
+    let connectionChanges = Broadcast<ConnectionChange>()
+    var parts: [any SessionPart] = []
+
+    private(set) var state = ConnectionState.disconnected
+    /// The Welcome of the current connection.
+    private(set) var welcome: Welcome?
+    /// The last Welcome of this session.
+    private(set) var lastWelcome: Welcome?
+    private(set) var isInBackground = false
+    private var requestedUser: String?
+    private var connection: Connection?
+    private var liveness = Liveness()
+    private var retries = Retries()
+    private var pendingLogin: (attempt: Attempt<Void>, user: String?)?
+    private var logout: Logout?
+    private var missedWelcomes = 0
+    /// The device has slept, and the probe that shows whether the connection has survived is unanswered.
+    private var isInDoubt = false
+    private var lastRequestID = UInt64.random(in: 1..<1 << 52)
+
+    init(_ configuration: Client.Configuration, tokens: TokenSource, scheduler: Scheduler) throws {
+        if let user = configuration.user { try Check.user(user, named: "user") }
+        try Check.device(configuration.device)
+        addresses = try Addresses(configuration.urls)
+        transport = configuration.transport
+        requestedUser = configuration.user
+        device = configuration.device
+        self.tokens = tokens
+        self.scheduler = scheduler
+    }
+
+    /// From the first Welcome on the Login names the user, so that no token can change it.
+    var user: String? { lastWelcome?.user?.nonEmpty ?? requestedUser }
+    var heardAt: Duration { liveness.heardAt }
+    var linger: Duration { Duration(wire: lastWelcome?.timers?.lingerMs) ?? .seconds(300) }
+    /// Whether the app may send requests.
+    var isOpen: Bool { lastWelcome != nil && logout == nil }
+    var mayShowOffers: Bool { logout == nil && !isInDoubt }
+    var isActive: Bool { logout != nil || parts.contains { $0.isActive } }
+
+    private var now: Duration { scheduler.now }
+    private var logoutReadiness: LogoutReadiness { parts.map(\.logoutReadiness).min() ?? .ready }
+
+    func nextRequestID() -> String {
+        lastRequestID += 1
+        return String(lastRequestID)
+    }
+
+    /// Drops the frame if there is no connection. Each part repeats what it needs after the next Welcome.
+    func send(_ kind: FrameKind, _ body: some Encodable) {
+        if welcome != nil { connection?.send(kind.encode(body)) }
+    }
+
+    // MARK: What the app does
+
+    /// A login during a logout begins after it.
+    @discardableResult
+    func login(as user: String? = nil) -> Attempt<Void> {
+        if let pendingLogin { return pendingLogin.attempt }
+        if isOpen {
+            reconnect()
+            return Attempt(.success(()))
+        }
+        let attempt = Attempt<Void>()
+        pendingLogin = (attempt, user)
+        if logout == nil { beginLogin() }
+        return attempt
+    }
+
+    func logOut() -> Promise<Void> {
+        let error = RingfleetError(.loggedOut, "logout() was called")
+        guard lastWelcome != nil else {
+            end(error, byApp: true)
+            return Promise(())
+        }
+        pendingLogin.takeValue()?.attempt.resolve(.failure(error), on: scheduler)
+        let logout = logout ?? Logout(deadline: now + Self.logoutTime)
+        self.logout = logout
+        return logout.done
+    }
+
+    /// Makes sure that there is a working connection, without the usual waits.
+    func reconnect() {
+        guard state == .connected || state == .reconnecting else { return }
+        if welcome != nil {
+            if !liveness.isProbing { probe() }
+        } else if connection.map({ now > $0.beganAt + Self.staleAttempt }) ?? true {
+            closeConnection()
+            retries.reset()
+            connect()
+        }
+    }
+
+    func setInBackground(_ isInBackground: Bool) {
+        self.isInBackground = isInBackground
+        if !isInBackground { reconnect() }
+    }
+
+    // MARK: Time
+
+    func wokeUp() {
+        for part in parts { part.wokeUp() }
+        if welcome != nil {
+            isInDoubt = true
+            probe()
+        } else {
+            tellDisconnected()
+        }
+    }
+
+    func tick() {
+        if welcome == nil, let connection, scheduler.isDue(connection.beganAt + Self.attemptTime) {
+            lost(Loss(error: .timeout))
+        }
+        if scheduler.isDue(retries.nextAt) { connect() }
+        connection?.tick()
+        for part in parts { part.tick() }
+        tickLogout()
+        tickBackground()
+        guard welcome != nil else { return }
+        switch liveness.tick(isActive: isActive, on: scheduler) {
+        case .ping(let number):
+            send(.ping, ["number": number])
+        case .giveUp(let wasProbe):
+            lost(Loss(error: .timeout))
+            if wasProbe { reconnect() }
+        case nil:
+            break
+        }
+    }
+
+    private func tickLogout() {
+        guard let pending = logout else { return }
+        let isUndecided = logoutReadiness == .undecided
+        if !pending.isSent && !isUndecided && welcome != nil {
+            logout?.isSent = true
+            send(.logout, Empty())
+        }
+        guard scheduler.isDue(pending.deadline) else { return }
+        if isUndecided {
+            logout?.deadline = now + .seconds(1)
+        } else {
+            end(RingfleetError(.loggedOut, "logout() was called"))
+        }
+    }
+
+    private func tickBackground() {
+        guard lastWelcome != nil else { return }
+        let mayLeave = isInBackground && logout == nil && !parts.contains { $0.needsConnection }
+        if mayLeave && state != .suspended {
+            closeConnection()
+            retries.reset()
+            setState(.suspended)
+            tellDisconnected()
+        } else if !mayLeave && state == .suspended {
+            setState(.reconnecting)
+            connect()
+        }
+    }
+
+    private func probe() {
+        send(.ping, ["number": liveness.probe(at: now)])
+    }
+
+    // MARK: Connections
+
+    private func beginLogin() {
+        requestedUser = pendingLogin?.user ?? requestedUser
+        setState(.connecting)
+        connect()
+    }
+
+    private func connect() {
+        retries.nextAt = nil
+        connection = Connection(session: self)
+        connection?.start()
+        scheduler.tickAgain()
+    }
+
+    private func closeConnection() {
+        if connection?.isOpen == true && welcome == nil { retries.abandonedLogin(at: now) }
+        connection.takeValue()?.close()
+        welcome = nil
+        isInDoubt = false
+        liveness.closed()
+    }
+
+    private func tellDisconnected() {
+        let since = min(now, liveness.noticedBy)  // It is earlier if the program was not running.
+        for part in parts { part.disconnected(since: since) }
+    }
+
+    func opened(after time: Duration, token: String?) {
+        liveness.opened(after: time)
+        tellDisconnected()
+        var login = Login(user: user, device: device, token: token)
+        if let lastWelcome {
+            login.resume = true
+            login.stamp = lastWelcome.stamp?.text
+            login.missedWelcomes = missedWelcomes > 0 ? missedWelcomes : nil
+            missedWelcomes += 1
+        }
+        for part in parts { part.prepare(&login) }
+        connection?.send(FrameKind.login.encode(login))
+    }
+
+    func receive(_ frame: ServerFrame) {
+        if let ending = frame.ending {
+            let code = Int(clamping: ending.code ?? 0)
+            let error = RingfleetError(
+                .init(ending: code), ending.message ?? "the node has ended the connection", cause: ending.cause,
+                retryAfter: Duration(wire: ending.retryAfterMs))
+            return lost(Loss(error: error, ending: (4000..<5000).contains(code) ? code : nil))
+        }
+        if liveness.heard(frame, at: now) && isInDoubt {
+            isInDoubt = false
+            for part in parts { part.connectionSurvivedSleep() }
+        }
+        if let welcome = frame.welcome { return receive(welcome) }
+        for part in parts where welcome != nil { part.receive(frame) }
+    }
+
+    private func receive(_ new: Welcome) {
+        if let user = lastWelcome?.user, let other = new.user, other != user {
+            let message = "the token is for \(other.debugDescription), but this session is of \(user.debugDescription)"
+            return end(RingfleetError(.unauthorized, message, cause: "TOKEN_OTHER_USER"))
+        }
+        lastWelcome = new
+        missedWelcomes = 0
+        guard welcome == nil else { return }
+        welcome = new
+        retries.welcomed(at: now)
+        liveness.welcomed(new, at: now)
+        setState(.connected)
+        if logout == nil { pendingLogin.takeValue()?.attempt.resolve(.success(()), on: scheduler) }
+        for part in parts { part.welcomed(new) }
+    }
+
+    func lost(_ loss: Loss) {
+        let wasWelcomed = welcome != nil
+        let isFirstLogin = state == .connecting
+        closeConnection()
+        tellDisconnected()
+        if loss.error.code == .tokenExpired { _ = tokens.refused(loss.error) }
+        let mayFetch = isOpen
+        let isFinal = retries.isFinal(loss, wasWelcomed: wasWelcomed, at: now) { [tokens] in
+            mayFetch && tokens.refused(loss.error)
+        }
+        let hasLoggedOut = wasWelcomed && logout?.isSent == true && logoutReadiness == .ready
+        if isFinal || hasLoggedOut || (isFirstLogin && loss.ending == nil) { return end(loss.error) }
+
+        logout?.isSent = false
+        retries.schedule(after: loss, at: now, notBefore: addresses.freeAt)
+        scheduler.tickAgain()
+        // After a shutdown another node usually takes the client at once. If not, the next error is reported.
+        let isHandOver = wasWelcomed && loss.error.code == .shutdown && loss.error.retryAfter != nil
+        if !isFirstLogin && !isHandOver { setState(.reconnecting, loss.error) }
+    }
+
+    private func end(_ error: RingfleetError, byApp: Bool = false) {
+        let logout = logout.takeValue()
+        let byApp = byApp || logout != nil
+        closeConnection()
+        lastWelcome = nil
+        retries = Retries()
+        let isLogout = byApp || error.code == .remoteLogin || error.code == .loggedOut
+        for part in parts { part.ended(error, isLogout: isLogout) }
+        setState(.disconnected, byApp ? nil : error)
+        logout?.done.resolve((), on: scheduler)
+        if logout == nil {
+            pendingLogin.takeValue()?.attempt.resolve(.failure(error), on: scheduler)
+        } else if pendingLogin != nil {
+            beginLogin()
+        }
+    }
+
+    private func setState(_ new: ConnectionState, _ error: RingfleetError? = nil) {
+        guard new != state else { return }
+        state = new
+        connectionChanges.send(ConnectionChange(state: new, error: error), on: scheduler)
+        scheduler.tickAgain()
+    }
+}

@@ -1,0 +1,46 @@
+/// A part of a client that has frames of its own, such as invitations or calls. The session calls it under the lock.
+protocol SessionPart: AnyObject {
+    /// Whether it waits for the node. Then the client notices a silent connection within seconds.
+    var isActive: Bool { get }
+    /// Whether the client must stay connected in the background.
+    var needsConnection: Bool { get }
+    var logoutReadiness: LogoutReadiness { get }
+
+    /// Adds its state to a Login.
+    func prepare(_ login: inout Login)
+    /// A new connection has its Welcome. What was sent on the last connection may be lost.
+    func welcomed(_ welcome: Welcome)
+    func receive(_ frame: ServerFrame)
+    /// Does what is due, and names its next deadlines to the scheduler.
+    func tick()
+    /// The device has slept, or the program was suspended.
+    func wokeUp()
+    /// The node has answered after `wokeUp`, so its views are current.
+    func connectionSurvivedSleep()
+    /// Called, perhaps repeatedly, while there is no connection.
+    func disconnected(since: Duration)
+    /// The session is over.
+    func ended(_ error: RingfleetError, isLogout: Bool)
+}
+
+extension SessionPart {
+    var isActive: Bool { false }
+    var needsConnection: Bool { isActive }
+    var logoutReadiness: LogoutReadiness { .ready }
+
+    func prepare(_ login: inout Login) {}
+    func welcomed(_ welcome: Welcome) {}
+    func receive(_ frame: ServerFrame) {}
+    func wokeUp() {}
+    func connectionSurvivedSleep() {}
+    func disconnected(since: Duration) {}
+    func ended(_ error: RingfleetError, isLogout: Bool) {}
+}
+
+enum LogoutReadiness: Comparable {
+    /// The device has confirmed an accept, so the Logout must wait for the outcome.
+    case undecided
+    /// The node may lack the report of an accept, so a lost connection must be replaced even after the Logout.
+    case unsettled
+    case ready
+}

@@ -1,0 +1,138 @@
+import Foundation
+
+// The frames of a device in protobuf's JSON mapping (docs/protocol.md). Properties have the names of the JSON fields.
+
+enum FrameKind: String {
+    case login, logout, renew, ping, word, busy
+    case send, cancel, accept, refuse
+    case queryPresence, queryMissed, queryHistory, doNotDisturb, registerPush, unregisterPush
+    case leg, callMessage, peerMessage, peerReceipt
+
+    func encode(_ body: some Encodable) -> String {
+        String(decoding: [rawValue: body].json, as: UTF8.self)
+    }
+}
+
+extension Encodable {
+    /// Frames consist of strings, integers and flags, so encoding them cannot fail.
+    var json: Data {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .withoutEscapingSlashes
+        return (try? encoder.encode(self)) ?? Data()
+    }
+}
+
+struct Empty: Codable, Equatable {}
+
+struct Login: Encodable {
+    let minVersion = 1
+    let maxVersion = 1
+    let heartbeat = true
+    var user: String?
+    var device: String
+    var token: String?
+    var resume: Bool?
+    var stamp: String?
+    var missedWelcomes: Int?
+    var words: [Report]?
+    var moreWords: Bool?
+    var busy: BusyFrame?
+}
+
+/// The frame `Word`. Exactly one field beside the id is set.
+struct Report: Codable, Equatable {
+    struct Seen: Codable, Equatable {
+        var accepting: Accepting?
+        var remainingMs: UInt32?
+    }
+
+    struct Accepting: Codable, Equatable {
+        var response: String?
+    }
+
+    struct Sent: Codable, Equatable {
+        var remainingMs: UInt32?
+    }
+
+    struct Confirmed: Codable, Equatable {
+        var calleeDevice: String
+    }
+
+    struct Done: Codable, Equatable {
+        var state: String
+    }
+
+    var invitationId: String
+    var seen: Seen?
+    var sent: Sent?
+    var confirmed: Confirmed?
+    var localDone: Done?
+    var remoteDone: Done?
+}
+
+/// A Send, Cancel, Accept or Refuse.
+struct Request: Encodable {
+    struct Resumed: Codable, Equatable {
+        var state: String?
+        var remainingMs: UInt32?
+        var confirmedDevice: String?
+    }
+
+    var requestId = ""
+    var invitationId: String?
+    var response: String?
+    var answeredElsewhere: Bool?
+    var key: String?
+    var callee: String?
+    var content: String?
+    var channelId: String?
+    var timers: Timers?
+    var group: String?
+    var resumed: Resumed?
+}
+
+struct Timers: Codable {
+    var noResponseMs: UInt32?
+    var expireMs: UInt32?
+    var lingerMs: UInt32?
+}
+
+/// A request that concerns no invitation. Which fields it has depends on its kind.
+struct QueryFrame: Encodable {
+    var requestId = ""
+    var users: [String]?
+    var byUser: Bool?
+    var pageToken: String?
+    var set: BusyFrame?
+    var app: String?
+    var token: String?
+    var sandbox: Bool?
+}
+
+struct BusyFrame: Encodable {
+    var remainingMs: UInt32
+    var response: String?
+}
+
+struct LegFrame: Encodable {
+    var invitationId: String
+    var legId: UInt32
+    var side: String
+    var peer: String
+    var peerDevice: String?
+    var peerSeen: Bool?
+    var answered: Bool?
+    var busy: Bool?
+    var talkMs: UInt32?
+    var end: LegEnd?
+}
+
+extension String {
+    /// A frame leaves out an empty text.
+    var nonEmpty: String? { isEmpty ? nil : self }
+}
+
+extension Bool {
+    /// A frame leaves out a flag that is not set.
+    var ifSet: Bool? { self ? true : nil }
+}

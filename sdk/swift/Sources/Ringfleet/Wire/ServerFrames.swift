@@ -1,0 +1,212 @@
+import Foundation
+
+/// A frame of the node. At most one field is set: none if the frame is of a newer version, or is malformed.
+struct ServerFrame: Decodable {
+    var welcome: Welcome?
+    var ending: Ending?
+    var token: TokenState?
+    var pong: Pong?
+    var answer: Answer?
+    var local: View?
+    var remote: View?
+    var retell: Retell?
+    var presence: QueryAnswer?
+    var missed: QueryAnswer?
+    var history: QueryAnswer?
+    var doNotDisturb: QueryAnswer?
+    var pushAnswer: QueryAnswer?
+    var leg: LegView?
+    var callMessage: CallMessage?
+    var peerMessage: PeerMessage?
+    var peerReceipt: PeerMessage?
+    var messageError: MessageError?
+
+    static func decode(_ text: String) -> ServerFrame {
+        (try? JSONDecoder().decode(ServerFrame.self, from: Data(text.utf8))) ?? ServerFrame()
+    }
+}
+
+/// A value of an enumeration or a 64-bit number. The JSON mapping allows both as a string and as a number.
+struct Scalar: Codable, Equatable {
+    let text: String
+
+    init(_ text: String) {
+        self.text = text
+    }
+
+    init(from decoder: any Decoder) throws {
+        let value = try decoder.singleValueContainer()
+        text = try (try? value.decode(String.self)) ?? String(value.decode(UInt64.self))
+    }
+
+    func encode(to encoder: any Encoder) throws {
+        var value = encoder.singleValueContainer()
+        if let number = Int32(text) { try value.encode(number) } else { try value.encode(text) }
+    }
+
+    /// The name without the prefix of its enumeration; nil for the value that means "none".
+    var name: String? {
+        let prefix = ["STATE_", "ERROR_", "REASON_"].compactMap { text.range(of: $0)?.upperBound }.min()
+        let name = String(text[(prefix ?? text.startIndex)...])
+        return ["", "0", "OK", "UNSPECIFIED"].contains(name) ? nil : name
+    }
+}
+
+struct Welcome: Decodable {
+    var user: String?
+    var stamp: Scalar?
+    var timers: Timers?
+    var maxFrameBytes: UInt32?
+    var pingIntervalMs: UInt32?
+    var heartbeat: Bool?
+    var tokenRemainingMs: Scalar?
+    var maxPresenceUsers: UInt32?
+    var busy: Bool?
+    var doNotDisturb: Bool?
+    var maxMissedCalls: UInt32?
+    var history: Bool?
+    var callGraceMs: UInt32?
+    var maxMessageBytes: UInt32?
+    var pushApps: [App]?
+
+    struct App: Decodable {
+        var name: String?
+        var provider: String?
+    }
+
+    /// Nil if the node knows neither calls nor messages.
+    var callGrace: Duration? { Duration(wire: callGraceMs) }
+}
+
+struct Ending: Decodable {
+    var code: UInt32?
+    var retryAfterMs: UInt32?
+    var message: String?
+    var cause: String?
+}
+
+struct TokenState: Decodable {
+    var refused: String?
+    var retryAfterMs: UInt32?
+    var cause: String?
+}
+
+struct Pong: Decodable {
+    var number: Scalar?
+}
+
+/// A LocalView or a RemoteView.
+struct View: Decodable {
+    var invitationId: String?
+    var state: Scalar?
+    var code: Scalar?
+    var reason: Scalar?
+    var caller: String?
+    var content: String?
+    var channelId: String?
+    var response: String?
+    var confirmDevice: String?
+    var verdict: Bool?
+    var settled: Bool?
+    var remainingMs: UInt32?
+    var calleeOffline: Bool?
+}
+
+struct Answer: Decodable {
+    var requestId: Scalar?
+    var invitationId: String?
+    var error: Scalar?
+    var retryAfterMs: UInt32?
+    var cause: String?
+    var message: String?
+    var local: View?
+    var remote: View?
+}
+
+struct Retell: Decodable {
+    var invitationId: String?
+    var side: Scalar?
+}
+
+/// The answer to a `QueryFrame`. Which fields it has depends on the kind of the request.
+struct QueryAnswer: Decodable {
+    struct Entry: Decodable {
+        var invitationId: String?
+        var caller: String?
+        var peer: String?
+        var side: Scalar?
+        var channelId: String?
+        var group: String?
+        var accepted: Bool?
+        var missed: Bool?
+        var reason: Scalar?
+        var endedTimeMs: Scalar?
+        var talkMs: UInt32?
+
+        var endDate: Date {
+            Date(timeIntervalSince1970: Double(endedTimeMs.flatMap { UInt64($0.text) } ?? 0) / 1000)
+        }
+    }
+
+    var requestId: Scalar?
+    var error: Scalar?
+    var retryAfterMs: UInt32?
+    var message: String?
+    var online: [String]?
+    var offline: [String]?
+    var unknown: [String]?
+    var calls: [Entry]?
+    var nextPageToken: String?
+    var remainingMs: UInt32?
+    var response: String?
+}
+
+/// The message CallEnd. Without `by` the back end has hung up.
+struct LegEnd: Codable {
+    var reason: Scalar?
+    var by: Scalar?
+    var text: String?
+    var talkMs: UInt32?
+}
+
+struct LegView: Decodable {
+    struct Peer: Decodable {
+        var legId: UInt32?
+        var device: String?
+        var connected: Bool?
+    }
+
+    var invitationId: String?
+    var legId: UInt32?
+    var peers: [Peer]?
+    var unsupported: Bool?
+    var end: LegEnd?
+    var settled: Bool?
+}
+
+struct CallMessage: Codable {
+    var invitationId: String?
+    var peerLegId: UInt32?
+    var seq: UInt32?
+    var ack: UInt32?
+    var text: String?
+}
+
+/// A PeerMessage or its PeerReceipt.
+struct PeerMessage: Codable {
+    var peer: String?
+    var stream: UInt32?
+    var seq: UInt32?
+    var text: String?
+    var offline: Bool?
+}
+
+struct MessageError: Decodable {
+    var invitationId: String?
+    var stream: UInt32?
+    var seq: UInt32?
+    var error: Scalar?
+    var retryAfterMs: UInt32?
+    var cause: String?
+    var message: String?
+}
