@@ -141,6 +141,14 @@ conformance-broken: ## Show that the conformance suite fails clients that are br
 dart: ## Check and test the Dart SDK in sdk/dart (needs Dart or micromamba)
 	scripts/with-dart sdk/dart/tool/check
 
+.PHONY: swift
+swift: ## Check and test the Swift SDK, its example for iOS, and its installation (installs Swift 6 if it is missing)
+	sdk/swift/check
+
+.PHONY: swift-sanitize
+swift-sanitize: ## Run the tests of the Swift SDK under the thread sanitizer
+	sdk/swift/check sanitize
+
 .PHONY: generate
 generate: ## Generate the Go code of the messages and the vectors of the machines
 	go generate ./...
@@ -306,7 +314,7 @@ ci: ## Run everything that CI runs
 	bash .ci/run
 
 NIGHTLY := platforms install-check js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test upgrade-test \
-	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos
+	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)
