@@ -94,7 +94,7 @@ js: sdk/js/node_modules/.package-lock.json ## Check, test and build the TypeScri
 js-node: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client against a real node: losses, restarts, devices, tokens
 	cd sdk/js && npm run test:node
 
-# A virtual environment with the packages of the receiver in Python, and the tools that check it.
+# A virtual environment with the packages of the examples in Python, and the tools that check them.
 VENV = $(CURDIR)/.cache/python
 $(VENV)/installed: examples/receivers/requirements.txt
 	python3 -m venv --clear $(VENV)
@@ -102,11 +102,11 @@ $(VENV)/installed: examples/receivers/requirements.txt
 	touch $@
 
 .PHONY: receivers-test
-receivers-test: sdk/js/node_modules/.package-lock.json $(VENV)/installed ## Test the manual's receivers of events against a real node (needs Python 3.11)
-	$(VENV)/bin/ruff check --no-cache examples/receivers
-	$(VENV)/bin/ruff format --no-cache --check examples/receivers
-	$(VENV)/bin/mypy --strict --cache-dir $(VENV)/mypy examples/receivers
-	cd sdk/js && PYTHON=$(VENV)/bin/python npm run test:receivers
+receivers-test: sdk/js/node_modules/.package-lock.json $(VENV)/installed ## Test the manual's back ends, receivers and OpenAPI client against a real node (needs Python 3.11)
+	$(VENV)/bin/ruff check --no-cache examples/receivers examples/backends
+	$(VENV)/bin/ruff format --no-cache --check examples/receivers examples/backends
+	$(VENV)/bin/mypy --strict --cache-dir $(VENV)/mypy examples/receivers examples/backends/backend.py
+	cd sdk/js && PATH=$(VENV)/bin:$$PATH npm run test:receivers
 
 .PHONY: js-node22
 js-node22: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client with the WebSocket of Node.js 22 (needs that version, or micromamba)

@@ -35,3 +35,6 @@ plugins:
     types:
       - ringfleet.client.v1.ClientFrame
       - ringfleet.client.v1.ServerFrame
+  # The API as an OpenAPI file, and as the types of the npm entry ringfleet/server.
+  - local: ["go", "run", "./internal/apiserver/apigen"]
+    out: .

@@ -5,8 +5,8 @@
 #  2. compares each protocol with its image, testdata/client.binpb, testdata/peer.binpb and testdata/api.binpb, which
 #     holds all that was ever part of it, and refuses a change that would break a client in the field, a node of the
 #     version before, or a back end;
-#  3. generates clientpb, peerpb, apipb, apipb/apipbconnect and internal/wire/clientjson/frames.gen.go, with the plugins
-#     of buf.gen.yaml;
+#  3. generates clientpb, peerpb, apipb, apipb/apipbconnect, internal/wire/clientjson/frames.gen.go, the OpenAPI file
+#     and the types of ringfleet/server, with the plugins of buf.gen.yaml;
 #  4. writes the images anew, with what was added.
 #
 # So the images only grow. Before a first release a break may be wanted: remove the image, then run this.

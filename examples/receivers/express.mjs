@@ -1,19 +1,14 @@
-// npm install express standardwebhooks
+// Needs the packages express and ringfleet.
 import express from "express";
-import { Webhook } from "standardwebhooks";
+import { verifyWebhook } from "ringfleet/server";
 
-const webhook = new Webhook(process.env.WEBHOOK_SECRET);
 const app = express();
 
 // This route must come before express.json(), because the signature covers the raw bytes.
 app.post("/events", express.raw({ type: () => true, limit: "4mb" }), async (request, response) => {
-  let body;
-  try {
-    body = webhook.verify(request.body, request.headers);
-  } catch {
-    return response.sendStatus(401);
-  }
-  for (const event of [body].flat()) await store(event);
+  const events = await verifyWebhook(request.body, request.headers, process.env.WEBHOOK_SECRET);
+  if (!events) return response.sendStatus(401);
+  for (const event of events) await store(event);
   response.sendStatus(204);
 });
 app.use(express.json());

@@ -1,8 +1,7 @@
-// npm install fastify standardwebhooks
+// Needs the packages fastify and ringfleet.
 import Fastify from "fastify";
-import { Webhook } from "standardwebhooks";
+import { verifyWebhook } from "ringfleet/server";
 
-const webhook = new Webhook(process.env.WEBHOOK_SECRET);
 const app = Fastify();
 
 // The parsers change only inside this plugin, so the other routes of the app still get parsed JSON.
@@ -10,13 +9,9 @@ app.register(async (plugin) => {
   plugin.removeAllContentTypeParsers();
   plugin.addContentTypeParser("*", { parseAs: "buffer" }, async (_request, bytes) => bytes);
   plugin.post("/events", { bodyLimit: 4 << 20 }, async (request, reply) => {
-    let body;
-    try {
-      body = webhook.verify(request.body, request.headers);
-    } catch {
-      return reply.code(401).send();
-    }
-    for (const event of [body].flat()) await store(event);
+    const events = await verifyWebhook(request.body, request.headers, process.env.WEBHOOK_SECRET);
+    if (!events) return reply.code(401).send();
+    for (const event of events) await store(event);
     return reply.code(204).send();
   });
 });

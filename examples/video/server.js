@@ -3,6 +3,7 @@
 import { createHmac } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
+import { signToken } from "ringfleet/server";
 
 const { PORT = 3000, RINGFLEET_URL = "ws://localhost:8080", TURN_URLS, ICE_POLICY = "all" } = process.env;
 /** @param {string | undefined} file */
@@ -20,16 +21,6 @@ function userOf(url) {
   return /^[\w.@-]{1,64}$/.test(user) ? user : undefined;
 }
 
-// A JWT that names the user. A node in development mode needs none.
-/** @param {string} user */
-function token(user) {
-  if (!tokenSecret) return undefined;
-  /** @param {object} value */
-  const encode = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
-  const text = `${encode({ alg: "HS256", typ: "JWT" })}.${encode({ sub: user, exp: inOneHour() })}`;
-  return `${text}.${createHmac("sha256", tokenSecret).update(text).digest("base64url")}`;
-}
-
 // The configuration of an RTCPeerConnection. The TURN server has the same secret, so it can check the credential
 // without asking this server. The time in the user name is when the credential expires.
 /** @param {string} user */
@@ -42,7 +33,11 @@ function rtcConfiguration(user) {
 
 /** @type {Map<string, (user: string) => object>} */
 const api = new Map();
-api.set("/api/login", (user) => ({ urls: RINGFLEET_URL.split(","), token: token(user) }));
+api.set("/api/login", async (user) => ({
+  urls: RINGFLEET_URL.split(","),
+  // A node in development mode needs no token.
+  token: tokenSecret && (await signToken(user, { secret: tokenSecret })),
+}));
 api.set("/api/ice", rtcConfiguration);
 
 /** @type {Record<string, string>} */
@@ -68,7 +63,7 @@ const server = createServer(async (request, response) => {
   if (handler) {
     const user = userOf(url);
     if (!user) return reply(401, "text/plain", "A name has 1 to 64 letters, digits or .@-_");
-    return reply(200, "application/json", JSON.stringify(handler(user)));
+    return reply(200, "application/json", JSON.stringify(await handler(user)));
   }
   const file = await staticFile(url.pathname === "/" ? "/index.html" : url.pathname);
   return file ? reply(200, file.type, file.body) : reply(404, "text/plain", "Not found.");

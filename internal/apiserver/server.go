@@ -127,6 +127,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(apipbconnect.NewUserServiceHandler(users{s}, options...))
 	mux.Handle(apipbconnect.NewHistoryServiceHandler(history{s}, options...))
 	mux.Handle(apipbconnect.NewClusterServiceHandler(nodes{s}, options...))
+	mux.HandleFunc("GET /openapi.json", serveOpenAPI)
 	s.addStandard(mux, options)
 	return limitWriteTime(s.typeErrors(mux))
 }

@@ -51,6 +51,11 @@ func TestReceivers(t *testing.T) {
 			t.Errorf("docs/receivers.md does not show examples/receivers/%s as it is", file)
 		}
 	}
+	for _, file := range []string{"backend.mts", "backend.py", "ring.py"} {
+		if !strings.Contains(read(t, "docs/backends.md"), "\n"+read(t, "examples/backends/"+file)+"```") {
+			t.Errorf("docs/backends.md does not show examples/backends/%s as it is", file)
+		}
+	}
 }
 
 var (

@@ -3,25 +3,19 @@
  */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import type { TestContext } from "node:test";
-import { fileURLToPath } from "node:url";
 import express from "express";
 import Fastify from "fastify";
 import { freePort, TestNode } from "./node.js";
 import { logout, phone, until } from "./phone.js";
+import { appFolder, startProgram } from "./programs.js";
 
-const root = fileURLToPath(new URL("../../../..", import.meta.url));
-
-/** A folder below sdk/js/, where imports find what sdk/js/ has installed. */
-const folder = mkdtempSync(join(root, "sdk/js/build/receivers-"));
-after(() => rmSync(folder, { recursive: true }));
-
+const folder = appFolder();
 const secret = `whsec_${randomBytes(32).toString("base64")}`;
 const secretFile = join(folder, "secret");
 writeFileSync(secretFile, secret);
@@ -43,28 +37,8 @@ async function makeCalls(t: TestContext, port: number, ...flags: string[]): Prom
   return calls.map((call) => `${call.id}.ended`);
 }
 
-/** Starts a receiver of the manual, and waits until it listens. `lines` returns the events that it has printed. */
-async function startReceiver(t: TestContext, file: string): Promise<{ port: number; lines: () => string[] }> {
-  copyFileSync(join(root, "examples/receivers", file), join(folder, file));
-  const port = await freePort();
-  const child = spawn(
-    file.endsWith(".py") ? (process.env.PYTHON ?? "python3") : process.execPath,
-    [join(folder, file)],
-    {
-      env: { PATH: process.env.PATH, PORT: String(port), WEBHOOK_SECRET: secret },
-    },
-  );
-  t.after(() => child.kill("SIGKILL"));
-  let [output, errors] = ["", ""];
-  child.stdout.setEncoding("utf8").on("data", (chunk: string) => (output += chunk));
-  child.stderr.on("data", (chunk: Buffer) => (errors += chunk.toString()));
-  const deadline = Date.now() + 60_000;
-  while (!(await fetch(`http://127.0.0.1:${port}/`).catch(() => false))) {
-    assert.ok(child.exitCode === null && Date.now() < deadline, `${file} does not start: ${errors}`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  return { port, lines: () => output.split("\n").slice(0, -1) };
-}
+const startReceiver = (t: TestContext, file: string) =>
+  startProgram(t, folder, `examples/receivers/${file}`, { WEBHOOK_SECRET: secret });
 
 for (const file of ["express.mjs", "fastify.mjs", "receiver.py"]) {
   for (const flags of ["--webhook-batch 100", "--webhook-batch 1", "--webhook-content-type application/json"]) {

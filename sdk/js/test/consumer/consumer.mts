@@ -2,6 +2,7 @@ import { Client, RingfleetError } from "ringfleet";
 import type { IncomingInvitation, Outcome } from "ringfleet";
 import AgoraRTM from "ringfleet/rtm";
 import type { LocalInvitation, RtmClient, RtmStatusCode } from "ringfleet/rtm";
+import { createApi } from "ringfleet/server";
 import { connect } from "ringfleet/webrtc";
 
 const client = new Client("ws://localhost:8080", { user: "alice" });
@@ -36,3 +37,8 @@ export const ended = (state: RtmStatusCode.ConnectionState) => state === AgoraRT
 
 // @ts-expect-error there is no such event
 client.on("invited", () => undefined);
+
+const api = createApi("http://localhost:9190");
+export const stage = async () => (await api.getInvitation({ invitationId: "1" })).invitation?.stage;
+// @ts-expect-error there is no such field
+export const misspelled = () => api.sendInvitation({ calee: "bob" });

@@ -1,0 +1,60 @@
+# pip install flask httpx "pyjwt[crypto]" standardwebhooks
+import os
+import time
+from pathlib import Path
+
+import httpx
+import jwt
+from flask import Flask, abort, request
+from standardwebhooks import Webhook, WebhookVerificationError
+
+private_key = Path("key.pem").read_text()
+webhook = Webhook(Path("webhook-secret").read_text().strip())
+api = httpx.Client(
+    base_url=os.environ.get("RINGFLEET_API", "http://127.0.0.1:9190"),
+    headers={"Authorization": f"Bearer {Path('api-token').read_text().strip()}"},
+    timeout=15,
+)
+app = Flask(__name__)
+app.config["MAX_CONTENT_LENGTH"] = 4 << 20
+
+
+def current_user() -> str:
+    # REPLACE THIS with your app's login. Here everybody is who they claim to be.
+    return request.headers.get("X-User") or abort(401)
+
+
+@app.get("/token")
+def token() -> str:
+    claims = {"sub": current_user(), "aud": "ringfleet", "exp": int(time.time()) + 3600}
+    return jwt.encode(claims, private_key, algorithm="EdDSA")
+
+
+@app.post("/orders/<int:order>/ring")
+def ring(order: int) -> dict[str, str]:
+    response = api.post(
+        "/ringfleet.api.v1.InvitationService/SendInvitation",
+        json={
+            "caller": "taxi",
+            "callee": current_user(),
+            "key": f"order-{order}",  # a repeated request does not ring twice
+            "content": "Your taxi is here",
+        },
+    )
+    return {"id": response.raise_for_status().json()["invitation"]["id"]}
+
+
+@app.post("/events")
+def receive() -> tuple[str, int]:
+    try:
+        body = webhook.verify(request.get_data(), dict(request.headers))
+    except (WebhookVerificationError, ValueError):
+        abort(401)
+    for event in body if isinstance(body, list) else [body]:
+        if event["type"] == "com.ringfleet.invitation.ended":
+            print(event["data"]["invitation"], event["data"]["outcome"], flush=True)
+    return "", 204
+
+
+if __name__ == "__main__":
+    app.run(host="127.0.0.1", port=int(os.environ.get("PORT", "8000")))

@@ -1,0 +1,79 @@
+/** The events that nodes post to webhooks (docs/events.md). A test compares these types with the node's source. */
+
+/** Later versions may add kinds, so ignore those that you do not know. */
+export type EventKind =
+  "sent" | "callee_offline" | "ringing" | "close" | "caller_offline" | "ended" | "group_ended" | "call_ended";
+
+/** An event, in the form of CloudEvents 1.0. */
+export interface WebhookEvent {
+  specversion: string;
+  /** An event may arrive more than once, and then has the same id. */
+  id: string;
+  source: string;
+  type: `com.ringfleet.invitation.${EventKind}`;
+  /** The id of the invitation. */
+  subject: string;
+  /** In the form of RFC 3339. */
+  time: string;
+  datacontenttype: string;
+  data: EventData;
+}
+
+/** The invitation that an event is about. docs/events.md lists the fields that each kind of event has. */
+export interface EventData {
+  invitation: string;
+  uuid: string;
+  /** The UUID for CallKit and other call screens. */
+  call_uuid: string;
+  caller: string;
+  caller_device: string;
+  callee: string;
+  /** The device that has answered. */
+  callee_device?: string;
+  /** The same in all invitations of a call to several users. */
+  group?: string;
+  channel_id?: string;
+  /** Only with `--events-content`, like `response` and `text`. */
+  content?: string;
+  response?: string;
+  /** The time left until the timeout. */
+  remaining_ms?: number;
+  expires_at?: string;
+  /** Signed links, with which a phone can check, decline or acknowledge the call without a connection. */
+  valid_url?: string;
+  decline_url?: string;
+  ringing_url?: string;
+  /** For example "accepted", "refused", "canceled" or "expired". */
+  outcome?: string;
+  /** docs/codes.md lists the values of `state`, `code` and `reason`. */
+  state?: string;
+  code?: string;
+  reason?: string;
+  /** The time from the send to the first acknowledgement. */
+  setup_ms?: number;
+  /** The time from the first acknowledgement to the answer or the end. */
+  ring_ms?: number;
+  /** The time from the send to the end of the invitation. */
+  duration_ms?: number;
+  /** The time from the accept to the end of the call. */
+  talk_ms?: number;
+  /** "caller", "callee" or "backend". */
+  ended_by?: string;
+  /** The text of the hang-up. */
+  text?: string;
+  /** Only one of the two devices has reported the call. */
+  one_sided?: boolean;
+  /** The outcome for each callee of a call to several users. */
+  callees?: CalleeData[];
+}
+
+/** The outcome of a call to several users for one callee. */
+export interface CalleeData {
+  invitation: string;
+  callee: string;
+  callee_device?: string;
+  outcome?: string;
+  state?: string;
+  code?: string;
+  reason?: string;
+}

@@ -1,0 +1,33 @@
+// Code generated from api.proto by `go generate ./messages`. DO NOT EDIT.
+
+/** The HTTP path of each method of `Api`. */
+export const procedures = {
+  getInvitation: "/ringfleet.api.v1.InvitationService/GetInvitation",
+  sendInvitation: "/ringfleet.api.v1.InvitationService/SendInvitation",
+  cancelInvitation: "/ringfleet.api.v1.InvitationService/CancelInvitation",
+  acceptInvitation: "/ringfleet.api.v1.AnswerService/AcceptInvitation",
+  refuseInvitation: "/ringfleet.api.v1.AnswerService/RefuseInvitation",
+  sendGroup: "/ringfleet.api.v1.GroupService/SendGroup",
+  getGroup: "/ringfleet.api.v1.GroupService/GetGroup",
+  changeGroup: "/ringfleet.api.v1.GroupService/ChangeGroup",
+  cancelGroup: "/ringfleet.api.v1.GroupService/CancelGroup",
+  listUserCalls: "/ringfleet.api.v1.CallService/ListUserCalls",
+  hangUp: "/ringfleet.api.v1.CallService/HangUp",
+  putRegistration: "/ringfleet.api.v1.PushService/PutRegistration",
+  listRegistrations: "/ringfleet.api.v1.PushService/ListRegistrations",
+  deleteRegistrations: "/ringfleet.api.v1.PushService/DeleteRegistrations",
+  testPush: "/ringfleet.api.v1.PushService/TestPush",
+  listPushes: "/ringfleet.api.v1.PushService/ListPushes",
+  setUserBusy: "/ringfleet.api.v1.BusyService/SetUserBusy",
+  explain: "/ringfleet.api.v1.DiagnosisService/Explain",
+  getUser: "/ringfleet.api.v1.UserService/GetUser",
+  listUserInvitations: "/ringfleet.api.v1.UserService/ListUserInvitations",
+  listUserOutcomes: "/ringfleet.api.v1.UserService/ListUserOutcomes",
+  endSession: "/ringfleet.api.v1.UserService/EndSession",
+  endDevice: "/ringfleet.api.v1.UserService/EndDevice",
+  listHistory: "/ringfleet.api.v1.HistoryService/ListHistory",
+  eraseUser: "/ringfleet.api.v1.HistoryService/EraseUser",
+  getCluster: "/ringfleet.api.v1.ClusterService/GetCluster",
+  getNode: "/ringfleet.api.v1.ClusterService/GetNode",
+  drainNode: "/ringfleet.api.v1.ClusterService/DrainNode",
+};

@@ -1,0 +1,14 @@
+/**
+ * The entry for back ends: sign a token, verify a webhook, call the API. It needs only Web Crypto and fetch, which
+ * Node.js has from version 20. Never use it in a page, because it holds your keys.
+ */
+
+export { RingfleetError } from "./outcome.js";
+export { ApiError, createApi } from "./server-api.js";
+export type { ApiOptions, RequestOptions } from "./server-api.js";
+export * from "./server-events.js";
+export * from "./server-schema.js";
+export { signToken } from "./server-token.js";
+export type { TokenOptions } from "./server-token.js";
+export { verifyMayInvite, verifyWebhook } from "./server-webhook.js";
+export type { RawBody, RequestHeaders } from "./server-webhook.js";

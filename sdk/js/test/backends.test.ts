@@ -1,0 +1,88 @@
+/** The commands and programs of docs/backends.md, with a real node. `make receivers-test` provides Python's packages. */
+
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { copyFileSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { before, test } from "node:test";
+import type { TestContext } from "node:test";
+import { promisify } from "node:util";
+import { signToken } from "../src/server.js";
+import { freePort, TestNode } from "./node.js";
+import { logout, phone, until } from "./phone.js";
+import { appFolder, root, startProgram } from "./programs.js";
+
+const folder = appFolder();
+const page = readFileSync(join(root, "docs/backends.md"), "utf8");
+
+/** Returns the block of commands that has the word. */
+const commands = (word: string) =>
+  Array.from(page.matchAll(/^```sh\n(.*?)^```/gms), ([, code]) => code!).find((code) => code.includes(word))!;
+
+async function shell(script: string, env = {}): Promise<string> {
+  const options = { cwd: folder, env: { PATH: process.env.PATH, ...env } };
+  const { stdout, stderr } = await promisify(execFile)("sh", ["-ec", script], options);
+  return stdout + stderr;
+}
+
+before(() => shell(commands("openssl")));
+
+/** Starts the page's node, with other ports. */
+async function startNode(t: TestContext, apiPort: number, backendPort: number): Promise<TestNode> {
+  const [, ...flags] = commands("--auth jwt")
+    .replace(":8000/", `:${backendPort}/`)
+    .replace(/-file /g, `-file ${folder}/`)
+    .match(/[^\s\\]+/g)!;
+  const node = await TestNode.start(...flags, "--api-address", `127.0.0.1:${apiPort}`, "--log-level", "error");
+  t.after(() => node.kill());
+  return node;
+}
+
+/** Logs in with the token, and accepts every call. Returns the callers and contents. */
+async function answerCalls(t: TestContext, node: TestNode, token: string): Promise<string[]> {
+  const rang: string[] = [];
+  const bob = phone(node, "", { token });
+  bob.client.on("invitation", (call) => {
+    rang.push(`${call.peer}: ${call.content}`);
+    void call.accept();
+  });
+  await bob.client.login();
+  t.after(() => logout(bob));
+  return rang;
+}
+
+for (const file of ["backend.mts", "backend.py"]) {
+  test(`${file} signs a token, places a call, and receives its outcome`, async (t) => {
+    const apiPort = await freePort();
+    const env = { RINGFLEET_API: `http://127.0.0.1:${apiPort}` };
+    const { port, lines } = await startProgram(t, folder, `examples/backends/${file}`, env);
+    const node = await startNode(t, apiPort, port);
+    const [getToken, ring] = commands("curl").replaceAll(":8000/", `:${port}/`).split("\n");
+
+    const rang = await answerCalls(t, node, await shell(getToken!));
+    const { id } = JSON.parse(await shell(ring!)) as { id: string };
+    await until(() => lines().includes(`${id} accepted`));
+    assert.deepEqual(rang, ["taxi: Your taxi is here"]);
+
+    const url = `http://127.0.0.1:${port}`;
+    assert.equal((await fetch(`${url}/token`)).status, 401);
+    assert.equal((await fetch(`${url}/events`, { method: "POST", body: "[]" })).status, 401);
+  });
+}
+
+test("a client that is generated from the node's OpenAPI file places a call", async (t) => {
+  const apiPort = await freePort();
+  const node = await startNode(t, apiPort, await freePort());
+  const privateKey = readFileSync(join(folder, "key.pem"), "utf8");
+  const rang = await answerCalls(t, node, await signToken("bob", { privateKey }));
+
+  const generate = commands("openapi-python-client generate").replace(":9190/", `:${apiPort}/`);
+  assert.doesNotMatch(await shell(generate), /warning|error/i);
+  copyFileSync(join(root, "examples/backends/ring.py"), join(folder, "ring.py"));
+  const env = { RINGFLEET_API: `http://127.0.0.1:${apiPort}` };
+  assert.match(await shell("python3 ring.py", env), /^\w{26} STAGE_\w+\n$/);
+  await until(() => rang.length > 0);
+  assert.deepEqual(rang, ["taxi: Your taxi is here"]);
+
+  await assert.rejects(shell("echo wrong > api-token; python3 ring.py", env), /unauthenticated: /);
+});
