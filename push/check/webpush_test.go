@@ -126,7 +126,7 @@ func startNtfy(t *testing.T) (origin string) {
 	server := exec.CommandContext(t.Context(), "ntfy", "serve", "--config", config)
 	server.Env, server.Stderr = []string{}, t.Output()
 	if err := server.Start(); err != nil {
-		t.Fatalf("%v: run the test with scripts/with-ntfy", err)
+		t.Fatalf("%v: run the test with scripts/with-program ntfy=2", err)
 	}
 	t.Cleanup(func() { _ = server.Wait() })
 	eventually(t, "ntfy listens", func() bool { return get("http://"+address+"/v1/health") != nil })
