@@ -177,9 +177,11 @@ func (r *RemoteInvitation) poll(ctx context.Context, p *push.Payload) {
 	if link == "" {
 		method, link = http.MethodGet, p.ValidURL
 	}
-	for ctx.Err() == nil {
-		left := r.applyStatus(r.c.requestLink(ctx, method, link, ""))
-		_ = wait(ctx, min(left, pollInterval))
+	for left := r.applyStatus(nil); ctx.Err() == nil; left = r.applyStatus(nil) {
+		request, cancel := context.WithTimeout(ctx, left) // a request that hangs must not prolong the ringing
+		status := r.c.requestLink(request, method, link, "")
+		cancel()
+		_ = wait(ctx, min(r.applyStatus(status), pollInterval))
 	}
 }
 

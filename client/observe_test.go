@@ -60,7 +60,7 @@ func TestObserverSeesEveryStep(t *testing.T) {
 		f.observed = nil
 		l := f.sendInvitation()
 		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalReceivedByRemote, Confirm: "desk"})
-		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true, Settled: true})
+		f.noticeLocal(l, invitation.Notice{Local: invitation.LocalAcceptedByRemote, Verdict: true})
 		synctest.Wait()
 		var got []string
 		for _, o := range f.observed {

@@ -93,6 +93,9 @@ func (c *Client) receiveNotice(n *invitation.Notice) {
 func (c *Client) applyNotice(inv *common, n *invitation.Notice) {
 	inv.awaitsNotice = false
 	out := inv.machine().Notice(n)
+	if n.Settled && inv.machine().Settled() {
+		out.Word = invitation.Word{} // the node waits for no report
+	}
 	if inv.machine().Current(n) {
 		switch now := c.now(); {
 		case n.Remaining > 0 && inv.remote != nil && inv.deadline != 0: // a repeated offer does not prolong the ringing

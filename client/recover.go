@@ -64,9 +64,8 @@ func (c *Client) loginReports() (reports []invitation.Word, more bool) {
 			all = append(all, inv)
 		}
 	}
-	if len(all) > invitation.MaxLoginWords { // nodes of earlier versions do not ask for the rest
-		slices.SortStableFunc(all, func(a, b *common) int { return b.urgency() - a.urgency() })
-	}
+	// The carrier may also cut the list to the node's frame size, and nodes of earlier versions do not ask for the rest.
+	slices.SortStableFunc(all, func(a, b *common) int { return b.urgency() - a.urgency() })
 	room := maxLoginResponses
 	for _, inv := range all {
 		switch w := inv.stateReport(); {

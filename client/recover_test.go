@@ -309,9 +309,9 @@ func TestResumeBringsEveryWord(t *testing.T) {
 		time.Sleep(firstBackoff)
 		synctest.Wait()
 		reports := f.node.logins[1].Words
-		if len(reports) != 2 || reports[0].Kind != invitation.WordSent || reports[0].ID != l.ID() ||
-			reports[0].Remaining < 19*time.Second ||
-			reports[1].Kind != invitation.WordAccepting || reports[1].ID != r.ID() || reports[1].Response != "yes" {
+		if len(reports) != 2 || reports[1].Kind != invitation.WordSent || reports[1].ID != l.ID() ||
+			reports[1].Remaining < 19*time.Second ||
+			reports[0].Kind != invitation.WordAccepting || reports[0].ID != r.ID() || reports[0].Response != "yes" {
 			f.Fatalf("%+v", reports)
 		}
 	})
