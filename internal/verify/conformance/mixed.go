@@ -139,7 +139,14 @@ func (m *mix) call(s *scene, ref string, caller, callee *phone) {
 		m.maybeCut(s, caller, callee)
 		return p.start(c)
 	}
-	step(caller, command{Do: "call", Ref: ref, Callees: []string{callee.user}, Content: ref}).ok()
+	for {
+		// The other side's last call may still ring here although it was canceled. Then the SDK returns that call.
+		same := step(caller, command{Do: "call", Ref: ref, Callees: []string{callee.user}, Content: ref}).ok().Same
+		if same == "" {
+			break
+		}
+		caller.ended(same, event{})
+	}
 	step(caller, command{Do: "send", Ref: ref, Text: ref + " offer"})
 	plan := rand.N(10)
 	if plan == 0 { // the caller gives up, perhaps before it rings
