@@ -51,6 +51,9 @@ func Load(fsys fs.FS) ([]Conversation, error) {
 			c.needs = append(c.needs, rest)
 			continue
 		}
+		if keyword == "sleep" {
+			c.needs = append(c.needs, keyword)
+		}
 		act, err := parseAction(l.text)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.where, err)

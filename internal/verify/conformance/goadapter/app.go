@@ -4,13 +4,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/conformance/adapter"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
+)
+
+// The times that the Go SDK leaves to the program.
+const (
+	logoutTimeout = 10 * time.Second
+	loginInterval = 2 * time.Second // between the logins for a push
 )
 
 // An app is one client with what the runner knows by a ref.
@@ -21,6 +29,7 @@ type app struct {
 	ctx      context.Context
 	commands chan command
 	changed  chan struct{} // receives a value when a state may have changed
+	logouts  atomic.Int64  // a logout stops the logins for an earlier push
 
 	// The observer takes this lock while the client is locked, so its holder must not call the client.
 	connectionMu sync.Mutex
@@ -34,7 +43,7 @@ type app struct {
 
 func newApp(h *host, c command) *app {
 	a := &app{
-		host: h, name: c.Client, ctx: context.Background(), connection: "disconnected",
+		host: h, name: c.Client, ctx: h.ctx, connection: "disconnected",
 		commands: make(chan command, 1024), changed: make(chan struct{}, 1),
 		refs: map[string]any{}, refOf: map[any]string{}, states: map[string]*shownState{},
 	}
@@ -42,10 +51,15 @@ func newApp(h *host, c command) *app {
 	if c.Tokens {
 		carrier.Token = func(ctx context.Context) (string, error) { return h.token(ctx, a.name) }
 	}
-	a.client = client.New(carrier, client.Options{
+	options := client.Options{
 		User: invitation.User(c.User), Device: invitation.Device(c.Device), CallWaiting: c.CallWaiting,
 		Observer: a.observe,
-	})
+	}
+	if h.script != nil {
+		fake := network{h.script, a.name}
+		carrier.JSON, carrier.NetDial, options.HTTPClient = true, fake.dial, &http.Client{Transport: fake}
+	}
+	a.client = client.New(carrier, options)
 	a.listen(c.Listen)
 	if c.Messages {
 		a.client.OnMessage(func(m client.Message) { a.emit(event{Event: "message", From: string(m.From), Text: m.Text}) })
@@ -128,6 +142,18 @@ func (a *app) login(ctx context.Context) error {
 	return err
 }
 
+// logout ends the session, on this side alone if the node does not answer in time.
+func (a *app) logout(ctx context.Context) {
+	a.logouts.Add(1)
+	limited, cancel := context.WithTimeout(a.ctx, logoutTimeout)
+	defer cancel()
+	loggedOut := begin(limited, a.client.Logout)
+	select { // ctx must see a wait only now, when the Logout is under way
+	case <-loggedOut.returned:
+	case <-ctx.Done():
+	}
+}
+
 func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
 
 func users(names []string) []invitation.User {
@@ -180,9 +206,7 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 		err = a.login(ctx)
 		result.User = string(a.client.User())
 	case "logout":
-		if err = a.client.Logout(ctx); errors.Is(err, client.ErrNotLoggedIn) {
-			err = nil
-		}
+		a.logout(ctx)
 	case "send":
 		result.Delivered, err = a.send(ctx, c)
 	case "sendMessage":

@@ -128,9 +128,10 @@ func (a *app) expect(c command) (string, error) {
 		a.followCall(call, nil)
 	}
 	if a.disconnected() {
+		logouts := a.logouts.Load()
 		begin(a.ctx, func(ctx context.Context) error {
-			for a.login(ctx) != nil && ctx.Err() == nil && call.State() != client.CallEnded {
-				time.Sleep(2 * time.Second)
+			for ctx.Err() == nil && a.logouts.Load() == logouts && call.State() != client.CallEnded && a.login(ctx) != nil {
+				time.Sleep(loginInterval)
 			}
 			return nil
 		})

@@ -20,37 +20,46 @@ type (
 	event   = adapter.Event
 )
 
-// lacks lists what the Go SDK leaves out by design. It is not made for apps that a system suspends.
-var lacks = []string{"suspend", "resume", "scripted"}
-
-func main() {
-	h := newHost(os.Stdout)
-	h.emit(event{Event: "ready", Lacks: lacks})
-	for c := range commands(os.Stdin) {
-		h.handle(c)
-	}
+// lacks lists where the Go SDK differs from the SDKs for apps.
+var lacks = []string{
+	"suspend", "resume", // it is not made for apps that a system suspends
+	"sleep",                   // it handles sleep, but the wall clock of package synctest cannot jump
+	"user-from-token",         // Options.User is required
+	"login-by-push",           // the program calls Login after Expect
+	"call-for-every-push",     // Expect returns an error for a push to another user
+	"send-timeout",            // the caller's context limits a Send
+	"dropped-sends",           // a Send that was canceled without a connection is sent, and then canceled
+	"repeated-queries",        // a query is repeated only on a new connection, or after UNAVAILABLE
+	"reports-after-welcome",   // the node has to ask for the reports that exceed its frame size
+	"crossing-waits-for-team", // it accepts a crossing invitation as soon as it has canceled the whole team's
+	"turned-away-by-device",   // an invitation that the client refuses during a call has the events of a refusal
 }
 
-// commands returns the commands of the input. A malformed line ends the program.
-func commands(in io.Reader) func(yield func(command) bool) {
-	return func(yield func(command) bool) {
-		for lines := json.NewDecoder(bufio.NewReader(in)); ; {
-			var c command
-			err := lines.Decode(&c)
-			if err != nil && !errors.Is(err, io.EOF) {
-				fmt.Fprintln(os.Stderr, "reading a command:", err)
-				os.Exit(1)
-			}
-			if err != nil || !yield(c) {
-				return
-			}
+func main() {
+	input := json.NewDecoder(bufio.NewReader(os.Stdin))
+	next := func() (c command, ok bool) {
+		err := input.Decode(&c)
+		if err != nil && !errors.Is(err, io.EOF) {
+			fmt.Fprintln(os.Stderr, "reading a command:", err)
+			os.Exit(1)
 		}
+		return c, err == nil
+	}
+	h := newHost(context.Background(), os.Stdout)
+	h.emit(event{Event: "ready", Lacks: lacks})
+	for c, ok := next(); ok; c, ok = next() {
+		if c.Do == "reset" {
+			playScripts(c, next)
+		}
+		h.handle(c)
 	}
 }
 
 // A host has the clients of the process.
 type host struct {
-	apps map[string]*app // used only by handle
+	ctx    context.Context
+	script *script         // nil if the clients are real
+	apps   map[string]*app // used only by handle
 
 	mu    sync.Mutex
 	out   io.Writer
@@ -58,8 +67,15 @@ type host struct {
 	asks  map[int]chan command // the token functions that wait for the runner
 }
 
-func newHost(out io.Writer) *host {
-	return &host{out: out, apps: map[string]*app{}, asks: map[int]chan command{}}
+func newHost(ctx context.Context, out io.Writer) *host {
+	return &host{ctx: ctx, out: out, apps: map[string]*app{}, asks: map[int]chan command{}}
+}
+
+// mute drops all further events.
+func (h *host) mute() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.out = io.Discard
 }
 
 func (h *host) emit(e event) {
