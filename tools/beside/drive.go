@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 )
+
+// A user has a name, and the address of its node.
+type user struct{ name, address string }
 
 // A pair is two connected users, of whom one calls the other.
 type pair interface {
@@ -18,20 +20,21 @@ type pair interface {
 // patience is how long a handshake may take.
 const patience = 10 * time.Second
 
-// drive lets pairs make handshakes for some time, and returns how many they finished. With a rate, handshakes begin on
-// schedule; without, so many are always under way. The first that fails ends them all.
+// drive lets pairs make handshakes for some time, and returns how long each took. With a rate, handshakes begin on
+// schedule; without one, a constant number of them is in flight. The first that fails ends them all.
 func drive(
 	ctx context.Context, pairs []pair, rate float64, concurrent int, duration time.Duration,
-) (done int, err error) {
+) (times []time.Duration, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	free := make(chan pair, len(pairs)) // those that have waited for longest come first
 	for _, p := range pairs {
 		free <- p
 	}
-	var count atomic.Int64
+	var mu sync.Mutex // guards times
 	begin := time.Now()
 	call := func() {
+		begun := time.Now()
 		p := <-free
 		defer func() { free <- p }()
 		ctx, stop := context.WithTimeoutCause(ctx, patience, fmt.Errorf("a handshake takes longer than %v", patience))
@@ -40,7 +43,10 @@ func drive(
 			cancel(fmt.Errorf("handshake: %w", err))
 			return
 		}
-		count.Add(1)
+		took := time.Since(begun)
+		mu.Lock()
+		defer mu.Unlock()
+		times = append(times, took)
 	}
 	var all sync.WaitGroup
 	if rate > 0 {
@@ -58,5 +64,5 @@ func drive(
 		}
 	}
 	all.Wait()
-	return int(count.Load()), context.Cause(ctx)
+	return times, context.Cause(ctx)
 }

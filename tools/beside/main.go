@@ -1,6 +1,7 @@
 // Command beside compares ringfleet with servers that only pass messages on: nats-server, and a server on the library
 // centrifuge. It lets pairs of connected users make the same handshake (invite, received, accept, confirm) through each
-// of them, and prints how much processor time the server needs for it. Servers run one at a time, in turn, on loopback.
+// of them, and prints the servers' CPU time, the calls a second and the time that a handshake takes. Servers run one at
+// a time, in turn, on loopback.
 //
 // The others keep nothing: there a handshake is over when its last message has arrived. Ringfleet keeps the state of
 // each call: there it is over when both sides have its outcome.
@@ -15,7 +16,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"slices"
+	"regexp"
 	"syscall"
 	"time"
 )
@@ -24,22 +25,36 @@ type options struct {
 	runs       int
 	pairs      int
 	concurrent int
+	nodes      int
 	rate       float64
 	warm       time.Duration
 	duration   time.Duration
+	only       *regexp.Regexp
+	also       []string // other builds of the node
 }
 
 func main() {
-	var o options
+	o := options{only: regexp.MustCompile("")}
 	flag.IntVar(&o.runs, "runs", 3, "runs of each server and load, of which the median counts")
 	flag.IntVar(&o.pairs, "pairs", 500, "pairs of users")
-	flag.IntVar(&o.concurrent, "concurrent", 64, "handshakes at once when saturated; fewer than pairs")
-	flag.Float64Var(&o.rate, "rate", 500, "handshakes per second of the other load")
-	flag.DurationVar(&o.warm, "warm", 2*time.Second, "load before each measurement")
-	flag.DurationVar(&o.duration, "duration", 8*time.Second, "of each measurement")
+	flag.IntVar(&o.concurrent, "concurrent", 64, "handshakes in flight under the first load; fewer than pairs")
+	flag.Float64Var(&o.rate, "rate", 500, "handshakes per second under the second load")
+	flag.IntVar(&o.nodes, "nodes", 5, "nodes of the clusters; at least 2")
+	flag.DurationVar(&o.warm, "warm", time.Second, "load before each measurement")
+	flag.DurationVar(&o.duration, "duration", 5*time.Second, "of each measurement")
+	flag.Func("only", "measure only the rows that match this `regexp`, for example '^1 node.*flight'",
+		func(text string) (err error) {
+			o.only, err = regexp.Compile(text)
+			return err
+		})
+	flag.Func("also", "measure this `binary` of the node, too, for example an earlier build; may be repeated",
+		func(path string) error {
+			o.also = append(o.also, path)
+			return nil
+		})
 	flag.Parse()
-	if flag.NArg() > 0 || o.runs < 1 || o.concurrent < 1 || o.pairs < o.concurrent || o.rate <= 0 || o.warm < 0 ||
-		o.duration <= 0 {
+	if flag.NArg() > 0 || o.runs < 1 || o.concurrent < 1 || o.pairs < o.concurrent || o.nodes < 2 || o.rate <= 0 ||
+		o.warm < 0 || o.duration <= 0 {
 		fmt.Fprintln(os.Stderr, "beside: wrong arguments; see --help")
 		os.Exit(2)
 	}
@@ -51,66 +66,73 @@ func main() {
 	}
 }
 
-// A load is how handshakes begin: rate per second or, if that is 0, as soon as earlier ones have ended.
-type load struct {
-	name string
-	rate float64
+// A row is one server under one load, with the results of its runs.
+type row struct {
+	setup   string // the number of nodes and the load
+	server  server
+	nodes   int
+	rate    float64 // handshakes a second; 0: each begins when another one has ended
+	results []result
 }
 
-// compare measures each server under each load, in turn, and prints a table.
+func (r *row) String() string { return r.setup + ", " + r.server.name }
+
+// rowsOf returns the rows that the options select, grouped by their setup.
+func rowsOf(o options) (rows []*row) {
+	loads := []struct {
+		name string
+		rate float64
+	}{{fmt.Sprint(o.concurrent, " in flight"), 0}, {fmt.Sprintf("%g calls/s", o.rate), o.rate}}
+	for _, nodes := range []int{1, o.nodes} {
+		size := "1 node"
+		if nodes > 1 {
+			size = fmt.Sprint(nodes, " nodes")
+		}
+		for _, load := range loads {
+			for _, s := range servers(o.also) {
+				r := &row{setup: size + ", " + load.name, server: s, nodes: nodes, rate: load.rate}
+				if (nodes == 1 || s.clusters) && o.only.MatchString(r.String()) {
+					rows = append(rows, r)
+				}
+			}
+		}
+	}
+	return rows
+}
+
+// compare measures each row in turn, several times, and prints a table.
 func compare(ctx context.Context, o options) error {
+	rows := rowsOf(o)
+	if len(rows) == 0 {
+		return errors.New("--only matches no row")
+	}
 	dir, err := os.MkdirTemp("", "beside")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	if err := build(ctx, dir); err != nil {
-		return err
-	}
-	loads := []load{{"saturated", 0}, {fmt.Sprintf("at %g calls/s", o.rate), o.rate}}
-	costs := map[string][]float64{} // by server and load
 	for run := range o.runs {
-		for _, l := range loads {
-			for _, s := range servers {
-				cost, err := measure(ctx, dir, s, l, o)
-				if err != nil {
-					return fmt.Errorf("%s, %s: %w", s.name, l.name, err)
-				}
-				fmt.Printf("run %d: %-12s %-16s %.3f s\n", run+1, s.name, l.name, cost)
-				costs[s.name+l.name] = append(costs[s.name+l.name], cost)
+		for _, r := range rows {
+			res, err := measure(ctx, dir, r, o)
+			if err != nil {
+				return fmt.Errorf("%v: %w", r, err)
 			}
+			fmt.Printf("run %d: %-44v %v\n", run+1, r, res)
+			r.results = append(r.results, res)
 		}
 	}
-	printTable(loads, costs)
+	printTable(rows)
 	return nil
 }
 
-// printTable prints the medians, each with the lowest and the highest value.
-func printTable(loads []load, costs map[string][]float64) {
-	fmt.Printf("\nCPU time of the server for 1,000 handshakes:\n\n| server |")
-	for _, l := range loads {
-		fmt.Printf(" %s |", l.name)
-	}
-	fmt.Printf(" keeps the state of a call |\n|---|---|---|---|\n")
-	for _, s := range servers {
-		fmt.Printf("| %s |", s.name)
-		for _, l := range loads {
-			c := slices.Sorted(slices.Values(costs[s.name+l.name]))
-			fmt.Printf(" %.3f s (%.3f–%.3f) |", c[len(c)/2], c[0], c[len(c)-1])
-		}
-		fmt.Printf(" %s |\n", s.keeps)
-	}
-}
-
-// measure starts a server, connects the users, and returns the seconds of CPU time that the server needs for 1,000
-// handshakes.
-func measure(ctx context.Context, dir string, s server, l load, o options) (float64, error) {
-	running, err := start(ctx, dir, s)
+// measure starts the nodes of a row, connects the users, and lets them make handshakes.
+func measure(ctx context.Context, dir string, r *row, o options) (result, error) {
+	nodes, err := start(ctx, dir, r.server, r.nodes)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
-	defer running.stop()
-	ctx = running.ctx
+	defer nodes.stop()
+	ctx = nodes.ctx
 	pairs := make([]pair, 0, o.pairs)
 	defer func() {
 		for _, p := range pairs {
@@ -118,26 +140,37 @@ func measure(ctx context.Context, dir string, s server, l load, o options) (floa
 		}
 	}()
 	for i := range o.pairs {
-		p, err := s.connect(ctx, running.address, fmt.Sprint("a", i), fmt.Sprint("b", i))
+		// Every combination of two nodes occurs equally often, as it does behind a load balancer.
+		caller := user{fmt.Sprint("a", i), nodes.places[i%r.nodes].client}
+		callee := user{fmt.Sprint("b", i), nodes.places[i/r.nodes%r.nodes].client}
+		p, err := r.server.connect(ctx, caller, callee)
 		if err != nil {
-			return 0, fmt.Errorf("connect: %w", err)
+			return result{}, fmt.Errorf("connect: %w", err)
 		}
 		pairs = append(pairs, p)
 	}
-	if _, err := drive(ctx, pairs, l.rate, o.concurrent, o.warm); err != nil {
-		return 0, err
+	if r.nodes > 1 {
+		time.Sleep(time.Second) // NATS drops a message whose subscription the sender's node has not learned yet
 	}
-	before, err := running.cpu()
+	if _, err := drive(ctx, pairs, r.rate, o.concurrent, o.warm); err != nil {
+		return result{}, err
+	}
+	before, err := nodes.cpu()
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
-	done, err := drive(ctx, pairs, l.rate, o.concurrent, o.duration)
+	begin := time.Now()
+	times, err := drive(ctx, pairs, r.rate, o.concurrent, o.duration)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
-	after, err := running.cpu()
-	if err == nil && done == 0 {
-		err = errors.New("no handshake was finished")
+	took := time.Since(begin)
+	after, err := nodes.cpu()
+	if err != nil {
+		return result{}, err
 	}
-	return (after - before).Seconds() / float64(done) * 1000, err
+	if len(times) == 0 {
+		return result{}, errors.New("no handshake was finished")
+	}
+	return resultOf(times, took, after-before), nil
 }

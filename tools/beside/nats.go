@@ -2,12 +2,29 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
 	"net"
 	"strconv"
 	"strings"
 )
+
+func natsArgs(self int, all []place) []string {
+	at := all[self]
+	host, port, _ := net.SplitHostPort(at.client)
+	_, monitor, _ := net.SplitHostPort(at.admin)
+	args := []string{"--addr", host, "--port", port, "--http_port", monitor}
+	if len(all) == 1 {
+		return args
+	}
+	return append(args, "--cluster_name", "beside", "--cluster", "nats://"+at.peer, "--routes", "nats://"+all[0].peer)
+}
+
+func natsReady(ctx context.Context, at place, nodes int) bool {
+	var status struct{ Remotes int }
+	return listens(ctx, at, nodes) && get(ctx, "http://"+at.admin+"/varz", &status) && status.Remotes == nodes-1
+}
 
 // natsRoute speaks the text protocol of NATS. Each user subscribes to the subject of its name.
 type natsRoute struct{ net.Conn }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -17,17 +18,49 @@ type ringfleetPair struct {
 
 var content = strings.Repeat(".", 64)
 
-func connectRingfleet(ctx context.Context, address, caller, callee string) (pair, error) {
+// ringfleet returns a server for a build of the node, whose users speak the binary encoding or JSON.
+func ringfleet(name string, node program, json bool) server {
+	return server{
+		name: name, program: node, clusters: true, args: ringfleetArgs, ready: ringfleetReady,
+		connect: func(ctx context.Context, caller, callee user) (pair, error) {
+			return connectRingfleet(ctx, caller, callee, json)
+		},
+	}
+}
+
+// ringfleetArgs leaves the defaults, except for the limits of a single user.
+func ringfleetArgs(self int, all []place) []string {
+	at := all[self]
+	args := []string{
+		"--client-address", at.client, "--admin-address", at.admin, "--api-address", "off", "--log-level", "error",
+		"--send-rate", "100000", "--send-burst", "100000", "--frame-rate", "1000000", "--frame-burst", "1000000",
+	}
+	if len(all) == 1 {
+		return append(args, "--gossip-address", "off")
+	}
+	return append(args,
+		"--name", fmt.Sprint("node-", self), "--gossip-address", at.gossip, "--peer-address", at.peer,
+		"--join", all[0].gossip)
+}
+
+func ringfleetReady(ctx context.Context, at place, nodes int) bool {
+	var status struct{ Cluster struct{ Members []struct{} } }
+	return get(ctx, "http://"+at.admin+"/readyz", nil) &&
+		(nodes == 1 || get(ctx, "http://"+at.admin+"/status", &status) && len(status.Cluster.Members) == nodes)
+}
+
+func connectRingfleet(ctx context.Context, caller, callee user, json bool) (pair, error) {
+	dial := func(u user, onEvent func(client.Event)) (*client.Client, error) {
+		return client.Dial(ctx, &client.WebSocket{URLs: []string{"ws://" + u.address}, JSON: json},
+			client.Options{User: invitation.User(u.name), OnEvent: onEvent})
+	}
 	p := &ringfleetPair{ended: make(chan client.Event, 1)}
-	carrier := &client.WebSocket{URLs: []string{"ws://" + address}}
 	var err error
-	if p.callee, err = client.Dial(ctx, carrier, client.Options{
-		User: invitation.User(callee), OnEvent: p.atCallee,
-	}); err != nil {
+	if p.callee, err = dial(callee, p.atCallee); err != nil {
 		return nil, err
 	}
-	if p.caller, err = client.Dial(ctx, carrier, client.Options{User: invitation.User(caller)}); err != nil {
-		return nil, fmt.Errorf("%w, %w", err, p.callee.Close())
+	if p.caller, err = dial(caller, nil); err != nil {
+		return nil, errors.Join(err, p.callee.Close())
 	}
 	return p, nil
 }

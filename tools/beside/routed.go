@@ -34,16 +34,17 @@ type routedPair struct {
 	unexpected         chan string
 }
 
-func routed(dial dialer) func(ctx context.Context, address, caller, callee string) (pair, error) {
-	return func(_ context.Context, address, caller, callee string) (pair, error) {
+func routed(dial dialer) func(ctx context.Context, caller, callee user) (pair, error) {
+	return func(_ context.Context, caller, callee user) (pair, error) {
 		p := &routedPair{
-			callerID: caller, calleeID: callee, confirmed: make(chan struct{}, 1), unexpected: make(chan string, 1),
+			callerID: caller.name, calleeID: callee.name,
+			confirmed: make(chan struct{}, 1), unexpected: make(chan string, 1),
 		}
 		var err error
-		if p.callee, err = dial(address, callee, p.toCallee); err != nil {
+		if p.callee, err = dial(callee.address, callee.name, p.toCallee); err != nil {
 			return nil, err
 		}
-		if p.caller, err = dial(address, caller, p.toCaller); err != nil {
+		if p.caller, err = dial(caller.address, caller.name, p.toCaller); err != nil {
 			p.callee.close()
 			return nil, err
 		}

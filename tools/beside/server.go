@@ -1,132 +1,75 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
-	"time"
-
-	"golang.org/x/sys/unix"
 )
 
+// A server is a program to measure, and the way in which its users connect.
 type server struct {
-	name    string
-	keeps   string // whether it keeps the state of a call
-	module  string // the package to build, in the folder from
-	from    string
-	args    func(address string) []string
-	connect func(ctx context.Context, address, caller, callee string) (pair, error)
+	name     string
+	program  program
+	clusters bool // several of its nodes can work together without another program
+	args     func(self int, all []place) []string
+	ready    func(ctx context.Context, at place, nodes int) bool // whether a node serves, and knows all others
+	connect  func(ctx context.Context, caller, callee user) (pair, error)
 }
 
-var servers = []server{
-	{
-		name: "nats-server", keeps: "no", module: "github.com/nats-io/nats-server/v2", from: ".",
-		args: func(address string) []string {
-			host, port, _ := net.SplitHostPort(address)
-			return []string{"--addr", host, "--port", port}
+// A program is built from a package, so that each has its own versions of what it needs. Without a package it exists.
+type program struct {
+	file      string
+	pkg, from string // the package, and the folder to build it in
+}
+
+// A place has the addresses of one node.
+type place struct{ client, admin, gossip, peer string }
+
+// servers returns the servers in the order of the table. also names other binaries of ringfleet's node.
+func servers(also []string) []server {
+	node := program{"ringfleet", "./cmd/node", "../.."}
+	list := []server{
+		{
+			name: "nats-server", program: program{"nats-server", "github.com/nats-io/nats-server/v2", "."},
+			clusters: true, args: natsArgs, ready: natsReady, connect: routed(dialNATS),
 		},
-		connect: routed(dialNATS),
-	},
-	{
-		name: "centrifuge", keeps: "no", module: "./centrifuge", from: ".",
-		args:    func(address string) []string { return []string{address} },
-		connect: routed(dialCentrifuge),
-	},
-	{
-		name: "ringfleet", keeps: "yes, and tells both sides its outcome", module: "./cmd/node", from: "../..",
-		args: func(address string) []string { // the defaults, but for what limits a single user
-			return []string{
-				"--client-address", address, "--admin-address", "127.0.0.1:0", "--api-address", "off", "--gossip-address", "off",
-				"--log-level", "error", "--send-rate", "100000", "--send-burst", "100000", "--frame-rate", "1000000",
-				"--frame-burst", "1000000",
-			}
+		{
+			name: "centrifuge", program: program{"centrifuge", "./centrifuge", "."},
+			args:  func(self int, all []place) []string { return []string{all[self].client} },
+			ready: listens, connect: routed(dialCentrifuge),
 		},
-		connect: connectRingfleet,
-	},
+		ringfleet("ringfleet, binary", node, false),
+		ringfleet("ringfleet, JSON", node, true),
+	}
+	for _, file := range also {
+		name := filepath.Base(file)
+		list = append(list,
+			ringfleet(name+", binary", program{file: file}, false), ringfleet(name+", JSON", program{file: file}, true))
+	}
+	return list
 }
 
-// build builds the servers. They are programs of their own, so that each has its own versions of what it needs.
-func build(ctx context.Context, dir string) error {
-	for _, s := range servers {
-		cmd := exec.CommandContext(ctx, "go", "build", "-o", filepath.Join(dir, s.name), s.module)
-		cmd.Dir = s.from
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("build %s: %w\n%s", s.name, err, out)
-		}
+// path returns the program's absolute path. At its first use it builds the program in dir.
+func (p program) path(ctx context.Context, dir string) (string, error) {
+	if p.pkg == "" {
+		return filepath.Abs(p.file)
 	}
-	return nil
+	path := filepath.Join(dir, p.file)
+	if _, err := os.Stat(path); err == nil {
+		return path, nil
+	}
+	cmd := exec.CommandContext(ctx, "go", "build", "-o", path, p.pkg)
+	cmd.Dir = p.from
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build %s: %w\n%s", p.file, err, out)
+	}
+	return path, nil
 }
 
-// A process is a running server.
-type process struct {
-	cmd     *exec.Cmd
-	address string
-	ctx     context.Context // ends with the process at the latest
-	output  bytes.Buffer    // read it after ended
-	ended   chan struct{}   // closed when the process has ended
-}
-
-// start starts a server on a free port, and returns when it takes connections.
-func start(ctx context.Context, dir string, s server) (*process, error) {
-	address, err := freeAddress()
-	if err != nil {
-		return nil, err
-	}
-	p := &process{
-		cmd: exec.Command(filepath.Join(dir, s.name), s.args(address)...), address: address, ended: make(chan struct{}),
-	}
-	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, &p.output, &p.output
-	if err := p.cmd.Start(); err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	p.ctx = ctx
-	go func() {
-		_ = p.cmd.Wait() // ProcessState has the result
-		close(p.ended)
-		cancel(fmt.Errorf("the server has ended: %v\n%s", p.cmd.ProcessState, p.output.Bytes()))
-	}()
-	for deadline := time.Now().Add(patience); ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
-		if c, err := net.Dial("tcp", address); err == nil {
-			return p, c.Close()
-		}
-		if time.Now().After(deadline) {
-			cancel(fmt.Errorf("the server does not listen on %s", address))
-		}
-	}
-	p.stop()
-	return nil, context.Cause(ctx)
-}
-
-func freeAddress() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	return l.Addr().String(), l.Close()
-}
-
-// stop ends the server, and waits for that.
-func (p *process) stop() {
-	_ = p.cmd.Process.Signal(syscall.SIGTERM) // fails if it has ended
-	select {
-	case <-p.ended:
-	case <-time.After(patience):
-		_ = p.cmd.Process.Kill()
-		<-p.ended
-	}
-}
-
-// cpu returns the CPU time that the server has used, from Linux's clock for each process (clock_getcpuclockid).
-func (p *process) cpu() (time.Duration, error) {
-	var t unix.Timespec
-	if err := unix.ClockGettime(^int32(p.cmd.Process.Pid)<<3|2, &t); err != nil {
-		return 0, os.NewSyscallError("clock_gettime", err)
-	}
-	return time.Duration(t.Nano()), nil
+func listens(_ context.Context, at place, _ int) bool {
+	c, err := net.Dial("tcp", at.client)
+	return err == nil && c.Close() == nil
 }
