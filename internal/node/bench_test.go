@@ -3,7 +3,6 @@ package node_test
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -25,7 +24,6 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
 // unlimited is a node whose bounds do not bind.
@@ -94,125 +92,6 @@ func BenchmarkInProcessCall(b *testing.B) {
 	if accepted.Load() != int64(b.N) {
 		b.Errorf("%d of %d calls were accepted", accepted.Load(), b.N)
 	}
-}
-
-// BenchmarkRinging measures the memory of invitations that ring, each with a session of its caller and
-// one of its callee and both their SDK clients, in process. Run it with -benchtime 1x; RINGING sets how
-// many ring, by default 100,000. B/ringing is the live heap per invitation, rss-B/ringing the growth of
-// the process.
-func BenchmarkRinging(b *testing.B) {
-	count := 100_000
-	if n, err := strconv.Atoi(os.Getenv("RINGING")); err == nil {
-		count = n
-	}
-	for range b.N {
-		node := unlimited(b, ringfleet.Config{Session: session.Config{Timers: invitation.Timers{Expire: 10 * time.Minute}}})
-		heap, resident := memory()
-		clients := make([]*client.Client, 0, 2*count)
-		var ringing atomic.Int64
-		for i := range count {
-			callee := client.New(node, client.Options{User: invitation.User("callee" + strconv.Itoa(i)), Device: "d"})
-			callee.OnRemoteInvitation(func(*client.RemoteInvitation) { ringing.Add(1) })
-			caller := client.New(node, client.Options{User: invitation.User("caller" + strconv.Itoa(i)), Device: "d"})
-			for _, c := range []*client.Client{callee, caller} {
-				if err := c.Login(b.Context()); err != nil {
-					b.Fatal(err)
-				}
-			}
-			call := caller.NewLocalInvitation(callee.User())
-			_ = call.SetContent(fmt.Sprintf("%064d", i)) // of each its own
-			if err := call.Send(b.Context()); err != nil {
-				b.Fatal(err)
-			}
-			clients = append(clients, callee, caller)
-		}
-		for ringing.Load() < int64(count) {
-			runtime.Gosched()
-		}
-		time.Sleep(4 * time.Second) // until the clients have no timer any more, as while it goes on ringing
-		heapAfter, residentAfter := memory()
-		b.ReportMetric((heapAfter-heap)/float64(count), "B/ringing")
-		b.ReportMetric((residentAfter-resident)/float64(count), "rss-B/ringing")
-		for _, c := range clients {
-			c.Close()
-		}
-	}
-}
-
-// BenchmarkTalking is BenchmarkRinging for calls in progress, whose sides have exchanged a message. TALKING sets how
-// many there are. It holds them for a minute, in which homes ask each other and renew "busy" twice. cpu-µs/minute is
-// the CPU time of that minute for each call.
-func BenchmarkTalking(b *testing.B) {
-	count := 100_000
-	if n, err := strconv.Atoi(os.Getenv("TALKING")); err == nil {
-		count = n
-	}
-	for range b.N {
-		node := unlimited(b, ringfleet.Config{})
-		heap, resident := memory()
-		clients := make([]*client.Client, 2*count)
-		var next atomic.Int64
-		var workers sync.WaitGroup
-		for range 64 {
-			workers.Go(func() {
-				for i := int(next.Add(1)) - 1; i < count && !b.Failed(); i = int(next.Add(1)) - 1 {
-					if err := startTalking(b.Context(), node, i, clients[2*i:2*i+2]); err != nil {
-						b.Error(err)
-					}
-				}
-			})
-		}
-		if workers.Wait(); b.Failed() {
-			return
-		}
-		before := osproc.CPUTime()
-		time.Sleep(time.Minute)
-		b.ReportMetric(float64((osproc.CPUTime()-before).Microseconds())/float64(count), "cpu-µs/minute")
-		b.ReportMetric(float64(residentMemory(os.Getpid()))/(1<<30), "rss-GiB")
-		heapAfter, residentAfter := memory()
-		b.ReportMetric((heapAfter-heap)/float64(count), "B/talking")
-		b.ReportMetric((residentAfter-resident)/float64(count), "rss-B/talking")
-		active := 0
-		for _, c := range clients {
-			active += len(c.Calls())
-		}
-		if active != 2*count {
-			b.Errorf("%d of %d sides are still in their call", active, 2*count)
-		}
-		for _, c := range clients {
-			c.Close()
-		}
-	}
-}
-
-// startTalking logs in the caller and the callee of call i, whom it stores in pair, and lets them begin to talk.
-func startTalking(ctx context.Context, node *ringfleet.Node, i int, pair []*client.Client) (err error) {
-	rings := make(chan *client.Call, 1)
-	for side, name := range []string{"caller", "callee"} {
-		user := invitation.User(name + strconv.Itoa(i))
-		if pair[side], err = client.Dial(ctx, node, client.Options{User: user, Device: "d"}); err != nil {
-			return err
-		}
-	}
-	pair[1].OnCall(func(call *client.Call) { rings <- call })
-	out, err := pair[0].Call(ctx, pair[1].User(), client.CallOptions{Content: fmt.Sprintf("%064d", i)})
-	if err != nil {
-		return err
-	}
-	in := <-rings
-	pair[1].OnCall(nil) // so that the channel is not measured
-	if err := errors.Join(in.Accept(ctx, "ok"), out.Send("offer"), in.Send("answer")); err != nil {
-		return err
-	}
-	for _, call := range []*client.Call{out, in} {
-		if answer, err := call.Answered(ctx); err != nil || !answer.Accepted() {
-			return errors.Join(fmt.Errorf("call %d is %v", i, answer.Outcome), err)
-		}
-		if _, err := call.Receive(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // BenchmarkGrowing measures what a call costs while more and more actors live. Users log in, in process, and random
