@@ -182,16 +182,13 @@ type Scheduler interface {
 	WillFlush() bool
 }
 
-// BatchScheduler is a [Scheduler] whose actors have other frequent input, as from the nodes of a cluster. While the
-// gateway has frequent input and has to wait for processors, it lets all input collect for up to 10 ms, and at most a
-// tenth of Config.MaxDelay. That takes fewer wake-ups and writes.
+// BatchScheduler is a [Scheduler] with methods that the gateway does not call.
+//
+// Deprecated: implement Scheduler. The gateway handles input as soon as it arrives.
 type BatchScheduler interface {
 	Scheduler
-	// HasPeers reports whether there can be such input now. Without it batches save too little for their delay.
 	HasPeers() bool
-	// Hold lets actors and writes wait for a call of Release. There may be several holds at a time.
 	Hold()
-	// Release ends one hold, runs the waiting actors and flushes.
 	Release()
 }
 

@@ -17,13 +17,9 @@ import (
 // Each socket is registered once, edge-triggered, for input, output and hang-up. An event for a connection that has a
 // reader or a writer already is noted in conn.readable and conn.writableAgain.
 type poller struct {
-	g     *Gateway
-	fd    int
-	waker *waker
-	pace  pace
-
-	batcher BatchScheduler // Config.Scheduler, if it is one
-	holds   bool           // the poller holds batcher
+	g    *Gateway
+	fd   int      // the epoll instance
+	file *os.File // owns fd; the runtime's own poller waits for it, so that no thread blocks
 
 	handleFn func() // handle, as a value that is allocated once
 
@@ -51,17 +47,14 @@ func newPoller(g *Gateway) (*poller, error) {
 	if err != nil {
 		return nil, os.NewSyscallError("epoll_create1", err)
 	}
-	p := &poller{g: g, fd: fd}
-	if err := p.openProbes(); err != nil {
-		return nil, errors.Join(err, syscall.Close(fd))
+	if err := syscall.SetNonblock(fd, true); err != nil {
+		return nil, errors.Join(os.NewSyscallError("fcntl", err), syscall.Close(fd))
 	}
-	if p.waker, err = newWaker(fd); err != nil {
-		return nil, errors.Join(err, p.closeFiles())
+	p := &poller{g: g, fd: fd, file: os.NewFile(uintptr(fd), "epoll")}
+	if err := p.openProbes(); err != nil {
+		return nil, errors.Join(err, p.file.Close())
 	}
 	p.handleFn = p.handle
-	if s, ok := g.config.Scheduler.(BatchScheduler); ok {
-		p.batcher, p.pace.longest = s, longestInterval(g.config.MaxDelay)
-	}
 	go p.run()
 	return p, nil
 }
@@ -127,35 +120,30 @@ func duplicate(fd int) int {
 	return dup
 }
 
-// stop ends the poller. All its connections must have ended.
-func (p *poller) stop() { p.waker.stop() }
+// stop ends the poller, and does not wait for that. All its connections must have ended.
+func (p *poller) stop() { _ = p.file.SetReadDeadline(time.Unix(1, 0)) }
 
+// run polls at once and after each event, until stop is called.
 func (p *poller) run() {
-	p.waker.run(p.poll)
-	p.endBatch(false)
-	_ = p.closeFiles()
+	raw, _ := p.file.SyscallConn()    // fails only for a nil file
+	_ = raw.Read(func(uintptr) bool { // one Read for all: each new one would forget an event that came during poll
+		p.poll()
+		return false
+	})
+	_, _, _ = p.file.Close(), syscall.Close(p.probeIn), syscall.Close(p.probeOut)
 }
 
-func (p *poller) closeFiles() error {
-	return errors.Join(syscall.Close(p.fd), syscall.Close(p.probeIn), syscall.Close(p.probeOut))
-}
-
-// manyEvents is from how many events on the poller looks for more before it waits, as handling them takes a while.
+// manyEvents is from how many events on the poller looks for more before it waits, because handling them takes a while.
 const manyEvents = 16
 
-// poll handles the events that have arrived, and returns the time until the next wake-up; 0: the next event causes it.
-func (p *poller) poll() (wait time.Duration) {
-	p.pace.woke(p.g.now(), p.batcher != nil && p.batcher.HasPeers())
-	many := manyEvents
-	if p.pace.batches {
-		many = len(p.events)
-	}
+// poll handles the events that have arrived. It never waits for more: a batch is whatever has come in while the poller
+// handled the previous one.
+func (p *poller) poll() {
 	for {
 		var err error
 		if p.count, err = rawio.Events(p.fd, p.events[:]); errors.Is(err, syscall.EINTR) {
 			continue
 		}
-		p.pace.events += p.count
 		switch s := p.g.config.Scheduler; {
 		case p.count+len(p.unfinished) == 0:
 		case s != nil:
@@ -163,23 +151,10 @@ func (p *poller) poll() (wait time.Duration) {
 		default:
 			p.handle()
 		}
-		p.endBatch(p.pace.batches)
-		if p.count < many && len(p.unfinished) == 0 {
-			return p.pace.next(p.g.now())
+		if p.count < manyEvents && len(p.unfinished) == 0 {
+			return
 		}
 	}
-}
-
-// endBatch runs the actors that the poller has held back, if any. more begins another batch.
-func (p *poller) endBatch(more bool) {
-	if more {
-		p.batcher.Hold() // first, so that no input runs alone in between
-		p.g.stats.batches.Add(1)
-	}
-	if p.holds {
-		p.batcher.Release()
-	}
-	p.holds = more
 }
 
 // handle handles the events of one epoll_wait.

@@ -19,7 +19,6 @@ type stats struct {
 	forbidden           atomic.Uint64
 	hookErrors          atomic.Uint64
 	panics              atomic.Uint64
-	batches             atomic.Uint64
 	renewals            [2]atomic.Uint64 // new tokens: accepted, refused
 
 	answers  [invitation.Requests][answerCodes]atomic.Uint64
@@ -139,9 +138,8 @@ var metrics = []metricRow{
 		func(g *Gateway) uint64 { return g.stats.bytesIn.Load() }),
 	newMetric(prometheus.CounterValue, "sent_bytes_total", "Bytes of WebSocket frames written.",
 		func(g *Gateway) uint64 { return g.stats.bytesOut.Load() }),
-	newMetric(prometheus.CounterValue, "batches_total",
-		"Times that input was collected for up to 10 ms, as the node had to wait for processors.",
-		func(g *Gateway) uint64 { return g.stats.batches.Load() }),
+	newMetric(prometheus.CounterValue, "batches_total", "Deprecated, and always 0: the node does not hold input back.",
+		func(*Gateway) uint64 { return 0 }),
 	newMetric(prometheus.CounterValue, "frames_over_rate_total", "Frames over the rate limit of their connection.",
 		func(g *Gateway) uint64 { return g.stats.overRate.Load() }),
 	newMetric(prometheus.CounterValue, "unavailable_total", "Messages of devices that the backend rejected.",

@@ -31,8 +31,7 @@ type pool struct {
 	backlog       int           // see Options.Backlog
 	flush         func()        // called by each active goroutine before it rests
 	wake          chan struct{} // one value for each worker that was counted as active and is yet to wake up
-	active        atomic.Int32  // workers, callers of help and holds that will look for tasks
-	holds         atomic.Int32  // calls of hold without a release
+	active        atomic.Int32  // workers and callers of help that will look for tasks
 	resting       atomic.Int32  // workers that can be woken
 	watchdog      *time.Timer   // calls onWatchdog
 	watchdogArmed atomic.Bool   // watchdog is running
@@ -48,8 +47,6 @@ const (
 	flushEvery = 256
 	// helperTasks is how many tasks a caller of help runs before it leaves the rest to the workers.
 	helperTasks = 256
-	// heldTasks is how many tasks may wait for a release.
-	heldTasks = 256
 	// watchdogDelay limits how long a task can wait for an actor that blocks, or for a thread that the operating system
 	// does not run.
 	watchdogDelay = 50 * time.Millisecond
@@ -112,34 +109,11 @@ func (p *pool) deactivate() {
 
 // help calls deliver and then runs tasks on the calling goroutine, which is cheaper than to wake a worker.
 func (p *pool) help(deliver func()) {
-	if p.held() {
-		deliver()
-		return
-	}
 	p.active.Add(1)
 	defer p.deactivate()
 	deliver()
 	p.run(helperTasks)
 }
-
-// hold makes the caller active until it calls release, so that tasks are left to it.
-func (p *pool) hold() {
-	p.active.Add(1)
-	p.holds.Add(1)
-}
-
-// release ends a hold, and runs the waiting tasks and those that follow from them.
-func (p *pool) release() {
-	p.holds.Add(-1)
-	defer p.deactivate()
-	p.run(4 * heldTasks)
-	if p.watchdogArmed.Load() {
-		p.watchdog.Reset(watchdogDelay)
-	}
-}
-
-// held reports whether the waiting tasks are left to a release.
-func (p *pool) held() bool { return p.holds.Load() > 0 && p.queue.len() <= heldTasks }
 
 // submit runs t soon. It never blocks.
 func (p *pool) submit(t task) {
@@ -151,7 +125,7 @@ func (p *pool) submit(t task) {
 
 // ensureWorker makes sure that the waiting tasks will run.
 func (p *pool) ensureWorker() {
-	if active := p.active.Load(); active == 0 || p.queue.len() > tasksPerWorker*int(active) && !p.held() {
+	if active := p.active.Load(); active == 0 || p.queue.len() > tasksPerWorker*int(active) {
 		p.wakeWorker()
 	} else {
 		p.startWatchdog()

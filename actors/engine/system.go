@@ -115,12 +115,15 @@ func (s *System) Now() invitation.Time { return s.clock.Now() }
 // as that is cheaper than to wake a worker. An actor must not call it.
 func (s *System) DeliverAndRun(deliver func()) { s.pool.help(deliver) }
 
-// Hold lets actors and Options.Flush wait for [System.Release], so that messages of many senders are handled together.
-// They do not wait if some hundred actors have messages, nor for more than 50 ms. There may be several holds at a time.
-func (s *System) Hold() { s.pool.hold() }
+// Hold does nothing.
+//
+// Deprecated: actors run as soon as they have messages. Use [System.DeliverAndRun] to send several messages first.
+func (s *System) Hold() {}
 
-// Release ends one hold, runs the waiting actors on this goroutine and flushes. An actor must not call it.
-func (s *System) Release() { s.pool.release() }
+// Release does nothing.
+//
+// Deprecated: see [System.Hold].
+func (s *System) Release() {}
 
 // Enqueue calls f after the actors that are waiting for a worker now have run: to measure how long that takes. It does
 // not block. After Stop, f may never be called.

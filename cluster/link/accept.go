@@ -212,9 +212,6 @@ func (s *Stream) readFrames(conn net.Conn, reader *frameReader, in *inbound) err
 			} else {
 				deliver()
 			}
-			if batch.err == nil {
-				s.park(in, &batch)
-			}
 			if batch.err != nil {
 				return batch.err
 			}

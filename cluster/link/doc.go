@@ -32,8 +32,7 @@
 // the link does. All that is queued goes into one write, so a busy link needs fewer system calls for each message.
 // [Stream.SendBatched] delays a message that is not urgent until the next one to the same peer, or for at most 20 ms.
 //
-// Each incoming connection has a goroutine that reads it. Between [Stream.Hold] and [Stream.Release] input does not
-// wake that goroutine (on Linux): Release reads and delivers it.
+// Each incoming connection has a goroutine that reads it.
 //
 // When a connection breaks, its queue is dropped and counted, and Send returns cluster.ErrUnreachable until there is a
 // new connection. [StreamConfig.Evidence] is called for refused and broken connections in both directions, which are

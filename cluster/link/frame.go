@@ -98,24 +98,6 @@ func (f *frameReader) ready() bool {
 	return frameType(word>>24).batched() && frameHeader+int(word&maxFrame) <= rest
 }
 
-// errOtherFrame means that the next frame is neither an envelope nor a stamp.
-var errOtherFrame = errors.New("another type of frame")
-
-// fill reads once into the buffer, and returns the number of bytes. It returns errOtherFrame if the next frame is not
-// one for a batch, and bufio.ErrBufferFull if it is larger than the buffer.
-func (f *frameReader) fill() (int, error) {
-	if _, err := f.r.Discard(f.skip); err != nil {
-		return 0, err
-	}
-	f.skip = 0
-	if head, _ := f.r.Peek(min(f.r.Buffered(), 1)); len(head) > 0 && !frameType(head[0]).batched() {
-		return 0, errOtherFrame
-	}
-	before := f.r.Buffered()
-	_, err := f.r.Peek(before + 1)
-	return f.r.Buffered() - before, err
-}
-
 // ended returns io.ErrUnexpectedEOF instead of io.EOF if the connection ended within a frame.
 func ended(got []byte, err error) error {
 	if errors.Is(err, io.EOF) && len(got) > 0 {

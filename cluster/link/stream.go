@@ -138,7 +138,6 @@ type Stream struct {
 	batchPending atomic.Bool                      // batchTimer is armed
 	batchSince   atomic.Int64                     // since when, in ticks
 	batchTimer   *time.Timer                      // calls onBatchTimer
-	holds        holds
 	counts       streamCounts
 	clockStart   time.Time // the origin of the clock for stamps
 

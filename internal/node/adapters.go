@@ -74,10 +74,10 @@ func (b backend) Detach(conn uint64, user invitation.User, device invitation.Dev
 	b.node.homes.Disconnect(facts.Device{User: user, Name: device}, conn)
 }
 
-// scheduler runs the node's actors. It implements gateway.BatchScheduler and link.Scheduler.
+// scheduler runs the node's actors. It implements gateway.Scheduler and link.Scheduler.
 type scheduler struct{ node *Node }
 
-var _ gateway.BatchScheduler = scheduler{}
+var _ gateway.Scheduler = scheduler{}
 
 // DeliverAndRun implements gateway.Scheduler and link.Scheduler.
 func (s scheduler) DeliverAndRun(deliver func()) { s.node.system.DeliverAndRun(deliver) }
@@ -87,24 +87,6 @@ func (s scheduler) Enqueue(f func()) { s.node.system.Enqueue(f) }
 
 // WillFlush implements gateway.Scheduler and link.Scheduler.
 func (s scheduler) WillFlush() bool { return s.node.system.WillFlush() }
-
-// HasPeers implements gateway.BatchScheduler.
-func (s scheduler) HasPeers() bool {
-	p := s.node.linked.Load()
-	return p != nil && p.HasOthers()
-}
-
-// Hold implements gateway.BatchScheduler. It is called only after HasPeers was true, so the link is open.
-func (s scheduler) Hold() {
-	s.node.system.Hold()
-	s.node.linked.Load().Hold()
-}
-
-// Release implements gateway.BatchScheduler.
-func (s scheduler) Release() {
-	s.node.linked.Load().Release()
-	s.node.system.Release()
-}
 
 // openLink opens the link to the other nodes.
 func (n *Node) openLink() error {

@@ -251,25 +251,8 @@ func (p *Peers) Flush() {
 	}
 }
 
-// Hold lets messages of other nodes wait for [Peers.Release], if the link is one over TCP.
-func (p *Peers) Hold() {
-	if p.stream != nil {
-		p.stream.Hold()
-	}
-}
-
-// Release ends one hold, and receives the messages that wait.
-func (p *Peers) Release() {
-	if p.stream != nil {
-		p.stream.Release()
-	}
-}
-
 // Alone reports whether the node is in no cluster.
 func (p *Peers) Alone() bool { return p.router == nil }
-
-// HasOthers reports whether the node sees another member now.
-func (p *Peers) HasOthers() bool { return !p.Alone() && len(p.router.View().Members) > 1 }
 
 // Changeable reports whether the node is in a cluster whose members may change.
 func (p *Peers) Changeable() bool { return p.cluster != nil && !p.cluster.Fixed() }

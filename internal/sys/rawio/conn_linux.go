@@ -19,7 +19,6 @@ type conn struct {
 	got    int
 	inErr  error
 	readFn func(fd uintptr) bool
-	polled bool
 
 	writes  sync.Mutex
 	out     []byte
@@ -29,10 +28,7 @@ type conn struct {
 	tryFn   func(fd uintptr) bool
 }
 
-var (
-	_ Writer = (*conn)(nil)
-	_ Polled = (*conn)(nil)
-)
+var _ Writer = (*conn)(nil)
 
 // Conn returns c with Read and Write by this package's system calls if it is a TCP connection, else c.
 func Conn(c net.Conn) net.Conn {
@@ -62,8 +58,6 @@ func (c *conn) Read(b []byte) (int, error) {
 	switch {
 	case err != nil:
 		return 0, err // of the deadline, or closed
-	case c.inErr == ErrNoInput: //nolint:errorlint // a bare errno
-		return 0, ErrNoInput
 	case c.inErr != nil:
 		return 0, c.fault("read", c.inErr)
 	case c.got == 0:
@@ -74,21 +68,7 @@ func (c *conn) Read(b []byte) (int, error) {
 
 func (c *conn) readOnce(fd uintptr) bool {
 	c.got, c.inErr = Read(int(fd), c.in)
-	return c.polled || c.inErr != syscall.EAGAIN //nolint:errorlint // a bare errno
-}
-
-// SetPolled implements Polled.
-func (c *conn) SetPolled(polled bool) {
-	c.reads.Lock()
-	defer c.reads.Unlock()
-	c.polled = polled
-	lowWater := 1
-	if polled {
-		lowWater = 1 << 20 // the kernel limits it to half of the buffer
-	}
-	_ = c.raw.Control(func(fd uintptr) { // both fail only for a closed connection, as the next Read does
-		_ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVLOWAT, lowWater)
-	})
+	return c.inErr != syscall.EAGAIN //nolint:errorlint // a bare errno
 }
 
 // Write implements net.Conn.
