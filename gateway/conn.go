@@ -70,6 +70,7 @@ type conn struct {
 	peerClosed    bool           // the client has closed its side: read to the end
 	writing       bool           // a goroutine is writing
 	queued        bool           // in the queue of a flusher
+	postponed     bool           // in Gateway.postponed
 	stalled       bool           // the socket's send buffer is full
 	writableAgain bool           // epoll has reported room in it since the write began
 	closing       bool           // a close frame is queued or sent, the last frame
@@ -144,7 +145,11 @@ func (c *conn) enqueue(f wire.ServerFrame) (slow bool, err error) {
 	if err := c.appendFrame(f); err != nil {
 		return false, err
 	}
-	c.queueLocked()
+	if onlyFreesMemory(f.Down.Notice) && c.out.frames == 1 {
+		c.g.postponed.addLocked(c)
+	} else {
+		c.queueLocked()
+	}
 	return c.queueFullLocked(), nil
 }
 

@@ -31,6 +31,7 @@ type Gateway struct {
 	wheel      *timingwheel.Wheel[conn] // calls checkTimeouts
 	due        []*conn                  // connections whose timer has expired; only the wheel uses it
 	flushers   []flusher
+	postponed  postponed
 	stats      stats
 	timing     timing
 	queries    atomic.Int64 // that are being answered, for presence, missed calls and do-not-disturb

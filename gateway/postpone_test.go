@@ -1,0 +1,49 @@
+package gateway_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// The last notice of an accepted invitation waits for another frame, but not for long. No other notice waits.
+func TestSettledNoticeTravelsWithTheNextFrame(t *testing.T) {
+	const wait = 250 * time.Millisecond
+	id := invitation.NewID("alice", "phone", "key")
+	caller := func(state invitation.LocalState, settled bool) invitation.Notice {
+		return invitation.Notice{ID: id, Side: invitation.Caller, Local: state, Settled: settled}
+	}
+	callee := func(state invitation.RemoteState, settled bool) invitation.Notice {
+		return invitation.Notice{ID: id, Side: invitation.Callee, Remote: state, Settled: settled}
+	}
+	settled := caller(invitation.LocalAcceptedByRemote, true)
+	bubble(t, nil, func(w *world) {
+		c := w.online("alice")
+		for _, step := range []struct {
+			name    string
+			notices []invitation.Notice
+			want    time.Duration
+		}{
+			{"the caller's", []invitation.Notice{settled}, wait},
+			{"the callee's", []invitation.Notice{callee(invitation.RemoteAccepted, true)}, wait},
+			{"the verdict", []invitation.Notice{caller(invitation.LocalAcceptedByRemote, false)}, 0},
+			{"a call that was turned away", []invitation.Notice{callee(invitation.RemoteRefused, true)}, 0},
+			{"with an offer", []invitation.Notice{settled, callee(invitation.RemoteInvitationReceived, false)}, 0},
+		} {
+			time.Sleep(time.Second)
+			begin := time.Now()
+			for _, n := range step.notices {
+				w.g.Deliver(1, invitation.Down{Notice: &n})
+			}
+			for _, want := range step.notices {
+				if got := c.receive().Down.Notice; got.Side != want.Side || got.Settled != want.Settled {
+					t.Errorf("%s: got %+v, want %+v", step.name, got, want)
+				}
+			}
+			if took := time.Since(begin); took != step.want {
+				t.Errorf("%s: it took %v, want %v", step.name, took, step.want)
+			}
+		}
+	})
+}
