@@ -280,7 +280,7 @@ hold: ## Kill, restart and pause a node while HOLD invitations ring: each must g
 	if [ -n "$$failed" ]; then echo "failed:$$failed"; exit 1; fi
 
 .PHONY: bench
-bench: ## Compare the CPU time of a call with nats-server and centrifuge (RUNS minutes, on an idle machine)
+bench: ## Compare CPU time, throughput and delay with nats-server and centrifuge (two minutes a run, on an idle machine)
 	cd tools/beside && go run . --runs $(RUNS)
 
 .PHONY: bench-smoke
