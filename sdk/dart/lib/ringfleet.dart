@@ -15,3 +15,6 @@ export 'src/history.dart';
 export 'src/invitation.dart';
 export 'src/outcome.dart';
 export 'src/push.dart' show Push, PushApp, PushKind, PushStatus;
+export 'src/screen/background_calls.dart';
+export 'src/screen/call_coordinator.dart';
+export 'src/screen/system_calls.dart';

@@ -1,7 +1,11 @@
+import 'client_test.dart';
 import 'machine_test.dart';
+import 'screen_test.dart';
 import 'support/harness.dart';
 
 Future<void> main(List<String> filters) {
   machineTests();
+  clientTests();
+  screenTests();
   return runTests(filters);
 }

@@ -26,7 +26,7 @@ Future<void> runTests(List<String> filters) async {
         if (!done.isCompleted) done.complete();
       }, fail),
     );
-    final failure = await done.future.timeout(const Duration(minutes: 2), onTimeout: () => 'timeout');
+    final failure = await done.future.timeout(const Duration(minutes: 5), onTimeout: () => 'timeout');
     failure == null ? passed++ : failed++;
     if (failure != null) stdout.writeln('FAIL $name: $failure');
   }

@@ -1,0 +1,217 @@
+import 'dart:async';
+
+import '../call.dart';
+import '../client.dart';
+import '../exception.dart';
+import '../outcome.dart';
+import '../platform/clock.dart';
+import '../platform/network.dart';
+import '../push.dart';
+import '../wire/ids.dart';
+import 'background_calls.dart';
+import 'end_reason.dart';
+import 'system_calls.dart';
+
+/// Keeps the calls of a [Client] and the system's call screen in step, in the app's main isolate.
+///
+/// The app makes, accepts and ends calls with the client as usual, and finds them in [Client.calls]. The coordinator
+/// reports each call to the system, and applies what the user does there, also before there is a connection.
+final class CallCoordinator {
+  CallCoordinator(this._client, this._system, {Network? network, Clock? clock})
+    : _background = BackgroundCalls(_system, network: network, clock: clock);
+
+  /// How many ended calls are remembered, so that their late actions and pushes have no effect.
+  static const _maxFinished = 128;
+
+  final Client _client;
+  final SystemCalls _system;
+  final BackgroundCalls _background;
+  final _subscriptions = <StreamSubscription<void>>[];
+  final _entries = <String, _Entry>{};
+  final _entryOf = Expando<_Entry>();
+  final _pushOf = Expando<Map<String, String>>();
+  final _finished = <String>{};
+
+  /// The last report that is in progress for each UUID.
+  final _reports = <String, Future<void>>{};
+
+  /// Takes over the calls that are already on the screen, and follows all calls from then on.
+  ///
+  /// Call it once, as early as possible. It does not need a login.
+  Future<void> start() {
+    _subscriptions.addAll([
+      _system.actions.listen(_apply),
+      _client.incomingCalls.listen(_follow),
+      _client.changes.listen((_) => _followOutgoing()),
+    ]);
+    _followOutgoing();
+    return _takeOver();
+  }
+
+  /// Call it in place of [Client.resume]. It also applies the answers whose actions the system has lost.
+  Future<void> resume() {
+    _client.resume();
+    return _takeOver();
+  }
+
+  /// Handles a push that arrives in the main isolate. It ignores foreign data.
+  Future<void> handlePush(Map<Object?, Object?> data) async {
+    final push = Push.parse(data);
+    if (push.kind == PushKind.ring) {
+      if (_expect(data) case final call?) _pushOf[call] = push.data;
+    } else if (!_entries.containsKey(push.callUuid) && !_finished.contains(push.callUuid)) {
+      await _background.handlePush(data);
+    }
+  }
+
+  /// Stops following new calls. The calls that are on the screen are still reported until they end.
+  Future<void> close() => Future.wait(_subscriptions.map((subscription) => subscription.cancel()));
+
+  Future<void> _takeOver() async {
+    for (final call in await _system.shownCalls()) {
+      _apply((kind: call.answered ? SystemActionKind.answer : SystemActionKind.shown, call: call));
+    }
+  }
+
+  void _apply(SystemAction action) {
+    final (:kind, call: shown) = action;
+    if (kind == SystemActionKind.end) return _endedOnScreen(action);
+    final entry = _entries[shown.uuid] ?? _adopt(shown);
+    entry?.onScreen = true;
+    if (kind == SystemActionKind.answer) entry?.call.accept().ignore();
+  }
+
+  void _endedOnScreen(SystemAction action) {
+    final uuid = action.call.uuid;
+    if (_entries[uuid] case final entry?) {
+      entry.onScreen = false;
+      _finish(entry);
+      entry.call.hangUp().ignore();
+    } else if (!_finished.contains(uuid)) {
+      _remember(uuid);
+      unawaited(_background.handleAction(action));
+    }
+  }
+
+  /// Finds the call for a screen that native code, another isolate or an earlier run of the app has shown.
+  _Entry? _adopt(SystemCall shown) {
+    final call = _finished.contains(shown.uuid) ? null : _expect(shown.push);
+    if (call != null && _entryOf[call] == null) return _add(call, shown.uuid, onScreen: true);
+    // iOS demands a screen for each VoIP push, also if the push is broken, a test or a repetition.
+    _remember(shown.uuid);
+    _enqueue(shown.uuid, () async {
+      if (await _shown(shown.uuid) != null) await _system.reportEnded(shown.uuid, SystemEndReason.failed);
+    });
+    return null;
+  }
+
+  Call? _expect(Map<Object?, Object?> push) {
+    try {
+      return _client.expect(push);
+    } on RingfleetException {
+      return null;
+    }
+  }
+
+  void _followOutgoing() => _client.calls.where((call) => call.direction == CallDirection.outgoing).forEach(_follow);
+
+  /// Puts a call of the client on the screen.
+  void _follow(Call call) {
+    if (_entryOf[call] != null) return;
+    // An outgoing call gets its id too late for the screen.
+    final isOutgoing = call.direction == CallDirection.outgoing;
+    final entry = _add(call, isOutgoing ? uuidOf(call.key) : call.callUuid, onScreen: false);
+    _enqueue(entry.uuid, () => isOutgoing ? _report(entry, _system.reportOutgoing) : _ring(entry));
+  }
+
+  Future<void> _ring(_Entry entry) async {
+    // A push may have reached another isolate first.
+    final shown = await _shown(entry.uuid);
+    if (shown == null) return _report(entry, _system.reportIncoming);
+    entry.onScreen = true;
+    if (shown.answered) entry.call.accept().ignore();
+  }
+
+  Future<void> _report(_Entry entry, Future<void> Function(SystemCall call) report) async {
+    final _Entry(:call, :uuid) = entry;
+    if (entry.onScreen || entry.isFinished) return;
+    entry.onScreen = true;
+    final push = _pushOf[call];
+    // The time in a push is too short, because the link is about to extend it.
+    final ringTime = push == null ? call.invitation.remaining : null;
+    try {
+      await report(SystemCall(uuid, peer: call.peer, push: push ?? {}, ringTime: ringTime));
+    } on Exception {
+      // The system has refused the call, for example because of a blocked caller. It would give the call no audio.
+      entry.onScreen = false;
+      call.hangUp().ignore();
+    }
+  }
+
+  _Entry _add(Call call, String uuid, {required bool onScreen}) {
+    final entry = _entries[uuid] = _entryOf[call] = _Entry(call, uuid, onScreen: onScreen);
+    call.changes.listen((_) => _update(entry));
+    scheduleMicrotask(() => _update(entry));
+    return entry;
+  }
+
+  void _update(_Entry entry) {
+    final _Entry(:call, :uuid) = entry;
+    if (entry.isFinished) return;
+    if (call.state == CallState.active && !entry.isConnected) {
+      entry.isConnected = true;
+      _enqueue(uuid, () async {
+        if (entry.onScreen) await _system.reportConnected(uuid);
+      });
+    }
+    // The screen closes at the user's hang-up, because the end of the call may need a connection.
+    if (call.state != CallState.ending && call.state != CallState.ended) return;
+    final reason = _endReason(call);
+    _finish(entry);
+    _enqueue(uuid, () async {
+      if (entry.onScreen) await _system.reportEnded(uuid, reason);
+      if (reason == SystemEndReason.unanswered && call.direction == CallDirection.incoming) {
+        await _system.reportMissed(SystemCall(uuid, peer: call.peer));
+      }
+    });
+  }
+
+  static SystemEndReason _endReason(Call call) => switch ((call.outcome, call.end)) {
+    (_, CallEnd(reason: CallEndReason.lost)) => SystemEndReason.failed,
+    (_, null || CallEnd(by: EndedBy.self)) => SystemEndReason.localEnded,
+    (Accepted() || Refused(), _) => SystemEndReason.remoteEnded,
+    (final outcome, _) => systemEndReason(outcome?.reason),
+  };
+
+  Future<SystemCall?> _shown(String uuid) async =>
+      (await _system.shownCalls()).where((call) => call.uuid == uuid).firstOrNull;
+
+  /// Runs [report] after the earlier reports about a call. A failure goes to the zone, and does not stop later reports.
+  void _enqueue(String uuid, Future<void> Function() report) {
+    final earlier = _reports[uuid] ?? Future.value();
+    final done = _reports[uuid] = earlier.then((_) => report()).catchError(Zone.current.handleUncaughtError);
+    done.then((_) => _reports.removeWhere((_, last) => last == done));
+  }
+
+  void _finish(_Entry entry) {
+    entry.isFinished = true;
+    _entries.remove(entry.uuid);
+    _remember(entry.uuid);
+  }
+
+  void _remember(String uuid) {
+    _finished.add(uuid);
+    if (_finished.length > _maxFinished) _finished.remove(_finished.first);
+  }
+}
+
+/// A call of the client, and what the system knows of it.
+final class _Entry {
+  _Entry(this.call, this.uuid, {required this.onScreen});
+
+  final Call call;
+  final String uuid;
+  bool onScreen;
+  bool isConnected = false;
+  bool isFinished = false;
+}

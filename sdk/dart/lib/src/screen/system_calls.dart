@@ -1,0 +1,58 @@
+/// A call on the system's call screen.
+final class SystemCall {
+  const SystemCall(this.uuid, {this.peer = '', this.push = const {}, this.answered = false, this.ringTime});
+
+  /// In lower case.
+  final String uuid;
+  final String peer;
+
+  /// The data of the push that has announced the call, if any. The system must store it with the call, because the
+  /// isolate that handles the user's response may be another one.
+  final Map<Object?, Object?> push;
+
+  /// Whether the user has answered on the system's screen.
+  final bool answered;
+
+  /// When the system should stop ringing if the app is not running any more; null if that is unknown.
+  final Duration? ringTime;
+}
+
+/// What has happened on the system's screen.
+enum SystemActionKind {
+  /// The system shows a call that native code or another isolate has reported.
+  shown,
+
+  /// The user has answered.
+  answer,
+
+  /// The user has declined or hung up.
+  end,
+}
+
+typedef SystemAction = ({SystemActionKind kind, SystemCall call});
+
+/// Why the app removes a call from the screen. These are the reasons of CallKit, and `localEnded`.
+enum SystemEndReason { localEnded, remoteEnded, unanswered, answeredElsewhere, declinedElsewhere, failed }
+
+/// The system's call screen. An implementation only forwards to a plugin; examples/flutter has one.
+abstract interface class SystemCalls {
+  /// It may repeat the reports of the app as actions, and it may lose actions while the app starts.
+  Stream<SystemAction> get actions;
+
+  /// The calls that are on the screen now, whoever has reported them.
+  Future<List<SystemCall>> shownCalls();
+
+  /// Makes the device ring. Fails if the system refuses the call.
+  Future<void> reportIncoming(SystemCall call);
+
+  /// Shows an outgoing call, which keeps the app running in the background. Fails if the system refuses the call.
+  Future<void> reportOutgoing(SystemCall call);
+
+  /// Both sides have agreed on the call.
+  Future<void> reportConnected(String uuid);
+
+  Future<void> reportEnded(String uuid, SystemEndReason reason);
+
+  /// Shows a missed call. A second report with the same UUID must replace the first.
+  Future<void> reportMissed(SystemCall call);
+}

@@ -1,0 +1,159 @@
+// What is special to Dart. The conformance suite tests the protocol.
+
+import 'dart:async';
+import 'dart:convert';
+import 'dart:io';
+import 'dart:math';
+
+import 'package:ringfleet/ringfleet.dart';
+
+import 'support/harness.dart';
+import 'support/scripted.dart';
+
+Future<(Client, ScriptedNode)> _bob([Fields welcome = const {}]) async {
+  final node = ScriptedNode();
+  final client = Client('ws://node.test', user: 'bob', network: node, clock: node.clock)..login().ignore();
+  await node.welcome(welcome);
+  return (client, node);
+}
+
+void clientTests() {
+  test('each late subscriber gets the call that still rings, once', () async {
+    final (client, node) = await _bob();
+    await node.remote('INVITATION_RECEIVED');
+    expect(node.sent('word').length, 0, 'nothing rings without a listener');
+    final first = await client.incomingCalls.first;
+    final later = <Call>[];
+    client.incomingCalls.listen(later.add);
+    await node.remote('INVITATION_RECEIVED');
+    expect(later, [first]);
+    expect((first.state, first.callUuid), (CallState.ringing, callUuid));
+  });
+
+  test('a listener that throws disturbs neither the report nor other listeners', () async {
+    final (client, node) = await _bob();
+    final (errors, calls) = (<Object>[], <Call>[]);
+    runZonedGuarded(() => client.incomingCalls.listen((_) => throw StateError('app')), (error, _) => errors.add(error));
+    client.incomingCalls.listen(calls.add);
+    await node.remote('INVITATION_RECEIVED');
+    expect((errors.length, calls.length, node.sent('word').length), (1, 1, 1));
+  });
+
+  test('the streams of a call close at its end, after the messages that wait', () async {
+    final (client, node) = await _bob();
+    final incoming = client.incomingCalls.first;
+    await node.remote('INVITATION_RECEIVED');
+    final call = await incoming;
+    final states = call.changes.toList();
+    unawaited(call.accept());
+    await node.remote('ACCEPTED');
+    final view = {
+      'invitationId': invitationId,
+      'legId': node.sent('leg').last['legId'],
+      'peers': [
+        {'legId': 7, 'device': 'phone', 'connected': true},
+      ],
+    };
+    await node.say('leg', view);
+    await node.say('callMessage', {'invitationId': invitationId, 'peerLegId': 7, 'seq': 1, 'text': 'bye'});
+    await node.say('leg', {
+      ...view,
+      'end': {'reason': 'CALL_END_REASON_HUNG_UP', 'by': 'SIDE_CALLER'},
+    });
+    expect({...await states}.toList(), [CallState.accepting, CallState.active, CallState.ended]);
+    expect(await call.messages.toList(), [(text: 'bye', from: 'alice')]);
+    expect(await call.changes.isEmpty, true);
+  });
+
+  test('a suspended or closed client has no timer and no socket', () async {
+    final (client, node) = await _bob();
+    final changes = client.connectionChanges.map((change) => change.status.name).toList();
+    client.suspend();
+    await node.clock.advance();
+    expect((node.clock.hasTimers, node.hasSocket), (false, false));
+    final closed = client.close();
+    await node.welcome();
+    expect(node.sent('logout').length, 1);
+    await node.say('ending', {'code': 4501});
+    await closed;
+    expect((node.clock.hasTimers, node.hasSocket), (false, false));
+    expect(await changes, ['suspended', 'reconnecting', 'connected', 'disconnected']);
+  });
+
+  test('the limits of texts are bytes, and a refusal is repaired', () async {
+    final (client, node) = await _bob();
+    client.invite('alice', channelId: '😀' * 16);
+    for (final text in ['😀' * 16 + 'x', '😀'.substring(1), '\u0000']) {
+      final error = await failure<RingfleetException>(() => client.invite('alice', channelId: text));
+      expect(error.code, ErrorCode.invalidArgument);
+    }
+    client.incomingInvitations.listen((invitation) => invitation.refuse('\u0000${'😀' * 3000}'));
+    await node.remote('INVITATION_RECEIVED');
+    expect(node.sent('refuse').single['response'], '\ufffd${'😀' * 2047}');
+  });
+
+  test('frames with fields of the wrong type throw nothing', () async {
+    final random = Random(1);
+    const kinds = [
+      ...['welcome', 'answer', 'local', 'remote', 'retell', 'token', 'pong', 'missed', 'leg', 'callMessage'],
+      ...['peerMessage', 'peerReceipt', 'messageError'],
+    ];
+    const names = [
+      ...['state', 'reason', 'code', 'error', 'remainingMs', 'settled', 'verdict', 'confirmDevice', 'local', 'remote'],
+      ...['peers', 'end', 'seq', 'ack', 'text', 'calls', 'endedTimeMs', 'timers', 'lingerMs', 'callGraceMs', 'side'],
+    ];
+    const states = ['RECEIVED_BY_REMOTE', 'INVITATION_RECEIVED', 'ACCEPTED', 'ACCEPTED_BY_REMOTE', 'CANCELED'];
+    const scalars = [null, true, -1, 0, 1, 7, 0.5, 1e300, '', '18446744073709551615', 'NaN', 'NOT_FOUND', ...states];
+    T pick<T>(List<T> list) => list[random.nextInt(list.length)];
+    Object? value(int depth) => switch (random.nextInt(depth > 0 ? 5 : 1)) {
+      1 => [value(depth - 1)],
+      2 => {pick(names): value(depth - 1), pick(names): value(depth - 1)},
+      _ => pick(scalars),
+    };
+
+    var ends = 0;
+    for (var round = 0; round < 100; round++) {
+      final (client, node) = await _bob({'maxMissedCalls': 100});
+      client
+        ..incomingCalls.listen((call) => call.accept().then((_) => ends++))
+        ..messages.listen((_) {})
+        ..missedCalls().ignore();
+      if (round.isEven) unawaited(client.call('alice').answered.then((_) => ends++));
+      await node.sayText(pick(['', '[]', 'null', '{"remote":7}', '{']));
+      for (var i = 0; i < 40; i++) {
+        final request = pick(node.frames).values.first! as Fields;
+        await node.say(pick(kinds), {
+          'invitationId': invitationId,
+          'requestId': request['requestId'],
+          'legId': request['legId'],
+          'state': pick(states),
+          for (var j = 0; j < 4; j++) pick(names): value(2),
+        });
+      }
+    }
+    expect(ends > 20, true, 'only $ends calls have ended, so the frames do not reach the machines');
+  });
+
+  test('a push is declined over dart:io, and a failure is no exception', () async {
+    final server = await HttpServer.bind(InternetAddress.loopbackIPv4, 0);
+    final received = <String>[];
+    server.listen((request) async {
+      received.add('${request.method} ${await utf8.decodeStream(request)}');
+      await request.response.close();
+    });
+    final data = push({'decline_url': 'http://127.0.0.1:${server.port}/decline'});
+    expect(await Push.parse(data).decline('später'), true);
+    expect(received, ['POST später']);
+    await server.close(force: true);
+    expect(await Push.parse(data).decline(), false);
+    expect(await Push.parse(push({'decline_url': 'no link'})).decline(), false);
+  });
+
+  test('a login to a wrong path says what to correct', () async {
+    final server = await HttpServer.bind(InternetAddress.loopbackIPv4, 0);
+    server.listen((request) => (request.response..statusCode = 404).close());
+    final error = await failure<RingfleetException>(Client('ws://127.0.0.1:${server.port}/ws', user: 'bob').login);
+    await server.close(force: true);
+    expect((error.code, error.message.endsWith('/v1/connect')), (ErrorCode.unreachable, true), error.message);
+  });
+}
