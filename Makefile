@@ -138,7 +138,7 @@ conformance-broken: ## Show that the conformance suite fails clients that are br
 	go test ./internal/verify/conformance/conversation -count=1 -run TestBrokenClients -broken
 
 .PHONY: dart
-dart: ## Check and test the Dart SDK in sdk/dart (needs Dart or micromamba)
+dart: ## Check, test and install the Dart SDK in sdk/dart (needs Chromium, and Dart or micromamba)
 	scripts/with-dart sdk/dart/tool/check
 
 .PHONY: swift
