@@ -2,6 +2,7 @@ package gateway_test
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -31,7 +32,8 @@ func TestSettledNoticeTravelsWithTheNextFrame(t *testing.T) {
 			{"a call that was turned away", []invitation.Notice{callee(invitation.RemoteRefused, true)}, 0},
 			{"with an offer", []invitation.Notice{settled, callee(invitation.RemoteInvitationReceived, false)}, 0},
 		} {
-			time.Sleep(time.Second)
+			time.Sleep(wait) // the timer of the previous step ends
+			synctest.Wait()
 			begin := time.Now()
 			for _, n := range step.notices {
 				w.g.Deliver(1, invitation.Down{Notice: &n})
