@@ -149,6 +149,15 @@ swift: ## Check and test the Swift SDK, its example for iOS, and its installatio
 swift-sanitize: ## Run the tests of the Swift SDK under the thread sanitizer
 	sdk/swift/check sanitize
 
+.PHONY: kotlin
+kotlin: ## Lint, test and install the Kotlin SDK, compile its example, and call with the installed JAR (needs Maven and a JDK 17)
+	cd sdk/kotlin && mvn --batch-mode --no-transfer-progress -P checks install
+	TEST_NODE=$${TEST_NODE:-$(CURDIR)/sdk/kotlin/rtm/target/node} sdk/kotlin/install-check
+
+.PHONY: kotlin-format
+kotlin-format: ## Format the Kotlin SDK and its example
+	cd sdk/kotlin && mvn --batch-mode --quiet -P checks ktlint:format
+
 .PHONY: generate
 generate: ## Generate the Go code of the messages and the vectors of the machines
 	go generate ./...

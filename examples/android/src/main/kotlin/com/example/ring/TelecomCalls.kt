@@ -1,0 +1,115 @@
+package com.example.ring
+
+import android.content.ComponentName
+import android.content.Context
+import android.net.Uri
+import android.os.Bundle
+import android.telecom.Connection
+import android.telecom.ConnectionRequest
+import android.telecom.ConnectionService
+import android.telecom.DisconnectCause
+import android.telecom.PhoneAccount
+import android.telecom.PhoneAccountHandle
+import android.telecom.TelecomManager
+import com.ringfleet.Call
+import com.ringfleet.CallState
+import com.ringfleet.SystemCalls
+import com.ringfleet.SystemCalls.EndCause
+import java.util.concurrent.ConcurrentHashMap
+
+private const val CALL_KEY = "com.example.ring.CALL_KEY"
+
+/** Forwards between the coordinator and Android. It makes no decisions. */
+class TelecomCalls(private val app: RingApp) : SystemCalls {
+    private val manager = app.getSystemService(TelecomManager::class.java)
+    private val account = PhoneAccountHandle(ComponentName(app, TelecomService::class.java), "ring")
+
+    /** A connection exists from the report on, although Telecom asks for it only later. */
+    val connections = ConcurrentHashMap<String, Connection>()
+    val notifications = Notifications(app)
+
+    init {
+        val builder = PhoneAccount.builder(account, "Ring").setCapabilities(PhoneAccount.CAPABILITY_SELF_MANAGED)
+        manager.registerPhoneAccount(builder.addSupportedUriScheme(PhoneAccount.SCHEME_SIP).build())
+    }
+
+    override fun keepAwake(awake: Boolean) = CallService.setAwake(app, awake)
+
+    override fun reportIncoming(call: Call) {
+        connections[call.key] = CallConnection(app, call).apply { setRinging() }
+        notifications.showCall(call, ringing = call.state.value == CallState.RINGING)
+        manager.addNewIncomingCall(account, extrasOf(call))
+    }
+
+    override fun reportOutgoing(call: Call) {
+        connections[call.key] = CallConnection(app, call).apply { setDialing() }
+        notifications.showCall(call, ringing = false)
+        val extras = Bundle().apply {
+            putParcelable(TelecomManager.EXTRA_PHONE_ACCOUNT_HANDLE, account)
+            putBundle(TelecomManager.EXTRA_OUTGOING_CALL_EXTRAS, extrasOf(call))
+        }
+        manager.placeCall(addressOf(call), extras)
+    }
+
+    override fun reportConnected(call: Call) {
+        connections[call.key]?.setActive()
+        notifications.showCall(call, ringing = false)
+    }
+
+    override fun reportEnded(call: Call, cause: EndCause) {
+        notifications.remove(call)
+        connections.remove(call.key)?.apply { setDisconnected(DisconnectCause(codeOf(cause))) }?.destroy()
+    }
+
+    override fun showMissed(invitationId: String, caller: String) =
+        notifications.showText(invitationId, "Missed call from $caller")
+
+    private fun extrasOf(call: Call) = Bundle().apply { putString(CALL_KEY, call.key) }
+
+    private fun codeOf(cause: EndCause) = when (cause) {
+        EndCause.LOCAL -> DisconnectCause.LOCAL
+        EndCause.REMOTE -> DisconnectCause.REMOTE
+        EndCause.REJECTED -> DisconnectCause.REJECTED
+        EndCause.MISSED -> DisconnectCause.MISSED
+        EndCause.BUSY -> DisconnectCause.BUSY
+        EndCause.ANSWERED_ELSEWHERE -> DisconnectCause.ANSWERED_ELSEWHERE
+        EndCause.ERROR -> DisconnectCause.ERROR
+    }
+}
+
+private fun addressOf(call: Call) = Uri.fromParts(PhoneAccount.SCHEME_SIP, call.peer, null)
+
+/** Passes on what the user does on a headset, a watch or in a car. */
+private class CallConnection(private val context: Context, private val call: Call) : Connection() {
+    init {
+        connectionProperties = PROPERTY_SELF_MANAGED
+        audioModeIsVoip = true
+        setAddress(addressOf(call), TelecomManager.PRESENTATION_ALLOWED)
+    }
+
+    override fun onAnswer() = context.ringApp.coordinator.answer(call.key)
+
+    override fun onReject() = onDisconnect()
+
+    override fun onAbort() = onDisconnect()
+
+    override fun onDisconnect() = context.ringApp.coordinator.end(call.key)
+}
+
+/** Hands the connections to Telecom. It fails a call for example during an emergency call. */
+class TelecomService : ConnectionService() {
+    override fun onCreateIncomingConnection(account: PhoneAccountHandle?, request: ConnectionRequest) = find(request)
+
+    override fun onCreateOutgoingConnection(account: PhoneAccountHandle?, request: ConnectionRequest) = find(request)
+
+    override fun onCreateIncomingConnectionFailed(account: PhoneAccountHandle?, request: ConnectionRequest) =
+        ringApp.coordinator.end(keyOf(request))
+
+    override fun onCreateOutgoingConnectionFailed(account: PhoneAccountHandle?, request: ConnectionRequest) =
+        ringApp.coordinator.end(keyOf(request))
+
+    private fun find(request: ConnectionRequest): Connection =
+        ringApp.telecom.connections[keyOf(request)] ?: Connection.createCanceledConnection()
+
+    private fun keyOf(request: ConnectionRequest) = request.extras?.getString(CALL_KEY).orEmpty()
+}

@@ -1,0 +1,170 @@
+package com.ringfleet.adapter
+
+import com.ringfleet.Call
+import com.ringfleet.Client
+import com.ringfleet.GroupInvitation
+import com.ringfleet.IncomingInvitation
+import com.ringfleet.Invitation
+import com.ringfleet.OutgoingInvitation
+import com.ringfleet.Platform
+import com.ringfleet.Push
+import com.ringfleet.PushRegistration
+import com.ringfleet.TokenProvider
+import com.ringfleet.internal.Json
+import java.util.concurrent.ConcurrentHashMap
+import java.util.concurrent.atomic.AtomicLong
+import kotlinx.coroutines.CompletableDeferred
+import kotlinx.coroutines.CoroutineScope
+
+/** One client, and the commands of its app. */
+class Device(options: Json, private val output: Output, platform: Platform, scope: CoroutineScope) {
+    private val tokenAnswers = ConcurrentHashMap<Long, CompletableDeferred<Json>>()
+    private val refs = Refs(output, scope)
+    private val client = Client(
+        urls = options.strings("urls"),
+        user = options.string("user").ifEmpty { null },
+        device = options.string("device").ifEmpty { null },
+        callWaiting = options.boolean("callWaiting"),
+        platform = platform,
+        token = TokenProvider { askForToken() }.takeIf { options.boolean("tokens") },
+    )
+
+    init {
+        client.connectionChanges.subscribe {
+            output.emit("connection", "state" to it.state.word, "code" to it.error?.code)
+        }
+        client.turnedAway.subscribe { output.emit("turnedAway", "caller" to it.peer) }
+        if (options.boolean("messages")) {
+            client.messages.subscribe { output.emit("message", "from" to it.from, "text" to it.text) }
+        }
+        if (options.boolean("joinCrossing")) {
+            client.joinCrossing().subscribe { (incoming, own) ->
+                output.emit("joined", "ref" to "in:${incoming.id}", "own" to refs.refOf(own))
+                refs.add("in:${incoming.id}", incoming)
+            }
+        }
+        listen(options.string("listen"))
+    }
+
+    /** Carries out a command, and returns the fields of its result. */
+    @Suppress("CyclomaticComplexMethod") // one branch for each command
+    suspend fun execute(command: Json): Json {
+        val ref = command.string("ref")
+        val response = command.string("response")
+        when (command.string("do")) {
+            "listen" -> listen(command.string("listen"))
+            "token" -> tokenAnswers.remove(command.long("ask"))?.complete(command)
+            "logout" -> client.logout()
+            "suspend" -> client.suspend()
+            "resume" -> client.resume()
+            "networkChanged" -> client.networkChanged()
+            "accept" -> refs[ref].let {
+                if (it is Call) it.accept(response) else (it as IncomingInvitation).accept(response)
+            }
+            "refuse" -> (refs[ref] as IncomingInvitation).refuse(response)
+            "cancel" -> refs[ref].let {
+                if (it is GroupInvitation) it.cancel() else (it as OutgoingInvitation).cancel()
+            }
+            "hangUp" -> (refs[ref] as Call).hangUp(command.string("text"))
+            "setBusy" -> client.setBusy(command.long("ms"), response)
+            "setDoNotDisturb" -> client.setDoNotDisturb(command.long("ms"), response)
+            "registerPush" -> client.registerPush(registration(command))
+            "unregisterPush" -> client.unregisterPush(registration(command).takeIf { it.app.isNotEmpty() })
+            "invite", "inviteGroup", "call" -> return start(command)
+            else -> return ask(command)
+        }
+        return Json.EMPTY
+    }
+
+    private suspend fun ask(command: Json): Json = when (val name = command.string("do")) {
+        "login" -> client.login().let { Json.of("user" to client.user) }
+        "expect" -> {
+            val data = command.child("push")?.fields.orEmpty().mapValues { it.value.toString() }
+            val call = client.expect(Push.parse(data))
+            refs.add("in:${call.id}", call)
+            Json.of("ref" to "in:${call.id}")
+        }
+        "send" -> Json.of("delivered" to (refs[command.string("ref")] as Call).send(command.string("text")))
+        "sendMessage" -> Json.of("delivered" to client.sendMessage(command.string("user"), command.string("text")))
+        "online" -> Json.of("online" to Json(client.online(command.strings("users"))))
+        "doNotDisturb" -> client.doNotDisturb().let {
+            Json.of(
+                "remainingMs" to it?.remainingMs,
+                "response" to it?.response,
+            )
+        }
+        "missedCalls" -> {
+            val calls = client.missedCalls().map {
+                Json.of(
+                    "id" to it.id,
+                    "caller" to it.peer,
+                    "reason" to it.reason.name,
+                )
+            }
+            Json.of("calls" to calls)
+        }
+        "recentCalls" -> {
+            val page = client.recentCalls(command.string("next").ifEmpty { null })
+            Json.of("calls" to page.calls.map { Json.of("id" to it.id) }, "next" to page.next)
+        }
+        else -> error("the adapter has no command $name")
+    }
+
+    private fun start(command: Json): Json {
+        val ref = command.string("ref")
+        val callees = command.strings("callees")
+        val content = command.string("content")
+        val channelId = command.string("channelId")
+        val expireMs = command.long("expireMs")
+        val noResponseMs = command.long("noResponseMs")
+        when (command.string("do")) {
+            "invite" -> refs.add(
+                ref,
+                client.invite(command.string("callee"), content, channelId, expireMs, noResponseMs),
+            )
+            "inviteGroup" ->
+                refs.add(
+                    ref,
+                    client.inviteGroup(callees, command.boolean("open"), content, channelId, expireMs, noResponseMs),
+                )
+            else -> {
+                val call = when (val callee = callees.singleOrNull()) {
+                    null -> client.call(callees, content, channelId, expireMs, noResponseMs)
+                    else -> client.call(callee, content, channelId, expireMs, noResponseMs)
+                }
+                return Json.of("same" to refs.refOf(call)).also { refs.add(ref, call) }
+            }
+        }
+        return Json.EMPTY
+    }
+
+    private fun registration(command: Json) =
+        PushRegistration(command.string("app"), command.string("token"), isSandbox = command.boolean("sandbox"))
+
+    private fun listen(what: String) {
+        when (what) {
+            "call" -> client.incoming.subscribe { refs.add(announce(it.invitation), it) }
+            "invitation" -> client.incomingInvitations.subscribe { refs.add(announce(it), it) }
+        }
+    }
+
+    private fun announce(invitation: Invitation): String = with(invitation) {
+        val fields = Json.of("ref" to "in:$id", "id" to id, "callUuid" to callUuid?.toString(), "peer" to peer)
+        output.emit("incoming", fields + Json.of("content" to content, "channelId" to channelId))
+        "in:$id"
+    }
+
+    private suspend fun askForToken(): String {
+        val ask = lastAsk.incrementAndGet()
+        val pending = CompletableDeferred<Json>()
+        tokenAnswers[ask] = pending
+        output.emit("token", "ask" to ask)
+        val answer = pending.await()
+        check(answer.string("error").isEmpty()) { answer.string("error") }
+        return answer.string("token")
+    }
+
+    private companion object {
+        val lastAsk = AtomicLong()
+    }
+}

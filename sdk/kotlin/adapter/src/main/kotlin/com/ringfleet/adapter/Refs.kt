@@ -1,0 +1,100 @@
+package com.ringfleet.adapter
+
+import com.ringfleet.Call
+import com.ringfleet.CallState
+import com.ringfleet.GroupInvitation
+import com.ringfleet.Invitation
+import com.ringfleet.InvitationState
+import com.ringfleet.Outcome
+import com.ringfleet.PeerState
+import com.ringfleet.internal.Json
+import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.launch
+
+/** The invitations, groups and calls of one client by their refs, and the events about them. */
+class Refs(private val output: Output, private val scope: CoroutineScope) {
+    private val targets = mutableMapOf<String, Any>()
+    private val byTarget = mutableMapOf<Any, String>()
+
+    /** The last state of each ref, and the refs that have an outcome. A call may share its ref with its invitation. */
+    private val states = mutableMapOf<String, String>()
+    private val decided = mutableSetOf<String>()
+
+    operator fun get(ref: String): Any = targets.getValue(ref)
+
+    fun refOf(target: Any): String? = byTarget[target]
+
+    fun add(ref: String, invitation: Invitation) {
+        if (!register(ref, invitation)) return
+        invitation.changes.subscribe { state ->
+            emitState(ref, invitation, state)
+            if (state >= InvitationState.ACCEPTED) emitOutcome(ref, invitation, invitation.outcome)
+        }
+    }
+
+    fun add(ref: String, group: GroupInvitation) {
+        register(ref, group)
+        group.invitations.forEach { add("$ref/${it.peer}", it) }
+        scope.launch {
+            val outcome = group.ended()
+            val decisive = group.accepted ?: group.invitations.last { it.outcome == outcome }
+            // Listeners run in order, so this one follows the events of the members.
+            decisive.changes.subscribe { emitOutcome(ref, decisive, outcome) }
+        }
+    }
+
+    fun add(ref: String, call: Call) {
+        if (!register(ref, call)) return
+        byTarget[call.invitation] = ref
+        var peerState: PeerState? = null
+        call.messages.subscribe { output.emit("message", "ref" to ref, "from" to it.from, "text" to it.text) }
+        call.changes.subscribe { state ->
+            emitState(ref, call.invitation, state)
+            if (state < CallState.ACTIVE) return@subscribe
+            emitOutcome(ref, call.invitation, call.outcome)
+            if (peerState != call.peerState.value && ref in decided) {
+                peerState = call.peerState.value
+                output.emit("peer", "ref" to ref, "state" to peerState?.word)
+            }
+            call.end?.takeIf { state == CallState.ENDED }?.run {
+                output.emit(
+                    "ended",
+                    "ref" to ref,
+                    "reason" to reason.name,
+                    "by" to by.word,
+                    "text" to text,
+                    "talkMs" to talkMs,
+                )
+            }
+        }
+    }
+
+    private fun register(ref: String, target: Any): Boolean =
+        (byTarget.putIfAbsent(target, ref) == null).also { if (it) targets[ref] = target }
+
+    private fun emitState(ref: String, invitation: Invitation, state: Enum<*>) {
+        if (states.put(ref, state.word) == state.word) return
+        output.emit("state", "ref" to ref, "id" to invitation.id, "state" to state.word)
+    }
+
+    private fun emitOutcome(ref: String, invitation: Invitation, outcome: Outcome?) {
+        if (outcome == null || !decided.add(ref)) return
+        val fields = when (outcome) {
+            is Outcome.Accepted -> Json.of("outcome" to "accepted", "response" to outcome.response)
+            is Outcome.Refused -> Json.of(
+                "outcome" to "refused",
+                "response" to outcome.response,
+                "reason" to outcome.reason?.name,
+            )
+            is Outcome.Canceled -> Json.of("outcome" to "canceled", "reason" to outcome.reason.name)
+            is Outcome.Failed -> Json.of(
+                "outcome" to "failed",
+                "code" to outcome.code.name,
+                "reason" to outcome.reason?.name,
+            )
+        }
+        val about =
+            with(invitation) { Json.of("ref" to ref, "id" to id, "peer" to peer, "direction" to direction.word) }
+        output.emit("outcome", about + fields)
+    }
+}

@@ -1,0 +1,128 @@
+package com.ringfleet
+
+import com.ringfleet.internal.LiveCall
+import com.ringfleet.internal.MAX_TEXT_BYTES
+import com.ringfleet.internal.checkText
+import java.util.UUID
+import java.util.concurrent.CompletableFuture
+import kotlinx.coroutines.flow.StateFlow
+import kotlinx.coroutines.flow.asStateFlow
+
+/** The first three are the states of the call's invitation. */
+public enum class CallState {
+    SENDING,
+    RINGING,
+    ACCEPTING,
+
+    /** Both sides know that the call is answered. */
+    ACTIVE,
+
+    /** This side has hung up, and waits for the node. */
+    ENDING,
+    ENDED,
+}
+
+/** The other side of an active call. */
+public enum class PeerState {
+    CONNECTED,
+    RECONNECTING,
+
+    /** The other app or its node knows only invitations. No message arrives, and only this side can end the call. */
+    UNSUPPORTED,
+}
+
+/** An invitation and what follows it: messages, the state of the other side, and the hang-up (docs/calls.md). */
+public class Call internal constructor(private val live: LiveCall) {
+    private val loop = live.session.loop
+
+    /** The invitation with [peer]. */
+    public val invitation: Invitation get() = loop.read { live.main.record.invitation }
+
+    /** One invitation for each member of a team, and otherwise only [invitation]. */
+    public val invitations: List<Invitation> get() = loop.read { live.legs.map { it.record.invitation } }
+
+    /** Unique in this client from the start, and never changes. */
+    public val key: String = invitation.key
+
+    /** The id of [invitation]. */
+    public val id: String get() = invitation.id
+    public val callUuid: UUID? get() = invitation.callUuid
+
+    /** The other user. In a call to a team it is the first member until one has accepted. */
+    public val peer: String get() = invitation.peer
+    public val content: String get() = invitation.content
+    public val channelId: String get() = invitation.channelId
+
+    /** An outgoing call becomes incoming if it crosses a call of the other user, and that call goes on. */
+    public val direction: Direction get() = invitation.direction
+    public val state: StateFlow<CallState> get() = live.shown.flow
+
+    /** Null until the call is answered and the node has reported on the other side. */
+    public val peerState: StateFlow<PeerState?> = live.peerStateFlow.asStateFlow()
+
+    /** The current state, and then the state after each change of any property. The flow completes at the end. */
+    public val changes: Events<CallState> get() = live.shown.changes
+
+    /**
+     * The texts of the other side, in order and once. Texts wait for the first subscriber. Until the answer they may
+     * come from each device that rings. The flow completes when the call has ended.
+     */
+    public val messages: Events<Message> get() = live.messages.emitter.events
+
+    /** The result of [answered], or null until then. */
+    public val outcome: Outcome? get() = loop.read { live.answered.value }
+
+    /** The result of [ended], or null until then. */
+    public val end: CallEnd? get() = loop.read { live.ended.value }
+
+    /** The time since the answer. It is 0 before the answer, and stops at the end. */
+    public val talkMs: Long get() = loop.read { live.main.talkMs }
+
+    /** Waits for the outcome of the invitation. It never fails, and canceling the coroutine does not end the call. */
+    @JvmSynthetic
+    public suspend fun answered(): Outcome = live.answered.await()
+
+    /** [answered] for Java. */
+    public fun answeredAsync(): CompletableFuture<Outcome> = loop.future { answered() }
+
+    /** Waits for the end of the call, which comes after [answered], also if nobody has accepted. */
+    @JvmSynthetic
+    public suspend fun ended(): CallEnd = live.ended.await()
+
+    /** [ended] for Java. */
+    public fun endedAsync(): CompletableFuture<CallEnd> = loop.future { ended() }
+
+    /**
+     * Asks to accept, or returns false if the call does not ring here. Join the media when [answered] returns
+     * [Outcome.Accepted].
+     *
+     * @throws RingfleetException if the response is not a text of at most 8,192 bytes of UTF-8.
+     */
+    @JvmOverloads
+    public fun accept(response: String = ""): Boolean {
+        checkText("response", response, MAX_TEXT_BYTES)
+        return loop.call { live.accept(response) }
+    }
+
+    /**
+     * Cancels, refuses or hangs up, whichever the state asks for. The other side gets the first 256 bytes of the text,
+     * unless the call is canceled.
+     */
+    @JvmOverloads
+    public fun hangUp(text: String = ""): Unit = loop.call { live.hangUp(text) }
+
+    /**
+     * Sends a text of at most 32,768 bytes, also while it rings. Returns true when a device of the other side has it,
+     * and false if the call ends first or the other side is [PeerState.UNSUPPORTED].
+     *
+     * @throws RingfleetException with the rule `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`. Then the text was
+     * not sent.
+     */
+    @JvmSynthetic
+    public suspend fun send(text: String): Boolean = loop.call { live.send(text) }.await()
+
+    /** [send] for Java. Texts are sent in the order of the calls. */
+    public fun sendAsync(text: String): CompletableFuture<Boolean> = loop.future { send(text) }
+
+    override fun toString(): String = "Call($direction, $peer, ${state.value})"
+}

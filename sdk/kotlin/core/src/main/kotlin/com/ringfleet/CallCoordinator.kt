@@ -1,0 +1,204 @@
+package com.ringfleet
+
+import com.ringfleet.SystemCalls.EndCause
+import com.ringfleet.internal.logFailure
+
+/**
+ * Keeps the system's call screen and a client in step, by Android's rules:
+ *
+ * - Doze stops the network, so the client is suspended in the background and relies on pushes.
+ * - Android lowers the priority of pushes that show nothing. So a ring is shown before [onPush] returns, and a ring
+ *   whose call is over becomes a missed call.
+ * - An app may start a foreground service from the background only right after a push. So the service starts in
+ *   [onPush], and runs until the last call has ended and its decline is sent.
+ * - Telecom allows 5 s for its callbacks. So [answer] and [end] return at once, also without a connection, and a call
+ *   whose accept fails is disconnected later.
+ *
+ * Create one for the life of the client. It subscribes to [Client.incoming], and starts in the background. Any thread
+ * may call it.
+ */
+public class CallCoordinator(private val client: Client, private val system: SystemCalls) {
+    private class Entry(val call: Call) {
+        /** The user whom the push was for, if there was one. */
+        var callee = ""
+        var onScreen = false
+        var connected = false
+
+        /** The user has accepted or declined here, so it is no missed call. */
+        var handled = false
+    }
+
+    /** The calls that have not ended, by their keys. */
+    private val entries = mutableMapOf<String, Entry>()
+
+    /** The latest invitations that are over, so that a late push neither rings nor shows a second missed call. */
+    private val over = LinkedHashSet<String>()
+    private var registration: PushRegistration? = null
+    private var registered = false
+
+    init {
+        client.suspend()
+        client.incoming.subscribe { show(it) }
+        client.turnedAway.subscribe { markOver(it.id, it.peer, missed = true) }
+        client.connectionChanges.subscribe { connectionChanged(it.state) }
+    }
+
+    /** Call it when the app becomes visible, and when it no longer is. */
+    public fun setForeground(visible: Boolean): Unit = if (visible) client.resume() else client.suspend()
+
+    /** Registers the device now or after the next login, and again after each later login. */
+    @Synchronized
+    public fun setPushRegistration(registration: PushRegistration) {
+        this.registration = registration
+        registered = false
+        register()
+    }
+
+    /** Handles a ring or a close. Call it before `onMessageReceived` returns. The app handles other kinds itself. */
+    @Synchronized
+    public fun onPush(push: Push) {
+        when (push.kind) {
+            Push.Kind.RING -> if (push.invitationId !in over) show(client.expect(push), push.callee)
+            Push.Kind.CLOSE -> close(push)
+            Push.Kind.TEST, Push.Kind.UNKNOWN -> Unit
+        }
+    }
+
+    /** Shows the result of [Client.call], which also keeps the app awake to confirm the accept. Returns the call. */
+    public fun start(call: Call): Call = call.also { show(it) }
+
+    /** The user has answered. The accept waits for the connection if there is none yet. */
+    @Synchronized
+    public fun answer(key: String) {
+        val entry = entries[key]?.takeIf { it.onScreen } ?: return
+        entry.handled = true
+        entry.call.accept()
+    }
+
+    /** The user has declined or hung up, or the system does not allow the call. */
+    @Synchronized
+    public fun end(key: String) {
+        val entry = entries[key] ?: return
+        entry.call.hangUp()
+        removeByUser(entry)
+    }
+
+    @Synchronized
+    private fun show(call: Call, callee: String = "") {
+        if (call.key in entries) return
+        val entry = Entry(call).also { it.callee = callee }
+        if (call.end != null) return finish(entry)
+        entries[call.key] = entry
+        entry.onScreen = true
+        val shown = logFailure("SystemCalls") {
+            if (entries.size == 1) system.keepAwake(true)
+            if (call.direction == Direction.INCOMING) system.reportIncoming(call) else system.reportOutgoing(call)
+        }
+        call.changes.subscribe { changed(entry, it) }
+        if (!shown) {
+            call.hangUp()
+            remove(entry, EndCause.ERROR)
+            if (call.direction == Direction.INCOMING) markOver(call.id, call.peer, missed = true)
+        }
+    }
+
+    @Synchronized
+    private fun changed(entry: Entry, state: CallState) {
+        when (state) {
+            CallState.SENDING, CallState.RINGING -> Unit
+            CallState.ACCEPTING -> entry.handled = true
+            CallState.ACTIVE -> if (entry.onScreen && !entry.connected) {
+                entry.connected = true
+                system.reportConnected(entry.call)
+            }
+            CallState.ENDING -> removeByUser(entry) // the app has called hangUp itself
+            CallState.ENDED -> try {
+                finish(entry)
+            } finally {
+                entries.remove(entry.call.key)
+                if (entries.isEmpty()) system.keepAwake(false)
+            }
+        }
+    }
+
+    /** A close stops the ringing at once, even without a network. The client learns the end by itself. */
+    private fun close(push: Push) {
+        val entry = entries[push.invitationId]
+        if (entry != null && entry.call.state.value != CallState.RINGING) return
+        if (entry != null) remove(entry, if (push.isMissed) EndCause.MISSED else EndCause.ANSWERED_ELSEWHERE)
+        markOver(push.invitationId, push.caller, missed = push.isMissed && isForUser(push.callee))
+    }
+
+    private fun finish(entry: Entry) {
+        val cause = causeOf(entry)
+        remove(entry, cause)
+        markOver(entry.call.key, entry.call.peer, missed = cause == EndCause.MISSED && isForUser(entry.callee))
+    }
+
+    private fun causeOf(entry: Entry): EndCause {
+        val outcome = entry.call.outcome
+        return when {
+            outcome is Outcome.Accepted -> causeOf(entry.call.end)
+            entry.call.direction == Direction.OUTGOING -> outgoingCauseOf(outcome)
+            outcome is Outcome.Refused -> EndCause.REJECTED
+            outcome is Outcome.Canceled && outcome.reason.isElsewhere -> EndCause.ANSWERED_ELSEWHERE
+            !entry.handled -> EndCause.MISSED
+            outcome is Outcome.Canceled -> EndCause.REMOTE
+            else -> EndCause.ERROR
+        }
+    }
+
+    private fun outgoingCauseOf(outcome: Outcome?) = when (outcome) {
+        is Outcome.Refused -> if (outcome.reason == Reason.CALLEE_BUSY) EndCause.BUSY else EndCause.REMOTE
+        is Outcome.Failed -> if (outcome.reason in unanswered) EndCause.REMOTE else EndCause.ERROR
+        else -> EndCause.LOCAL
+    }
+
+    private fun causeOf(end: CallEnd?) = when {
+        end?.reason == CallEnd.Reason.LOST -> EndCause.ERROR
+        end?.by == CallEnd.By.SELF -> EndCause.LOCAL
+        else -> EndCause.REMOTE
+    }
+
+    private fun removeByUser(entry: Entry) {
+        val declined = entry.call.direction == Direction.INCOMING && !entry.handled && !entry.connected
+        entry.handled = true
+        remove(entry, if (declined) EndCause.REJECTED else EndCause.LOCAL)
+    }
+
+    private fun remove(entry: Entry, cause: EndCause) {
+        if (!entry.onScreen) return
+        entry.onScreen = false
+        system.reportEnded(entry.call, cause)
+    }
+
+    @Synchronized
+    private fun markOver(id: String, caller: String, missed: Boolean) {
+        if (!over.add(id)) return
+        if (over.size > MAX_OVER) over.remove(over.first())
+        if (missed) system.showMissed(id, caller)
+    }
+
+    /** A push for an earlier user of the device must not show that user's callers. */
+    private fun isForUser(callee: String) = callee.isEmpty() || client.user.isEmpty() || callee == client.user
+
+    @Synchronized
+    private fun connectionChanged(state: ConnectionState) {
+        if (state == ConnectionState.DISCONNECTED) registered = false
+        if (state == ConnectionState.CONNECTED) register()
+    }
+
+    /** A registration that fails is repeated on the next connection. */
+    private fun register() {
+        val next = registration?.takeUnless { registered || client.pushApps.isEmpty() } ?: return
+        registered = true
+        client.registerPushAsync(next).whenComplete { _, error ->
+            if (error != null) synchronized(this) { registered = false }
+        }
+    }
+
+    private companion object {
+        const val MAX_OVER = 256
+        val unanswered = setOf(Reason.CALLEE_OFFLINE, Reason.NO_RESPONSE, Reason.EXPIRED)
+    }
+}

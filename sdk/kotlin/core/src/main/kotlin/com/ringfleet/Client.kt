@@ -1,0 +1,315 @@
+package com.ringfleet
+
+import com.ringfleet.internal.Countdown
+import com.ringfleet.internal.Crossing
+import com.ringfleet.internal.Group
+import com.ringfleet.internal.Json
+import com.ringfleet.internal.Loop
+import com.ringfleet.internal.MessageLimits
+import com.ringfleet.internal.PeerMessages
+import com.ringfleet.internal.Phone
+import com.ringfleet.internal.Queries
+import com.ringfleet.internal.Reception
+import com.ringfleet.internal.Record
+import com.ringfleet.internal.Session
+import com.ringfleet.internal.Terms
+import com.ringfleet.internal.checkArgument
+import com.ringfleet.internal.checkDevice
+import com.ringfleet.internal.checkUser
+import com.ringfleet.internal.randomKey
+import java.util.concurrent.CompletableFuture
+import kotlinx.coroutines.flow.StateFlow
+import kotlinx.coroutines.flow.asStateFlow
+
+/**
+ * One device of one user. Creating it has no effect before [login] or [expect]. Any thread may call its methods, and
+ * none of them blocks.
+ *
+ * Methods fail with a [RingfleetException]. Each suspending method has a twin for Java whose name ends in `Async`.
+ * Canceling a coroutine or a future ends only the wait. Java creates a client with a [ClientBuilder].
+ *
+ * @param urls the addresses of nodes, such as `wss://ring.example.com`.
+ * @param user who logs in. It is needed without a token; with one it must be the token's subject.
+ * @param device the id of this device, random by default. Store it if the app uses pushes. Two clients must not use
+ * the same id at a time.
+ * @param callWaiting lets calls ring during a call. Without it the user is busy from the accept to the end of a call.
+ * @param token is asked for each connection, and when a token expires soon. A node in development mode needs none.
+ */
+@Suppress("TooManyFunctions") // it is the entry to all features, and Java needs its own methods
+public class Client(
+    urls: List<String>,
+    user: String? = null,
+    device: String? = null,
+    callWaiting: Boolean = false,
+    platform: Platform = Platform(),
+    token: TokenProvider? = null,
+) {
+    public constructor(
+        url: String,
+        user: String? = null,
+        device: String? = null,
+        callWaiting: Boolean = false,
+        platform: Platform = Platform(),
+        token: TokenProvider? = null,
+    ) : this(listOf(url), user, device, callWaiting, platform, token)
+
+    public val device: String = device?.also(::checkDevice) ?: "kotlin-${randomKey()}"
+
+    internal val loop = Loop(platform)
+    private val session = Session(loop, urls, user?.also { checkUser("user", it) }.orEmpty(), this.device, token)
+    private val limits = MessageLimits(session)
+    private val queries = Queries(session)
+    private val phone = Phone(session, limits, callWaiting)
+    private val peerMessages = PeerMessages(session, limits)
+    private val crossing = Crossing(session)
+    private val reception = Reception(session, phone, crossing)
+
+    init {
+        session.parts += listOf(queries, phone, peerMessages)
+        session.invitations.listener = reception
+    }
+
+    /** The user as the node has it, from the login until the session ends. Otherwise the configured user, or empty. */
+    public val user: String get() = loop.read { session.user }
+    public val connection: StateFlow<ConnectionState> = session.stateFlow.asStateFlow()
+
+    /** Each change of [connection], with its error. */
+    public val connectionChanges: Events<ConnectionChange> get() = session.changes.events
+
+    /**
+     * The calls of other users, once each. A new subscriber first gets the calls that still ring. While nobody
+     * subscribes to this or to [incomingInvitations], calls wait, and callers are not told that it rings.
+     */
+    public val incoming: Events<Call> get() = reception.incomingCalls.events
+
+    /** The same for an app that uses only invitations. */
+    public val incomingInvitations: Events<IncomingInvitation> get() = reception.incomingInvitations.events
+
+    /** The calls that have not ended, the oldest first. It has incoming calls only while [incoming] is subscribed. */
+    public val calls: StateFlow<List<Call>> get() = phone.calls.flow
+
+    /** The invitations that have not ended, the oldest first. */
+    public val invitations: StateFlow<List<Invitation>> get() = reception.invitations.flow
+
+    /** The texts that users send with [sendMessage]. While nobody subscribes, their senders get no confirmation. */
+    public val messages: Events<Message> get() = peerMessages.emitter.events
+    public val turnedAway: Events<TurnedAway> get() = phone.turnedAway.events
+
+    /** The apps that a device may register for. It is empty without a session, and if the nodes send no pushes. */
+    public val pushApps: List<PushApp> get() = loop.read { session.lastWelcome.pushApps }
+
+    /**
+     * Logs in. It fails if the first connection fails or the node refuses. Afterwards the client reconnects by itself.
+     * During a session it checks the connection, and ends a suspension.
+     */
+    @JvmSynthetic
+    public suspend fun login(): Unit = loop.call(session::login).await()
+
+    public fun loginAsync(): CompletableFuture<Unit> = loop.future { login() }
+
+    /** Ends the session, and with it all calls. Push registrations stay. */
+    @JvmSynthetic
+    public suspend fun logout(): Unit = loop.call(session::logout).await()
+
+    public fun logoutAsync(): CompletableFuture<Unit> = loop.future { logout() }
+
+    /** Gives the current connection a new token. An app whose [TokenProvider] can get tokens does not need it. */
+    @JvmSynthetic
+    public suspend fun renewToken(token: String): Unit = loop.call {
+        session.checkOpen("a new token")
+        session.tokens.renewIfExpiring(token)
+    }.await()
+
+    public fun renewTokenAsync(token: String): CompletableFuture<Unit> = loop.future { renewToken(token) }
+
+    /**
+     * Says that the app is in the background. The client closes its connection without a logout as soon as no call and
+     * no request needs it. It connects again for [expect] and for requests of the app, until those are done.
+     */
+    public fun suspend(): Unit = loop.call(session::suspend)
+
+    /** Says that the app is in the foreground. The client connects at once, or checks its connection. */
+    public fun resume(): Unit = loop.call(session::resume)
+
+    /** Checks the connection now, and replaces it if it is dead. It ends no call. */
+    public fun networkChanged(): Unit = loop.call(session::reconnect)
+
+    /**
+     * Calls a user. It throws only for invalid arguments. If a call to that user is not answered yet, it returns that
+     * call. If a call from that user rings here, it accepts and returns that call.
+     *
+     * @param content a text for the callee, at most 8,192 bytes of UTF-8.
+     * @param channelId the name of the media channel, at most 64 bytes. Nodes do not interpret it.
+     * @param expireMs how long it may ring, from 1,000 to 600,000. With 0 the node decides, by default on 60 s.
+     * @param noResponseMs the time for a device of the callee to show it, in the same way. The node's default is 30 s.
+     */
+    @JvmOverloads
+    public fun call(
+        callee: String,
+        content: String = "",
+        channelId: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
+    ): Call = loop.call {
+        val terms = Terms(content, channelId, expireMs, noResponseMs)
+        phone.call(setOf(callee)) { listOf(send(callee, terms)) }.call
+    }
+
+    /** Calls a team. The first member who accepts takes the call. Duplicates and the own user are left out. */
+    @JvmOverloads
+    public fun call(
+        callees: Collection<String>,
+        content: String = "",
+        channelId: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
+    ): Call = loop.call {
+        val terms = Terms(content, channelId, expireMs, noResponseMs)
+        phone.call(callees.toSet() - session.user) { sendAll(callees, terms, open = false).members }.call
+    }
+
+    /** Invites a user. The arguments are those of [call]. */
+    @JvmOverloads
+    public fun invite(
+        callee: String,
+        content: String = "",
+        channelId: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
+    ): OutgoingInvitation =
+        loop.call { send(callee, Terms(content, channelId, expireMs, noResponseMs)).invitation as OutgoingInvitation }
+
+    /**
+     * Invites several users. At most one accept counts, and the other invitations are canceled with
+     * [Reason.ANSWERED_ELSEWHERE]. With [open] all may join.
+     */
+    @JvmOverloads
+    public fun inviteGroup(
+        callees: Collection<String>,
+        open: Boolean = false,
+        content: String = "",
+        channelId: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
+    ): GroupInvitation =
+        loop.call { GroupInvitation(sendAll(callees, Terms(content, channelId, expireMs, noResponseMs), open)) }
+
+    /**
+     * While the result is subscribed, two invitations that cross become one. The invitation of the user whose id sorts
+     * first goes on, and the other user's client gets the event. A [Call] does this by itself.
+     */
+    public fun joinCrossing(): Events<Joined> = crossing.joined.events
+
+    /**
+     * Returns the call that a push announces, at once. It can be accepted and hung up before there is a connection.
+     * The client logs in or reconnects, tells the caller that it rings, and ends the call if it is already over.
+     * [incoming] gets each call once, whether its push or the connection was first.
+     */
+    public fun expect(push: Push): Call = loop.call {
+        checkArgument(push.kind == Push.Kind.RING) { "expect() needs a push of the kind RING, not ${push.kind}" }
+        val known = session.invitations.records[push.invitationId]
+        checkArgument(known?.isCaller != true) { "this client has sent the invitation of the push" }
+        val record = known ?: session.invitations.expect(push)
+        if (known == null) {
+            record.expected?.start()
+        } else if (known.outcome == null) {
+            session.reconnect()
+        }
+        phone.callOf(record).call
+    }
+
+    /**
+     * Lets the nodes wake this device for the user's calls. Call it after each [login], and when the token changes. It
+     * returns when the registration is stored, and fails after 30 s.
+     */
+    @JvmSynthetic
+    public suspend fun registerPush(registration: PushRegistration): Unit = with(registration) {
+        val fields = Json.of("app" to app, "token" to token, "fid" to isFid, "sandbox" to isSandbox)
+        queries.changePushRegistration("registerPush", fields)
+    }
+
+    public fun registerPushAsync(registration: PushRegistration): CompletableFuture<Unit> =
+        loop.future { registerPush(registration) }
+
+    /** Removes one registration, or all of this [device]. When the user signs out, call it before [logout]. */
+    @JvmSynthetic
+    public suspend fun unregisterPush(registration: PushRegistration? = null): Unit = queries.changePushRegistration(
+        "unregisterPush",
+        Json.of(
+            "app" to registration?.app,
+            "token" to registration?.token,
+        ),
+    )
+
+    @JvmOverloads
+    public fun unregisterPushAsync(registration: PushRegistration? = null): CompletableFuture<Unit> =
+        loop.future { unregisterPush(registration) }
+
+    /**
+     * Sends a text to the connected devices of a user, without a call. Returns true when a device has it, and false if
+     * the user is offline; the text is not stored. It fails after 10 s without a confirmation.
+     */
+    @JvmSynthetic
+    public suspend fun sendMessage(user: String, text: String): Boolean =
+        loop.call { peerMessages.send(user, text) }.await()
+
+    public fun sendMessageAsync(user: String, text: String): CompletableFuture<Boolean> =
+        loop.future { sendMessage(user, text) }
+
+    /** Refuses new calls to the user for a time or until this session ends; 0 ends it. A [Call] does that by itself. */
+    @JvmOverloads
+    public fun setBusy(ms: Long, response: String = ""): Unit =
+        loop.call { session.busy.set(Countdown(loop.platform.clock, ms, response)) }
+
+    /** Refuses new calls for a time, 49 days at most; 0 ends it. It belongs to the user, and outlasts the session. */
+    @JvmSynthetic
+    public suspend fun setDoNotDisturb(ms: Long, response: String = "") {
+        queries.doNotDisturb(Countdown(loop.platform.clock, ms, response))
+    }
+
+    @JvmOverloads
+    public fun setDoNotDisturbAsync(ms: Long, response: String = ""): CompletableFuture<Unit> =
+        loop.future { setDoNotDisturb(ms, response) }
+
+    /** Returns the user's do not disturb, or null if it is off. */
+    @JvmSynthetic
+    public suspend fun doNotDisturb(): DoNotDisturb? = queries.doNotDisturb(null)
+
+    public fun doNotDisturbAsync(): CompletableFuture<DoNotDisturb?> = loop.future { doNotDisturb() }
+
+    /** Returns which users are online, with null where the node does not know or may not tell. */
+    @JvmSynthetic
+    public suspend fun online(users: Collection<String>): Map<String, Boolean?> = queries.online(users.toList())
+
+    public fun onlineAsync(users: Collection<String>): CompletableFuture<Map<String, Boolean?>> =
+        loop.future { online(users) }
+
+    /** Returns the last calls that the user has not answered on any device, the newest first. */
+    @JvmSynthetic
+    public suspend fun missedCalls(): List<MissedCall> = queries.missedCalls()
+
+    public fun missedCallsAsync(): CompletableFuture<List<MissedCall>> = loop.future { missedCalls() }
+
+    /** Returns a page of the calls from and to the user. It fails with UNAVAILABLE if the nodes keep no history. */
+    @JvmSynthetic
+    public suspend fun recentCalls(next: String? = null): RecentCalls = queries.recentCalls(next)
+
+    @JvmOverloads
+    public fun recentCallsAsync(next: String? = null): CompletableFuture<RecentCalls> =
+        loop.future { recentCalls(next) }
+
+    private fun send(callee: String, terms: Terms, group: Group? = null): Record {
+        checkUser("callee", callee)
+        checkArgument(callee != session.user) { "a user cannot invite itself" }
+        return session.invitations.invite(callee, terms, group, phone.afterHangUps()).also {
+            loop.later(crossing::invited)
+        }
+    }
+
+    private fun sendAll(callees: Collection<String>, terms: Terms, open: Boolean): Group {
+        callees.forEach { checkUser("callee", it) }
+        val others = callees.toSet() - session.user
+        checkArgument(others.isNotEmpty()) { "a call needs a callee other than the caller" }
+        return Group(session, open) { callee, group -> send(callee, terms, group) }.apply { others.forEach(::add) }
+    }
+}

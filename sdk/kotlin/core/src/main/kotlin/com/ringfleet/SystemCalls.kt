@@ -1,0 +1,47 @@
+package com.ringfleet
+
+/**
+ * The phone's call screen, as a [CallCoordinator] sees it. On Android it is Telecom, the notifications and a foreground
+ * service. An implementation only forwards, and passes the user's actions to [CallCoordinator.answer] and
+ * [CallCoordinator.end] with the [Call.key].
+ *
+ * The methods are called one at a time, on the thread that has called the coordinator or on
+ * [Platform.listenerExecutor]. They must not block.
+ */
+public interface SystemCalls {
+    /** Starts or stops the foreground service. It is started before the first call is reported. */
+    public fun keepAwake(awake: Boolean)
+
+    /** Adds the call to the system and shows that it rings. An exception declines the call. */
+    public fun reportIncoming(call: Call)
+
+    /** Adds the call to the system and shows it. An exception cancels the call. */
+    public fun reportOutgoing(call: Call)
+
+    /** Both sides know that the call is answered. */
+    public fun reportConnected(call: Call)
+
+    /** Removes the call. It comes once for each call that was reported. */
+    public fun reportEnded(call: Call, cause: EndCause)
+
+    /** Shows a missed call. It comes once for each invitation while the process lives. */
+    public fun showMissed(invitationId: String, caller: String)
+
+    /** Why a call leaves the screen. These match Telecom's `DisconnectCause`. */
+    public enum class EndCause {
+        /** This user has hung up or canceled. */
+        LOCAL,
+
+        /** The other side has hung up, has declined or has not answered. */
+        REMOTE,
+
+        /** This user has declined. */
+        REJECTED,
+        MISSED,
+        BUSY,
+        ANSWERED_ELSEWHERE,
+
+        /** The accept has failed, or a device was lost. */
+        ERROR,
+    }
+}

@@ -1,0 +1,101 @@
+package com.ringfleet
+
+/** A client reconnects by itself until its session ends. Then it is [DISCONNECTED]. */
+public enum class ConnectionState {
+    DISCONNECTED,
+    CONNECTING,
+    CONNECTED,
+    RECONNECTING,
+
+    /** The client has closed its connection after [Client.suspend]. The session goes on. */
+    SUSPENDED,
+}
+
+/** A new state of the connection. [error] is why the connection was lost, or why the session has ended. */
+public data class ConnectionChange(val state: ConnectionState, val error: RingfleetException?)
+
+/** Gets the token that your server has signed for the user. */
+public fun interface TokenProvider {
+    /** Returns null if there is no token. The client cancels the call if it no longer needs the token. */
+    public suspend fun token(request: TokenRequest): String?
+}
+
+/** Why a client asks for a token. A provider that caches tokens may return the cached one only for [LOGIN]. */
+public enum class TokenRequest {
+    /** The client is about to connect, for the first time or again. */
+    LOGIN,
+
+    /** The token of the connection expires soon. */
+    EXPIRING,
+
+    /** The client is about to connect again, and the last token has expired. */
+    EXPIRED,
+
+    /** The client is about to connect again, and a node has refused the last token. */
+    REFUSED,
+}
+
+/** Whether this device is the caller or the callee. */
+public enum class Direction { OUTGOING, INCOMING }
+
+/** A text of another user. */
+public data class Message(val text: String, val from: String)
+
+/** A call that was refused without ringing, because the user is busy or does not want to be disturbed. */
+public data class TurnedAway(val id: String, val peer: String, val content: String, val channelId: String)
+
+/** Two invitations have crossed. The client has canceled [own], and [incoming] is accepted. */
+public data class Joined(val incoming: IncomingInvitation, val own: OutgoingInvitation)
+
+/** The user's do not disturb, while it is on. Callers get the [response]. */
+public data class DoNotDisturb(val remainingMs: Long, val response: String)
+
+/** A call to the user that has ended without an answer. [endedAtMs] is in milliseconds since 1970. */
+public data class MissedCall(
+    val id: String,
+    val peer: String,
+    val channelId: String,
+    val reason: Reason,
+    val endedAtMs: Long,
+)
+
+/**
+ * A call from or to the user that no longer rings.
+ *
+ * @property group is the same for all callees of one call to a team, and otherwise empty.
+ * @property reason is null if the call was accepted or declined.
+ * @property endedAtMs is when it stopped ringing, in milliseconds since 1970.
+ * @property talkMs is 0 until the call has ended, and if neither app uses calls.
+ */
+public data class PastCall(
+    val id: String,
+    val direction: Direction,
+    val peer: String,
+    val channelId: String,
+    val group: String,
+    val isAccepted: Boolean,
+    val isMissed: Boolean,
+    val reason: Reason?,
+    val endedAtMs: Long,
+    val talkMs: Long,
+)
+
+/** A page of the user's history, the newest call first. Pass [next] to [Client.recentCalls] for the older calls. */
+public data class RecentCalls(val calls: List<PastCall>, val next: String?)
+
+/** An app of the nodes' push settings. For Android the [provider] is `fcm`. */
+public data class PushApp(val name: String, val provider: String)
+
+/**
+ * How the nodes can wake this device.
+ *
+ * @property app the name of a [PushApp].
+ * @property isFid whether the token is a Firebase installation id.
+ * @property isSandbox whether the token belongs to the sandbox of APNs.
+ */
+public class PushRegistration @JvmOverloads constructor(
+    public val app: String,
+    public val token: String,
+    public val isFid: Boolean = false,
+    public val isSandbox: Boolean = false,
+)

@@ -1,0 +1,48 @@
+package com.ringfleet.internal
+
+/** Decides when a client connects again, from what has happened to its earlier connections. */
+internal class Backoff(private val timers: Timers) {
+    private var maxWaitMs = FIRST_WAIT_MS
+    private var retryAt = NEVER
+    private var connectedAt = 0L
+    private var lateLoginUntil = Long.MIN_VALUE
+
+    /** Whether a Login that the client has given up may have arrived late, and replaced its newer connection. */
+    val mayHaveReplacedItself: Boolean get() = timers.now < lateLoginUntil
+
+    fun gaveUpLogin() {
+        lateLoginUntil = timers.now + LATE_LOGIN_MS
+    }
+
+    fun connected() {
+        connectedAt = timers.now
+    }
+
+    /** With [spread] the node has asked for a random part of [retryAfterMs], so that its clients move one by one. */
+    fun failed(wasConnected: Boolean, retryAfterMs: Long, spread: Boolean) {
+        if (wasConnected && timers.now >= connectedAt + STABLE_MS) maxWaitMs = FIRST_WAIT_MS
+        retryAt = timers.wakeAfter(if (spread) jitter(retryAfterMs) else retryAfterMs + jitter(maxWaitMs))
+        maxWaitMs = minOf(2 * maxWaitMs, MAX_WAIT_MS)
+    }
+
+    /** Returns true once, when it is time for the next attempt. */
+    fun takeDue(): Boolean = timers.isDue(retryAt).also { if (it) retryAt = NEVER }
+
+    fun skipWait() {
+        if (retryAt != NEVER) retryAt = timers.wakeAfter(0)
+    }
+
+    fun reset() {
+        retryAt = NEVER
+        maxWaitMs = FIRST_WAIT_MS
+    }
+
+    private companion object {
+        const val FIRST_WAIT_MS = 250L
+        const val MAX_WAIT_MS = 10_000L
+
+        /** A connection that has lasted this long resets the wait. */
+        const val STABLE_MS = 10_000
+        const val LATE_LOGIN_MS = 60_000
+    }
+}

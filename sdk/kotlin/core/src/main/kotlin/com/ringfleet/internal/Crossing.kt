@@ -1,0 +1,79 @@
+package com.ringfleet.internal
+
+import com.ringfleet.IncomingInvitation
+import com.ringfleet.InvitationState
+import com.ringfleet.Joined
+import com.ringfleet.OutgoingInvitation
+
+/**
+ * Makes one call of two when two users call each other (docs/protocol.md, "Calls that cross"). Calls are always joined,
+ * and plain invitations only while the app subscribes to [joined].
+ */
+internal class Crossing(private val session: Session) {
+    private val loop = session.loop
+    private val invitations = session.invitations
+
+    /** The incoming invitations for which this side is giving up its own. */
+    private val joins = mutableMapOf<Record, Promise<Unit>>()
+
+    val joined: Emitter<Joined> = Emitter(loop, replay = { emptyList<Joined>().also { loop.later(::invited) } })
+
+    /** An invitation has come. Returns a promise if it must not be shown before that has resolved. */
+    fun arrived(incoming: Record): Promise<Unit>? {
+        val own = ownInvitation(incoming) ?: return null
+        if (own.call != null && incoming.expected != null) return null // a push becomes a call of its own
+        if (session.user < incoming.peer) return loop.whenAll(listOf(incoming.ended), WAIT_MS)
+        return joinIfDue(incoming, own)
+    }
+
+    /** The user has sent invitations, perhaps to somebody whose invitation rings. */
+    fun invited() = invitations.records.live.filter { it.isRinging }.forEach { incoming ->
+        ownInvitation(incoming)?.takeIf { it.call == null }?.let { joinIfDue(incoming, it) }
+    }
+
+    /** Returns the unanswered outgoing invitation that an incoming one crosses. */
+    private fun ownInvitation(incoming: Record) = invitations.records.live.find {
+        val unanswered = it.state == InvitationState.SENDING || it.state == InvitationState.RINGING
+        it.isCaller && it.peer == incoming.peer && unanswered && (it.call != null || joined.hasSubscribers)
+    }
+
+    /** The side whose user sorts last gives up its invitation, unless that is for a conference. */
+    private fun joinIfDue(incoming: Record, own: Record): Promise<Unit>? {
+        if (session.user <= incoming.peer || own.group?.isOpen == true) return null
+        return joins.getOrPut(incoming) {
+            val decided = Promise<Unit>(loop)
+            own.call?.holdUntil(decided)
+            loop.later { giveUp(incoming, own, decided) }
+            decided
+        }
+    }
+
+    /** A team's call is given up as a whole, because any other member could still accept it. */
+    private fun giveUp(incoming: Record, own: Record, decided: Promise<Unit>) {
+        val team = own.group?.members ?: listOf(own)
+        team.forEach { invitations.cancel(it, superseded = true) }
+        loop.whenAll(team.map { it.ended }).then {
+            val accepted = team.any { it.state == InvitationState.ACCEPTED }
+            if (own.state == InvitationState.CANCELED && !accepted) join(incoming, own)
+            joins -= incoming
+            decided.resolve(Unit)
+        }
+    }
+
+    private fun join(incoming: Record, own: Record) {
+        val call = own.call
+        if (call != null && incoming.call == null) return call.join(incoming)
+        invitations.reply(incoming, accept = true)
+        if (call != null) return // a push has made it a call of its own meanwhile
+        incoming.ended.then {
+            if (incoming.state == InvitationState.ACCEPTED) {
+                joined.emit(Joined(incoming.invitation as IncomingInvitation, own.invitation as OutgoingInvitation))
+            }
+        }
+    }
+
+    private companion object {
+        /** How long an invitation that crosses an own one is not shown: the other side may be about to cancel it. */
+        const val WAIT_MS = 2_000L
+    }
+}

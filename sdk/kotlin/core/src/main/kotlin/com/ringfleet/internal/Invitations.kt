@@ -1,0 +1,338 @@
+package com.ringfleet.internal
+
+import com.ringfleet.Push
+
+/**
+ * All invitations of one device. It passes the app's actions and the node's frames to the [Machine] of an invitation,
+ * and does what the machine asks for.
+ */
+internal class Invitations(private val session: Session) {
+    interface Listener {
+        /** Whether the app would be told of an offer. If not, offers wait for [showWaitingOffers]. */
+        val isListening: Boolean
+
+        /** The app's view of an invitation has changed, or the invitation is new. */
+        fun changed(record: Record)
+
+        fun turnedAway(view: View)
+    }
+
+    private class WaitingOffer(val view: View, val arrivedAt: Long)
+
+    private val timers = session.timers
+    private val requests = Requests(session)
+
+    /** These offers are not reported, because nothing rings yet. */
+    private val waitingOffers = LinkedHashMap<String, WaitingOffer>()
+    val records = Records(session)
+    lateinit var listener: Listener
+
+    private val mayShowOffers: Boolean get() = session.mayShowOffers && listener.isListening
+
+    /** The Send goes out at the end of the step, or when [after] resolves. Until then a cancel leaves no trace. */
+    fun invite(callee: String, terms: Terms, group: Group?, after: Promise<Unit>): Record {
+        session.checkSleep() // a sleep before the invitation must not count for it
+        val body = terms.sendBody(callee, group?.id)
+        val record = Record(session, Machine(isCaller = true), callee, terms.content, terms.channelId, body)
+        val error = when {
+            !session.isOpen -> "NOT_LOGGED_IN"
+            records.isFull -> "LIMIT_EXCEEDED"
+            else -> null
+        }
+        record.group = group
+        record.machine.send()
+        record.sendUntil = timers.wakeAfter(terms.noResponseMs.ifZero(session.lastWelcome.noResponseMs))
+        records.add(record)
+        val request = requests.add(RequestKind.SEND, record, body)
+        after.then {
+            if (record.machine.hasEnded) return@then
+            if (error == null) request.transmit() else apply(record, record.machine.endHere(Phase.FAILED, error))
+        }
+        apply(record)
+        return record
+    }
+
+    /** Returns the record for a push, which rings until [ExpectedInvitation] or the first view ends it. */
+    fun expect(push: Push): Record {
+        session.checkSleep() // a sleep before the push must not count for it
+        waitingOffers.remove(push.invitationId) // the node repeats that offer
+        val machine = Machine(isCaller = false, id = push.invitationId, phase = Phase.RINGING)
+        val record = Record(session, machine, push.caller, push.content, push.channelId)
+        record.expected = ExpectedInvitation(record, push)
+        records.add(record)
+        apply(record)
+        return record
+    }
+
+    fun endExpected(record: Record, end: Phase, reason: String = "", code: String = "EXPIRE") {
+        if (record.expected == null) return
+        record.expected = null
+        apply(record, record.machine.endHere(end, if (end == Phase.FAILED) code else "", reason))
+    }
+
+    /** Returns false if it is too late. */
+    fun cancel(record: Record, superseded: Boolean = false): Boolean {
+        val output = record.machine.cancel()
+        if (output.error != null) return false
+        if (superseded) record.superseded = true
+        val unsent = requests.find(record, RequestKind.SEND)?.let { it.isFirstSend && !it.maybeReceived } == true
+        apply(record, if (unsent) record.machine.endHere(Phase.CANCELED, reason = "CALLER_CANCELED") else output)
+        return true
+    }
+
+    /** Returns false if the invitation is already answered or has ended. */
+    fun reply(record: Record, accept: Boolean, response: String = ""): Boolean {
+        val expected = record.expected
+        if (expected != null && !accept) record.machine.phase = Phase.RINGING // withdraws an accept that still waits
+        val output = record.machine.reply(accept)
+        if (output.error != null) return false
+        record.machine.response = response
+        if (accept && expected == null) record.deadline = NEVER // the node's answer has the deadline of the accept
+        apply(record, if (expected == null) output else Output())
+        if (!accept) expected?.decline()
+        return true
+    }
+
+    fun showWaitingOffers() {
+        if (waitingOffers.isNotEmpty()) session.checkSleep()
+        if (!mayShowOffers) return
+        val offers = waitingOffers.values.toList()
+        waitingOffers.clear()
+        for (offer in offers) {
+            val remainingMs = offer.view.remainingMs - (timers.now - offer.arrivedAt)
+            when {
+                offer.view.remainingMs == 0L -> receiveView(offer.view)
+                remainingMs > 0 -> receiveView(offer.view.copy(remainingMs = remainingMs))
+            }
+        }
+    }
+
+    fun receive(frame: Json) {
+        frame.child("answer")?.let(::receiveAnswer)
+        frame.child("retell")?.let { receiveRetell(it.string("invitationId"), it.string("side") == sideName(true)) }
+        View.find(frame)?.let { view ->
+            if (!view.forCaller && view.settled && view.reason == "CALLEE_BUSY") listener.turnedAway(view)
+            receiveView(view)
+        }
+    }
+
+    fun welcomed() {
+        records.welcomed()
+        requests.welcomed()
+    }
+
+    fun tick() {
+        for (send in requests.firstSends) {
+            val record = send.record
+            when {
+                record.machine.ending || !timers.isDue(record.sendUntil) -> Unit
+                send.maybeReceived -> cancel(record)
+                else -> apply(record, record.machine.endHere(Phase.FAILED, "UNAVAILABLE"))
+            }
+        }
+        if (session.welcome == null) return
+        requests.tick()
+        records.tick()
+    }
+
+    /**
+     * There is no connection, and the last frame came at [heardAt]. Counts the sleep that was marked and ends what is
+     * over because of it, so that nothing rings here, and nothing is sent again to ring elsewhere.
+     */
+    fun disconnected(heardAt: Long) {
+        waitingOffers.clear() // the node offers again what still rings
+        for (record in records.all) {
+            val sleptMs = record.countSleep()
+            val awayMs = timers.now - maxOf(heardAt, record.beganAt) + sleptMs
+            val wasPaused = sleptMs > 0 || awayMs > PAUSED_MS
+            if (record.machine.hasEnded || record.expected != null || !wasPaused) continue
+            record.overdue = record.sendUntil <= timers.now
+            if (!record.isCaller && record.machine.phase == Phase.RINGING && record.deadline <= timers.now) {
+                apply(record, record.machine.endHere(Phase.FAILED, "EXPIRE", "EXPIRED"))
+            } else if (awayMs > session.lastWelcome.lingerMs) {
+                apply(record, record.machine.forget())
+            }
+        }
+    }
+
+    /**
+     * Ends all live invitations on this side, because the node no longer can. Outgoing ones are canceled with
+     * [reason]. Without a reason the session goes on, and the outcomes are unknown. The invitation of a push ends only
+     * with a logout, because it may ring before there is a session.
+     */
+    fun endAll(reason: String? = null) {
+        for (record in records.live.filter { it.expected == null || reason == "CALLER_LOGGED_OUT" }) {
+            val machine = record.machine
+            if (machine.hasEnded) continue
+            record.expected = null
+            val mayRingAgain = reason != null && !record.isCaller && machine.phase == Phase.RINGING
+            val canceled = reason?.takeIf { record.isCaller && machine.confirmed.isEmpty() }
+            apply(
+                record,
+                if (canceled !=
+                    null
+                ) {
+                    machine.endHere(Phase.CANCELED, reason = canceled)
+                } else {
+                    machine.forget()
+                },
+            )
+            if (mayRingAgain) records.remove(record) // after another login
+        }
+        waitingOffers.clear()
+    }
+
+    private fun apply(record: Record, output: Output = Output(), answer: Json = Json.EMPTY) {
+        val machine = record.machine
+        records.index(record)
+        if (output.report != null && !machine.settled) {
+            // A node that repeats an offer may have lost the time at which it began to ring, or the accept.
+            val repeatedOffer = !record.isCaller && !output.event && requests.find(record, RequestKind.ACCEPT) == null
+            session.report(if (repeatedOffer) record.fullReport() else output.report)
+        }
+        if (output.request != null && requests.find(record, output.request) == null) {
+            val fields =
+                Json.of(
+                    "invitationId" to record.id,
+                    "response" to machine.response,
+                    "answeredElsewhere" to record.superseded,
+                )
+            requests.add(output.request, record, fields).transmit()
+        }
+        if (machine.confirmed.isNotEmpty()) record.group?.confirmed(record)
+        if (machine.hasEnded && record in records.live) {
+            requests.removeAll { it.record === record }
+            records.retire(record)
+        }
+        if (record.show(answer)) listener.changed(record)
+        record.call?.update()
+    }
+
+    private fun applyView(record: Record, view: View) {
+        val output = record.machine.update(view)
+        record.calleeOffline = view.calleeOffline
+        record.noteRemaining(view)
+        apply(record, output)
+    }
+
+    private fun receiveView(view: View) {
+        val record = records[view.id]
+        when {
+            record == null -> if (view.forCaller) receiveUnknownLocal(view) else receiveUnknownRemote(view)
+            record.isCaller != view.forCaller -> Unit
+            record.expected != null -> receiveExpected(record, view)
+            !record.machine.settled -> applyView(record, view)
+            !view.settled -> session.report(record.machine.report())
+        }
+    }
+
+    /** An unanswered Send may be this invitation. Without one, an earlier program has sent it. */
+    private fun receiveUnknownLocal(view: View) {
+        val sends = requests.firstSends
+        sends.forEach { it.repeat(minGapMs = MIN_RESEND_MS) }
+        if (sends.isEmpty() && view.phase.isFinal && !view.settled) {
+            session.report(Machine(isCaller = true, id = view.id, phase = view.phase).report())
+        }
+    }
+
+    private fun receiveUnknownRemote(view: View) {
+        val waited = waitingOffers.remove(view.id) != null
+        if (view.settled) return
+        if (view.isOffer && !mayShowOffers) {
+            if (waited || waitingOffers.size < Records.MAX_LIVE) waitingOffers[view.id] = WaitingOffer(view, timers.now)
+            return
+        }
+        val record = Record(session, Machine(isCaller = false), view.caller, view.content, view.channelId)
+        if (!view.isOffer) {
+            // It was never shown here, and after this report it must not be.
+            session.report(record.machine.update(view).report)
+            endUnshown(view) { end, reason, code -> record.machine.endHere(end, code, reason) }
+            record.show()
+            records.retire(record)
+        } else if (!records.isFull) {
+            records.add(record)
+            applyView(record, view)
+        }
+    }
+
+    /** The node has sent the first view of an invitation that a push has announced. */
+    private fun receiveExpected(record: Record, view: View) {
+        if (record.machine.ending) return // the link is refusing it, and the node repeats the view
+        if (!view.isOffer) {
+            session.report(Machine(isCaller = false).update(view).report)
+            endUnshown(view) { end, reason, code -> endExpected(record, end, reason, code) }
+            return
+        }
+        record.expected = null
+        record.deadline = NEVER
+        record.content = view.content
+        val accepting = record.machine.phase == Phase.ACCEPTING
+        if (accepting) apply(record, Output(request = RequestKind.ACCEPT)) else applyView(record, view)
+    }
+
+    private inline fun endUnshown(view: View, end: (Phase, reason: String, code: String) -> Unit) {
+        val phase = endOfUnshown(view)
+        if (phase == view.phase) end(phase, view.reason, view.code) else end(phase, "OUTCOME_FORGOTTEN", "EXPIRE")
+    }
+
+    private fun receiveAnswer(answer: Json) {
+        val request = requests[answer.string("requestId")] ?: return
+        val record = request.record
+        val error = answer.enumName("error")
+        val tryAgain = when (error) {
+            "UNAVAILABLE" -> true
+            "LIMIT_EXCEEDED" -> !request.isFirstSend
+            "NOT_FOUND" -> request.kind != RequestKind.SEND && timers.now < record.recoveringUntil
+            else -> false
+        }
+        if (tryAgain) return request.postpone(answer.uint32("retryAfterMs"))
+        requests.removeAll { it === request }
+        val view = View.find(answer)?.takeIf { it.forCaller == record.isCaller }
+        if (request.isFirstSend) return receiveSendAnswer(record, answer, view)
+        if (view?.id == record.id) applyView(record, view)
+        if (error.isNotEmpty() && !request.recovery) apply(record, record.machine.rejected(error))
+    }
+
+    private fun receiveSendAnswer(record: Record, answer: Json, view: View?) {
+        val id = answer.string("invitationId")
+        val error = answer.enumName("error").ifEmpty { if (id.isEmpty()) "ALREADY_END" else "" }
+        when {
+            view != null && view.phase.isFinal -> applyView(record, view)
+            error.isEmpty() -> applyView(record, view?.takeIf { it.phase != Phase.IDLE } ?: View(true, id, Phase.SENT))
+            else -> {
+                record.machine.rejected(error)
+                if (!record.machine.hasEnded) record.machine.endHere(Phase.FAILED, error)
+                apply(record, answer = answer)
+            }
+        }
+    }
+
+    /** The node asks for an invitation that it has lost. */
+    private fun receiveRetell(id: String, forCaller: Boolean) {
+        val record = records[id]
+        if (record == null && forCaller) requests.firstSends.forEach { it.repeat() }
+        if (record == null || record.isCaller != forCaller) return
+        if (record.isCaller && !record.machine.hasEnded) {
+            val send = requests.find(record, RequestKind.SEND)
+            if (send != null) {
+                send.repeat(soon = true)
+            } else {
+                val body = record.sendBody + Json.of("resumed" to record.resumed())
+                requests.add(RequestKind.SEND, record, body, recovery = true).transmit()
+            }
+            session.report(record.machine.report())
+        } else {
+            session.report(record.fullReport())
+        }
+        requests.of(record).filter { it.kind != RequestKind.SEND }.forEach { it.repeat(soon = true) }
+        record.recoveringUntil = timers.now + RECOVERY_MS
+    }
+
+    private companion object {
+        const val MIN_RESEND_MS = 250L
+        const val RECOVERY_MS = 5_000
+
+        /** A program that has heard nothing for this long before it gives up its connection was paused. */
+        const val PAUSED_MS = 60_000
+    }
+}

@@ -1,0 +1,190 @@
+package com.ringfleet.internal
+
+import com.ringfleet.Call
+import com.ringfleet.CallEnd
+import com.ringfleet.CallState
+import com.ringfleet.InvitationState
+import com.ringfleet.Outcome
+import com.ringfleet.PeerState
+import kotlinx.coroutines.flow.MutableStateFlow
+
+/** One call on this device. It derives what the app sees from the call's invitations and their legs. */
+internal class LiveCall(private val phone: Phone, records: List<Record>) {
+    val session = phone.session
+
+    /** The legs that decide the outcome: one for each member of a team. */
+    var legs = records.map(::newLeg)
+        private set
+
+    /** The legs that are still reported. After a join it also has the earlier legs. */
+    private val openLegs = legs.toMutableList()
+
+    /** The leg with the user who accepts, and the first leg until then. */
+    var main = legs.first()
+        private set
+
+    /** How many joins are undecided. Meanwhile the call does not end with its invitations. */
+    private var holds = 0
+    private var hungUp = false
+    private var shownProperties: List<Any?>? = null
+
+    val messages = CallMessages(session, phone.limits, main.record.isCaller)
+    val answered = Promise<Outcome>(session.loop)
+    val ended = Promise<CallEnd>(session.loop)
+    val shown = Observed(session.loop, if (main.record.isCaller) CallState.SENDING else CallState.RINGING)
+    val peerStateFlow = MutableStateFlow<PeerState?>(null)
+    var peerState: PeerState? = null
+        private set
+    val call = Call(this)
+
+    val state: CallState get() = shown.value
+    val isEngaged: Boolean get() = state == CallState.ACCEPTING || state == CallState.ACTIVE
+
+    private val isDecided: Boolean get() = answered.value != null
+    private val hasEnded: Boolean get() = ended.value != null
+
+    /** 0 without a connection, or if its node does not know calls. */
+    private val graceMs: Long get() = session.welcome?.callGraceMs ?: 0
+
+    fun legOf(id: String): Leg? = openLegs.find { it.id == id }
+
+    fun changeLegs(change: (Leg) -> Unit) {
+        openLegs.forEach(change)
+        update()
+    }
+
+    /** Does what is due. */
+    fun update() {
+        openLegs.forEach(::updateLeg)
+        openLegs.removeAll { it.end != null && it.settled }
+        if (!isDecided) decideOutcome()
+        if (graceMs > 0) legs.filter(::carriesMessages).filter { it.end == null }.forEach(messages::transmit)
+        if (!hasEnded) show()
+        if (hasEnded && openLegs.isEmpty()) phone.forget(this)
+    }
+
+    fun receiveMessage(leg: Leg, frame: Json) {
+        if (carriesMessages(leg)) messages.receive(leg, frame)
+        update()
+    }
+
+    fun send(text: String): Promise<Boolean> =
+        messages.send(text, main.takeUnless { hungUp || hasEnded }).also { update() }
+
+    fun accept(response: String = ""): Boolean =
+        !main.record.isCaller && session.invitations.reply(main.record, accept = true, response)
+
+    fun hangUp(given: String) {
+        if (hungUp || hasEnded) return
+        hungUp = true
+        val text = repairText(given, MAX_END_TEXT_BYTES)
+        legs.forEach { it.hangUp(text) }
+        legs.map { it.record }.forEach {
+            if (it.isCaller) session.invitations.cancel(it) else session.invitations.reply(it, accept = false, text)
+        }
+        update()
+    }
+
+    fun holdUntil(decided: Promise<Unit>) {
+        holds++
+        decided.then {
+            holds--
+            update()
+        }
+    }
+
+    /** Continues the call with the other user's invitation instead of its own, and accepts that invitation. */
+    fun join(incoming: Record) {
+        if (hungUp || isDecided) return
+        if (!main.record.isCaller || !incoming.isRinging) return
+        main = newLeg(incoming)
+        legs = listOf(main)
+        openLegs += main
+        messages.joined()
+        accept()
+    }
+
+    private fun newLeg(record: Record) = Leg(record, phone.callWaiting).also { record.call = this }
+
+    /** After the answer, other members of a team may still ring for a moment. */
+    private fun carriesMessages(leg: Leg) = if (isDecided) leg === main else leg.end == null
+
+    private fun updateLeg(leg: Leg) {
+        leg.followInvitation()
+        session.timers.wakeAt(leg.advance())
+        if (graceMs > 0) leg.takeFrame(graceMs)?.let { session.send("leg", it) }
+    }
+
+    private fun decideOutcome() {
+        val taken = legs.find { it.isAnswered }
+        main = taken ?: legs.find { it.record.state == InvitationState.ACCEPTING } ?: legs.first()
+        if (taken == null && (holds > 0 || legs.any { it.end == null })) return
+        val outcome = (taken ?: legs.maxBy { it.endedAt }).record.outcome ?: return
+        taken?.let(messages::answered)
+        answered.resolve(outcome)
+    }
+
+    private fun show() {
+        updatePeerState()
+        val outcome = answered.value
+        val end = main.finalEnd?.let { legEnd -> outcome?.let { callEnd(legEnd, it) } }
+        val next = if (end != null) CallState.ENDED else liveState()
+        val properties = listOf(next, peerState, main, main.record.id, main.record.content, outcome)
+        if (properties == shownProperties) return
+        shownProperties = properties
+        val wasEngaged = isEngaged
+        shown.set(next, last = end != null)
+        if (end != null) {
+            messages.finish()
+            ended.resolve(end)
+        }
+        phone.changed(this, wasEngaged)
+    }
+
+    private fun updatePeerState() {
+        if (main.isAnswered && main.end == null && session.welcome != null) {
+            val next = main.peerState(nodeKnowsCalls = graceMs > 0) ?: peerState
+            if (next != peerState) session.loop.publish { peerStateFlow.value = next }
+            peerState = next
+        }
+        if (peerState == PeerState.UNSUPPORTED) messages.failReceipts()
+    }
+
+    private fun liveState(): CallState {
+        val states = legs.map { it.record.state }
+        return when {
+            hungUp -> CallState.ENDING
+            isDecided -> CallState.ACTIVE
+            InvitationState.ACCEPTING in states -> CallState.ACCEPTING
+            InvitationState.RINGING in states -> CallState.RINGING
+            InvitationState.SENDING in states -> CallState.SENDING
+            holds > 0 -> state
+            else -> CallState.ENDING
+        }
+    }
+
+    private fun callEnd(end: LegEnd, outcome: Outcome): CallEnd {
+        val reason = enumOf(end.reason, CallEnd.Reason.UNKNOWN)
+        val isCaller = main.record.isCaller
+        return when (outcome) {
+            is Outcome.Accepted -> {
+                val by = when (end.by) {
+                    main.side -> CallEnd.By.SELF
+                    sideName(!isCaller) -> CallEnd.By.PEER
+                    else -> CallEnd.By.SERVER
+                }
+                CallEnd(reason, by, end.text, end.talkMs)
+            }
+            is Outcome.Refused -> CallEnd(reason, if (isCaller) CallEnd.By.PEER else CallEnd.By.SELF, outcome.response)
+            is Outcome.Canceled -> when {
+                isCaller -> CallEnd(reason, CallEnd.By.SELF)
+                else -> CallEnd(reason, if (outcome.reason.isElsewhere) CallEnd.By.SERVER else CallEnd.By.PEER)
+            }
+            is Outcome.Failed -> CallEnd(reason, CallEnd.By.SERVER)
+        }
+    }
+
+    private companion object {
+        const val MAX_END_TEXT_BYTES = 256
+    }
+}

@@ -1,0 +1,114 @@
+package com.ringfleet.internal
+
+import com.ringfleet.Call
+import com.ringfleet.CallState
+import com.ringfleet.RingfleetException
+import com.ringfleet.TurnedAway
+
+/** All calls of one client, and the rules between them (docs/protocol-calls.md, "Several calls on one device"). */
+internal class Phone(val session: Session, val limits: MessageLimits, val callWaiting: Boolean) : SessionPart {
+    private val loop = session.loop
+    private val invitations = session.invitations
+
+    /** The calls that have not ended, or whose legs are still reported. */
+    private val all = LinkedHashSet<LiveCall>()
+
+    /** The hang-ups that a new invitation waits for, because its callee may still be busy with this device. */
+    private val hangUps = mutableSetOf<Promise<Unit>>()
+
+    val calls = Observed<List<Call>>(loop, emptyList())
+    val turnedAway = Emitter<TurnedAway>(loop)
+
+    override val isActive: Boolean get() = all.any { it.main.awaitsNode }
+    override val needsConnection: Boolean get() = all.any { it.state != CallState.ENDED } || isActive
+
+    fun afterHangUps(): Promise<Unit> = loop.whenAll(hangUps)
+
+    /** Returns the call of an incoming invitation, and makes it if there is none. */
+    fun callOf(incoming: Record): LiveCall = incoming.call ?: add(listOf(incoming))
+
+    /** Returns the call with these users. [invite] sends its invitations, unless there is such a call already. */
+    fun call(users: Set<String>, invite: () -> List<Record>): LiveCall {
+        val unanswered = all.find { call ->
+            val peers = call.legs.map { it.record.peer }.toSet()
+            val same = if (call.main.record.isCaller) peers == users else users.containsAll(peers)
+            same && call.answered.value == null && call.state != CallState.ENDING
+        }
+        val call = unanswered
+            ?: invitations.records.live.find { it.isRinging && it.peer in users }?.let(::callOf)
+            ?: add(invite())
+        call.accept() // has no effect on an outgoing call
+        return call
+    }
+
+    /**
+     * Holds back an invitation that arrives during a call, and declines it if the call goes on. The node refuses
+     * invitations to a busy user, so the call may be over: after a reconnect a device gets offers before it learns the
+     * end. Returns null if there is no such call.
+     */
+    fun holdDuringCall(incoming: Record): Promise<Unit>? {
+        val engaged = all.filter { it.isEngaged }
+        if (callWaiting || engaged.isEmpty()) return null
+        return loop.whenAll(engaged.map { it.ended }, DECLINE_AFTER_MS).apply {
+            then { if (all.any { it.isEngaged }) decline(incoming) }
+        }
+    }
+
+    fun changed(call: LiveCall, wasEngaged: Boolean) {
+        calls.setIfChanged(all.filter { it.state != CallState.ENDED }.map { it.call })
+        if (wasEngaged && call.state == CallState.ENDING) {
+            val wait = loop.whenAll(listOf(call.ended), HANG_UP_WAIT_MS)
+            hangUps += wait
+            wait.then { hangUps -= wait }
+        }
+        if (call.isEngaged && !wasEngaged && !callWaiting) invitations.records.live.toList().forEach(::decline)
+    }
+
+    fun forget(call: LiveCall) {
+        all -= call
+    }
+
+    override fun receive(frame: Json) {
+        withLeg(frame.child("leg")) { call, leg, view ->
+            leg.applyView(view)
+            call.update()
+        }
+        withLeg(frame.child("callMessage"), LiveCall::receiveMessage)
+        // The stream's timer repeats a message that was rejected. But the node may also lack the leg.
+        withLeg(frame.child("messageError")?.takeIf { it.enumName("error") == "NOT_FOUND" }) { call, _, _ ->
+            call.changeLegs { it.changed = true }
+        }
+    }
+
+    override fun welcomed(welcome: Welcome) =
+        changeLegs { if (welcome.callGraceMs > 0) it.changed = true else it.markAway(session.timers.now, 0) }
+
+    override fun disconnected(since: Long, sleptMs: Long) = changeLegs { it.markAway(since, sleptMs) }
+
+    override fun tick() = all.toList().forEach(LiveCall::update)
+
+    override fun ended(error: RingfleetException) = changeLegs { if (it.record.expected == null) it.endSession() }
+
+    private fun changeLegs(change: (Leg) -> Unit) = all.toList().forEach { it.changeLegs(change) }
+
+    private fun withLeg(body: Json?, block: (LiveCall, Leg, Json) -> Unit) {
+        val id = body?.string("invitationId")?.ifEmpty { null } ?: return
+        val call = all.findLast { it.legOf(id) != null } ?: return
+        call.legOf(id)?.let { block(call, it, body) }
+    }
+
+    private fun add(records: List<Record>) = LiveCall(this, records).also {
+        all += it
+        it.update()
+    }
+
+    private fun decline(record: Record) {
+        if (!record.isRinging) return
+        invitations.reply(record, accept = false)
+        if (record.call == null) turnedAway.emit(TurnedAway(record.id, record.peer, record.content, record.channelId))
+    }
+
+    private companion object {
+        const val DECLINE_AFTER_MS = 2_000L
+    }
+}

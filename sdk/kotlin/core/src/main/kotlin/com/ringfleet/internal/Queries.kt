@@ -1,0 +1,163 @@
+package com.ringfleet.internal
+
+import com.ringfleet.Direction
+import com.ringfleet.DoNotDisturb
+import com.ringfleet.MissedCall
+import com.ringfleet.PastCall
+import com.ringfleet.Reason
+import com.ringfleet.RecentCalls
+import com.ringfleet.RingfleetException
+
+/** The requests that concern no invitation. Each is repeated until it is answered, or until its time is over. */
+internal class Queries(private val session: Session) : SessionPart {
+    /** Requests of one lane go out one after the other, so that a repeated request cannot undo a newer one. */
+    private enum class Lane { DO_NOT_DISTURB, PUSH }
+
+    private class Kind(
+        val feature: String,
+        val isSupported: (Welcome) -> Boolean,
+        val lane: Lane? = null,
+        val timeoutMs: Long = 30_000,
+        /** Whether to ask again while the node answers that it is busy, or that it is asked too often. */
+        val patient: Boolean = true,
+    )
+
+    private inner class Query(val frameName: String, val kind: Kind, val fields: () -> Json) {
+        val answer = Promise<Json>(session.loop)
+        var until = NEVER
+        var nextAt = timers.now
+
+        /** The node's last answer, if it was "try again". */
+        var error: RingfleetException? = null
+    }
+
+    private val timers = session.timers
+    private val pending = LinkedHashMap<String, Query>()
+    private var lastId = firstRequestId()
+
+    override val isActive: Boolean get() = pending.isNotEmpty()
+
+    suspend fun online(users: List<String>): Map<String, Boolean?> {
+        users.forEach { checkUser("user", it) }
+        val answer = ask("queryPresence", presence) { Json.of("users" to users) }
+        val known = answer.strings("online").associateWith { true } + answer.strings("offline").associateWith { false }
+        return users.associateWith { known[it] }
+    }
+
+    suspend fun missedCalls(): List<MissedCall> = ask("queryMissed", missed) { Json.of("byUser" to true) }
+        .children("calls")
+        .map {
+            val reason = reasonOf(it.enumName("reason")) ?: Reason.UNKNOWN
+            MissedCall(
+                it.string("invitationId"),
+                it.string("caller"),
+                it.string("channelId"),
+                reason,
+                it.long("endedTimeMs"),
+            )
+        }
+        .filterNot { it.reason.isElsewhere } // older nodes ignore byUser
+
+    suspend fun recentCalls(next: String?): RecentCalls {
+        val answer = ask("queryHistory", history) { Json.of("pageToken" to next) }
+        return RecentCalls(answer.children("calls").map(::pastCallOf), answer.string("nextPageToken").ifEmpty { null })
+    }
+
+    /** Returns the user's do not disturb, after it has set it if there is a [setting]. */
+    suspend fun doNotDisturb(setting: Countdown?): DoNotDisturb? {
+        val answer = ask("doNotDisturb", doNotDisturb) { Json.of("set" to setting?.toJson()) }
+        return DoNotDisturb(answer.uint32("remainingMs"), answer.string("response")).takeIf { it.remainingMs > 0 }
+    }
+
+    suspend fun changePushRegistration(frameName: String, fields: Json) {
+        ask(frameName, push) { fields }
+    }
+
+    override fun receive(frame: Json) {
+        val answer = answerNames.firstNotNullOfOrNull(frame::child) ?: return
+        val id = answer.string("requestId")
+        val query = pending[id] ?: return
+        val code = answer.enumName("error")
+        val error = if (code.isEmpty()) null else errorOf(code, answer, "the node has rejected the request: $code")
+        if (error != null && error.isTemporary && query.kind.patient) {
+            query.error = error
+            query.nextAt = timers.now + error.retryAfterMs.ifZero(SECOND_MS)
+        } else {
+            pending.remove(id)
+            if (error == null) query.answer.resolve(answer) else query.answer.reject(error)
+        }
+        tick()
+    }
+
+    override fun welcomed(welcome: Welcome) = pending.values.forEach { it.nextAt = timers.now }
+
+    override fun tick() {
+        val busyLanes = mutableSetOf<Lane?>()
+        for ((id, query) in pending.toList()) {
+            if (query.kind.lane != null && query.kind.lane in busyLanes) continue
+            val error = advance(id, query)
+            if (error == null) {
+                busyLanes += query.kind.lane
+            } else {
+                pending.remove(id)
+                query.answer.reject(error)
+            }
+        }
+    }
+
+    override fun ended(error: RingfleetException) {
+        pending.values.forEach { it.answer.reject(error) }
+        pending.clear()
+    }
+
+    private suspend fun ask(frameName: String, kind: Kind, fields: () -> Json): Json = session.loop.call {
+        // A push token may arrive while the login is in progress.
+        if (kind !== push || !session.isLoggingIn) session.checkOpen(kind.feature)
+        if (pending.size >= MAX_PENDING) {
+            throw RingfleetException(RingfleetException.LIMIT_EXCEEDED, "$MAX_PENDING requests wait for the node")
+        }
+        val query = Query(frameName, kind, fields)
+        pending[(++lastId).toString()] = query
+        tick()
+        query.answer
+    }.await()
+
+    /** Sends a query if that is due. Returns an error if it cannot succeed any more. */
+    private fun advance(id: String, query: Query): RingfleetException? {
+        if (query.until == NEVER) query.until = timers.now + query.kind.timeoutMs
+        if (timers.isDue(query.until)) return query.error ?: timeoutError()
+        val welcome = session.welcome ?: return null
+        if (!query.kind.isSupported(welcome)) {
+            return RingfleetException(RingfleetException.UNAVAILABLE, "this node does not offer ${query.kind.feature}")
+        }
+        if (timers.isDue(query.nextAt)) {
+            session.send(query.frameName, Json.of("requestId" to id) + query.fields())
+            query.nextAt = timers.wakeAfter(ASK_AGAIN_MS)
+        }
+        return null
+    }
+
+    private companion object {
+        const val ASK_AGAIN_MS = 3_000L
+        const val MAX_PENDING = 1_024
+        val answerNames = listOf("presence", "missed", "history", "doNotDisturb", "pushAnswer")
+        val presence = Kind("the online status", Welcome::hasPresence, timeoutMs = 10_000, patient = false)
+        val missed = Kind("the list of missed calls", Welcome::hasMissedCalls)
+        val history = Kind("the history of calls", Welcome::hasHistory)
+        val doNotDisturb = Kind("do not disturb", Welcome::hasDoNotDisturb, Lane.DO_NOT_DISTURB)
+        val push = Kind("the registration for pushes", { it.pushApps.isNotEmpty() }, Lane.PUSH)
+    }
+}
+
+private fun pastCallOf(json: Json) = PastCall(
+    id = json.string("invitationId"),
+    direction = if (json.string("side") == sideName(true)) Direction.OUTGOING else Direction.INCOMING,
+    peer = json.string("peer"),
+    channelId = json.string("channelId"),
+    group = json.string("group"),
+    isAccepted = json.boolean("accepted"),
+    isMissed = json.boolean("missed"),
+    reason = reasonOf(json.enumName("reason")),
+    endedAtMs = json.long("endedTimeMs"),
+    talkMs = json.uint32("talkMs"),
+)

@@ -1,0 +1,152 @@
+package com.ringfleet.internal
+
+import com.ringfleet.FailureCode
+import com.ringfleet.IncomingInvitation
+import com.ringfleet.Invitation
+import com.ringfleet.InvitationState
+import com.ringfleet.Outcome
+import com.ringfleet.OutgoingInvitation
+import com.ringfleet.Reason
+
+/** What a caller chooses for an invitation. A timer of 0 is the deployment's. */
+internal class Terms(val content: String, val channelId: String, val expireMs: Long, val noResponseMs: Long) {
+    init {
+        checkText("content", content, MAX_TEXT_BYTES)
+        checkText("channelId", channelId, MAX_CHANNEL_BYTES)
+        checkTimer("expireMs", expireMs)
+        checkTimer("noResponseMs", noResponseMs)
+    }
+
+    fun sendBody(callee: String, group: String?) = Json.of(
+        "key" to randomKey(),
+        "callee" to callee,
+        "content" to content,
+        "channelId" to channelId,
+        "timers" to Json.of("expireMs" to expireMs, "noResponseMs" to noResponseMs),
+        "group" to group,
+    )
+}
+
+/** All that a client knows about one invitation: its [Machine], its times, and what the app has been told. */
+internal class Record(
+    val session: Session,
+    val machine: Machine,
+    val peer: String,
+    /** A push may lack the content. Then the first view brings it. */
+    var content: String,
+    val channelId: String,
+    /** The body of the Send. A callee has none. */
+    val sendBody: Json = Json.EMPTY,
+) {
+    val id: String get() = machine.id
+    val isCaller: Boolean get() = machine.isCaller
+    val beganAt = session.timers.now
+    var endedAt = NEVER
+
+    /** When the current phase ends by itself. */
+    var deadline = NEVER
+
+    /** Until when a caller repeats its Send. */
+    var sendUntil = NEVER
+
+    /** The device has slept past [sendUntil]. */
+    var overdue = false
+
+    /** For how long the device may have slept, until a probe shows whether it did. */
+    var sleptMs = 0L
+
+    /** NOT_FOUND is not final before this time, because the node has asked for the invitation and is restoring it. */
+    var recoveringUntil = Long.MIN_VALUE
+    var calleeOffline = false
+
+    /** The Cancel says that the call was answered elsewhere, so it is no missed call. */
+    var superseded = false
+
+    /** Set while only a push has announced the invitation. Meanwhile nothing about it is sent on the connection. */
+    var expected: ExpectedInvitation? = null
+    var group: Group? = null
+    var call: LiveCall? = null
+
+    val ended = Promise<Outcome>(session.loop)
+    val outcome: Outcome? get() = ended.value
+
+    val state: InvitationState
+        get() = when (machine.phase) {
+            Phase.ACCEPTED -> InvitationState.ACCEPTED
+            Phase.REFUSED -> InvitationState.REFUSED
+            Phase.CANCELED -> InvitationState.CANCELED
+            Phase.FAILED -> InvitationState.FAILED
+            else -> liveState()
+        }
+
+    val shown = Observed(session.loop, state)
+    private var shownProperties: List<Any>? = null
+
+    val invitation: Invitation by lazy { if (isCaller) OutgoingInvitation(this) else IncomingInvitation(this) }
+
+    /** Whether it is an incoming invitation that the user has not answered. */
+    val isRinging: Boolean get() = !isCaller && state == InvitationState.RINGING
+
+    /** The time until the deadline as the protocol has it: 0 if it is unknown, and 1 if it is over. */
+    private val remainingMs: Long
+        get() = if (deadline == NEVER) 0 else (deadline - session.timers.now).coerceIn(1, MAX_TIMER_MS)
+
+    fun fullReport(): Json? = if (expected == null) machine.fullReport(remainingMs) else null
+
+    /** A node gives a Send without a state its whole time again, so an overdue Send says that its time is over. */
+    fun resumed(): Json = when {
+        overdue && machine.phase == Phase.IDLE -> machine.copy(phase = Phase.SENT).resumed(1)
+        else -> machine.resumed(remainingMs)
+    }
+
+    fun noteRemaining(view: View) {
+        val now = session.timers.now
+        when {
+            view.phase != machine.phase -> Unit
+            view.remainingMs == 0L -> if (deadline > now) deadline = NEVER
+            isCaller -> deadline = now + view.remainingMs
+            else -> deadline = minOf(deadline, now + view.remainingMs) // a repeated offer does not prolong the ringing
+        }
+    }
+
+    /** Moves all times back by the sleep that was marked, and returns that sleep. */
+    fun countSleep(): Long = sleptMs.also {
+        sleptMs = 0
+        if (deadline != NEVER) deadline -= it
+        if (sendUntil != NEVER) sendUntil -= it
+        if (endedAt != NEVER) endedAt -= it
+    }
+
+    /** Tells the app what has changed, and returns whether anything has. [answer] is the Answer that caused it. */
+    fun show(answer: Json = Json.EMPTY): Boolean {
+        val properties = listOf(state, id, content, calleeOffline && state == InvitationState.SENDING)
+        if (properties == shownProperties) return false
+        shownProperties = properties
+        shown.set(state, last = machine.hasEnded)
+        if (machine.hasEnded) ended.resolve(toOutcome(answer))
+        return true
+    }
+
+    private fun liveState() = when {
+        machine.ending -> InvitationState.ENDING
+        machine.confirmed.isNotEmpty() || machine.phase == Phase.ACCEPTING -> InvitationState.ACCEPTING
+        isCaller && machine.phase < Phase.RINGING -> InvitationState.SENDING
+        else -> InvitationState.RINGING
+    }
+
+    private fun toOutcome(answer: Json): Outcome {
+        val reason = reasonOf(machine.reason)
+        return when (machine.phase) {
+            Phase.ACCEPTED -> Outcome.Accepted(machine.response)
+            Phase.REFUSED -> Outcome.Refused(machine.response, reason)
+            Phase.CANCELED -> Outcome.Canceled(reason ?: Reason.UNKNOWN)
+            else -> Outcome.Failed(
+                code = enumOf(machine.code, FailureCode.UNKNOWN),
+                reason = reason,
+                retryAfterMs = answer.uint32("retryAfterMs"),
+                rule = answer.string("cause").ifEmpty { null },
+                message = answer.string("message").ifEmpty { null },
+            )
+        }
+    }
+}

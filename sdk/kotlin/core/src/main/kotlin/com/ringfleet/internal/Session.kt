@@ -1,0 +1,376 @@
+package com.ringfleet.internal
+
+import com.ringfleet.ConnectionChange
+import com.ringfleet.ConnectionState
+import com.ringfleet.RingfleetException
+import com.ringfleet.TokenProvider
+import kotlinx.coroutines.flow.MutableStateFlow
+
+/** A part of a client that has frames of its own beside invitations. */
+internal interface SessionPart {
+    /** Whether it waits for the node. Then a silent connection is noticed within seconds. */
+    val isActive: Boolean
+
+    /** Whether it keeps the client connected in the background. */
+    val needsConnection: Boolean get() = isActive
+
+    fun receive(frame: Json) = Unit
+
+    /** A tick follows. */
+    fun welcomed(welcome: Welcome)
+
+    /** Called, perhaps repeatedly, while there is no connection. The device has slept since the last call. */
+    fun disconnected(since: Long, sleptMs: Long) = Unit
+
+    /** Does what is due, and asks [Timers] for a tick for the rest. */
+    fun tick() = Unit
+
+    /** The session has ended, and so have its invitations. */
+    fun ended(error: RingfleetException)
+}
+
+internal fun timeoutError() = RingfleetException(RingfleetException.TIMEOUT, "the node did not answer in time")
+
+/** The session of one device, from the login to the logout, over any number of connections. */
+internal class Session(
+    val loop: Loop,
+    urls: List<String>,
+    private val configuredUser: String,
+    val device: String,
+    tokenProvider: TokenProvider?,
+) {
+    val timers = Timers(loop, ::tick)
+    val tokens = Tokens(this, tokenProvider)
+    val invitations = Invitations(this)
+    val busy = Busy(this)
+    val parts = mutableListOf<SessionPart>(busy)
+    private val dialer = Dialer(this, urls)
+    private val liveness = Liveness(timers) { send("ping", Json.of("number" to it)) }
+    private val backoff = Backoff(timers)
+
+    var state = ConnectionState.DISCONNECTED
+        private set
+    val stateFlow = MutableStateFlow(state)
+    val changes = Emitter<ConnectionChange>(loop)
+
+    /** The Welcome of the current connection. */
+    var welcome: Welcome? = null
+        private set
+
+    /** The last Welcome of this session, whose login the next connection resumes. */
+    private var resumable: Welcome? = null
+    private var missedWelcomes = 0
+    private var token: String? = null
+    private var loggingIn: Promise<Unit>? = null
+    private var loggingOut: Promise<Unit>? = null
+    private var logoutSent = false
+
+    /** The app has called `suspend`. */
+    private var inBackground = false
+
+    /** The sleep that the parts have not been told of. With a connection, a probe is finding out whether it matters. */
+    private var sleptMs = 0L
+    private var attemptUntil = NEVER
+    private var logoutUntil = NEVER
+    private var forgetAt = NEVER
+
+    init {
+        loop.afterStep = ::afterStep
+    }
+
+    val lastWelcome: Welcome get() = resumable ?: defaults
+    val user: String get() = lastWelcome.user.ifEmpty { configuredUser }
+    val isLoggingIn: Boolean get() = loggingIn != null
+
+    /** Whether the app may make requests. */
+    val isOpen: Boolean get() = resumable != null && loggingOut == null
+    val isActive: Boolean get() = loggingOut != null || invitations.records.isActive || parts.any { it.isActive }
+    val mayShowOffers: Boolean get() = loggingOut == null && sleptMs == 0L
+
+    fun checkOpen(what: String) {
+        if (!isOpen) throw RingfleetException(RingfleetException.NOT_LOGGED_IN, "$what needs a login")
+    }
+
+    /** Returns false if there is no connection to send the frame on. */
+    fun send(kind: String, body: Json): Boolean = (welcome != null).also { if (it) dialer.send(Json.of(kind to body)) }
+
+    fun report(word: Json?) {
+        if (word != null) send("word", word)
+    }
+
+    fun login(): Promise<Unit> {
+        loggingIn?.let { return it }
+        val done = Promise<Unit>(loop)
+        val leaving = loggingOut
+        when {
+            leaving != null -> leaving.then { done.follow(login()) }
+            resumable != null -> {
+                if (state == ConnectionState.SUSPENDED) resume() else reconnect()
+                done.resolve(Unit)
+            }
+            else -> {
+                loggingIn = done
+                setState(ConnectionState.CONNECTING)
+                connect()
+            }
+        }
+        return done
+    }
+
+    fun logout(): Promise<Unit> {
+        loggingOut?.let { return it }
+        val done = Promise<Unit>(loop)
+        loggingOut = done
+        if (resumable == null) finishLogout() else logoutUntil = timers.wakeAfter(LOGOUT_MS)
+        return done
+    }
+
+    fun suspend() {
+        inBackground = true
+    }
+
+    fun resume() {
+        inBackground = false
+        reconnect()
+    }
+
+    /** Makes sure that there is a working connection, without the usual waits. */
+    fun reconnect() {
+        if (resumable == null || state == ConnectionState.SUSPENDED) return
+        checkSleep()
+        if (welcome != null) {
+            if (!liveness.isProbing) liveness.probe()
+        } else if (attemptUntil == NEVER || timers.now > attemptUntil - ATTEMPT_MS + STALE_ATTEMPT_MS) {
+            closeConnection()
+            backoff.reset()
+            connect()
+        }
+    }
+
+    /** Looks for sleep. If the connection has outlasted it, it does not matter (docs/protocol.md, "Sleep"). */
+    fun checkSleep() {
+        if (!markSleep()) return
+        if (welcome != null) return liveness.probe()
+        countSleep()
+        backoff.skipWait()
+    }
+
+    /** A socket has opened. From the first Welcome on the Login names the user, so that no token can change it. */
+    fun opened(afterMs: Long) {
+        liveness.opened(afterMs)
+        checkSleep()
+        var login = Json.of("minVersion" to 1, "maxVersion" to 1, "user" to user, "device" to device) +
+            Json.of("token" to token, "heartbeat" to true, "busy" to busy.remaining())
+        resumable?.let { last ->
+            login += Json.of("resume" to true, "stamp" to last.stamp, "missedWelcomes" to missedWelcomes++)
+            val room = last.maxFrameBytes - login.toString().sumOf(::utf8Bytes) - LOGIN_SLACK_BYTES
+            login += invitations.records.loginReports(last.lingerMs, room)
+        }
+        dialer.send(Json.of("login" to login))
+    }
+
+    fun receive(frame: Json) {
+        checkSleep()
+        // An Ending may have waited in a buffer, so it is no sign of life.
+        frame.child("ending")?.let { return receiveEnding(it) }
+        if (liveness.heard(frame) && sleptMs > 0) {
+            sleptMs = 0
+            invitations.records.all.forEach { it.sleptMs = 0 }
+            invitations.showWaitingOffers()
+        }
+        frame.child("welcome")?.let { return receiveWelcome(Welcome(it)) }
+        frame.child("token")?.let(tokens::receive)
+        invitations.receive(frame)
+        parts.forEach { it.receive(frame) }
+    }
+
+    /** A connection, or an attempt to open one, has ended. */
+    fun connectionLost(code: Int, error: RingfleetException) {
+        val wasConnected = welcome != null
+        closeConnection()
+        countSleep()
+        if (endsSession(code, error, wasConnected)) return endSession(code, error)
+        logoutSent = false
+        if (wasConnected) forgetAt = timers.wakeAfter(lastWelcome.lingerMs)
+        val handedOver = code == Ending.SHUTDOWN && error.retryAfterMs > 0
+        backoff.failed(wasConnected, if (code == Ending.REPLACED) 0 else error.retryAfterMs, spread = handedOver)
+        // After a shutdown another node usually accepts the client at once. If not, the next error is reported.
+        if (!isLoggingIn && !(wasConnected && handedOver)) setState(ConnectionState.RECONNECTING, error)
+    }
+
+    private fun endsSession(code: Int, error: RingfleetException, wasConnected: Boolean): Boolean {
+        val records = invitations.records
+        val tryAnotherToken = tokens.connectionEnded(code, error) && isOpen
+        return when {
+            code in Ending.final && !tryAnotherToken -> true
+            code == Ending.REPLACED && !(wasConnected && backoff.mayHaveReplacedItself) -> true
+            isLoggingIn -> code !in Ending.all
+            else -> wasConnected && logoutSent && !records.awaitsVerdict && !records.hasUnsettledAccept
+        }
+    }
+
+    private fun receiveEnding(ending: Json) {
+        val code = ending.uint32("code").toInt()
+        connectionLost(code, errorOf(Ending.nameOf(code), ending, "the node has ended the connection"))
+    }
+
+    private fun receiveWelcome(next: Welcome) {
+        val last = lastWelcome.user
+        if (last.isNotEmpty() && next.user.isNotEmpty() && next.user != last) {
+            val message = "the token is for \"${next.user}\", but this is a session of \"$last\""
+            val error = RingfleetException(RingfleetException.UNAUTHORIZED, message, rule = "TOKEN_OTHER_USER")
+            return endSession(Ending.UNAUTHORIZED, error)
+        }
+        resumable = next
+        missedWelcomes = 0
+        tokens.reset()
+        if (welcome == null) {
+            welcome = next
+            attemptUntil = NEVER
+            forgetAt = NEVER
+            backoff.connected()
+            liveness.welcomed(next)
+            setState(ConnectionState.CONNECTED)
+            loggingIn?.resolve(Unit)
+            loggingIn = null
+            invitations.welcomed()
+        }
+        parts.forEach { it.welcomed(next) }
+        tick()
+    }
+
+    private fun connect() {
+        attemptUntil = timers.wakeAfter(ATTEMPT_MS)
+        tokens.fetchForLogin { result ->
+            token = result.getOrElse {
+                return@fetchForLogin connectionLost(
+                    Ending.NONE,
+                    RingfleetException(RingfleetException.TOKEN, "no token: $it", cause = it),
+                )
+            }
+            dialer.dial()
+        }
+    }
+
+    private fun closeConnection() {
+        if (dialer.isOpen && welcome == null) backoff.gaveUpLogin()
+        welcome = null
+        attemptUntil = NEVER
+        liveness.closed()
+        tokens.closed()
+        dialer.close()
+    }
+
+    private fun finishLogout() =
+        endSession(Ending.LOGGED_OUT, RingfleetException(RingfleetException.LOGGED_OUT, "logout() was called"))
+
+    private fun endSession(code: Int, error: RingfleetException) {
+        val entering = loggingIn
+        val leaving = loggingOut
+        closeConnection()
+        resumable = null
+        loggingIn = null
+        loggingOut = null
+        logoutSent = false
+        logoutUntil = NEVER
+        forgetAt = NEVER
+        sleptMs = 0
+        backoff.reset()
+        tokens.reset()
+        val loggedOut = leaving != null || code == Ending.REMOTE_LOGIN || code == Ending.LOGGED_OUT
+        invitations.endAll(if (loggedOut) "CALLER_LOGGED_OUT" else "CALLER_GONE")
+        parts.forEach { it.ended(error) }
+        timers.stop()
+        setState(ConnectionState.DISCONNECTED, error.takeIf { leaving == null })
+        entering?.reject(error)
+        leaving?.resolve(Unit)
+    }
+
+    private fun setState(next: ConnectionState, error: RingfleetException? = null) {
+        if (state == next) return
+        state = next
+        loop.publish { stateFlow.value = next }
+        changes.emit(ConnectionChange(next, error))
+    }
+
+    private fun markSleep(): Boolean {
+        val ms = timers.takeSleep()
+        sleptMs += ms
+        if (ms > 0) invitations.records.all.forEach { it.sleptMs += ms }
+        return ms > 0
+    }
+
+    /** Counts the time that the device has slept as time without a connection. */
+    private fun countSleep() {
+        markSleep()
+        invitations.disconnected(liveness.heardAt)
+        parts.forEach { it.disconnected(minOf(timers.now, liveness.lossNoticedBy), sleptMs) }
+        sleptMs = 0
+    }
+
+    private fun tick() {
+        checkSleep()
+        if (timers.isDue(attemptUntil)) connectionLost(Ending.NONE, timeoutError())
+        dialer.tick()
+        if (backoff.takeDue()) connect()
+        tokens.tick()
+        if (timers.isDue(forgetAt)) {
+            forgetAt = NEVER
+            invitations.endAll()
+        }
+        if (timers.isDue(logoutUntil)) {
+            if (invitations.records.awaitsVerdict) logoutUntil = timers.wakeAfter(SECOND_MS) else finishLogout()
+        }
+        checkLiveness()
+        invitations.tick()
+        parts.forEach { it.tick() }
+    }
+
+    private fun checkLiveness() {
+        if (welcome == null || liveness.check(isActive)) return
+        val probed = liveness.isProbing
+        connectionLost(Ending.NONE, timeoutError())
+        if (probed) reconnect()
+    }
+
+    /** Does what follows from the state as a whole, whichever step has changed it. */
+    private fun afterStep() {
+        val records = invitations.records
+        if (records.live.isNotEmpty()) timers.wakeAfter(SECOND_MS) // to notice sleep
+        if (resumable == null) return
+        // The Logout waits for the outcome of a confirmed accept, which it would otherwise lose.
+        if (loggingOut != null && !logoutSent && !records.awaitsVerdict) logoutSent = send("logout", Json.EMPTY)
+        val mayRest = inBackground && !isActive && parts.none { it.needsConnection }
+        if (mayRest && state != ConnectionState.SUSPENDED) {
+            closeConnection()
+            countSleep()
+            backoff.reset()
+            forgetAt = NEVER
+            timers.stop()
+            setState(ConnectionState.SUSPENDED)
+        } else if (!mayRest && state == ConnectionState.SUSPENDED) {
+            forgetAt = timers.wakeAfter(lastWelcome.lingerMs)
+            setState(ConnectionState.RECONNECTING)
+            connect()
+        }
+        checkLiveness()
+    }
+
+    private companion object {
+        val defaults = Welcome()
+        const val ATTEMPT_MS = 10_000L
+        const val LOGOUT_MS = 10_000L
+
+        /** An attempt that is older is replaced when the app asks for a reconnect. */
+        const val STALE_ATTEMPT_MS = 1_000
+        const val LOGIN_SLACK_BYTES = 256
+    }
+}
+
+/** Returns the error that a frame describes. */
+internal fun errorOf(code: String, frame: Json, defaultMessage: String) = RingfleetException(
+    code,
+    frame.string("message").ifEmpty { defaultMessage },
+    frame.uint32("retryAfterMs"),
+    frame.string("cause").ifEmpty { null },
+)

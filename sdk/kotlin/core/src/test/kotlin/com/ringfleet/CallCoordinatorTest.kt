@@ -1,0 +1,192 @@
+package com.ringfleet
+
+import org.junit.After
+import org.junit.Assert.assertEquals
+import org.junit.Assert.assertNotNull
+import org.junit.Assert.assertNull
+import org.junit.Assert.assertTrue
+import org.junit.Test
+
+class CallCoordinatorTest {
+    private val world = FakeWorld()
+    private val system = FakeSystem(world)
+    private val client = Client("ws://node", user = "bob", platform = world.platform)
+    private val coordinator = CallCoordinator(client, system)
+    private val missedClose = ringPush("kind" to "close", "missed" to "true")
+
+    @After
+    fun checkRules() = system.assertNoViolation()
+
+    private fun assertLog(vararg expected: String) = assertEquals(expected.toList(), system.log)
+
+    private fun setVisible(visible: Boolean) {
+        system.visible = visible
+        coordinator.setForeground(visible)
+        system.advance()
+    }
+
+    private fun openApp() {
+        setVisible(true)
+        client.loginAsync()
+        world.welcome()
+    }
+
+    private fun local(state: String, more: String = "") = world.receive(
+        """{"local":{"invitationId":"$ID","state":"LOCAL_INVITATION_STATE_$state"$more}}""",
+    )
+
+    private fun callAlice() {
+        coordinator.start(client.call("alice"))
+        world.receive("""{"answer":{"requestId":"${world.last("send")?.string("requestId")}","invitationId":"$ID"}}""")
+    }
+
+    @Test
+    fun `a call is answered on the lock screen before there is a connection`() {
+        system.push(coordinator, ringPush())
+        coordinator.answer(ID)
+        system.advance(1_000)
+        assertLog("incoming alice")
+        world.welcome()
+        world.remote()
+        assertNotNull(world.last("accept"))
+        world.remote("ACCEPTED", ""","settled":true""")
+        world.legView(""","end":{"reason":"CALL_END_REASON_HUNG_UP","by":"SIDE_CALLER"},"settled":true""")
+        assertLog("incoming alice", "connected", "ended REMOTE")
+        system.assertIdle()
+        assertEquals(ConnectionState.SUSPENDED, client.connection.value)
+    }
+
+    @Test
+    fun `an accept that fails disconnects the call, and is no missed call`() {
+        system.push(coordinator, ringPush())
+        coordinator.answer(ID)
+        system.advance(30_000)
+        assertLog("incoming alice", "ended ERROR")
+        system.assertIdle()
+    }
+
+    @Test
+    fun `a decline leaves the screen at once, and keeps the app awake until it is sent`() {
+        system.push(coordinator, ringPush())
+        coordinator.end(ID)
+        assertLog("incoming alice", "ended REJECTED")
+        system.advance(1_000)
+        assertTrue(system.awake)
+        assertEquals("https://ring.example/decline", world.requests.last().first.url)
+        world.respond("{}")
+        assertLog("incoming alice", "ended REJECTED")
+        system.assertIdle()
+    }
+
+    @Test
+    fun `a stale ring becomes one missed call, although its close and a copy follow`() {
+        system.push(coordinator, ringPush())
+        world.respond("""{"valid":false,"reason":"CALLER_CANCELED"}""")
+        system.push(coordinator, missedClose, mustShow = false)
+        system.push(coordinator, ringPush(), mustShow = false)
+        assertLog("incoming alice", "ended MISSED", "missed alice")
+        system.assertIdle()
+    }
+
+    @Test
+    fun `a ring for a call that the client knows to be over shows a missed call without ringing`() {
+        openApp()
+        world.remote("CANCELED", ""","reason":"REASON_CALLER_CANCELED"""")
+        system.push(coordinator, ringPush())
+        assertLog("missed alice")
+    }
+
+    @Test
+    fun `a close that overtakes its ring shows the missed call, and nothing rings`() {
+        system.push(coordinator, missedClose)
+        system.push(coordinator, ringPush(), mustShow = false)
+        assertLog("missed alice")
+    }
+
+    @Test
+    fun `a close stops the ringing without a network`() {
+        system.push(coordinator, ringPush())
+        system.push(coordinator, ringPush("kind" to "close", "reason" to "ANSWERED_ELSEWHERE"), mustShow = false)
+        assertLog("incoming alice", "ended ANSWERED_ELSEWHERE")
+        system.advance(30_000)
+        assertLog("incoming alice", "ended ANSWERED_ELSEWHERE")
+        system.assertIdle()
+    }
+
+    @Test
+    fun `a call rings once if its offer and two pushes come`() {
+        openApp()
+        world.remote()
+        repeat(2) { system.push(coordinator, ringPush()) }
+        assertLog("incoming alice")
+    }
+
+    @Test
+    fun `pushes for another user show nothing`() {
+        system.push(coordinator, ringPush("callee" to "carol"), mustShow = false)
+        val close = ringPush("callee" to "carol", "invitation" to "other", "kind" to "close", "missed" to "true")
+        system.push(coordinator, close, mustShow = false)
+        assertLog()
+    }
+
+    @Test
+    fun `a call that the system does not allow is declined, and shown as missed`() {
+        system.allowsCalls = false
+        system.push(coordinator, ringPush())
+        assertEquals("https://ring.example/decline", world.requests.last().first.url)
+        world.respond("{}")
+        assertLog("ended ERROR", "missed alice")
+        system.assertIdle()
+    }
+
+    @Test
+    fun `a caller stays awake and connected in the background, and confirms the accept`() {
+        openApp()
+        callAlice()
+        setVisible(false)
+        system.advance(20_000)
+        local("RECEIVED_BY_REMOTE", ""","confirmDevice":"phone"""")
+        assertNotNull(world.last("word")?.child("confirmed"))
+        local("ACCEPTED_BY_REMOTE", ""","verdict":true,"settled":true""")
+        system.advance(120_000)
+        assertEquals(ConnectionState.CONNECTED, client.connection.value)
+        client.calls.value.single().hangUp()
+        system.advance(1_000)
+        assertLog("outgoing alice", "connected", "ended LOCAL")
+        system.assertIdle()
+    }
+
+    @Test
+    fun `a busy callee ends the call as busy`() {
+        openApp()
+        callAlice()
+        local("REFUSED_BY_REMOTE", ""","reason":"REASON_CALLEE_BUSY"""")
+        assertLog("outgoing alice", "ended BUSY")
+        system.assertIdle()
+    }
+
+    @Test
+    fun `an idle app has no connection in the background, and does not log out`() {
+        openApp()
+        setVisible(false)
+        assertNull(world.socket)
+        assertNull(world.last("logout"))
+        setVisible(true)
+        assertNotNull(world.socket)
+    }
+
+    @Test
+    fun `the push token is registered after each login, but not after a reconnect`() {
+        fun registrations() = world.sent.mapNotNull { it.child("registerPush") }
+        coordinator.setPushRegistration(PushRegistration("android", "token"))
+        openApp()
+        world.receive("""{"pushAnswer":{"requestId":"${registrations().single().string("requestId")}"}}""")
+        setVisible(false)
+        setVisible(true)
+        world.welcome()
+        assertEquals(1, registrations().size)
+        world.receive("""{"ending":{"code":4500}}""")
+        openApp()
+        assertEquals(2, registrations().size)
+    }
+}

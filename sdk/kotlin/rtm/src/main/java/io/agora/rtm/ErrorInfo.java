@@ -1,0 +1,29 @@
+package io.agora.rtm;
+
+/** Why a method has failed. Each method has its own codes in {@link RtmStatusCode}. */
+public class ErrorInfo {
+    private final int errorCode;
+    private final String errorDescription;
+
+    public ErrorInfo(int errorCode) {
+        this(errorCode, "");
+    }
+
+    public ErrorInfo(int errorCode, String errorDescription) {
+        this.errorCode = errorCode;
+        this.errorDescription = errorDescription;
+    }
+
+    public int getErrorCode() {
+        return errorCode;
+    }
+
+    public String getErrorDescription() {
+        return errorDescription;
+    }
+
+    @Override
+    public String toString() {
+        return "ErrorInfo(" + errorCode + ", " + errorDescription + ")";
+    }
+}

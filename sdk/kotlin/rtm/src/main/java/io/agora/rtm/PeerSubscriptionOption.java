@@ -1,0 +1,6 @@
+package io.agora.rtm;
+
+/** The argument of {@link RtmClient#queryPeersBySubscriptionOption}. */
+public interface PeerSubscriptionOption {
+    int ONLINE_STATUS = 0;
+}

@@ -1,0 +1,8 @@
+package io.agora.rtm;
+
+/** It has no instances. It lets listeners compile that name it. */
+public interface RtmChannelMember {
+    String getUserId();
+
+    String getChannelId();
+}

@@ -1,0 +1,4 @@
+package io.agora.rtm;
+
+/** It has no instances. It lets listeners compile that name it. */
+public interface RtmImageMessage {}

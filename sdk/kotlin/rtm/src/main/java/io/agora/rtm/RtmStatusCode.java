@@ -1,0 +1,149 @@
+package io.agora.rtm;
+
+/** The numbers of states and errors, as the old SDK has them. */
+public interface RtmStatusCode {
+    interface ConnectionState {
+        int CONNECTION_STATE_DISCONNECTED = 1;
+        int CONNECTION_STATE_CONNECTING = 2;
+        int CONNECTION_STATE_CONNECTED = 3;
+        int CONNECTION_STATE_RECONNECTING = 4;
+        int CONNECTION_STATE_ABORTED = 5;
+    }
+
+    interface ConnectionChangeReason {
+        int CONNECTION_CHANGE_REASON_LOGIN = 1;
+        int CONNECTION_CHANGE_REASON_LOGIN_SUCCESS = 2;
+        int CONNECTION_CHANGE_REASON_LOGIN_FAILURE = 3;
+        int CONNECTION_CHANGE_REASON_LOGIN_TIMEOUT = 4;
+        int CONNECTION_CHANGE_REASON_INTERRUPTED = 5;
+        int CONNECTION_CHANGE_REASON_LOGOUT = 6;
+        int CONNECTION_CHANGE_REASON_BANNED_BY_SERVER = 7;
+        int CONNECTION_CHANGE_REASON_REMOTE_LOGIN = 8;
+        int CONNECTION_CHANGE_REASON_TOKEN_EXPIRED = 9;
+    }
+
+    interface LoginError {
+        int LOGIN_ERR_OK = 0;
+        int LOGIN_ERR_UNKNOWN = 1;
+        int LOGIN_ERR_REJECTED = 2;
+        int LOGIN_ERR_INVALID_ARGUMENT = 3;
+        int LOGIN_ERR_INVALID_APP_ID = 4;
+        int LOGIN_ERR_INVALID_TOKEN = 5;
+        int LOGIN_ERR_TOKEN_EXPIRED = 6;
+        int LOGIN_ERR_NOT_AUTHORIZED = 7;
+        int LOGIN_ERR_ALREADY_LOGIN = 8;
+        int LOGIN_ERR_TIMEOUT = 9;
+        int LOGIN_ERR_TOO_OFTEN = 10;
+        int LOGIN_ERR_NOT_INITIALIZED = 101;
+    }
+
+    interface LogoutError {
+        int LOGOUT_ERR_OK = 0;
+        int LOGOUT_ERR_REJECTED = 1;
+        int LOGOUT_ERR_NOT_INITIALIZED = 101;
+        int LOGOUT_ERR_USER_NOT_LOGGED_IN = 102;
+    }
+
+    interface RenewTokenError {
+        int RENEW_TOKEN_ERR_OK = 0;
+        int RENEW_TOKEN_ERR_FAILURE = 1;
+        int RENEW_TOKEN_ERR_INVALID_ARGUMENT = 2;
+        int RENEW_TOKEN_ERR_REJECTED = 3;
+        int RENEW_TOKEN_ERR_TOO_OFTEN = 4;
+        int RENEW_TOKEN_ERR_TOKEN_EXPIRED = 5;
+        int RENEW_TOKEN_ERR_INVALID_TOKEN = 6;
+        int RENEW_TOKEN_ERR_NOT_INITIALIZED = 101;
+        int RENEW_TOKEN_ERR_USER_NOT_LOGGED_IN = 102;
+    }
+
+    interface LocalInvitationState {
+        int LOCAL_INVITATION_STATE_IDLE = 0;
+        int LOCAL_INVITATION_STATE_SENT_TO_REMOTE = 1;
+        int LOCAL_INVITATION_STATE_RECEIVED_BY_REMOTE = 2;
+        int LOCAL_INVITATION_STATE_ACCEPTED_BY_REMOTE = 3;
+        int LOCAL_INVITATION_STATE_REFUSED_BY_REMOTE = 4;
+        int LOCAL_INVITATION_STATE_CANCELED = 5;
+        int LOCAL_INVITATION_STATE_FAILURE = 6;
+    }
+
+    interface RemoteInvitationState {
+        int REMOTE_INVITATION_STATE_IDLE = 0;
+        int REMOTE_INVITATION_STATE_INVITATION_RECEIVED = 1;
+        int REMOTE_INVITATION_STATE_ACCEPT_SENT_TO_LOCAL = 2;
+        int REMOTE_INVITATION_STATE_REFUSED = 3;
+        int REMOTE_INVITATION_STATE_ACCEPTED = 4;
+        int REMOTE_INVITATION_STATE_CANCELED = 5;
+        int REMOTE_INVITATION_STATE_FAILURE = 6;
+    }
+
+    interface LocalInvitationError {
+        int LOCAL_INVITATION_ERR_OK = 0;
+        int LOCAL_INVITATION_ERR_PEER_OFFLINE = 1;
+        int LOCAL_INVITATION_ERR_PEER_NO_RESPONSE = 2;
+        int LOCAL_INVITATION_ERR_INVITATION_EXPIRE = 3;
+        int LOCAL_INVITATION_ERR_NOT_LOGGEDIN = 4;
+    }
+
+    interface RemoteInvitationError {
+        int REMOTE_INVITATION_ERR_OK = 0;
+        int REMOTE_INVITATION_ERR_PEER_OFFLINE = 1;
+        int REMOTE_INVITATION_ERR_ACCEPT_FAILURE = 2;
+        int REMOTE_INVITATION_ERR_INVITATION_EXPIRE = 3;
+    }
+
+    /** The codes from 100 on are ringfleet's own (docs/codes.md). */
+    interface InvitationApiCallError {
+        int INVITATION_API_CALL_ERR_OK = 0;
+        int INVITATION_API_CALL_ERR_INVALID_ARGUMENT = 1;
+        int INVITATION_API_CALL_ERR_NOT_STARTED = 2;
+        int INVITATION_API_CALL_ERR_ALREADY_END = 3;
+        int INVITATION_API_CALL_ERR_ALREADY_ACCEPT = 4;
+        int INVITATION_API_CALL_ERR_ALREADY_SENT = 5;
+        int INVITATION_API_CALL_ERR_LIMIT_EXCEEDED = 100;
+        int INVITATION_API_CALL_ERR_NOT_FOUND = 101;
+        int INVITATION_API_CALL_ERR_FORBIDDEN = 102;
+        int INVITATION_API_CALL_ERR_UNAVAILABLE = 103;
+    }
+
+    interface PeerMessageError {
+        int PEER_MESSAGE_ERR_OK = 0;
+        int PEER_MESSAGE_ERR_FAILURE = 1;
+        int PEER_MESSAGE_ERR_TIMEOUT = 2;
+        int PEER_MESSAGE_ERR_PEER_UNREACHABLE = 3;
+        int PEER_MESSAGE_ERR_CACHED_BY_SERVER = 4;
+        int PEER_MESSAGE_ERR_TOO_OFTEN = 5;
+        int PEER_MESSAGE_ERR_INVALID_USERID = 6;
+        int PEER_MESSAGE_ERR_INVALID_MESSAGE = 7;
+        int PEER_MESSAGE_ERR_NOT_INITIALIZED = 101;
+        int PEER_MESSAGE_ERR_USER_NOT_LOGGED_IN = 102;
+    }
+
+    interface QueryPeersOnlineStatusError {
+        int QUERY_PEERS_ONLINE_STATUS_ERR_OK = 0;
+        int QUERY_PEERS_ONLINE_STATUS_ERR_FAILURE = 1;
+        int QUERY_PEERS_ONLINE_STATUS_ERR_INVALID_ARGUMENT = 2;
+        int QUERY_PEERS_ONLINE_STATUS_ERR_REJECTED = 3;
+        int QUERY_PEERS_ONLINE_STATUS_ERR_TIMEOUT = 4;
+        int QUERY_PEERS_ONLINE_STATUS_ERR_TOO_OFTEN = 5;
+        int QUERY_PEERS_ONLINE_STATUS_ERR_NOT_INITIALIZED = 101;
+        int QUERY_PEERS_ONLINE_STATUS_ERR_USER_NOT_LOGGED_IN = 102;
+    }
+
+    interface PeerSubscriptionStatusError {
+        int PEER_SUBSCRIPTION_STATUS_ERR_OK = 0;
+        int PEER_SUBSCRIPTION_STATUS_ERR_FAILURE = 1;
+        int PEER_SUBSCRIPTION_STATUS_ERR_INVALID_ARGUMENT = 2;
+        int PEER_SUBSCRIPTION_STATUS_ERR_REJECTED = 3;
+        int PEER_SUBSCRIPTION_STATUS_ERR_TIMEOUT = 4;
+        int PEER_SUBSCRIPTION_STATUS_ERR_TOO_OFTEN = 5;
+        int PEER_SUBSCRIPTION_STATUS_ERR_OVERFLOW = 6;
+        int PEER_SUBSCRIPTION_STATUS_ERR_NOT_INITIALIZED = 101;
+        int PEER_SUBSCRIPTION_STATUS_ERR_USER_NOT_LOGGED_IN = 102;
+    }
+
+    interface PeerOnlineState {
+        int ONLINE = 0;
+        int UNREACHABLE = 1;
+        int OFFLINE = 2;
+    }
+}

@@ -1,0 +1,70 @@
+package io.agora.rtm
+
+import java.io.File
+import java.io.IOException
+import java.net.InetAddress
+import java.net.ServerSocket
+import java.net.URI
+import java.nio.file.Files
+import java.util.Base64
+import java.util.concurrent.TimeUnit
+import javax.crypto.Mac
+import javax.crypto.spec.SecretKeySpec
+import org.junit.rules.ExternalResource
+
+/** A real node on loopback that asks for tokens. Its binary is TEST_NODE, or is built here. */
+class TestNode(private vararg val flags: String) : ExternalResource() {
+    private val folder = Files.createTempDirectory("ringfleet-kotlin").toFile()
+    private val ports = List(3) { ServerSocket(0, 1, InetAddress.getLoopbackAddress()) }.onEach { it.close() }
+        .map { "127.0.0.1:${it.localPort}" }
+    private lateinit var process: Process
+
+    val url = "ws://${ports[0]}"
+
+    fun token(user: String, seconds: Int = 3_600): String {
+        fun encode(bytes: ByteArray) = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes)
+        val claims = """{"sub":"$user","exp":${System.currentTimeMillis() / 1_000 + seconds}}"""
+        val text = listOf("""{"alg":"HS256"}""", claims).joinToString(".") { encode(it.toByteArray()) }
+        val mac = Mac.getInstance("HmacSHA256").apply { init(SecretKeySpec(SECRET.toByteArray(), algorithm)) }
+        return "$text.${encode(mac.doFinal(text.toByteArray()))}"
+    }
+
+    override fun before() {
+        val secret = File(folder, "secret").apply { writeText(SECRET) }
+        val command = listOf(binary, "--client-address", ports[0], "--admin-address", ports[1]) +
+            listOf("--peer-address", ports[2], "--gossip-address", "off", "--api-address", "off") +
+            listOf("--auth", "jwt", "--token-secret-file", secret.path) + flags
+        val log = File(folder, "log")
+        process = ProcessBuilder(command).directory(folder).redirectErrorStream(true).redirectOutput(log).start()
+        val deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1)
+        while (!isReady()) {
+            val exited = process.waitFor(50, TimeUnit.MILLISECONDS)
+            check(!exited && System.nanoTime() < deadline) { "the node does not start: ${log.readText()}" }
+        }
+    }
+
+    override fun after() {
+        process.destroyForcibly().waitFor()
+        folder.deleteRecursively()
+    }
+
+    private fun isReady() = try {
+        URI("http://${ports[1]}/readyz").toURL().readText()
+        true
+    } catch (_: IOException) {
+        false
+    }
+
+    private companion object {
+        const val SECRET = "0123456789abcdef0123456789abcdef"
+
+        val binary: String by lazy {
+            System.getenv("TEST_NODE") ?: File("target/node").absolutePath.also {
+                val build = ProcessBuilder("go", "build", "-o", it, "./cmd/node").directory(File("../../.."))
+                    .redirectErrorStream(true).start()
+                val output = build.inputStream.reader().readText()
+                check(build.waitFor() == 0) { output }
+            }
+        }
+    }
+}
