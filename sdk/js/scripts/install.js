@@ -1,0 +1,46 @@
+/**
+ * Installs the package in an empty folder, checks its types there, and makes a call with it on a real node.
+ *
+ *   node scripts/install.js         from the git URL of the last commit
+ *   node scripts/install.js FILE    from a packed file
+ */
+
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+
+const root = fileURLToPath(new URL("..", import.meta.url));
+const repository = resolve(root, "../..");
+const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" }).trim();
+const source = process.argv[2] ? resolve(process.argv[2]) : `git+${pathToFileURL(repository)}#${commit}`;
+const folder = mkdtempSync(join(tmpdir(), "ringfleet-install-"));
+
+// `npm run` sets variables and a PATH that name this checkout, which an application does not have.
+const env = Object.fromEntries(
+  Object.entries(process.env).filter(([name]) => !/^npm_(package_|config_local_prefix)/.test(name)),
+);
+env.PATH = env.PATH.replace(/[^:]*node_modules\/\.bin:/g, "");
+
+const run = (cwd, command, ...args) => {
+  console.log(`$ ${[command.replace(root, ""), ...args].join(" ")}`);
+  execFileSync(command, args, { cwd, env, stdio: "inherit" });
+};
+
+try {
+  cpSync(join(root, "test/consumer"), folder, { recursive: true });
+  writeFileSync(join(folder, "package.json"), "{}");
+  run(folder, "npm", "install", "--no-audit", "--no-fund", source, "ws@8");
+  const tsc = [join(root, "node_modules/.bin/tsc"), "--strict", "--noEmit"];
+  run(folder, ...tsc, "--module", "node16", "consumer.mts", "consumer.cts");
+  run(folder, process.execPath, "consumer.cjs");
+  const node = process.env.TEST_NODE ?? join(folder, "node");
+  if (!process.env.TEST_NODE) run(repository, "go", "build", "-o", node, "./cmd/node");
+  run(folder, process.execPath, "call.mjs", node);
+} catch (error) {
+  console.error(String(error.message).split("\n")[0]);
+  process.exitCode = 1;
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}
