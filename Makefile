@@ -120,6 +120,10 @@ js-load: sdk/js/node_modules/.package-lock.json ## Make 10,000 calls between 500
 js-package: sdk/js/node_modules/.package-lock.json ## Install the TypeScript client as an application does, and bundle it
 	cd sdk/js && npm run package
 
+.PHONY: js-install
+js-install: sdk/js/node_modules/.package-lock.json ## Install the TypeScript client from the git URL of the last commit, and make a call with it
+	cd sdk/js && npm run test:install
+
 .PHONY: js-browser
 js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client and video calls between tabs of Chromium (needs coturn)
 	cd sdk/js && npm run build && npm run test:browser
@@ -235,6 +239,26 @@ deploy-test: ## Test the manifests, the Dockerfile, the alerts and the dashboard
 	go test ./deploy/monitoring
 	cd deploy/test && go vet . && go test -count=1 . # -count=1: Go's test cache does not see changes outside of the module
 
+.PHONY: compose-test
+compose-test: ## Start the services of deploy/compose as processes, and call through the balancer (needs HAProxy, PostgreSQL)
+	PATH=$$PATH:/usr/sbin scripts/with-program docker-compose=5 go test ./deploy/compose -count=1 -compose
+
+GORELEASER = scripts/with-program goreleaser=2 goreleaser
+
+.PHONY: dist
+dist: ## Build the files of a release into dist/: archives for Linux, macOS and Windows, and the SDKs' packages
+	$(GORELEASER) release --snapshot --clean --timeout 2h
+	cp .cache/sdks/* dist/
+
+.PHONY: dist-config
+dist-config: ## Check the configuration of make dist, without building anything
+	$(GORELEASER) check
+
+.PHONY: dist-test
+dist-test: dist ## Check the files of make dist, and make calls with them outside the checkout
+	scripts/install-check dist
+	cd sdk/js && npm run test:install -- ../../dist/ringfleet-*.tgz
+
 .PHONY: first-hour
 first-hour: ## Run the commands of docs/start.md in a fresh clone
 	scripts/first-hour
@@ -323,7 +347,7 @@ ci: ## Run everything that CI runs
 	bash .ci/run
 
 NIGHTLY := platforms install-check js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test upgrade-test \
-	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize
+	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)
@@ -334,5 +358,5 @@ nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, r
 	if [ -n "$$failed" ]; then echo "failed:$$failed"; exit 1; fi
 
 .PHONY: clean
-clean: ## Remove the files that make build writes
+clean: ## Remove the files that make build and make dist write
 	rm -rf bin dist

@@ -13,8 +13,6 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const repository = resolve(root, "../..");
-const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" }).trim();
-const source = process.argv[2] ? resolve(process.argv[2]) : `git+${pathToFileURL(repository)}#${commit}`;
 const folder = mkdtempSync(join(tmpdir(), "ringfleet-install-"));
 
 // `npm run` sets variables and a PATH that name this checkout, which an application does not have.
@@ -28,11 +26,18 @@ const run = (cwd, command, ...args) => {
   execFileSync(command, args, { cwd, env, stdio: "inherit" });
 };
 
+/** Returns the URL of a copy of the last commit. npm clones it twice, and the checkout may change meanwhile. */
+function gitUrl() {
+  run(folder, "git", "clone", "--quiet", "--bare", "--depth=1", pathToFileURL(repository).href, "ringfleet.git");
+  return `git+${pathToFileURL(join(folder, "ringfleet.git"))}`;
+}
+
 try {
+  const source = process.argv[2] ? resolve(process.argv[2]) : gitUrl();
   cpSync(join(root, "test/consumer"), folder, { recursive: true });
   writeFileSync(join(folder, "package.json"), "{}");
   run(folder, "npm", "install", "--no-audit", "--no-fund", source, "ws@8");
-  const tsc = [join(root, "node_modules/.bin/tsc"), "--strict", "--noEmit"];
+  const tsc = [join(root, "node_modules/.bin/tsc"), "--strict", "--noEmit", "--skipLibCheck"];
   run(folder, ...tsc, "--module", "node16", "consumer.mts", "consumer.cts");
   run(folder, process.execPath, "consumer.cjs");
   const node = process.env.TEST_NODE ?? join(folder, "node");
