@@ -12,9 +12,9 @@ import (
 const (
 	// minPairs is the number of pairs that call at once, unless there are more combinations of SDKs.
 	minPairs = 40
-	// cutEvery is the share of the steps of a call before which a connection is cut.
+	// A connection is cut before one in cutEvery steps of a call.
 	cutEvery = 25
-	// silenceEvery is the share of these cuts that are silent. Each costs its pair about 5 s.
+	// One in silenceEvery of these cuts is silent, which costs its pair about 5 s.
 	silenceEvery = 20
 )
 
@@ -48,7 +48,7 @@ func (r *runner) runMixed(ctx context.Context) {
 		ready := sync.OnceFunc(loggedIn.Done)
 		pairs.Go(func() {
 			defer ready()
-			r.record(ctx, &sdk{name: "mixed"}, fmt.Sprintf("%s-%s/%d", sdks[0].name, sdks[1].name, i), func() error {
+			r.record(ctx, "mixed", fmt.Sprintf("%s-%s/%d", sdks[0].name, sdks[1].name, i), func() error {
 				return r.newScene(ctx, at, nil, noRole).run(func(s *scene) {
 					a, b := s.login(sdks[0], "alice", calls), s.login(sdks[1], "bob", calls)
 					ready()
@@ -60,7 +60,7 @@ func (r *runner) runMixed(ctx context.Context) {
 	}
 	over := make(chan struct{})
 	outage.Go(func() {
-		r.record(ctx, &sdk{name: "mixed"}, "killed-node", func() error { return m.killNode(ctx, at, over) })
+		r.record(ctx, "mixed", "killed-node", func() error { return m.killNode(ctx, at, over) })
 	})
 	pairs.Wait()
 	close(over)
@@ -165,7 +165,7 @@ func (m *mix) call(s *scene, ref string, caller, callee *phone) {
 		step(callee, command{Do: "accept", Ref: in})
 	}
 	outcome := caller.awaitFrom(callerMark, event{Event: "outcome", Ref: ref})
-	s.require(outcome.Outcome != "failed", "%s: the call has failed although no timer can be over: %v", caller.name, outcome)
+	s.require(outcome.Outcome != "failed", "%s: the call has failed before any timer: %v", caller.name, outcome)
 	ends := []lineEnd{{caller, ref}, {callee, in}}
 	if outcome.Outcome == "accepted" && plan > 2 {
 		var sent []pending
@@ -190,7 +190,8 @@ func (m *mix) call(s *scene, ref string, caller, callee *phone) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.outcomes[outcome.Outcome]++
-	m.messages += len(caller.seen(callerMark, event{Event: "message"})) + len(callee.seen(calleeMark, event{Event: "message"}))
+	m.messages += len(caller.seen(callerMark, event{Event: "message"}))
+	m.messages += len(callee.seen(calleeMark, event{Event: "message"}))
 }
 
 // shownUnlessEnded returns the callee's ref of a call when it rings, or "" if the call ends before that.

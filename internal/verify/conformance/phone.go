@@ -209,12 +209,12 @@ func (p *phone) try(c command) event { return p.start(c).result() }
 // do runs a command that must succeed.
 func (p *phone) do(c command) event { return p.start(c).ok() }
 
-// fails runs a command that must fail with a code.
-func (p *phone) fails(code string, c command) *adapter.Error {
+// fails runs a command that must fail with a code, and returns the error's cause.
+func (p *phone) fails(code string, c command) (cause string) {
 	result := p.try(c)
 	p.s.require(result.Error != nil && result.Error.Code == code,
 		"%s: the result of %s is %v, want the error %s", p.name, c.Do, result, code)
-	return result.Error
+	return result.Error.Cause
 }
 
 // kill ends the phone's own process.

@@ -129,7 +129,7 @@ func (r *runner) test(ctx context.Context, k *sdk) {
 			slots <- struct{}{}
 			running.Go(func() {
 				defer func() { <-slots }()
-				r.record(ctx, k, name, func() error { return r.play(ctx, sc, k, part) })
+				r.record(ctx, k.name, name, func() error { return r.play(ctx, sc, k, part) })
 			})
 		}
 	}
@@ -145,7 +145,7 @@ func (r *runner) converse(ctx context.Context, k *sdk) {
 		if !r.only.MatchString(name) || ctx.Err() != nil {
 			continue
 		}
-		r.record(ctx, k, name, func() error {
+		r.record(ctx, k.name, name, func() error {
 			process, err := scripted.shared(ctx)
 			if err != nil {
 				return err
@@ -164,15 +164,15 @@ func (r *runner) converse(ctx context.Context, k *sdk) {
 	}
 }
 
-// record runs one test, and adds it to the report.
-func (r *runner) record(ctx context.Context, k *sdk, name string, test func() error) {
+// record runs one test, and adds it to the report. part is the name of the SDK, or "mixed".
+func (r *runner) record(ctx context.Context, part, name string, test func() error) {
 	began := time.Now()
 	err := test()
-	if errors.Is(err, errors.ErrUnsupported) && slices.Contains(phoneSDKs, k.name) {
+	if errors.Is(err, errors.ErrUnsupported) && slices.Contains(phoneSDKs, part) {
 		err = errors.New("an SDK for phones must not skip a test: " + err.Error())
 	}
 	if ctx.Err() == nil {
-		r.report.add(k.name+"/"+name, time.Since(began), err)
+		r.report.add(part+"/"+name, time.Since(began), err)
 	}
 }
 

@@ -146,7 +146,7 @@ func largestMessages(s *scene) {
 	tested, other := dial(alice, "a", bob).accept().sides()
 	controls := strings.Repeat("\x01", invitation.MaxMessage/6) // each counts as 6 bytes
 	for _, bad := range []string{text(invitation.MaxMessage + 1), controls + "\x01", "a\x00b"} {
-		cause := tested.fails("INVALID_ARGUMENT", command{Do: "send", Ref: tested.ref, Text: bad}).Cause
+		cause := tested.fails("INVALID_ARGUMENT", command{Do: "send", Ref: tested.ref, Text: bad})
 		s.require(cause == "MESSAGE_TEXT", "%s: the cause is %q, want MESSAGE_TEXT", tested.name, cause)
 	}
 	for _, message := range []string{text(invitation.MaxMessage), controls, "", "after the empty message"} {

@@ -162,7 +162,8 @@ func pushUnregistered(s *scene) {
 	bob.fails("INVALID_ARGUMENT", command{Do: "registerPush", App: "no-such-app", Token: "00"})
 	bob.register(s.sites.mock.NewRegistration(pushmock.VoIP))
 	bob.do(command{Do: "unregisterPush"})
-	bob.do(command{Do: "unregisterPush", App: pushmock.FCM, Token: bob.register(s.sites.mock.NewRegistration(pushmock.FCM))})
+	token := bob.register(s.sites.mock.NewRegistration(pushmock.FCM))
+	bob.do(command{Do: "unregisterPush", App: pushmock.FCM, Token: token})
 	bob.do(command{Do: "logout"})
 
 	alice := s.login(s.reference, "alice", calls)

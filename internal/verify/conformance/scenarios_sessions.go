@@ -39,7 +39,7 @@ func tokenRenewed(s *scene) {
 func tokenRefused(s *scene) {
 	alice := s.create(s.tested, "alice", calls)
 	alice.setTokens(func() command { return command{Token: s.site.token(alice.user, -time.Hour)} })
-	cause := alice.fails("UNAUTHORIZED", command{Do: "login"}).Cause
+	cause := alice.fails("UNAUTHORIZED", command{Do: "login"})
 	s.require(cause == "TOKEN_EXPIRED", "the cause is %q, want TOKEN_EXPIRED", cause)
 	mark := alice.mark()
 	s.pause(quietTime)

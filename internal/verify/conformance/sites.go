@@ -141,8 +141,8 @@ func (s *sites) start(ctx context.Context, kind siteKind) (at *site, err error) 
 	case ownThreesome:
 		nodes = 3
 	}
-	at.Fleet, err = fleet.New(fleet.Config{Binary: s.binary, Args: slices.Concat(patientNode, args), ReadyIn: startTimeout})
-	if err != nil {
+	config := fleet.Config{Binary: s.binary, Args: slices.Concat(patientNode, args), ReadyIn: startTimeout}
+	if at.Fleet, err = fleet.New(config); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)

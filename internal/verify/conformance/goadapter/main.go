@@ -22,7 +22,8 @@ type (
 
 // lacks lists where the Go SDK differs from the SDKs for apps.
 var lacks = []string{
-	"suspend", "resume", // it is not made for apps that a system suspends
+	"suspend", // it is not made for apps that a system suspends
+	"resume",
 	"sleep",                   // it handles sleep, but the wall clock of package synctest cannot jump
 	"user-from-token",         // Options.User is required
 	"login-by-push",           // the program calls Login after Expect

@@ -134,11 +134,11 @@ func (l *socket) pong(text string) ([]byte, bool) {
 // read reports the client's frames, and then that it has closed the socket.
 func (l *socket) read(input io.Reader) {
 	for {
-		frame, err := ws.ReadFrame(input)
+		messages, err := wsutil.ReadClientMessage(input, nil) // one, because the SDK does not fragment
 		if err != nil {
 			break
 		}
-		switch payload := ws.UnmaskFrameInPlace(frame).Payload; frame.Header.OpCode {
+		switch payload := messages[0].Payload; messages[0].OpCode {
 		case ws.OpText:
 			l.tell(l.client, event{Event: "sent", Socket: l.number, Text: string(payload)})
 		case ws.OpPing:

@@ -15,8 +15,8 @@ type shownState struct {
 	shown string
 }
 
-// giveRef gives a ref to an invitation or a call, unless it has one. It returns the ref that it has now, and whether that
-// is new. read returns the current state; it is nil for a group.
+// giveRef gives a ref to an invitation or a call, unless it has one. It returns the ref that it has now, and whether
+// that is new. read returns the current state; it is nil for a group.
 func (a *app) giveRef(thing any, ref string, read func() (invitation.ID, string)) (string, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

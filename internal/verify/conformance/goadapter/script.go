@@ -36,13 +36,16 @@ func playScript(reset command, next func() (command, bool)) (command, bool) {
 	s := &script{host: newHost(ctx, os.Stdout), began: time.Now()}
 	s.host.script = s
 	s.finish(reset, event{}, nil)
-	for c, ok := reset, true; ; s.run(c) {
-		synctest.Wait()
-		s.emit(event{Event: "idle", N: c.N})
-		if c, ok = next(); !ok || c.Do == "reset" {
-			s.stop(cancel)
+	s.emit(event{Event: "idle", N: reset.N})
+	defer s.stop(cancel)
+	for {
+		c, ok := next()
+		if !ok || c.Do == "reset" {
 			return c, ok
 		}
+		s.run(c)
+		synctest.Wait()
+		s.emit(event{Event: "idle", N: c.N})
 	}
 }
 
