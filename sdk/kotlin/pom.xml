@@ -177,12 +177,15 @@
               <execution>
                 <id>detekt</id>
                 <phase>verify</phase>
-                <goals><goal>java</goal></goals>
+                <!-- It needs a process of its own. In Maven's process its exit would end the build as a success. -->
+                <goals><goal>exec</goal></goals>
                 <configuration>
-                  <mainClass>io.gitlab.arturbosch.detekt.cli.Main</mainClass>
+                  <executable>${java.home}/bin/java</executable>
                   <includePluginDependencies>true</includePluginDependencies>
-                  <cleanupDaemonThreads>false</cleanupDaemonThreads>
-                  <commandlineArgs>--build-upon-default-config --config detekt.yml --input .,../../examples/android</commandlineArgs>
+                  <commandlineArgs>
+                    -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -classpath %classpath io.gitlab.arturbosch.detekt.cli.Main
+                    --build-upon-default-config --config detekt.yml --input .,../../examples/android
+                  </commandlineArgs>
                 </configuration>
               </execution>
             </executions>

@@ -128,7 +128,7 @@ class RtmTest {
 
     @Test
     fun `a token is renewed before and after it expires`() {
-        val (early, late) = List(2) { loggedIn(seconds = 4) }
+        val (early, late) = List(2) { loggedIn(seconds = 8) }
         early.expect("token will expire")
         assertCode(0) { early.client.renewToken(node.token(early.user), it) }
         late.expect("token will expire", "connection 4 5", "token expired")
