@@ -260,7 +260,7 @@ dist-test: dist ## Check the files of make dist, and make calls with them outsid
 	cd sdk/js && npm run test:install -- ../../dist/ringfleet-*.tgz
 
 .PHONY: first-hour
-first-hour: ## Run the commands of docs/start.md in a fresh clone
+first-hour: ## Run the commands of docs/start.md and README.md in a fresh clone
 	scripts/first-hour
 
 .PHONY: install-check

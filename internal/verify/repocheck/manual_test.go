@@ -14,6 +14,7 @@ var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 // TestGoBlocks: the lines of each block of Go code in these pages stand in an example that runs, in the same order.
 func TestGoBlocks(t *testing.T) {
 	for page, example := range map[string]string{
+		"README.md":       "internal/verify/e2e/manual_readme_test.go",
 		"docs/go.md":      "internal/verify/e2e/manual_test.go",
 		"docs/recipes.md": "internal/verify/e2e/manual_recipes_test.go",
 		"docs/events.md":  "internal/verify/e2e/manual_events_test.go",
@@ -31,6 +32,50 @@ func TestGoBlocks(t *testing.T) {
 					break
 				}
 			}
+		}
+	}
+}
+
+var (
+	codeBlock   = regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```")
+	indentation = regexp.MustCompile(`(?m)^[ \t]+`)
+)
+
+// TestReadmeSnippets checks that some test runs each snippet of the README. A snippet for phones must be a part of the
+// program that its SDK's installation check takes from the SDK's page.
+func TestReadmeSnippets(t *testing.T) {
+	programs := map[string]struct{ page, heading string }{
+		"swift":  {"docs/swift.md", "## Ring in 15 lines"},
+		"kotlin": {"docs/kotlin.md", "## Ring"},
+		"dart":   {"docs/dart.md", "## Ring"},
+	}
+	for _, block := range codeBlock.FindAllStringSubmatch(read(t, "README.md"), -1) {
+		language, snippet := block[1], indentation.ReplaceAllString(block[2], "")
+		switch language {
+		case "sh", "ts", "go": // scripts/first-hour, sdk/js/test/docs.test.ts and TestGoBlocks cover these.
+			continue
+		}
+		source, ok := programs[language]
+		if !ok {
+			t.Errorf("README.md has a snippet in %s, which no test runs", language)
+			continue
+		}
+		_, section, _ := strings.Cut(read(t, source.page), "\n"+source.heading+"\n")
+		program := codeBlock.FindStringSubmatch(section)
+		if program == nil || !strings.Contains(indentation.ReplaceAllString(program[2], ""), snippet) {
+			t.Errorf("the %s snippet of README.md is not in the program below %q in %s",
+				language, source.heading, source.page)
+		}
+	}
+}
+
+// TestManualIndex checks that the index of the manual links to every page.
+func TestManualIndex(t *testing.T) {
+	index := read(t, "docs/README.md")
+	for _, name := range documents(t) {
+		folder, page := filepath.Split(name)
+		if filepath.Clean(folder) == "docs" && page != "README.md" && !strings.Contains(index, "]("+page) {
+			t.Errorf("docs/README.md does not link to %s", page)
 		}
 	}
 }

@@ -100,6 +100,23 @@ const run = async (code: string, names: Record<string, unknown>) => {
   await body(...Object.values(names));
 };
 
+test("the call of README.md is accepted", async () => {
+  const clients: Client[] = [];
+  const printed: string[] = [];
+  for (const code of blocks("README.md", "ts")) {
+    await run(code, {
+      Client: function (url: string, options: ClientOptions) {
+        assert.equal(url, "ws://localhost:8080", "the address that a node prints");
+        clients.push(new Client(node.url, { ...options, WebSocket }));
+        return clients.at(-1);
+      },
+      console: { log: (line: string) => printed.push(line) },
+    });
+  }
+  assert.deepEqual(printed, ["accepted"]);
+  await Promise.all(clients.map((client) => client.logout()));
+});
+
 test("the first call of docs/javascript.md rings, and answers", async () => {
   const bob = phone(node, "bob");
   bob.client.on("invitation", (call) => void call.accept());
