@@ -45,7 +45,8 @@ const codesIntro = `<!-- Written by "go test ./invitation -run CodesPage -rewrit
 
 # Codes
 
-All numbers of the protocol. They never change, and new ones may be added. The rules behind them are in [spec.md](spec.md).
+This page lists all numbers of the protocol. They never change, but later versions may add numbers.
+[The contract](spec.md) has the rules behind them.
 `
 
 // TestCodesPage compares docs/codes.md with the tables of this package. With -rewrite it writes the page.
@@ -115,24 +116,25 @@ func codesPage() []byte {
 	write := func(format string, values ...any) { fmt.Fprintf(&page, format, values...) }
 	write("%s", codesIntro)
 
-	write("\n## Answers to requests\n\nIn `Answer.error`. A request that was answered with an error changed nothing. " +
-		"\"Again\": the same request may succeed " +
-		"later, with the same request id.\nIn Go test for `invitation.AlreadyEnd` and the like with errors.Is.\n\n" +
+	write("\n## Answers to requests\n\nThese codes are in `Answer.error`. A request that gets an error has " +
+		"changed nothing.\nThe column \"again\" says whether a retry with the same request id may succeed.\n" +
+		"In Go, use `errors.Is`, for example with `invitation.AlreadyEnd`.\n\n" +
 		"| n | name | when | what the client does | again | HTTP | gRPC |\n|---|---|---|---|---|---|---|\n")
 	for _, c := range invitation.Codes {
 		write("| %d | %s | %s | %s | %s | %d | %s |\n", c.Error, c.Name, c.When, c.Do, yesNo(c.Retryable), c.HTTP, c.GRPC)
 	}
 
-	write("\n## Ends of a connection\n\nIn `Ending.code` and in the WebSocket close frame. 4000 to 4499: reconnect " +
-		"and resume, but for REPLACED. 4500 to 4999: do not.\n\n" +
+	write("\n## Ends of a connection\n\nThese close codes are in `Ending.code` and in the WebSocket close " +
+		"frame.\nAfter 4000 to 4499, except for REPLACED, the client reconnects and resumes. " +
+		"After 4500 to 4999 it does not resume\nunless the table says so.\n\n" +
 		"| n | name | when | what the client does |\n|---|---|---|---|\n")
 	for _, c := range invitation.Ends {
 		write("| %d | %s | %s | %s |\n", c.End, c.Name, c.When, c.Do)
 	}
 
-	write("\n## Causes of a refusal\n\nIn the field `cause` of Ending, Answer and TokenState: the rule that was " +
-		"applied, where the code does not say all. The list grows, and a " +
-		"deployment's\nhooks may give others. In Go errors.As finds an *invitation.Refusal.\n\n" +
+	write("\n## Causes of a refusal\n\nThe field `cause` of Ending, Answer and TokenState names the rule that " +
+		"was applied, if the code is not specific enough.\nLater versions and a deployment's hooks may add causes. " +
+		"In Go, use `errors.As` with an `*invitation.Refusal`.\n\n" +
 		"| cause | comes with | when | what to do |\n|---|---|---|---|\n")
 	for _, c := range invitation.Causes {
 		write("| %s | %s | %s | %s |\n", c.Cause, c.With, c.When, c.Do)
@@ -145,8 +147,8 @@ func codesPage() []byte {
 		write("| %d | %s%s | %s%s |\n", n, local, endMark(local.Terminal()), remote, endMark(remote.Terminal()))
 	}
 
-	write("\n## Codes of a failure\n\nIn `code` of a view in FAILURE.\n\n| n | LocalInvitationError | when " +
-		"|\n|---|---|---|\n")
+	write("\n## Codes of a failure\n\nThese are the values of `code` in a view whose state is FAILURE.\n\n" +
+		"| n | LocalInvitationError | when |\n|---|---|---|\n")
 	for n, when := range localErrorMeanings {
 		write("| %d | %s | %s |\n", n, invitation.LocalError(n), when)
 	}
@@ -155,8 +157,8 @@ func codesPage() []byte {
 		write("| %d | %s | %s |\n", n, invitation.RemoteError(n), when)
 	}
 
-	write("\n## Reasons\n\nIn `reason` of a view: the finer cause, beside state and code.\n\n| n | name | what " +
-		"happened |\n|---|---|---|\n")
+	write("\n## Reasons\n\nThe `reason` of a view explains an outcome in more detail than its state and code.\n\n" +
+		"| n | name | what happened |\n|---|---|---|\n")
 	for n, meaning := range reasonMeanings {
 		name := invitation.Reason(n).String()
 		if name == "" {

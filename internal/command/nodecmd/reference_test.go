@@ -32,24 +32,26 @@ const settingsText = `# Reference: settings and metrics of a node
 
 ## Settings
 
-Of ~ringfleet~, in a checkout ~go run ./cmd/node~. Each is a flag, a variable (~--client-address~ is
-~RINGFLEET_CLIENT_ADDRESS~) and a line of the file that ~--config~ names. A flag wins over a variable, and that over the file.
+These are the settings of ~ringfleet~, which is ~go run ./cmd/node~ in a checkout. Each setting can be a flag, an
+environment variable (~--client-address~ is ~RINGFLEET_CLIENT_ADDRESS~) or a line of the file that ~--config~ names. A
+flag overrides a variable, and a variable overrides the file.
 
 ~~~sh
 # a comment
 expire 30s
-cluster-name = "prod"   # an = and one pair of quotes may be there
-events-content          # true, for what is true or false
+cluster-name = "prod"   # the = and the quotes are optional
+events-content          # a boolean without a value is true
 ~~~
 
-Times have a unit (~30s~, ~1m30s~). ~ringfleet config check~ lists all mistakes, each with its place;
-~ringfleet config print~ shows the values in use, and where each is from. Some settings have [an old name](upgrading.md#new-names), too.
+Times have a unit (~30s~, ~1m30s~). ~ringfleet config check~ lists each mistake and where it is.
+~ringfleet config print~ shows each value in use and its source. Some settings also have
+[an old name](upgrading.md#new-names).
 
-Write a list on one line, with commas. If a setting has two lines, the last one wins, and the check and the log have a
-warning that names both. Only ~webhook-url~ may be repeated.
+Write a list on one line, with commas. If a setting has two lines, the last line wins, and both the check and the log
+warn about it. Only ~webhook-url~ may be repeated.
 
-Files of settings, keys and tokens may be in UTF-8 or UTF-16, with any line ends. Quotes and blanks around a token, key or
-secret do not count, except that an HS256 secret is also accepted with them.
+Files of settings, keys and tokens may be in UTF-8 or UTF-16, with any line endings. Quotes and spaces around a token,
+key or secret are ignored. For an HS256 secret, the node also accepts tokens that were signed with them included.
 
 | setting | default | what it is |
 |---|---|---|
