@@ -12,6 +12,8 @@ import (
 
 // The Go snippet of README.md, with the error checks that the page omits. TestGoBlocks in internal/verify/repocheck
 // compares the two.
+//
+//nolint:errcheck // The snippet drops the error of Accept, and the output shows whether it has failed.
 func Example_readme() {
 	ctx := context.Background()
 	check := func(err error) {
