@@ -11,12 +11,13 @@ import (
 
 // APIConfig configures the API for back ends and operators (docs/api.md).
 type APIConfig struct {
-	// Address is the host:port that the API listens on. The default, "", is not to listen: mount [Node.APIHandler].
+	// Address is the host:port that the API listens on. The default, "", means that the node does not listen. In that
+	// case, mount [Node.APIHandler].
 	Address string
 	// Listener, if set, is used instead of listening on Address. The node closes it.
 	Listener net.Listener
-	// TokensFile is a file with the tokens of callers, one on each line: name, scopes (read, call, admin), token or its
-	// hash. Without it no token is needed, and Address must be on loopback.
+	// TokensFile is a file with the API tokens. Each line has a name, the scopes (read, call, admin), and the token or its
+	// hash. Without the file no token is needed, and Address must be a loopback address.
 	TokensFile string
 	// ClientTLS, if set, enables TLS at Address.
 	ClientTLS *TLS
@@ -30,7 +31,7 @@ type APIConfig struct {
 	MaxOutcomes int
 }
 
-// check returns what is wrong with c.
+// check returns the errors in c.
 func (c *APIConfig) check() error {
 	if c == nil {
 		return nil

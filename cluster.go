@@ -17,7 +17,7 @@ import (
 // connects nodes of one process.
 type Link interface {
 	cluster.Link
-	// Start starts the link. It calls receive for each message of other members.
+	// Start starts the link. It calls receive for each message from another member.
 	Start(receive link.Receive) error
 	// Close closes the link. It does not call receive after that.
 	Close()
@@ -26,27 +26,27 @@ type Link interface {
 // ClusterConfig makes a node a member of a cluster, in which a device may connect to any node. With the zero value the
 // node starts a cluster that only other nodes of this machine can join.
 type ClusterConfig struct {
-	// Name is that of the cluster. Nodes of a cluster with another name are refused. The default is "ringfleet".
+	// Name is the name of the cluster. Nodes of a cluster with another name are rejected. The default is "ringfleet".
 	Name string
-	// Namespace separates clusters with the same name, like a namespace of Kubernetes: nodes of another namespace are
-	// refused, if both have one. The default is none.
+	// Namespace separates clusters with the same name, like a Kubernetes namespace. Two nodes reject each other if both
+	// have a namespace and the namespaces differ. The default is none.
 	Namespace string
-	// Join has the gossip addresses of other members: IP:port; name:port, where the name may resolve to several addresses;
-	// file:PATH, a file with one of these on each line. They are resolved again for each attempt.
+	// Join lists the gossip addresses of other members. An entry is IP:port, name:port or file:PATH. A name may resolve to
+	// several addresses, and a file has one entry on each line. Entries are resolved again for each attempt to join.
 	Join []string
-	// GossipAddress is the IP:port that the gossip listens on, UDP and TCP; port 0 takes a free one. By gossip members
-	// find each other and detect failures. The default is "127.0.0.1:7946".
+	// GossipAddress is the IP:port that the gossip listens on, UDP and TCP; port 0 picks a free port. Members use gossip
+	// to find each other and detect failures. The default is "127.0.0.1:7946".
 	GossipAddress string
-	// GossipAdvertise is the IP:port at which other members reach GossipAddress. The default is GossipAddress or, if that
-	// is all interfaces, the address of this machine on the route to an address in Join, else a private one, else that of
-	// the default route.
+	// GossipAdvertise is the IP:port at which other members reach GossipAddress. The default is GossipAddress. If that
+	// listens on all interfaces, the default is the first of these that exists: this machine's address on the route to an
+	// address in Join, a private address, or the address on the default route.
 	GossipAdvertise string
 	// GossipKeys encrypt the gossip: 16, 24 or 32 bytes each. The first one encrypts, all of them decrypt. The default is
 	// none. See [Node.SetGossipKeys].
 	GossipKeys [][]byte
 	// Gossip has further settings of the gossip, for tests.
 	Gossip GossipConfig
-	// PeerAddress is the host:port that the node listens on for messages of other members; port 0 takes a free one. The
+	// PeerAddress is the host:port that the node listens on for messages from other members; port 0 picks a free port. The
 	// default is "127.0.0.1:7947".
 	PeerAddress string
 	// PeerAdvertise is the host:port at which other members reach PeerAddress. The default is PeerAddress or, if that has
@@ -57,12 +57,12 @@ type ClusterConfig struct {
 	TLS *TLS
 	// Deprecated: use TLS.
 	PeerTLS *link.TLS
-	// ClientAdvertise is the address for clients in /status. The default is that of Config.ClientAddress, with the port
-	// that was bound.
+	// ClientAdvertise is the address for clients in /status. The default is the address in Config.ClientAddress, with the
+	// port that was bound.
 	ClientAdvertise string
 	// JoinTimeout is how long the node waits for an answer from the addresses in Join. After that it serves alone, and
 	// joins them as soon as they answer. It waits at most 10 s if Join leads only to the node itself. If another node has
-	// the same name, the node waits as long for that one to end, but at most a minute. The default is 5 s.
+	// the same name, the node waits up to JoinTimeout for that node to stop, but at most a minute. The default is 5 s.
 	JoinTimeout time.Duration
 	// NoBalance disables balancing. By default a node with more than its share of connections moves idle devices to other
 	// nodes.
@@ -102,7 +102,7 @@ const (
 	defaultJoinTimeout   = 5 * time.Second
 )
 
-// resolve is [Config.resolve].
+// resolve does for a ClusterConfig what [Config.resolve] does for a Config.
 func (c ClusterConfig) resolve() (ClusterConfig, error) {
 	err := errors.Join(
 		same("Cluster.Join", &c.Join, "Cluster.Gossip.Join", &c.Gossip.Join),
@@ -136,7 +136,7 @@ func (c ClusterConfig) withDefaults() ClusterConfig {
 	return c
 }
 
-// check returns what is wrong with c for the node called name.
+// check returns the errors in c for the node called name.
 func (c *ClusterConfig) check(name string) error {
 	if c == nil {
 		return nil

@@ -32,74 +32,74 @@ type Config struct {
 	// Required. If it has a method Ready() error, [Node.Ready] calls it.
 	Authenticator auth.Authenticator
 	// MayInvite decides whether caller may invite callee. It is called for each invitation and presence query, by several
-	// goroutines at once, and may block until ctx is done. To refuse, return false, or an [*invitation.Refusal] with a
-	// reason for the caller. For any other error the caller receives UNAVAILABLE. By default every user may invite every
-	// other one.
+	// goroutines at once, and may block until ctx is done. To reject the request, return false, or an
+	// [*invitation.Refusal] with a reason for the caller. For any other error the caller receives UNAVAILABLE. By default
+	// every user may invite every other user.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
-	// MultiDevice allows a user several devices: all of them ring, and the first one to accept has the call. By default a
+	// MultiDevice allows a user several devices: all of them ring, and the first one to accept gets the call. By default a
 	// new login logs the user's other device out.
 	MultiDevice bool
-	// Timers are the defaults for invitations. A zero timer is that of [invitation.DefaultTimers].
+	// Timers are the defaults for invitations. A timer that is zero takes its value from [invitation.DefaultTimers].
 	Timers invitation.Timers
-	// CallGrace is how long a call that was answered waits for a device that is not connected, before it ends as lost:
-	// 1 s to 10 min. The default is [invitation.DefaultCallGrace]. All nodes of a cluster need the same.
+	// CallGrace is how long an answered call waits for a disconnected device before it ends as lost: 1 s to 10 min. The
+	// default is [invitation.DefaultCallGrace]. All nodes of a cluster need the same value.
 	CallGrace time.Duration
-	// PeerMessages lets users send each other texts without a call, if one of them may invite the other. The default is
-	// that only the two sides of a call can.
+	// PeerMessages lets users send each other texts without a call, if one of them may invite the other. By default only
+	// the two sides of a call can exchange texts.
 	PeerMessages bool
 	// OnOutcome, if set, is called on the caller's node when an invitation ends, by several goroutines at once. It must
-	// not block, as other invitations wait for it. If that node is lost, the call may be missing or come again on another
-	// node: use Events for records.
+	// not block, because other invitations wait for it. If the caller's node is lost, the call of OnOutcome may be
+	// skipped, or repeated on another node. Use Events for reliable records.
 	OnOutcome func(Outcome)
 
-	// ClientAddress is the host:port that the node listens on for devices, like "127.0.0.1:8080". The default, "", is not
-	// to listen: mount [Node.Handler] on a server of the program.
+	// ClientAddress is the host:port that the node listens on for devices, like "127.0.0.1:8080". The default, "", means
+	// that the node does not listen. In that case, mount [Node.Handler] on your own server.
 	ClientAddress string
-	// ClientTLS, if set, enables TLS at ClientAddress. The default is plain HTTP, for a proxy that ends TLS.
+	// ClientTLS, if set, enables TLS at ClientAddress. The default is plain HTTP, for a proxy that terminates TLS.
 	ClientTLS *TLS
 	// TrustedProxies are the addresses of proxies in front of the node. The client's address is read from their header
-	// X-Forwarded-For. Without this setting all clients behind a proxy share its address, and so the limits for an
-	// address.
+	// X-Forwarded-For. Without this setting all clients behind a proxy share its address, and therefore share the
+	// per-address limits.
 	TrustedProxies []netip.Prefix
 	// Origins are the origins of web pages that may connect, like "https://app.example.com" or "https://*.example.com";
 	// "*" allows all. Pages of the node's own host, and programs other than browsers, need no entry.
 	Origins []string
-	// DemoPage serves a page with phones that call each other at / of [Node.Handler]. It needs [auth.Development], as its
-	// phones have no tokens.
+	// DemoPage serves a page with phones that call each other at / of [Node.Handler]. It needs [auth.Development], because
+	// its phones have no tokens.
 	DemoPage bool
 
-	// Cluster makes the node a member of a cluster. nil: it is alone.
+	// Cluster makes the node a member of a cluster. If it is nil, the node runs alone.
 	Cluster *ClusterConfig
-	// API enables the API for back ends and operators. nil: there is none.
+	// API enables the API for back ends and operators. If it is nil, there is no API.
 	API *APIConfig
-	// Events sends your back end an event for each step of an invitation. The default is to send none. All nodes of a
+	// Events sends an event to your back end for each step of an invitation. The default is to send none. All nodes of a
 	// cluster need the same settings.
 	Events events.Config
-	// Store keeps push registrations, do-not-disturb and history over restarts; see package [store]. All nodes of a
+	// Store keeps push registrations, do-not-disturb and history across restarts; see package [store]. All nodes of a
 	// cluster need the same database. No call, login or readiness waits for it, and the node does not close it. The
 	// default is none.
 	Store *store.Store
 	// HistoryRetention enables the history of calls in Store, and is how long a call stays there: a minute or more. All
-	// nodes of a cluster need the same. The default, 0, is no history.
+	// nodes of a cluster need the same value. The default, 0, is no history.
 	HistoryRetention time.Duration
 	// Push wakes the devices of a callee with push notifications; see package [push]. It needs Events.Links, and a store
 	// for the registrations. The default is to send none. All nodes of a cluster need the same settings.
 	Push push.Config
 
-	// AdminAddress is the host:port that the node listens on for health, metrics and status. The default, "", is not to
-	// listen: mount [Node.AdminHandler].
+	// AdminAddress is the host:port that the node listens on for health, metrics and status. The default, "", means that
+	// the node does not listen. In that case, mount [Node.AdminHandler].
 	AdminAddress string
-	// AdminTokenFile is a file with the tokens for the admin address, which all paths but /healthz and /readyz need;
-	// docs/security.md has its format. The node reads it again after a change. The default, "", is no tokens: anybody who
-	// reaches the address can use it, but there are no profiles.
+	// AdminTokenFile is a file with the tokens for the admin address. All paths except /healthz and /readyz need a token;
+	// docs/security.md has the file's format. The node reads it again after a change. The default, "", is no tokens:
+	// anybody who reaches the address can use it, but profiles are not served.
 	AdminTokenFile string
 	// AdminOpenMetrics serves /metrics without a token.
 	AdminOpenMetrics bool
 	// AdminNoPage disables the operators' page at / of the admin address.
 	AdminNoPage bool
 	// Logger receives records for operators. Repeated warnings and errors are sampled; "repeated" counts the dropped ones.
-	// User ids are logged at level debug only, except in the record of each API request; content is never logged. The
-	// default discards.
+	// User ids are logged at level debug only, except in the record of each API request; content is never logged. By
+	// default the records are discarded.
 	Logger *slog.Logger
 	// Metrics, if set, is a further registry for the node's metrics, until Shutdown. For several nodes of one process wrap
 	// it: prometheus.WrapRegistererWith(prometheus.Labels{"node": "a"}, registerer).
@@ -112,16 +112,16 @@ type Config struct {
 	//
 	// The command ringfleet has stricter defaults: a LoginRatePerUser of 2, and a DrainTime of 3 s.
 	Gateway gateway.Config
-	// Session has the limits of devices and invitations; those of logins and queries are in Gateway. Its Policy and Timers
-	// are the same settings as MultiDevice and Timers.
+	// Session has the limits of devices and invitations; the limits of logins and queries are in Gateway. Its Policy and
+	// Timers are the same settings as MultiDevice and Timers.
 	Session session.Config
-	// MaxSessions and MaxInvitations bound the connected devices and the live invitations of the node. Over them requests
-	// are answered with UNAVAILABLE. The default of each is 8,388,608.
+	// MaxSessions and MaxInvitations bound the connected devices and the live invitations of the node. Above these limits,
+	// requests are answered with UNAVAILABLE. The default of each is 8,388,608.
 	MaxSessions    int
 	MaxInvitations int
 	// MaxOutcomes bounds the outcomes that the node stores for missed calls and for the API, each for Timers.Linger at
-	// most. Over it the oldest are removed. The default is 100,000. If it is negative, the node stores none, and clients
-	// cannot query missed calls; that is not allowed with an API. All nodes of a cluster need the same setting.
+	// most. Above the limit, the oldest are removed. The default is 100,000. If it is negative, the node stores none, and
+	// clients cannot query missed calls; that is not allowed with an API. All nodes of a cluster need the same setting.
 	MaxOutcomes int
 	// WallClock returns the time for clients and for the timestamps of logins and events. No deadline depends on it. The
 	// default is time.Now.
@@ -131,11 +131,11 @@ type Config struct {
 // TraceConfig exports OpenTelemetry traces of some invitations. Each node that is involved in an invitation exports its
 // own spans; docs/operations.md shows a trace.
 type TraceConfig struct {
-	// Exporter exports the spans, like those of go.opentelemetry.io/otel/exporters/otlp. The node shuts it down. The
-	// default is none: there are no traces.
+	// Exporter exports the spans, for example an exporter from go.opentelemetry.io/otel/exporters/otlp. The node shuts it
+	// down. The default is none: there are no traces.
 	Exporter sdk.SpanExporter
-	// Ratio is the share of invitations to trace: more than 0, at most 1. All nodes of a cluster need the same, so that
-	// they trace the same invitations. The default is 0.01.
+	// Ratio is the share of invitations to trace: more than 0, at most 1. All nodes of a cluster need the same value, so
+	// that they trace the same invitations. The default is 0.01.
 	Ratio float64
 }
 
@@ -147,7 +147,7 @@ type Outcome struct {
 	Caller       invitation.User
 	CallerDevice invitation.Device
 	Callee       invitation.User
-	CalleeDevice invitation.Device // that answered; "" if none did
+	CalleeDevice invitation.Device // the device that answered; "" if none did
 	ChannelID    string
 	Outcome      invitation.Outcome
 	Local        invitation.LocalState // the caller's final state

@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 )
 
-// TestNegativeLimits: Check names each limit of a session that is negative, new ones too.
+// TestNegativeLimits: Check names each session limit that is negative, including limits that are added later.
 func TestNegativeLimits(t *testing.T) {
 	for field := range reflect.TypeOf(ringfleet.Config{}.Session).Fields() {
 		config := ringfleet.Config{Authenticator: auth.Development{}}

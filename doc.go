@@ -1,6 +1,6 @@
 // Package ringfleet is a self-hosted call-invitation service: the part of a calling product that makes a phone ring. A
 // caller sends an invitation; the callee's devices ring; the callee accepts or refuses, the caller cancels, or the
-// invitation times out; both sides agree on whether it was accepted. The media of the call are not its business.
+// invitation times out; both sides agree on whether it was accepted. ringfleet does not carry the call's media.
 //
 // This package starts a node inside another Go program. The command cmd/ringfleet does the same from flags.
 //
@@ -19,9 +19,9 @@
 //
 // # Guarantees
 //
-// docs/spec.md is the contract. In short: if an invitation ends as accepted on one side, it does on the other; the
-// device that has sent it, and each device that has shown it, get exactly one terminal event; events arrive in order;
-// no phone rings for an invitation that is over.
+// docs/spec.md is the contract. In short: if an invitation ends as accepted on one side, it also does on the other. The
+// device that sent it, and each device that showed it, get exactly one terminal event. Events arrive in order. No phone
+// rings for an invitation that is over.
 //
 // # Concurrency
 //

@@ -8,29 +8,30 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 )
 
-// Why a node is not ready; see [Node.Ready].
+// The reasons why a node is not ready; see [Node.Ready].
 var (
-	// ErrStopping: the node is shutting down.
+	// ErrStopping means that the node is shutting down.
 	ErrStopping = node.ErrStopping
-	// ErrJoining: the node is joining its cluster. The error that wraps it says what it waits for.
+	// ErrJoining means that the node is joining its cluster. The error that wraps it says what the node waits for.
 	ErrJoining = peers.ErrJoining
-	// ErrCutOff: the node sees less than half of its cluster. It serves again when it sees more, or after
+	// ErrCutOff means that the node sees less than half of its cluster. It serves again when it sees more, or after
 	// [Node.AcceptMembers].
 	ErrCutOff = peers.ErrCutOff
-	// ErrDrained: the node was drained. Restart it to serve again.
+	// ErrDrained means that the node was drained. Restart it to serve again.
 	ErrDrained = node.ErrDrained
 )
 
 // The errors of [Node.Drain] and [Node.AcceptMembers].
 var (
-	// ErrNotClustered: the node is in no cluster, or in one whose members never change.
+	// ErrNotClustered means that the node is in no cluster, or in one whose members never change.
 	ErrNotClustered = peers.ErrNotClustered
-	// ErrLastNode: no other node serves, so this one cannot be drained.
+	// ErrLastNode means that no other node serves, so this one cannot be drained.
 	ErrLastNode = node.ErrLastNode
 )
 
 // ErrStatusUnknown is returned by [Node.InvitationStatus] if the node that has the invitation is unreachable, or has
-// just taken over from a lost node, and if 1,024 calls are pending. Retry.
+// just taken over from a lost node. It is also returned if 1,024 such queries are already pending. The caller should
+// retry.
 var ErrStatusUnknown = apiserver.ErrStatusUnknown
 
 // Other names of the same errors.

@@ -24,7 +24,8 @@ type Node struct {
 
 var _ client.Carrier = (*Node)(nil)
 
-// Start starts a node. The error has all errors of the configuration, or the address that the node cannot listen on.
+// Start starts a node. The error lists every mistake in the configuration, or names the address that the node cannot
+// listen on.
 func Start(config Config) (*Node, error) {
 	if err := config.Check(); err != nil {
 		return nil, err
@@ -38,21 +39,21 @@ func Start(config Config) (*Node, error) {
 	return &Node{config, running}, nil
 }
 
-// Shutdown stops the node. It refuses new connections, moves the node's shards to the other members of its cluster, has
-// every device reconnect to another node, waits until callers have done so, and leaves the cluster. Calls go on, as
-// devices report them to the next node. When ctx is done it skips the remaining waits and returns an error. Further
-// calls return the same error.
+// Shutdown stops the node. It rejects new connections, moves the node's shards to the other members of its cluster,
+// tells every device to reconnect to another node, waits until callers have done so, and leaves the cluster. Calls
+// continue, because devices report them to the next node. When ctx is done it skips the remaining waits and returns an
+// error. Further calls return the same error.
 func (n *Node) Shutdown(ctx context.Context) error { return n.node.Shutdown(ctx) }
 
 // Name returns the node's name.
 func (n *Node) Name() string { return n.config.Name }
 
 // Ready returns nil while the node serves, else the reason why it does not. If the authenticator has a method Ready()
-// error, as auth.JWT has, that must return nil as well.
+// error, like auth.JWT, that method must return nil as well.
 func (n *Node) Ready() error { return n.node.Ready() }
 
-// WaitReady waits until the node serves; see [Node.Ready]. If ctx is done before, the error has the reason why the node
-// does not serve. If the node can never serve, WaitReady returns at once.
+// WaitReady waits until the node serves; see [Node.Ready]. If ctx is done first, the error says why the node does not
+// serve. If the node can never serve, WaitReady returns at once.
 func (n *Node) WaitReady(ctx context.Context) error {
 	ticker := time.NewTicker(readyInterval)
 	defer ticker.Stop()
@@ -76,19 +77,20 @@ func (n *Node) WaitReady(ctx context.Context) error {
 // readyInterval is how often [Node.WaitReady] calls Ready.
 const readyInterval = 20 * time.Millisecond
 
-// Done is closed when the node cannot go on, so that the program should shut it down, and when Shutdown begins.
-// [Node.Err] returns the reason.
+// Done returns a channel that is closed when Shutdown begins, or when the node cannot continue. In the second case the
+// program should shut the node down. [Node.Err] returns the reason.
 func (n *Node) Done() <-chan struct{} { return n.node.Done() }
 
-// Err returns nil until Done is closed; then the reason why the node cannot go on, or [ErrStopping].
+// Err returns nil until Done is closed. After that it returns the reason why the node cannot continue, or
+// [ErrStopping].
 func (n *Node) Err() error { return n.node.Err() }
 
-// Failed is closed when the node cannot go on, but not by Shutdown.
+// Failed returns a channel that is closed when the node cannot continue. Shutdown does not close it.
 //
 // Deprecated: use Done.
 func (n *Node) Failed() <-chan struct{} { return n.node.Failed() }
 
-// Failure returns why the node cannot go on; nil while it can.
+// Failure returns the reason why the node cannot continue, or nil.
 //
 // Deprecated: use Err.
 func (n *Node) Failure() error { return n.node.Failure() }
@@ -97,9 +99,9 @@ func (n *Node) Failure() error { return n.node.Failure() }
 // For a file with an error the previous content stays in use.
 func (n *Node) Reload() error { return n.node.Reload() }
 
-// Handler returns the handler for devices: WebSockets at /v1/connect; /readyz; with Config.Events.Links, signed links
-// at [events.ValidPath], [events.RingingPath] and [events.DeclinePath]; with Config.Push, those at /v1/unregister/;
-// with Config.DemoPage, a page at /.
+// Handler returns the handler for devices. It serves WebSockets at /v1/connect, and /readyz. With Config.Events.Links
+// it also serves signed links at [events.ValidPath], [events.RingingPath] and [events.DeclinePath]. With Config.Push it
+// serves the signed links at /v1/unregister/, and with Config.DemoPage a page at /.
 func (n *Node) Handler() http.Handler { return n.node.Handler() }
 
 // AdminHandler returns the handler of health, metrics, status and profiles. It is for operators only; see
@@ -147,7 +149,7 @@ func (n *Node) Dial(ctx context.Context, login invitation.Login, receiver client
 }
 
 // InvitationStatus returns whether an invitation still waits for an answer, so that a late push does not ring. Any node
-// of the cluster can answer. InvitationStatus retries until ctx is done, which should have a deadline. The error is
+// of the cluster can answer. InvitationStatus retries until ctx is done, so ctx should have a deadline. The error is
 // [ErrStatusUnknown], joined with the error of ctx.
 func (n *Node) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
 	return n.node.InvitationStatus(ctx, id)
@@ -180,7 +182,7 @@ func (n *Node) EnableSink(name string) bool {
 func (n *Node) Drain(ctx context.Context) error { return n.node.Drain(ctx) }
 
 // AcceptMembers makes the members that the node sees now the whole cluster, so that the node no longer needs the
-// missing ones to serve. It is for operators who know that those are gone for good.
+// missing ones to serve. It is for operators who know that the missing members are gone for good.
 func (n *Node) AcceptMembers() error { return n.node.Peers().AcceptMembers() }
 
 // Agree is [Node.AcceptMembers].

@@ -21,8 +21,8 @@ type Status struct {
 	Cluster     *ClusterStatus   `json:"cluster,omitempty"` // nil for a node that is alone
 }
 
-// CallStatus counts the calls in progress on a node. A call has its caller on one node and its callee on one; a side that
-// uses invitations only is not counted.
+// CallStatus counts the calls in progress on a node. A call has a caller's side and a callee's side, each on one node.
+// A side that only uses invitations is not counted.
 type CallStatus struct {
 	Callers int `json:"callers"`
 	Callees int `json:"callees"`
@@ -30,17 +30,17 @@ type CallStatus struct {
 
 // RecentStatus has statistics of the invitations on a node in the last ten minutes.
 type RecentStatus struct {
-	Periods  []PeriodStatus  `json:"periods"`  // those in which something happened, the oldest first
+	Periods  []PeriodStatus  `json:"periods"`  // periods with activity, the oldest first
 	Failures []FailureStatus `json:"failures"` // the last 20, however long ago, the newest first
 	// Faults is like Failures, but without the calls that did not reach the callee or that nobody answered.
 	Faults []FailureStatus `json:"faults"`
 }
 
-// PeriodStatus counts the invitations of 30 seconds.
+// PeriodStatus counts the invitations in a period of 30 seconds.
 type PeriodStatus struct {
 	Start    time.Time      `json:"start"` // a multiple of 30 s, by the node's clock
 	Sent     int            `json:"sent"`
-	Outcomes map[string]int `json:"outcomes"` // of those that ended, by outcome
+	Outcomes map[string]int `json:"outcomes"` // the invitations that ended, by outcome
 }
 
 // FailureStatus is an invitation that ended as a failure for its caller. It names no user. While the outcome is stored,
@@ -55,10 +55,10 @@ type FailureStatus struct {
 
 // QueueStatus has the lengths of a node's queues.
 type QueueStatus struct {
-	Actors      int   `json:"actors"`       // that have messages and wait for a worker
+	Actors      int   `json:"actors"`       // actors that have messages and wait for a worker
 	Kept        int   `json:"kept"`         // always 0
 	PeerBytes   int   `json:"peer_bytes"`   // for other nodes
-	ClientBytes int64 `json:"client_bytes"` // of unfinished frames, and for clients that do not read
+	ClientBytes int64 `json:"client_bytes"` // buffered for incomplete frames and for clients that do not read
 }
 
 // ClusterStatus is the cluster as a node sees it.
@@ -66,7 +66,8 @@ type ClusterStatus struct {
 	Name    string         `json:"name"`
 	Epoch   uint64         `json:"epoch"`   // of this node's view; not comparable between nodes
 	Members []MemberStatus `json:"members"` // ascending by name
-	// GossipKeys are short names of the gossip's keys, the one that encrypts first; none if the gossip is not encrypted.
+	// GossipKeys are short names for the gossip keys. The key that encrypts comes first. The list is empty if gossip is
+	// not encrypted.
 	GossipKeys []string      `json:"gossip_keys,omitempty"`
 	Shards     ShardStatus   `json:"shards"`
 	Handoffs   HandoffStatus `json:"handoffs"`
@@ -75,18 +76,18 @@ type ClusterStatus struct {
 // MemberStatus is a member in a node's view.
 type MemberStatus struct {
 	Name      string `json:"name"`
-	Boot      uint64 `json:"boot,string"` // a string, as JSON numbers may lose digits
+	Boot      uint64 `json:"boot,string"` // a string, because JSON numbers may lose digits
 	Lifecycle string `json:"lifecycle"`
 	Peer      string `json:"peer"`
 	Gateway   string `json:"gateway"`
 	Gossip    string `json:"gossip"`
 	Build     string `json:"build"`
-	Shards    int    `json:"shards"` // that it owns by this view
+	Shards    int    `json:"shards"` // the shards that the member owns in this view
 }
 
 // ShardStatus counts the shards of a node.
 type ShardStatus struct {
-	Held    int `json:"held"`    // whose users are in this node's part of the directory
+	Held    int `json:"held"`    // shards whose users are in this node's part of the directory
 	Awaited int `json:"awaited"` // always 0
 }
 

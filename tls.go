@@ -30,7 +30,7 @@ type TLS struct {
 // Deprecated: use TLS.
 type ClientTLS = TLS
 
-// Check reads the files, and returns their errors and those of the settings.
+// Check reads the files, and returns the errors in the files and in the settings.
 func (t *TLS) Check() error {
 	if t.CA != "" {
 		return t.link().Check()

@@ -13,7 +13,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// resolve returns c with both of two equivalent fields set. The error names those that are set to different values.
+// resolve returns a copy of c in which each pair of equivalent fields has the same value. The error names the pairs
+// that were set to different values.
 func (c Config) resolve() (Config, error) {
 	if c.MultiDevice {
 		c.Session.Policy = session.Multi

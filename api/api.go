@@ -1,4 +1,4 @@
-// Package api serves the API for back ends over a backend of the program's own.
+// Package api serves the API for back ends from a [Backend] that the program implements.
 //
 // Deprecated: a node serves the API itself, see API in the Config of package ringfleet. The package stays for programs
 // that use it.
@@ -26,15 +26,15 @@ const (
 	MaxStreams     = apiserver.MaxStreams
 )
 
-// Scopes are all of them, for a file of tokens.
+// Scopes lists all scopes, for parsing a file of tokens.
 var Scopes = apiserver.Scopes
 
 type (
-	// Target is who has to do what is asked.
+	// Target identifies who must carry out a request.
 	Target = apiserver.Target
 	// Backend is what the API serves.
 	Backend = apiserver.Backend
-	// Config is what a [Server] is made of.
+	// Config configures a [Server].
 	Config = apiserver.Config
 	// Server serves the API. Make one with [New].
 	Server = apiserver.Server
@@ -43,5 +43,5 @@ type (
 // New returns a server.
 func New(config Config) (*Server, error) { return apiserver.New(config) }
 
-// NewHTTPServer returns a server for the handler, with limits that a client cannot stretch by being slow.
+// NewHTTPServer returns a server for the handler, with timeouts that a slow client cannot extend.
 func NewHTTPServer(handler http.Handler) *http.Server { return apiserver.NewHTTPServer(handler) }
