@@ -41,7 +41,7 @@ func parseURL(text string) (string, error) {
 }
 
 // explainDial adds the cause to the error of a dial, if the error shows which part of the address is wrong. status is
-// that of the HTTP response; 0: there was none.
+// the HTTP status of the response, or 0 if there was no response.
 func explainDial(address string, status int, err error) error {
 	u, parseErr := url.Parse(address)
 	_, notTLS := errors.AsType[tls.RecordHeaderError](err)

@@ -7,7 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// How a Call follows its invitations and their legs. The client's mutex is held in all of this.
+// This file keeps a Call in step with its invitations and their legs. All of it runs with the client's mutex held.
 
 // branch is an invitation of a call with its leg.
 type branch struct {
@@ -72,7 +72,7 @@ func (b *branch) handle(e *side.Event) {
 	call.update(b)
 }
 
-// update draws the conclusions from a change of one branch.
+// update updates the call after one of its branches has changed.
 func (call *Call) update(changed *branch) {
 	if call.ended {
 		return
@@ -96,7 +96,7 @@ func (call *Call) update(changed *branch) {
 	}
 }
 
-// decide answers the call if one of its invitations was accepted, or if all have ended.
+// decide sets the call's Answer if one of its invitations was accepted, or if all have ended.
 func (call *Call) decide(changed *branch) {
 	switch {
 	case changed.leg.Answered():
@@ -128,8 +128,8 @@ func (call *Call) dropOthersTexts() {
 	})
 }
 
-// cross cancels the call's invitations, so that it can go on with the invitation of the user whom own calls. It returns
-// false if it is too late for that.
+// cross cancels the call's invitations, so that the call can continue with other, the crossing invitation from own's
+// callee. It returns false if it is too late for that.
 func (call *Call) cross(own *branch, other *RemoteInvitation) bool {
 	if call.crossing != nil || call.hungUp || !own.inv.local.supersede() {
 		return false
@@ -166,7 +166,7 @@ func (call *Call) hangUp(text string) {
 		b.leg.HangUp(s, text)
 	}
 	p.apply(s)
-	for _, b := range call.branches { // if it is too late for these requests, the leg has the hang-up
+	for _, b := range call.branches { // if these requests come too late, the leg carries the hang-up
 		if b.inv.local != nil {
 			_ = b.inv.local.withdraw(false)
 		} else {
@@ -215,7 +215,8 @@ func (call *Call) queuePeerEvent() {
 	}
 }
 
-// peerHandler returns the function for an event peerChanged; nil if the state is the one that was passed last.
+// peerHandler returns the function for an event peerChanged. It returns nil if the state has not changed since it was
+// last passed to that function.
 func (call *Call) peerHandler() func(Event) {
 	f, state := call.onPeer, call.peerState()
 	call.peerQueued = false
@@ -265,7 +266,7 @@ func (b *branch) answer() Answer {
 	return a
 }
 
-// end returns the end of a call that this branch has decided.
+// end returns the CallEnd of a call whose result this branch has decided.
 func (b *branch) end() CallEnd {
 	e, a := b.leg.End(), b.answer()
 	end, by := CallEnd{Reason: e.Reason, Text: e.Text, Talk: e.Talk}, e.By

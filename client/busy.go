@@ -6,7 +6,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// busy is what SetBusy was called with.
+// busy holds the arguments of SetBusy.
 type busy struct {
 	until    time.Duration // on the client's clock
 	response string
@@ -15,16 +15,18 @@ type busy struct {
 	explicitZero bool
 }
 
-// SetBusy refuses new invitations to the user at once for a time, on all devices; 0 ends it. The callers get the reason
-// CALLEE_BUSY and the response, and this client gets the event RemoteInvitationTurnedAway. Invitations that ring
-// already go on ringing, and a back end can send important ones, which ring all the same.
+// SetBusy makes the user busy for the time d, on all devices; 0 ends that. While the user is busy, new invitations are
+// refused at once. Their callers get the reason CALLEE_BUSY and the response, and this client gets the event
+// RemoteInvitationTurnedAway. Invitations that already ring keep ringing, and important invitations from a back end
+// still ring.
 //
 //	err := c.SetBusy(time.Hour, "in a meeting")
 //
-// A call replaces an earlier one of this client, and holds until the time is over or the session ends. A user with
-// several devices is busy while any of them is, but 0 also ends what devices that are no longer connected have set, for
-// example before a crash. SetBusy does not wait for the node: the client sends the setting now, and again with each
-// login. The error is INVALID_ARGUMENT, for a response that [RemoteInvitation.Accept] would reject.
+// Each call of SetBusy replaces this client's previous setting, and lasts until the time is over or the session ends. A
+// user with several devices is busy while any of them is busy. However, 0 also clears the settings of devices that are
+// no longer connected, for example because they crashed. SetBusy does not wait for the node: the client sends the
+// setting now, and again with each login. The error is INVALID_ARGUMENT, for a response that [RemoteInvitation.Accept]
+// would reject.
 //
 // SetBusy suits a device that is in a call. For a switch that the user sets, use [Client.SetDoNotDisturb].
 func (c *Client) SetBusy(d time.Duration, response string) error {
@@ -48,7 +50,7 @@ func (c *Client) remainingBusy() invitation.Busy {
 	return invitation.Busy{For: b.until - c.now(), Response: b.response}
 }
 
-// sendBusy sends what SetBusy set, unless the node has it.
+// sendBusy sends the setting of SetBusy, unless the node already has it.
 func (c *Client) sendBusy() {
 	if b := c.readLazy().busy; b != nil && !b.sent {
 		now := c.remainingBusy()

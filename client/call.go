@@ -16,8 +16,8 @@ import (
 // [Client.Call] makes one, and [Client.OnCall] receives one. docs/calls.md has the promises.
 //
 // A call that was answered lasts, and keeps its user busy, until it is hung up. All methods are safe for concurrent
-// use, and may be called from callbacks. The error of a method that waits is ctx's or [ErrClosed], unless its doc names
-// others.
+// use, and may be called from callbacks. A method that waits returns the error of ctx or [ErrClosed], unless its
+// documentation names other errors.
 type Call struct {
 	c *Client // its mutex guards the other fields
 
@@ -83,8 +83,8 @@ func (s PeerState) String() string {
 	return [...]string{"unknown", "connected", "reconnecting", "unsupported"}[s]
 }
 
-// Answer is how the invitation of a [Call] has ended. For a team that nobody has answered, it is the invitation that
-// has ended last.
+// Answer is how the invitation of a [Call] has ended. For a team that nobody has answered, it describes the invitation
+// that ended last.
 type Answer struct {
 	Outcome  invitation.Outcome // NoOutcome if the node has rejected the invitation
 	Reason   invitation.Reason  // such as CalleeBusy
@@ -94,7 +94,7 @@ type Answer struct {
 // Accepted reports whether both sides have accepted.
 func (a Answer) Accepted() bool { return a.Outcome == invitation.Accepted }
 
-// Party is who has ended a call.
+// Party identifies who ended a call.
 type Party uint8
 
 // The parties.
@@ -112,10 +112,10 @@ type CallEnd struct {
 	Reason invitation.CallEndReason // with CallNotAccepted, [Call.Answered] has the details
 	By     Party                    // who has hung up, has logged out or was lost
 	Text   string                   // of the hang-up or the refusal
-	Talk   time.Duration            // from the answer to the end, without a last absence of a device
+	Talk   time.Duration            // from the answer to the end, not counting a final disconnection of a device
 }
 
-// Message is a text of another user.
+// Message is a text from another user.
 type Message struct {
 	From invitation.User
 	Text string
@@ -139,14 +139,14 @@ func (call *Call) ChannelID() string {
 	return read(call, func() string { return call.main.inv.channelID })
 }
 
-// Side returns this device's role, which the two sides of an answered call never share. A caller becomes the callee
-// before the answer if the call crosses one of the other user and that one goes on.
+// Side returns this device's role. The two sides of an answered call always have different roles. Before the answer, a
+// caller becomes the callee if the two users call each other and the other user's call is the one that continues.
 func (call *Call) Side() invitation.Side {
 	return read(call, func() invitation.Side { return call.main.inv.side })
 }
 
-// Invitations returns the invitations of a caller: one for each member of a team, and after the answer the one that was
-// accepted. A callee has none.
+// Invitations returns the invitations of a caller. There is one for each member of a team, and after the answer only
+// the accepted one remains. A callee has none.
 func (call *Call) Invitations() []*LocalInvitation {
 	return read(call, func() (all []*LocalInvitation) {
 		for _, b := range call.branches {
@@ -177,7 +177,8 @@ func read[T any](call *Call, get func() T) T {
 }
 
 // OnPeer sets the function that is called with each new [Call.PeerState], beginning with the current one unless that is
-// PeerUnknown. It is called like the functions for events. If the state changes faster than that, it gets the latest.
+// PeerUnknown. It is called like the other callbacks. If the state changes faster than f handles it, f gets only the
+// latest state.
 func (call *Call) OnPeer(f func(PeerState)) {
 	call.c.mu.Lock()
 	defer call.c.unlockAndFlush()
@@ -185,8 +186,8 @@ func (call *Call) OnPeer(f func(PeerState)) {
 	call.queuePeerEvent()
 }
 
-// Accept accepts a call that rings here, as [RemoteInvitation.Accept] does and with its errors. [Call.Answered] tells
-// whether the caller has confirmed it. For a caller the error is NOT_FOUND.
+// Accept accepts a call that rings here. It works like [RemoteInvitation.Accept] and returns the same errors.
+// [Call.Answered] tells whether the caller has confirmed it. For a caller the error is NOT_FOUND.
 func (call *Call) Accept(ctx context.Context, response string) error {
 	r := read(call, func() *RemoteInvitation { return call.main.inv.remote })
 	if r == nil {
@@ -236,7 +237,7 @@ func (call *Call) Send(text string) error {
 	return p.rejected(why)
 }
 
-// sendError returns why no text is going to arrive.
+// sendError returns the reason why a text could not arrive, or nil.
 func (call *Call) sendError() error {
 	switch {
 	case call.c.phase == closed:
@@ -271,8 +272,8 @@ func (call *Call) Flush(ctx context.Context) error {
 	return call.sendError()
 }
 
-// Receive waits for the next text of the other side. Until the answer a caller may get texts of each device that rings.
-// After the end it returns the texts that are left, and then [ErrCallEnded].
+// Receive waits for the next text from the other side. Until the answer a caller may get texts from each device that
+// rings. After the call has ended, Receive returns the texts that are left, and then [ErrCallEnded].
 //
 // The client keeps 512 texts or 256 KB for Receive. Beyond that the other side's texts wait at the sender.
 func (call *Call) Receive(ctx context.Context) (Message, error) {
@@ -289,7 +290,7 @@ func (call *Call) Receive(ctx context.Context) (Message, error) {
 	return Message{From: next.from.inv.peer, Text: next.text}, nil
 }
 
-// Messages returns what [Call.Receive] returns, until that is an error.
+// Messages yields the results of [Call.Receive] until Receive returns an error.
 func (call *Call) Messages(ctx context.Context) iter.Seq[Message] {
 	return func(yield func(Message) bool) {
 		for {
@@ -300,8 +301,8 @@ func (call *Call) Messages(ctx context.Context) iter.Seq[Message] {
 	}
 }
 
-// HangUp cancels, refuses or hangs up, whichever the state asks for. It does not wait, and does nothing after the end.
-// The other side gets the first [invitation.MaxEndText] bytes of text, unless the call is canceled.
+// HangUp cancels, refuses or hangs up, depending on the state of the call. It does not wait, and does nothing after the
+// end. The other side gets the first [invitation.MaxEndText] bytes of text, unless the call is canceled.
 //
 // An active call ends within a second, even without a connection. An invitation ends when the node has answered.
 func (call *Call) HangUp(text string) {
@@ -320,7 +321,7 @@ func (call *Call) Ended(ctx context.Context) (CallEnd, error) {
 	return call.decider.end(), nil
 }
 
-// Done returns a channel that is closed when the call has ended. It stays open if the client is closed before.
+// Done returns a channel that is closed when the call has ended. It stays open if the client is closed first.
 func (call *Call) Done() <-chan struct{} {
 	call.c.mu.Lock()
 	defer call.c.mu.Unlock()

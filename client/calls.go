@@ -9,19 +9,20 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The rules between the calls of one client: a repeated call rings once, two calls that cross become one, and a user in
-// a call refuses others.
+// This file has the rules for several calls of one client: a repeated call rings once, two calls that cross become one,
+// and a user in a call refuses others.
 
-// refuseAfter is how long an invitation that arrives during a call waits before it is refused. The node refuses
-// invitations to a busy user, so the call may be over: after a reconnect the offers come before the call's end.
+// refuseAfter is how long an invitation that arrives during a call waits before it is refused. The node itself refuses
+// invitations to a busy user, so an offer suggests that the call is over. The client may not know that yet, because
+// after a reconnect the offers arrive before the call's end.
 const refuseAfter = 2 * time.Second
 
 // Call calls a user, and returns when the node has accepted the invitation. It returns the same errors as
 // [LocalInvitation.Send]. After any error, even a canceled ctx, the call is hung up.
 //
-// If a call to that user is not answered yet, Call returns it, so a double click rings once. If a call of that user
+// If a call to that user is not answered yet, Call returns it, so a double click rings once. If a call from that user
 // rings here, Call accepts and returns it. If the two users call each other at the same time, the call of the user
-// whose id sorts first goes on, and both get it as the answer to their own call.
+// whose id sorts first continues, and both get it as the answer to their own call.
 func (c *Client) Call(ctx context.Context, callee invitation.User, options CallOptions) (*Call, error) {
 	call, err := c.lockToCall(ctx, callee)
 	if call != nil || err != nil {
@@ -119,7 +120,7 @@ func (call *Call) afterSend(ctx context.Context, err error) (*Call, error) {
 // it should not wait for the end of the call: start a goroutine for that. It also gets the invitations that already
 // ring, so it may be set after Login.
 //
-// The call's invitation is passed to OnRemoteInvitation's function and has its events all the same.
+// The call's invitation is still passed to OnRemoteInvitation's function, and still has its own events.
 func (c *Client) OnCall(f func(*Call)) {
 	c.mu.Lock()
 	defer c.unlockAndFlush()
@@ -163,8 +164,8 @@ func (p *phone) remove(call *Call) {
 	p.c.signalProgress()
 }
 
-// callWith returns the unanswered call to exactly these users, or accepts and returns a call of one of them. nil: there
-// is neither.
+// callWith returns the unanswered call to exactly these users, or accepts and returns a call from one of them. It
+// returns nil if there is neither.
 func (p *phone) callWith(users []invitation.User) *Call {
 	toOther := func(b *branch) bool { return !slices.Contains(users, b.inv.peer) }
 	for _, call := range p.calls {
@@ -202,11 +203,11 @@ func (p *phone) arrived(r *RemoteInvitation) {
 	case r.withheld:
 	case p.busy():
 		p.hold(r, refuseAfter, true)
-	case own == nil, r.branch != nil: // the call of a push does not cross
+	case own == nil, r.branch != nil: // a call that a push announced does not cross
 		p.ring(r)
 	case p.c.user > r.peer && own.call.cross(own, r):
 		r.withheld = true
-	default: // the other side cancels r, and accepts the own call
+	default: // the other side cancels r, and accepts our call
 		p.hold(r, crossingTime, false)
 	}
 }
@@ -221,7 +222,7 @@ func (p *phone) crossedBy(r *RemoteInvitation) *branch {
 	return nil
 }
 
-// ring makes a call of an invitation that rings, if the application wants calls.
+// ring creates a Call for a ringing invitation, if the application wants calls.
 func (p *phone) ring(r *RemoteInvitation) {
 	if p.onCall != nil && !r.withheld && r.branch == nil && r.unanswered() {
 		p.addRinging(r)

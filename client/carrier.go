@@ -11,27 +11,27 @@ import (
 //
 // [ringfleet.Node]: https://pkg.go.dev/github.com/ringfleet/ringfleet#Node
 type Carrier interface {
-	// Dial opens a connection and sends login on it. It does not wait for the Welcome: receiver gets that like every
-	// message of the node, maybe before Dial returns. ctx bounds Dial, not the link. If the node rejects the login, the
-	// error is or wraps its [invitation.End], as an [*EndError] if the node named a time to come back.
+	// Dial opens a connection and sends login on it. It does not wait for the Welcome: receiver gets that like any other
+	// message from the node, possibly before Dial returns. ctx bounds Dial, not the link. If the node rejects the login,
+	// the error is or wraps its [invitation.End], as an [*EndError] if the node named a time to retry.
 	Dial(ctx context.Context, login invitation.Login, receiver Receiver) (Link, error)
 }
 
 // Link is an open connection. The client calls Say from one goroutine at a time, and Close from any.
 type Link interface {
-	// Say sends a message, in the order of the calls. It must not block: a link with a full queue returns an error.
-	// After an error the client closes the link and dials again. Neither side changes what up points to afterwards; a
-	// repeated request is the same pointer again.
+	// Say sends a message. Messages are sent in the order of the calls. Say must not block, so a link with a full queue
+	// returns an error. After an error the client closes the link and dials again. Neither side changes what up points to
+	// afterwards; a repeated request is the same pointer again.
 	Say(up invitation.Up) error
 	// Close ends the connection without a logout. It may be called more than once.
 	Close() error
 }
 
 // Receiver is the client's end of a [Link]. Its methods do not block and are safe for concurrent use; a carrier may
-// call them within [Carrier.Dial] and [Link.Say]. They may call [Link.Say] and [Link.Close], so a carrier holds no lock
-// that these need while it calls them.
+// call them within [Carrier.Dial] and [Link.Say]. They may call [Link.Say] and [Link.Close], so a carrier must not call
+// the Receiver while it holds a lock that Say or Close needs.
 type Receiver interface {
-	// Receive handles a message of the node. Messages are in the order of the calls. The client does not change what
+	// Receive handles a message from the node. Messages are in the order of the calls. The client does not change what
 	// down points to.
 	Receive(down invitation.Down)
 	// Lost reports that the connection is lost, and why. The client ignores what it receives afterwards.

@@ -15,12 +15,12 @@ import (
 type Options struct {
 	// User is the user who logs in. It must be the subject of the token that the carrier presents.
 	User invitation.User
-	// Device names this endpoint of the user. It must be the same over restarts of the program if they
-	// are to count as reconnects, and must not be used by two clients at a time: the newer connection
-	// ends the older. The default is a new random id for each client.
+	// Device names this endpoint of the user. Keep it the same across restarts of the program if a restart should count as
+	// a reconnect. Two clients must not use it at the same time, because the newer connection disconnects the older one.
+	// The default is a new random id for each client.
 	Device invitation.Device
 
-	// OnRemoteInvitation and OnEvent are set as by the methods of the same names.
+	// OnRemoteInvitation and OnEvent set the same callbacks as the methods with these names.
 	OnRemoteInvitation func(*RemoteInvitation)
 	OnEvent            func(Event)
 
@@ -28,15 +28,15 @@ type Options struct {
 	// it must be quick, and must not call the client or its invitations.
 	Observer func(Observation)
 
-	// MaxInvitations bounds the live invitations of the client, both ways, and the events that were not
+	// MaxInvitations bounds the live invitations of the client, incoming and outgoing, and the events that were not
 	// delivered. Above it, Send returns LIMIT_EXCEEDED and offers are ignored. The default is 10,000.
 	MaxInvitations int
-	// MaxEnded bounds the ended invitations that are kept until the node reports that both sides have
-	// concluded. Of more, the oldest are dropped, unless this device has accepted them. The default is 1,024.
+	// MaxEnded bounds the ended invitations that are kept until the node reports that both sides have concluded. Above the
+	// limit, the oldest are dropped, unless this device has accepted them. The default is 1,024.
 	MaxEnded int
-	// Linger is how long an ended invitation is kept at most, and how long the client may be away before
-	// it ends its live invitations as OUTCOME_FORGOTTEN. It should be the deployment's. The default is
-	// that of [invitation.DefaultTimers].
+	// Linger is how long an ended invitation is kept at most, and how long the client may be disconnected before it ends
+	// its live invitations as OUTCOME_FORGOTTEN. It should match the nodes' setting. The default is the linger in
+	// [invitation.DefaultTimers].
 	Linger time.Duration
 	// DialTimeout bounds one attempt to connect and log in. The default is 10 s.
 	DialTimeout time.Duration
@@ -44,7 +44,7 @@ type Options struct {
 	// default is 10 s.
 	MaxBackoff time.Duration
 
-	// OnCall and OnMessage are set as by the methods of the same names.
+	// OnCall and OnMessage set the same callbacks as the methods with these names.
 	OnCall    func(*Call)
 	OnMessage func(Message)
 	// CallWaiting lets others ring while the user is in a [Call], and lets the device have several calls. Without it
@@ -85,8 +85,8 @@ func positive[N int | time.Duration](n, otherwise N) N {
 // Client is one device of one user. All its methods are safe for concurrent use, and may be called
 // from callbacks.
 //
-// A program may hold a million of them: rarely used state is in lazyState, allocated on demand and freed when
-// idle, and the order of the fields leaves no padding.
+// A program may hold a million clients. So rarely used state is in lazyState, which is allocated on demand and freed
+// when idle, and the order of the fields leaves no padding.
 type Client struct {
 	carrier Carrier
 	user    invitation.User
@@ -138,12 +138,12 @@ type Client struct {
 
 // lazyState is what a client needs only to reconnect, to end, while a method waits for it, or for optional features.
 type lazyState struct {
-	cancelConnect  context.CancelFunc // cancels the reconnecting, or the wait between two attempts of Login
+	cancelConnect  context.CancelFunc // cancels reconnecting, or the wait between two attempts of Login
 	failures       uint32             // failed attempts to connect in a row
 	unwelcomed     uint32             // logins that were begun since the last Welcome
 	queries        uint32             // calls of queryNode in progress
 	silences       uint8              // for the next connection: see connection.silences
-	refusals       uint8              // tokens that were refused since the last Welcome
+	refusals       uint8              // tokens that were rejected since the last Welcome
 	sleep          *sleep             // nil: the clocks agree
 	kept           []keptOffer        // offers that cannot be shown yet, the oldest first
 	gaveUpAt       time.Duration      // when an attempt to connect was abandoned; 0: never
@@ -203,8 +203,8 @@ const (
 	closed // Close was called
 )
 
-// New returns a client that is not logged in. carrier connects it to a node: a [*WebSocket], or
-// that of a node in the same program. It costs no goroutine and needs no Close before Login.
+// New returns a client that is not logged in. carrier connects it to a node: a [*WebSocket], or a node in the same
+// program. The client starts no goroutine and needs no Close before Login.
 func New(carrier Carrier, options Options) *Client {
 	c := &Client{
 		carrier:   carrier,
@@ -264,11 +264,12 @@ func (c *Client) Connected() bool {
 	return c.phase == online
 }
 
-// OnRemoteInvitation sets the function that is called for each invitation the client is shown. See the package's doc
-// for where callbacks run; f may Accept or Refuse.
+// OnRemoteInvitation sets the function that is called for each invitation that rings on this device. See the package's
+// doc for where callbacks run; f may Accept or Refuse.
 //
-// The first function also gets the invitations that already wait, so it may be set after Login. Until the client has
-// this function, OnCall, OnEvent or Events, it keeps offers, and their callers are not told that it rings.
+// The first function that is set also gets the invitations that already wait, so it may be set after Login. Until the
+// client has this function, OnCall, OnEvent or Events, it holds offers back, and their callers are not told that it
+// rings.
 func (c *Client) OnRemoteInvitation(f func(*RemoteInvitation)) {
 	c.mu.Lock()
 	defer c.unlockAndFlush()
@@ -295,9 +296,9 @@ func (c *Client) OnEvent(f func(Event)) {
 	c.showKeptOffers()
 }
 
-// Events returns a channel of the client's events from the first call on; each call returns the same.
-// A caller of Events must read until the channel is closed, by Close: no event is dropped, and
-// callbacks wait while the channel is full.
+// Events returns a channel of the client's events from the first call on; each call returns the same channel. The
+// caller must keep reading until Close closes the channel, because no event is dropped and callbacks wait while the
+// channel is full.
 func (c *Client) Events() <-chan Event {
 	c.mu.Lock()
 	defer c.unlockAndFlush()
@@ -312,9 +313,9 @@ func (c *Client) Events() <-chan Event {
 	return r.channel
 }
 
-// Query asks the node for the state of an invitation that this user sent or was sent. The client
-// knows the states of its own invitations; Query is for ids that come from elsewhere. NOT_FOUND is the
-// error for an invitation that is unknown, or not this user's.
+// Query asks the node for the state of an invitation that this user sent or received. The client knows the states of
+// its own invitations; Query is for ids that come from elsewhere. NOT_FOUND is the error for an invitation that is
+// unknown, or not this user's.
 func (c *Client) Query(ctx context.Context, id invitation.ID) (invitation.Notice, error) {
 	if err := context.Cause(ctx); err != nil {
 		return invitation.Notice{}, err

@@ -119,7 +119,7 @@ func (f *fixture) noticeLocal(l *LocalInvitation, n invitation.Notice) {
 	f.link().notice(n)
 }
 
-// receiveInvitation offers the client an invitation from bob.
+// receiveInvitation offers an invitation from bob to the client.
 func (f *fixture) receiveInvitation(key string) *RemoteInvitation {
 	f.Helper()
 	var r *RemoteInvitation

@@ -13,13 +13,13 @@ import (
 
 // Bounds of one connection and of reconnecting.
 const (
-	// messages in the queue; more are dropped, as requests and reports are repeated
+	// maxUnsent bounds the queued messages. Further messages are dropped, because requests and reports are repeated.
 	maxUnsent       = 4_096
 	firstBackoff    = 250 * time.Millisecond // doubled with each failure
 	steadyAfter     = 10 * time.Second       // a connection that lasted this long resets the backoff
 	lateAttemptTime = time.Minute            // how long after it was abandoned an attempt may still reach the node
 	freshAttempt    = time.Second            // Reconnect does not replace an attempt that is younger
-	maxRefusals     = 8                      // of new tokens in a row; the last one ends the session
+	maxRefusals     = 8                      // rejections of new tokens in a row; the last one ends the session
 )
 
 // connection is the client's end of one connection.
@@ -40,7 +40,7 @@ type connection struct {
 
 	// The checks of an active client (liveness.go), guarded by the client's mutex.
 	extended bool          // the wait for the pong was extended, because the check ran late
-	silences uint8         // how many connections before this one were given up for their silence
+	silences uint8         // how many earlier connections were dropped because they were silent
 	probes   byte          // the number of the last probe (probe.go)
 	probeBy  time.Duration // when that probe times out; 0: it was answered
 	socket   *socket       // nil: the carrier is not a WebSocket, and the client does not check the connection
@@ -126,8 +126,8 @@ func (c *Client) dropConnection(conn *connection) {
 }
 
 // send queues a message and reports whether it did. Without a connection, before the Welcome, or with a full queue the
-// message is dropped: requests are repeated, and the node asks for missing reports. A leg is queued all the same,
-// because it is repeated only on the next connection.
+// message is dropped: requests are repeated, and the node asks for missing reports. A leg's message is queued even if
+// the queue is full, because it is repeated only on the next connection.
 func (c *Client) send(up invitation.Up) bool {
 	conn, isLeg := c.conn, up.Talk != nil && up.Talk.Leg != nil
 	if conn == nil || !conn.welcomed || conn.out.len() >= maxUnsent && !isLeg {
@@ -138,7 +138,8 @@ func (c *Client) send(up invitation.Up) bool {
 }
 
 // unlockAndFlush releases the mutex after a change: it sends the queued messages, starts the delivery of events, and
-// closes dropped links. Messages go out in order, as one goroutine at a time sends, without holding the mutex.
+// closes dropped links. Messages go out in order, because only one goroutine sends at a time. That goroutine does not
+// hold the mutex while it sends.
 func (c *Client) unlockAndFlush() {
 	if conn := c.conn; conn != nil && conn.link != nil && conn.out != nil && !conn.flushing {
 		c.flush(conn)
@@ -257,8 +258,8 @@ func (c *Client) newLogin() invitation.Login {
 	return login
 }
 
-// receiveWelcome handles the answer to the login. A later Welcome on the same connection asks for all reports, as the
-// node has lost its state.
+// receiveWelcome handles the answer to the login. A later Welcome on the same connection asks for all reports, because
+// the node has lost its state.
 func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	c.stamp, c.canResume = w.Stamp, true
 	if c.lazy != nil {
@@ -363,7 +364,7 @@ func (c *Client) startReconnect(end EndError, atOnce bool) {
 var errReconnect = errors.New("client: the application asked to reconnect")
 
 // Reconnect makes sure that the client has a working connection as soon as possible. Call it when the system lets a
-// suspended app run again, after a push for instance, or when the network has changed: the connection may be dead,
+// suspended app run again, for instance after a push, or when the network has changed. The connection may be dead,
 // which an idle client notices only after half a minute.
 //
 // A client without a connection connects at once, and replaces an attempt that began more than a second ago. A client
@@ -418,7 +419,7 @@ func (c *Client) reconnect(ctx context.Context, end EndError, atOnce bool) {
 	}
 }
 
-// survivesRefusal handles a reconnect that the node has refused with err. The session goes on if the application may
+// survivesRefusal handles a reconnect that the node has rejected with err. The session goes on if the application may
 // return a better token next time, for example because a cache had an expired one. Otherwise it is ended.
 func (c *Client) survivesRefusal(ctx context.Context, a *attempt, err error) bool {
 	c.mu.Lock()
@@ -437,9 +438,9 @@ func (c *Client) survivesRefusal(ctx context.Context, a *attempt, err error) boo
 	return false
 }
 
-// backoff returns the wait before the next attempt. A node that shuts down spreads its clients over a time: then it is
-// a random part of that. Otherwise it is the node's retry-after, if any, and a random part of a limit that doubles with
-// each failure.
+// backoff returns the wait before the next attempt. A node that shuts down names a period over which its clients spread
+// their reconnects, and the wait is then a random part of that period. Otherwise the wait is the node's retry-after, if
+// any, plus a random part of a limit that doubles with each failure.
 func (c *Client) backoff(end EndError) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,28 +8,30 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// crossingTime is how long an invitation that crosses an outgoing one is not shown to the application: if the caller's
+// crossingTime is how long an invitation that crosses an outgoing one is withheld from the application. If the caller's
 // client joins crossing calls too, it cancels the invitation within that time.
 const crossingTime = 2 * time.Second
 
-// JoinCrossing makes one accepted call of two when this user and another call each other at the same time. The call of
-// the user whose id sorts first goes on. The other user's client cancels its own call and accepts that one; there
-// joined is called once the call is accepted, and own has ended as canceled. On the first user's side the call is
-// accepted like any other. own is canceled with the reason ANSWERED_ELSEWHERE, so it is not a missed call.
+// JoinCrossing merges two calls into one accepted call when this user and another user call each other at the same
+// time. The call of the user whose id sorts first continues, and on that user's side it is accepted like any other
+// call. The second user's client cancels its own call and accepts the incoming call. That client calls joined once the
+// incoming call is accepted and own has ended as canceled. own is canceled with the reason ANSWERED_ELSEWHERE, so it is
+// not a missed call.
 //
 // If own belongs to a [GroupInvitation], the whole group's call is canceled in that way. If a callee has already taken
 // that call, or if the group is open, nothing is canceled, and the other user's call is shown like any other.
 //
 // Both sides should call JoinCrossing. If only one does, its client may show the other's call up to 2 s later, and a
-// user may still have to accept a call by hand. joined is called like the functions for events. nil turns it off, which
-// is the default. It is for invitations: a [Call] always joins.
+// user may still have to accept a call by hand. joined is called like the other callbacks. A nil function turns joining
+// off, which is the default. JoinCrossing applies only to invitations, because a [Call] always joins crossing calls.
 func (c *Client) JoinCrossing(joined func(call *RemoteInvitation, own *LocalInvitation)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.writeLazy().joined = joined
 }
 
-// findCrossing looks for a call that crosses inv, which has just begun: one with the same peer in the other direction.
+// findCrossing looks for a call that crosses inv, which has just begun. That is a call with the same peer in the other
+// direction.
 func (c *Client) findCrossing(inv *common) {
 	if c.readLazy().joined == nil || inv.branch != nil {
 		return
@@ -85,7 +87,7 @@ func (l *LocalInvitation) supersede() bool {
 	return true
 }
 
-// joinCrossing accepts call in the place of own, once that is canceled. The node's timers bound how long both take.
+// joinCrossing accepts call in the place of own, once own is canceled. The node's timers bound how long both take.
 func (c *Client) joinCrossing(call *RemoteInvitation, own *LocalInvitation, canceled *waiter) {
 	ctx := context.Background()
 	var err error

@@ -20,7 +20,7 @@ func TestCrossingIsShown(t *testing.T) {
 				rings := 0
 				f.client.OnRemoteInvitation(func(*RemoteInvitation) { rings++ })
 				f.client.JoinCrossing(func(*RemoteInvitation, *LocalInvitation) { t.Error("they were joined") })
-				f.client.user = "carol" // bob's calls go on, as "bob" sorts first
+				f.client.user = "carol" // bob's calls continue, because "bob" sorts first
 				own := f.sendInvitation()
 				f.link().notice(invitation.Notice{
 					ID: invitation.NewID("bob", "desk", "k"), Side: invitation.Callee, Peer: "bob",

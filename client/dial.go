@@ -7,7 +7,7 @@ import (
 )
 
 // A dial to a machine that has vanished gets no answer at all. So after dialAnotherAfter the carrier starts another
-// dial. The earlier dials continue, because the line may only be slow.
+// dial. The earlier dials continue, because the network may only be slow.
 const (
 	dialAnotherAfter = 2 * time.Second
 	maxRepeatedDials = 4

@@ -11,7 +11,7 @@ import (
 )
 
 // DoNotDisturbLink is a [Link] that can read and set its user's do-not-disturb. The links of a [WebSocket] and of a
-// node in the same program can.
+// node in the same program implement it.
 type DoNotDisturbLink interface {
 	Link
 	// DoNotDisturb replaces the state with set, unless set is nil, and returns the state after that. It may block until

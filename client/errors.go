@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The errors of the session. Those of requests are an [invitation.CallError].
+// The errors of the session. The error of a request is an [invitation.CallError].
 var (
 	// ErrClosed is the error of every method that is called after Close.
 	ErrClosed = errors.New("client: closed")
@@ -29,8 +29,8 @@ var (
 	ErrNoReceipt = errors.New("client: no device has confirmed the message")
 )
 
-// EndError is why the node ended a connection or rejected a login, and when to come back.
-// errors.Is finds the [invitation.End] in it, errors.As an [*invitation.Refusal] where the node gave a cause:
+// EndError says why the node closed a connection or rejected a login, and when to retry. errors.Is finds the
+// [invitation.End] in it, and errors.As finds an [*invitation.Refusal] where the node gave a cause:
 //
 //	if errors.Is(err, invitation.EndUnauthorized) { … }
 type EndError struct {
@@ -50,7 +50,7 @@ func (e *EndError) Error() string {
 // Unwrap returns the [invitation.End].
 func (e *EndError) Unwrap() error { return e.End }
 
-// As finds the refusal.
+// As finds the [*invitation.Refusal], if the node gave a cause.
 func (e *EndError) As(target any) bool { return refusalAs(e.Refusal, target) }
 
 // RetryError is an [invitation.CallError] with the time after which to try again. errors.Is and errors.As find the
@@ -69,7 +69,7 @@ func (e *RetryError) Error() string {
 // Unwrap returns the [invitation.CallError].
 func (e *RetryError) Unwrap() error { return e.Code }
 
-// As finds the refusal.
+// As finds the [*invitation.Refusal], if the node gave a cause.
 func (e *RetryError) As(target any) bool { return refusalAs(e.Refusal, target) }
 
 // RefusedError is an [invitation.CallError] with the rule that the node applied, and without a time to try again.
@@ -90,11 +90,11 @@ func (e *RefusedError) Error() string {
 // Unwrap returns the [invitation.CallError].
 func (e *RefusedError) Unwrap() error { return e.Code }
 
-// As finds the refusal.
+// As finds the [*invitation.Refusal].
 func (e *RefusedError) As(target any) bool { return refusalAs(e.Refusal, target) }
 
-// refused returns the text of an error with a refusal. It ends with the advice for the cause, or do for a cause that
-// this version does not know.
+// refused returns the text of an error with a refusal. It ends with the advice for the cause, or with the argument do
+// if this version does not know the cause.
 func refused(code string, r *invitation.Refusal, do string) string {
 	if row := r.Cause.Row(); row.Do != "" {
 		do = row.Do

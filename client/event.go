@@ -8,11 +8,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// EventKind is the kind of an [Event]. Those of invitations have the names of docs/spec.md §4.
+// EventKind is the kind of an [Event]. The events of invitations have the names that are used in docs/spec.md §4.
 type EventKind uint8
 
-// The kinds of event. Of Accepted, Refused, Canceled and Failure exactly one comes per invitation,
-// and nothing but a RequestRejected that was under way comes after it.
+// The kinds of event. Each invitation gets exactly one of Accepted, Refused, Canceled and Failure. After that, only a
+// RequestRejected for a request that was already in progress can follow.
 const (
 	NoEvent EventKind = iota
 
@@ -28,16 +28,16 @@ const (
 	RemoteInvitationCanceled // the caller canceled, or another device answered: see Reason
 	RemoteInvitationFailure  // see Code and Reason
 
-	// RequestRejected has in Err the error of a request whose method had stopped waiting. The request changed nothing:
-	// an invitation whose send was rejected is IDLE again.
+	// RequestRejected reports, in Err, the rejection of a request whose method had stopped waiting. The request changed
+	// nothing: an invitation whose send was rejected is IDLE again.
 	RequestRejected
 
 	SessionConnected    // logged in, or back after SessionReconnecting
 	SessionReconnecting // the connection was lost, with the cause in Err; the client reconnects
 	SessionEnded        // the session has ended, with the cause in Err; the client does not reconnect
 
-	// RemoteInvitationTurnedAway: an invitation was refused because the user is busy; see [Client.SetBusy]. It is the only
-	// event of that invitation.
+	// RemoteInvitationTurnedAway means that an invitation was refused because the user is busy; see [Client.SetBusy]. It
+	// is the only event of that invitation.
 	RemoteInvitationTurnedAway
 
 	calleeOffline  // only for OnCalleeOffline's function
@@ -66,8 +66,8 @@ func (k EventKind) Terminal() bool {
 		k >= RemoteInvitationAccepted && k <= RemoteInvitationFailure
 }
 
-// Event is what the application is notified of. The methods of the invitation return the rest; after a terminal event
-// their values do not change.
+// Event is a notification to the application. The invitation's methods return further details, which do not change
+// after a terminal event.
 type Event struct {
 	Kind   EventKind
 	At     time.Time         // when it happened; the callback may come later
@@ -90,8 +90,8 @@ var (
 	}
 )
 
-// maxSessionEvents bounds the undelivered events of the session; of more, the oldest is dropped. hasRoom bounds those
-// of invitations.
+// maxSessionEvents bounds the undelivered session events. Above the limit, the oldest is dropped. hasRoom bounds the
+// events of invitations.
 const maxSessionEvents = 8
 
 // emit queues the event of a machine. A terminal one closes Done's channel.
@@ -106,8 +106,8 @@ func (c *Client) emit(inv *common, e device.Event) {
 	c.queueEvent(inv, Event{Kind: kind, At: time.Now(), Local: inv.local, Remote: inv.remote})
 }
 
-// queueEvent queues an event, of inv if that is not nil. An event without a handler is skipped, unless others are
-// queued: their callbacks may set a handler.
+// queueEvent queues an event, of inv if that is not nil. An event without a handler is skipped unless other events are
+// queued, because their callbacks may set a handler.
 func (c *Client) queueEvent(inv *common, ev Event) {
 	c.observeEvent(inv, ev)
 	on, onRemote, onEvent, channel := c.handlers(ev)

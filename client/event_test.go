@@ -133,7 +133,7 @@ func TestBoundOfLiveInvitations(t *testing.T) {
 	})
 }
 
-// TestBoundOfUndeliveredEvents: an application whose callbacks block is not shown more invitations than the limit,
+// TestBoundOfUndeliveredEvents: an application whose callbacks block receives no more invitations than the limit,
 // however fast they come and go.
 func TestBoundOfUndeliveredEvents(t *testing.T) {
 	withClient(t, Options{MaxInvitations: 10}, func(f *fixture) {

@@ -174,7 +174,7 @@ func ExampleLocalInvitation_OnEvent() {
 	// LocalInvitationAccepted
 }
 
-// An invitation may set time limits of its own, and a method's context may end earlier than those.
+// An invitation may set time limits of its own, and a method's context may end before those limits.
 func ExampleLocalInvitation_SetTimers() {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -194,7 +194,7 @@ func ExampleLocalInvitation_SetTimers() {
 	// true
 }
 
-// What to do about the errors of a send.
+// This example shows how to handle the errors of a send.
 func ExampleRetryError() {
 	printAdvice := func(err error) {
 		var retry *client.RetryError

@@ -21,7 +21,7 @@ import (
 const (
 	pollInterval = 2 * time.Second
 	linkTimeout  = 4 * time.Second
-	// minPushRing is how long a push rings at least unless its link says otherwise, because the clock may be wrong.
+	// minPushRing is the minimum time that a push rings, unless its link says otherwise, because the clock may be wrong.
 	minPushRing = 5 * time.Second
 	maxLinkBody = 4 << 10
 )
@@ -34,15 +34,16 @@ type expectation struct {
 
 func (inv *common) expected() bool { return inv.remote != nil && inv.remote.expectation != nil }
 
-// Expect returns the call that a push announces, at once. p is the push's JSON, or the data of the event
+// Expect immediately returns the call that a push announces. p is the push's JSON, or the data of the event
 // callee_offline. The call can be accepted and hung up before there is a connection, even before Login.
 //
 //	call, err := c.Expect(p) // show it, then:
 //	err = c.Login(ctx)       // if the push has started the program; a client with a session reconnects by itself
 //
 // The client tells the caller that it rings, and ends the call if it is already over. An accept is sent when the
-// connection shows the invitation. A refusal before that is sent by the push's link, and repeated in the background if
-// that fails. The events and OnCall's function come once for each call, whether its push or the connection was first.
+// invitation arrives on the connection. A refusal before that is sent by the push's link, and repeated in the
+// background if that fails. The events and OnCall's function come once for each call, whether its push or the
+// connection arrived first.
 //
 // The error is INVALID_ARGUMENT for a push that is not a ring, and [ErrCallEnded] if the client knows that the call is
 // over. It is NOT_FOUND for a push to another user; the client then removes that user's registration.
@@ -129,7 +130,7 @@ func (r *RemoteInvitation) receiveExpected(n *invitation.Notice) {
 		}
 		if n.Remote.Terminal() && n.Remote != invitation.RemoteAccepted {
 			r.endExpected(n.Remote, n.Reason)
-		} else { // an earlier program of this device has accepted
+		} else { // an earlier process of this device has accepted
 			r.endExpected(invitation.RemoteFailure, invitation.OutcomeForgotten)
 		}
 	}

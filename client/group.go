@@ -11,9 +11,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// GroupInvitation is one call to several users: each is called by a [LocalInvitation] of its own. The first whose
-// accept this device confirms takes the call, and the others stop ringing: their invitations end as canceled, with
-// reason ANSWERED_ELSEWHERE. At most one accept counts. With [GroupInvitation.SetOpen] all callees may join.
+// GroupInvitation is one call to several users. Each callee has its own [LocalInvitation]. The first callee whose
+// accept this device confirms takes the call, and the others stop ringing. Their invitations end as canceled, with
+// reason ANSWERED_ELSEWHERE. At most one accept wins. With [GroupInvitation.SetOpen] all callees may join.
 //
 // Make one with [Client.NewGroupInvitation], one per call. All methods are safe for concurrent use, and may be called
 // from callbacks.
@@ -59,7 +59,7 @@ func (g *GroupInvitation) member(callee invitation.User) *LocalInvitation {
 	return g.members[i]
 }
 
-// SetContent sets the text that all callees are shown, as [LocalInvitation.SetContent] does.
+// SetContent sets the text that is shown to all callees, as [LocalInvitation.SetContent] does.
 func (g *GroupInvitation) SetContent(content string) error {
 	return g.set(func() { g.content = content })
 }
@@ -103,8 +103,8 @@ func (g *GroupInvitation) OnEvent(f func(Event)) {
 	g.on = f
 }
 
-// Invitations returns the callees' invitations, in the order in which they were added. The state of each is that of its
-// callee.
+// Invitations returns the callees' invitations, in the order in which they were added. Each invitation has the state of
+// the call to its callee.
 func (g *GroupInvitation) Invitations() []*LocalInvitation {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
@@ -112,8 +112,8 @@ func (g *GroupInvitation) Invitations() []*LocalInvitation {
 }
 
 // State returns the state of the whole call: ACCEPTED_BY_REMOTE once a callee has accepted. Before that, while a callee
-// may still answer, it is RECEIVED_BY_REMOTE if a callee was shown the call, else SENT_TO_REMOTE. After the last
-// invitation has ended it is that one's state. Before Send it is IDLE.
+// may still answer, it is RECEIVED_BY_REMOTE if the call has rung at a callee, else SENT_TO_REMOTE. After the last
+// invitation has ended it is the state of that invitation. Before Send it is IDLE.
 func (g *GroupInvitation) State() invitation.LocalState {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
@@ -131,7 +131,7 @@ func (g *GroupInvitation) State() invitation.LocalState {
 }
 
 // Accepted returns the invitation of the callee who has taken the call, nil while there is none. In an open group it is
-// the first callee's who accepted.
+// the invitation of the first callee who accepted.
 func (g *GroupInvitation) Accepted() *LocalInvitation {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
@@ -143,11 +143,11 @@ func (g *GroupInvitation) Accepted() *LocalInvitation {
 	return nil
 }
 
-// Send calls all callees, and returns when the node has answered for each. If some are not called, the error joins a
-// [CalleeError] for each, and the others ring: to withdraw the call, Cancel it. The errors are those of
-// [LocalInvitation.Send]. A group without a callee other than the caller is an INVALID_ARGUMENT.
+// Send calls all callees, and returns when the node has answered for each. If some callees could not be called, the
+// error joins a [CalleeError] for each of them. The other callees still ring, so use Cancel to withdraw the call. The
+// errors are those of [LocalInvitation.Send]. A group without a callee other than the caller is an INVALID_ARGUMENT.
 //
-// The node counts it as one send towards the rate, and as one live invitation for each callee.
+// The node counts the group as one send towards the rate limit, and as one live invitation for each callee.
 func (g *GroupInvitation) Send(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -237,16 +237,16 @@ func (g *GroupInvitation) send(ctx context.Context, members []*LocalInvitation) 
 	return errors.Join(errs...)
 }
 
-// prepare gives an invitation the terms of the group, and a key that follows from group, callee and round.
+// prepare gives an invitation the terms of the group, and a key that is derived from the group, callee and round.
 func (g *GroupInvitation) prepare(l *LocalInvitation) {
 	l.content, l.channelID, l.timers = g.content, g.channelID, &g.timers
 	l.key, l.keySet = invitation.NewID(l.peer, invitation.Device(strconv.Itoa(int(l.round))), g.name).String(), true
 }
 
-// CalleeError is why one callee of a [GroupInvitation] was not called.
+// CalleeError says why one callee of a [GroupInvitation] was not called.
 type CalleeError struct {
 	Callee invitation.User
-	Err    error // as of [LocalInvitation.Send]
+	Err    error // an error of [LocalInvitation.Send]
 }
 
 // Error implements error.
@@ -255,8 +255,8 @@ func (e *CalleeError) Error() string { return fmt.Sprintf("call %s: %v", e.Calle
 // Unwrap returns the cause.
 func (e *CalleeError) Unwrap() error { return e.Err }
 
-// Remove withdraws the call for one callee, and returns as [LocalInvitation.Cancel] does. The error for a user who is
-// not called is NOT_FOUND.
+// Remove withdraws the call for one callee. It waits and fails like [LocalInvitation.Cancel]. The error for a user who
+// is not called is NOT_FOUND.
 func (g *GroupInvitation) Remove(ctx context.Context, callee invitation.User) error {
 	g.c.mu.Lock()
 	l := g.member(callee)
@@ -304,7 +304,7 @@ func (g *GroupInvitation) Cancel(ctx context.Context) error {
 }
 
 // cancelOthers cancels the other invitations of a group in which l was confirmed, or was canceled for a crossing call.
-// A device does not confirm an invitation that it has canceled, so it confirms one at most.
+// A device does not confirm an invitation that it has canceled, so it confirms at most one invitation of the group.
 func (g *GroupInvitation) cancelOthers(l *LocalInvitation) {
 	for _, o := range g.members {
 		if o != l && !o.answeredElsewhere {
@@ -342,7 +342,7 @@ func (g *GroupInvitation) Done() <-chan struct{} {
 	return g.done
 }
 
-// Wait waits until the invitation of each callee has ended. The error is ctx's, or [ErrClosed].
+// Wait waits until the invitation of each callee has ended. The error is the error of ctx, or [ErrClosed].
 func (g *GroupInvitation) Wait(ctx context.Context) error {
 	select {
 	case <-g.Done():

@@ -10,7 +10,7 @@ import (
 )
 
 // HistoryLink is a [Link] that can query its user's history. The links of a [WebSocket] and of a node in the same
-// program can.
+// program implement it.
 type HistoryLink interface {
 	Link
 	// History returns the page with this token. It may block until ctx is done, and is safe for concurrent use. The error

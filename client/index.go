@@ -73,7 +73,7 @@ func (x *index[K, V]) all(yield func(V) bool) {
 	}
 }
 
-// batch is a queue that is not empty.
+// batch is a non-empty queue.
 type batch[T any] struct{ items []T }
 
 func (b *batch[T]) len() int {

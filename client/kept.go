@@ -27,7 +27,8 @@ func (c *Client) mustKeepOffers() bool {
 	return c.onRemote == nil && c.onEvent == nil && r.channel == nil && !wantsCalls || r.sleep != nil
 }
 
-// keepOffer keeps an offer, unless MaxInvitations are kept. A repeated offer keeps its place in the order.
+// keepOffer keeps an offer, unless MaxInvitations offers are already kept. A repeated offer keeps its place in the
+// order.
 func (c *Client) keepOffer(n *invitation.Notice) {
 	r, offer := c.writeLazy(), keptOffer{*n, c.now()}
 	if i := c.findKeptOffer(n.ID); i >= 0 {

@@ -16,17 +16,17 @@ import (
 // out and reconnect within the accept window, so it pings much sooner than an idle one. docs/protocol.md has the rule.
 const (
 	activePingAfter = 2 * time.Second
-	minPongTimeout  = 3 * time.Second  // of an active client, which adds pongRoundTrips round trips
-	maxPongTimeout  = 10 * time.Second // of an active client; also the default of WebSocket.PongTimeout
+	minPongTimeout  = 3 * time.Second  // for an active client, which adds pongRoundTrips round trips
+	maxPongTimeout  = 10 * time.Second // for an active client; also the default of WebSocket.PongTimeout
 	pongRoundTrips  = 4
 
-	// The timeout is doubled for each connection in a row that was given up for its silence, until a connection has
-	// lasted for silenceMemory. So a client on a bad line, or on a busy node, does not reconnect again and again.
+	// The timeout is doubled for each connection in a row that was dropped because it was silent, until a connection has
+	// lasted for silenceMemory. So a client on a bad network, or on a busy node, does not reconnect again and again.
 	maxSilences   = 2
 	silenceMemory = time.Minute
 
-	// A check that runs later than lateCheck means that this process was paused or had no processor. The answer may be
-	// in the kernel's buffer, so the client waits once more, for lateCheckGrace.
+	// A check that runs later than lateCheck means that this process was paused or got no CPU time. The answer may be in
+	// the kernel's buffer, so the client waits once more, for lateCheckGrace.
 	lateCheck      = 250 * time.Millisecond
 	lateCheckGrace = time.Second
 )
@@ -126,7 +126,8 @@ func (v *liveness) now() int64 { return int64(time.Since(v.opened)) + 1 }
 
 func (v *liveness) silence() time.Duration { return time.Duration(v.now() - v.heardAt.Load()) }
 
-// Read reads from the network. Any byte answers a ping, because on a slow line the pong may wait behind a large frame.
+// Read reads from the network. Any byte answers a ping, because on a slow network the pong may wait behind a large
+// frame.
 func (l *socket) Read(b []byte) (int, error) {
 	n, err := l.conn.Read(b)
 	if n > 0 {

@@ -9,9 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// LocalInvitation is an invitation that this client sends. Make one with
-// [Client.NewLocalInvitation], one per call: it is sent once. All methods are safe for concurrent
-// use, and may be called from callbacks.
+// LocalInvitation is an invitation that this client sends. Make one with [Client.NewLocalInvitation], one per call,
+// because it can be sent only once. All methods are safe for concurrent use, and may be called from callbacks.
 type LocalInvitation struct {
 	common
 	machine           device.Local
@@ -29,8 +28,8 @@ type LocalInvitation struct {
 	onCalleeOffline func(offline bool)
 }
 
-// NewLocalInvitation returns an invitation to callee that is not sent yet, in state IDLE. It costs
-// nothing on the node. Whether callee is a well-formed user id shows at Send.
+// NewLocalInvitation returns an invitation to callee that is not sent yet, in state IDLE. It does not contact the node.
+// Send checks whether callee is a well-formed user id.
 func (c *Client) NewLocalInvitation(callee invitation.User) *LocalInvitation {
 	l := &LocalInvitation{common: common{c: c, side: invitation.Caller, peer: callee}}
 	l.local = l
@@ -40,37 +39,35 @@ func (c *Client) NewLocalInvitation(callee invitation.User) *LocalInvitation {
 // Callee returns the user whom the invitation calls.
 func (l *LocalInvitation) Callee() invitation.User { return l.peer }
 
-// SetContent sets the text that the callee is shown, at most [invitation.MaxContent] bytes of UTF-8.
-// After Send it gives ALREADY_SENT and changes nothing.
+// SetContent sets the text that is shown to the callee, at most [invitation.MaxContent] bytes of UTF-8. After Send it
+// returns ALREADY_SENT and changes nothing.
 func (l *LocalInvitation) SetContent(content string) error {
 	return l.set(func() { l.content = content })
 }
 
-// SetChannelID sets the name of the media channel, at most [invitation.MaxChannel] bytes of UTF-8.
-// The system carries it and does not interpret it. After Send it gives ALREADY_SENT and changes
-// nothing.
+// SetChannelID sets the name of the media channel, at most [invitation.MaxChannel] bytes of UTF-8. The system carries
+// it and does not interpret it. After Send it returns ALREADY_SENT and changes nothing.
 func (l *LocalInvitation) SetChannelID(channel string) error {
 	return l.set(func() { l.channelID = channel })
 }
 
-// SetTimers sets time limits for this invitation, each from [invitation.MinTimer] to
-// [invitation.MaxTimer]. Zero fields stand for the deployment's. After Send it gives ALREADY_SENT and
-// changes nothing.
+// SetTimers sets time limits for this invitation, each from [invitation.MinTimer] to [invitation.MaxTimer]. Zero fields
+// use the node's defaults. After Send it returns ALREADY_SENT and changes nothing.
 func (l *LocalInvitation) SetTimers(t invitation.Timers) error {
 	return l.set(func() { l.timers = &t })
 }
 
-// SetKey sets the send key, for a program that may have to send the same invitation again after a restart: the id of
-// an invitation follows from user, device and key. It is well formed if [invitation.ValidKey] says so, and must not be
-// used for another invitation of this device. The default is a new random key for each Send. After Send it gives
+// SetKey sets the send key, for a program that may have to send the same invitation again after a restart. The id of an
+// invitation is derived from the user, the device and the key. The key must satisfy [invitation.ValidKey], and must not
+// be used for another invitation of this device. The default is a new random key for each Send. After Send it returns
 // ALREADY_SENT and changes nothing.
 func (l *LocalInvitation) SetKey(key string) error {
 	return l.set(func() { l.key, l.keySet = key, true })
 }
 
-// SetImportant lets the invitation ring although the callee is busy; see [Client.SetBusy]. It is for back ends: a node
-// accepts it from clients in its own program only, and ignores it from others. After Send it gives ALREADY_SENT and
-// changes nothing.
+// SetImportant lets the invitation ring even if the callee is busy; see [Client.SetBusy]. It is for back ends: a node
+// accepts it only from clients in its own process, and ignores it from other clients. After Send it returns
+// ALREADY_SENT and changes nothing.
 func (l *LocalInvitation) SetImportant() error {
 	return l.set(func() { l.important = true })
 }
@@ -106,9 +103,9 @@ func (l *LocalInvitation) Response() string {
 	return l.machine.Response()
 }
 
-// CalleeOffline reports whether the callee has no connected device, by the node's last notice. It is known once Send
-// has returned, and changes while the invitation is SENT_TO_REMOTE: a device that connects in time is shown the
-// invitation. In other states it is false.
+// CalleeOffline reports whether the callee has no connected device, according to the node's last view. It is known once
+// Send has returned, and changes while the invitation is SENT_TO_REMOTE, because a device that connects in time still
+// rings. In other states it is false.
 func (l *LocalInvitation) CalleeOffline() bool {
 	l.c.mu.Lock()
 	defer l.c.mu.Unlock()
@@ -116,7 +113,7 @@ func (l *LocalInvitation) CalleeOffline() bool {
 }
 
 // OnCalleeOffline sets the function that is called with each new value of [LocalInvitation.CalleeOffline], until the
-// invitation has ended. It is called like the functions for events, but the change is no event. Set it before Send to
+// invitation has ended. It is called like the other callbacks, but the change is not an [Event]. Set it before Send to
 // miss no change.
 func (l *LocalInvitation) OnCalleeOffline(f func(offline bool)) {
 	l.c.mu.Lock()
@@ -127,15 +124,14 @@ func (l *LocalInvitation) OnCalleeOffline(f func(offline bool)) {
 // Send sends the invitation and returns when the node has accepted it; the events follow. While the
 // client is reconnecting, and while the node is busy (UNAVAILABLE), Send waits.
 //
-// The errors: INVALID_ARGUMENT, LIMIT_EXCEEDED (maybe as a [*RetryError]) and FORBIDDEN, after which
-// the invitation is IDLE and may be sent again; ALREADY_SENT, also for a key that was set and that is another
-// invitation's; ALREADY_END. Without a session the
-// invitation ends with a LocalInvitationFailure of code NOT_LOGGED_IN, and Send returns
-// [ErrNotLoggedIn].
+// After INVALID_ARGUMENT, LIMIT_EXCEEDED (possibly as a [*RetryError]) or FORBIDDEN, the invitation is IDLE and may be
+// sent again. The other errors are ALREADY_END and ALREADY_SENT, which is also returned if the key from SetKey belongs
+// to another invitation. Without a session the invitation ends with a LocalInvitationFailure of code NOT_LOGGED_IN, and
+// Send returns [ErrNotLoggedIn].
 //
-// When ctx ends first, Send returns an error that wraps ctx's. If it wraps UNAVAILABLE too, nothing
-// was sent. Otherwise the node may still accept the invitation: the client repeats the request, and an event reports
-// the result, which may be [RequestRejected]. To make sure that it does not ring, Cancel it.
+// If ctx is done first, Send returns an error that wraps the error of ctx. If it wraps UNAVAILABLE too, nothing was
+// sent. Otherwise the node may still accept the invitation: the client repeats the request, and an event reports the
+// result, which may be [RequestRejected]. To make sure that it does not ring, Cancel it.
 func (l *LocalInvitation) Send(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -163,7 +159,7 @@ func (l *LocalInvitation) beginSend() (*waiter, error) {
 	}
 	c.checkClock()
 	c.live.push(&l.common)
-	if l.group == nil { // a group looks when all its invitations have begun
+	if l.group == nil { // a group checks for crossing calls once all its invitations have begun
 		c.findCrossing(&l.common)
 	}
 	if !l.keySet {
@@ -251,12 +247,12 @@ func (c *Client) checkSend(l *LocalInvitation) error {
 	return nil
 }
 
-// Cancel withdraws the invitation and returns when the node has answered. After nil a
-// LocalInvitationCanceled follows, or has come.
+// Cancel withdraws the invitation and returns when the node has answered. If it returns nil, a LocalInvitationCanceled
+// event follows or was already delivered.
 //
-// The errors: NOT_STARTED before Send, or if the node rejects the send; ALREADY_END if the invitation
-// has ended or this device has confirmed an accept: then its terminal event follows, or has come.
-// When ctx ends first, the invitation may still be canceled: the client repeats the request.
+// The error is NOT_STARTED before Send, or if the node rejects the send. It is ALREADY_END if the invitation has ended
+// or this device has confirmed an accept. In that case the terminal event follows or was already delivered. If ctx is
+// done first, the invitation may still be canceled, because the client repeats the request.
 func (l *LocalInvitation) Cancel(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -277,7 +273,8 @@ func (l *LocalInvitation) Cancel(ctx context.Context) error {
 	return err
 }
 
-// withdraw asks the node to cancel the invitation. elsewhere: because the caller talks on another invitation.
+// withdraw asks the node to cancel the invitation. elsewhere means that the caller is in a call through another
+// invitation.
 func (l *LocalInvitation) withdraw(elsewhere bool) invitation.CallError {
 	out, err := l.machine.Cancel()
 	if err != invitation.OK {
@@ -323,7 +320,7 @@ func (inv *common) ID() invitation.ID {
 	return inv.id()
 }
 
-// Reason returns the detailed cause of the end, NoReason before it.
+// Reason returns the detailed reason for the outcome, or NoReason while the invitation is live.
 func (inv *common) Reason() invitation.Reason {
 	inv.c.mu.Lock()
 	defer inv.c.mu.Unlock()
@@ -351,7 +348,7 @@ func (inv *common) ChannelID() string {
 	return inv.channelID
 }
 
-// Remaining returns the time until the current state ends by itself; 0 if it is not known.
+// Remaining returns the time until the current state times out; 0 if it is not known.
 func (inv *common) Remaining() time.Duration {
 	inv.c.mu.Lock()
 	defer inv.c.mu.Unlock()
@@ -361,9 +358,9 @@ func (inv *common) Remaining() time.Duration {
 	return max(inv.deadline-inv.c.now(), 0)
 }
 
-// OnEvent sets the function that is called for each event of this invitation from now on, before the
-// client's. Set it before Send, or in [Client.OnRemoteInvitation], to miss none. See the package's
-// doc for where callbacks run.
+// OnEvent sets the function that is called for each event of this invitation from now on, before the client's OnEvent
+// function. Set it before Send, or in [Client.OnRemoteInvitation], to miss none. See the package's doc for where
+// callbacks run.
 func (inv *common) OnEvent(f func(Event)) {
 	inv.c.mu.Lock()
 	defer inv.c.mu.Unlock()
@@ -391,7 +388,8 @@ func (inv *common) Done() <-chan struct{} {
 	return inv.done
 }
 
-// Wait waits until the invitation has ended; then see State, Code and Reason. The error is ctx's, or [ErrClosed].
+// Wait waits until the invitation has ended; then see State, Code and Reason. The error is the error of ctx, or
+// [ErrClosed].
 func (inv *common) Wait(ctx context.Context) error {
 	done := inv.Done()
 	select {

@@ -28,8 +28,8 @@ func (p *phone) useMail() *mail {
 // returns false if the user has no connected device: the text is not stored. Texts to the same user arrive in order.
 //
 // The node needs the setting --peer-messages, and one of the two users must be allowed to invite the other. Otherwise
-// the error is FORBIDDEN. The other errors are [ErrNoReceipt], [ErrNotLoggedIn], and the errors of [Call.Send].
-// When ctx is done first, the text may still arrive.
+// the error is FORBIDDEN. The other errors are [ErrNoReceipt], [ErrNotLoggedIn], and the errors of [Call.Send]. If ctx
+// is done first, the text may still arrive.
 func (c *Client) SendMessage(ctx context.Context, to invitation.User, text string) (received bool, err error) {
 	if err := context.Cause(ctx); err != nil {
 		return false, err
@@ -84,7 +84,8 @@ func resultError(e *side.Event) error {
 }
 
 // OnMessage sets the function that is called for each text that a user sends with [Client.SendMessage]. It is called
-// like the functions for events. Without it, or while 512 texts or 256 KB wait for it, the client confirms none.
+// like the other callbacks. Without this function, or while 512 texts or 256 KB wait for it, the client confirms no
+// texts.
 func (c *Client) OnMessage(f func(Message)) {
 	c.mu.Lock()
 	defer c.unlockAndFlush()

@@ -12,25 +12,25 @@ import (
 )
 
 // MissedLink is a [Link] that can query which calls its device has missed. The links of a [WebSocket] and of a node in
-// the same program can.
+// the same program implement it.
 type MissedLink interface {
 	Link
 	// Missed returns the calls, the newest first. It may block until ctx is done, and is safe for concurrent use. The
-	// error is an [invitation.CallError], or wraps one; any other means that the connection was lost.
+	// error is an [invitation.CallError], or wraps one; any other error means that the connection was lost.
 	Missed(ctx context.Context) ([]invitation.MissedCall, error)
 }
 
 // UnansweredLink is a [Link] that can query which calls its user did not answer on any device. The links of a
-// [WebSocket] and of a node in the same program can.
+// [WebSocket] and of a node in the same program implement it.
 type UnansweredLink interface {
 	Link
 	// Unanswered is like the method of [MissedLink]. The client may change the slice.
 	Unanswered(ctx context.Context) ([]invitation.MissedCall, error)
 }
 
-// MissedCalls returns the last calls to the user that have ended and that this device has not answered: no device has,
-// another device of the user has, or the user was busy. The newest is the first, and there are at most
-// [invitation.MaxMissedCalls]. A call that this device was shown is among them.
+// MissedCalls returns the most recent calls to the user that have ended and that this device did not answer. Either no
+// device answered, another device of the user did, or the user was busy. The newest call comes first, and there are at
+// most [invitation.MaxMissedCalls]. Calls that rang on this device are included.
 //
 //	for _, call := range missed {
 //		fmt.Println(call.Caller, "has called at", call.Ended, call.Reason)

@@ -14,10 +14,10 @@ const (
 	StepRequested Step = iota // a request was sent for the first time: Request
 	StepRepeated              // a request was repeated: Request
 	StepAnswered              // a request was answered: Request, Err
-	StepNoticed               // the node sent a notice, maybe a repeated one: Notice
+	StepNoticed               // the node sent a view, possibly a repeated one: Notice
 	StepWord                  // the client sent a report: Word
 	StepEvent                 // an event was queued for the application: Event, Err
-	StepViolation             // a notice broke the contract: Violation, Notice
+	StepViolation             // a view broke the contract: Violation, Notice
 	StepIgnored               // an offer was not shown: it is kept for later, or a limit is reached: Notice
 )
 
@@ -28,19 +28,19 @@ func (s Step) String() string {
 	}[s]
 }
 
-// Violation is a notice that breaks the contract. The client's machines hide it from the application; an observer sees
-// it. It is excused where the contract promises nothing: for a device that was away longer than the grace while its
-// accept was undecided, or longer than the linger.
+// Violation is a view from the node that breaks the contract. The client's state machines hide it from the application,
+// but an observer sees it. It is excused where the contract promises nothing: for a device that was disconnected for
+// longer than the grace while its accept was undecided, or for longer than the linger.
 type Violation uint8
 
 // The violations.
 const (
 	NoViolation   Violation = iota
 	OfferAfterEnd           // an invitation that has ended is offered or rings again (P4)
-	OtherEnding             // an invitation that has ended is reported with another end (P1)
+	OtherEnding             // an invitation that has ended is reported with another outcome (P1)
 	BackwardState           // a state that comes before the last one (P3)
-	// the end of an invitation that this client was never shown (P4); excused after a restart of the program under the
-	// same device id
+	// UnshownEnding is the outcome of an invitation that never rang on this client (P4). It is excused after a restart of
+	// the program with the same device id.
 	UnshownEnding
 	AcceptedUnconfirmed // the caller's device gets "accepted", but has not confirmed (P1)
 	AcceptedUnasked     // the callee's device gets "accepted", but has not asked to accept (P1)
@@ -54,8 +54,8 @@ func (v Violation) String() string {
 	}[v]
 }
 
-// Observation is one step of the protocol, as it happens in the client. Tests and load generators check the promises of
-// the contract with it.
+// Observation is one step of the protocol, as it happens in the client. Tests and load generators use it to check the
+// promises of the contract.
 type Observation struct {
 	At   time.Time
 	Step Step
@@ -67,8 +67,8 @@ type Observation struct {
 	Remote *RemoteInvitation
 	Peer   invitation.User
 
-	// The invitation's state, as its methods return it: when the step began for StepNoticed, StepAnswered
-	// and StepViolation, otherwise when the step was done.
+	// The invitation's state, as its methods return it. For StepNoticed, StepAnswered and StepViolation it is the state
+	// before the step, and otherwise the state after it.
 	LocalState  invitation.LocalState
 	LocalCode   invitation.LocalError
 	RemoteState invitation.RemoteState
@@ -116,7 +116,7 @@ func (c *Client) observeViolation(inv *common, v Violation, n *invitation.Notice
 }
 
 // violation checks a notice before the machine handles it. It excuses a node that has lost the invitation, and one that
-// disagrees with an end that the client decided alone.
+// disagrees with an outcome that the client decided alone.
 func (inv *common) violation(n *invitation.Notice) Violation {
 	if inv.endedLocally || n.Settled && n.Reason == invitation.OutcomeForgotten {
 		return NoViolation

@@ -15,7 +15,7 @@ type phone struct {
 	c      *Client
 	device *side.Device
 
-	calls   []*Call // those that have not ended, the oldest first
+	calls   []*Call // the calls that have not ended, the oldest first
 	held    []heldOffer
 	engaged int // see Call.engaged
 	onCall  func(*Call)
@@ -99,7 +99,7 @@ func (p *phone) receive(t *invitation.Talk) {
 	p.apply(s)
 }
 
-// waits reports whether a message or an end waits for an answer.
+// waits reports whether a message or a hang-up waits for an answer.
 func (p *phone) waits() bool { return p != nil && p.device.Deadline() != 0 }
 
 // wakeAll wakes the methods that wait for a call, when the client is closed.

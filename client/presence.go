@@ -10,29 +10,29 @@ import (
 )
 
 // PresenceLink is a [Link] that can query which users are online. The links of a [WebSocket] and of a node in the same
-// program can.
+// program implement it.
 type PresenceLink interface {
 	Link
 	// Presence returns which of the users are online, without those that the connection's user may not invite. It may
 	// block until ctx is done, and is safe for concurrent use. The error is an [invitation.CallError], or wraps one; any
-	// other means that the connection was lost.
+	// other error means that the connection was lost.
 	Presence(ctx context.Context, users []invitation.User) (map[invitation.User]invitation.Presence, error)
 }
 
-// Presence asks which of the users, at most [invitation.MaxPresenceUsers], are online: which have a device connected
-// now.
+// Presence asks which of the users are online, which means that they have a connected device now. It takes at most
+// [invitation.MaxPresenceUsers] users.
 //
 //	presence, err := c.Presence(ctx, "bob", "carol")
 //	if presence["bob"] == invitation.PresenceOnline { … }
 //
-// The answer comes within about a second, or 6 s if the node must ask a slow back end who may invite whom.
-// Users that this client's user may not invite are missing in it. Those whose
-// node did not answer are [invitation.PresenceUnknown]; an invitation may still reach them, as it may reach a user who
-// comes online while it waits.
+// The answer comes within about a second, or 6 s if the node must ask a slow back end who may invite whom. Users that
+// this client's user may not invite are missing from the answer. Users whose node did not answer are
+// [invitation.PresenceUnknown]. An invitation may still reach them, just as it may reach a user who comes online while
+// it waits.
 //
 // While the client has no connection Presence waits for the next one, until ctx is done. The error is INVALID_ARGUMENT
-// for no users, too many, or a malformed id; LIMIT_EXCEEDED for queries that come too often, and UNAVAILABLE for a node
-// that is too busy, both as a [RetryError]; [errors.ErrUnsupported] for a node that does not answer such queries.
+// for no users, too many, or a malformed id. It is LIMIT_EXCEEDED for too frequent queries and UNAVAILABLE if the node
+// is too busy, both as a [RetryError]. It is [errors.ErrUnsupported] if the node does not answer presence queries.
 func (c *Client) Presence(
 	ctx context.Context, users ...invitation.User,
 ) (map[invitation.User]invitation.Presence, error) {

@@ -11,7 +11,7 @@ import (
 )
 
 // PushLink is a [Link] that can register its device for pushes. The links of a [WebSocket] and of a node in the same
-// program can. Its methods block and fail like the method of [DoNotDisturbLink].
+// program implement it. Its methods block and fail like the method of [DoNotDisturbLink].
 type PushLink interface {
 	Link
 	RegisterPush(ctx context.Context, r push.Registration) error

@@ -43,8 +43,8 @@ func (c *Client) applyOutput(inv *common, out device.Output) {
 	c.followInvitation(inv)
 }
 
-// minReportInterval is the least time between equal reports on the same connection. An answer and a notice often ask
-// for the same report at once; a node that missed it asks again later than this.
+// minReportInterval is the minimum time between equal reports on the same connection. An answer and a notice often ask
+// for the same report at the same time. A node that missed the report asks again after a longer time than this.
 const minReportInterval = 250 * time.Millisecond
 
 // sendReport sends w, the report on inv. inv is nil for an invitation that the client does not keep.
@@ -159,9 +159,10 @@ func (c *Client) receiveOffer(n *invitation.Notice) {
 	}
 }
 
-// receiveUnknownLocal handles a notice of an invitation that this device sent and the client does not know: an earlier
-// program with the same device id sent it, or the client has dropped it. The client acknowledges its end, as the node
-// would repeat it for the linger otherwise. If a send is unanswered, the notice may be about that one.
+// receiveUnknownLocal handles a notice of an invitation that this device sent and the client does not know. Either an
+// earlier process with the same device id sent it, or the client has dropped it. The client acknowledges its outcome,
+// because the node would otherwise repeat it for the whole linger. If a send is unanswered, the notice may be about
+// that send.
 func (c *Client) receiveUnknownLocal(n *invitation.Notice) {
 	if n.Settled || n.ID.IsZero() {
 		return
@@ -275,7 +276,7 @@ func (c *Client) receiveInvitationAnswer(p *pending, a *invitation.Answer) {
 	inv, code := p.inv, a.Error
 	switch {
 	case code == invitation.AlreadyEnd && p.call.Request == invitation.Query && c.ignoreNotFound(inv):
-		// the notice of the end may be on its way
+		// the notice with the outcome may be on its way
 		c.resolve(p, nil)
 		inv.awaitsNotice = true
 		c.scheduleAudit()
@@ -303,12 +304,12 @@ func (c *Client) receiveInvitationAnswer(p *pending, a *invitation.Answer) {
 	}
 	switch {
 	case p.call.Request == invitation.Query && over && inv.list == &c.live:
-		c.applyOutput(inv, inv.machine().Forget()) // no notice of the end came
+		c.applyOutput(inv, inv.machine().Forget()) // no notice with the outcome came
 	case p.call.Request == invitation.Query:
 	case code != invitation.OK:
 		c.applyOutput(inv, inv.machine().Rejected(code))
 	}
-	if over && inv.list == &c.live { // the notice of the end should follow; query if it does not
+	if over && inv.list == &c.live { // the outcome should follow; query if it does not
 		inv.awaitsNotice = true
 		c.scheduleAudit()
 	}
@@ -319,8 +320,8 @@ func (c *Client) receiveInvitationAnswer(p *pending, a *invitation.Answer) {
 	}
 }
 
-// dropUnsent removes an invitation whose send was rejected from the live ones, unless it has ended: it may be sent
-// again.
+// dropUnsent removes an invitation whose send was rejected from the live list, unless it has ended. The invitation may
+// then be sent again.
 func (c *Client) dropUnsent(inv *common) {
 	if inv.list != &c.live || inv.terminal() {
 		return

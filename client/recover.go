@@ -7,18 +7,19 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Recovery of a node that has lost its state. The node asks for all reports (a Welcome with Tell) or for one (a
-// Retell); the client sends them, and repeats its sends. The application does not notice.
+// This file helps to recover a node that has lost its state. The node asks for all reports (a Welcome with Tell) or for
+// one (a Retell); the client sends them, and repeats its sends. The application does not notice.
 
 const (
 	reportBurst       = 100 // reports sent at once; a node limits the rate of frames
 	reportPause       = time.Second
 	reportBatch       = 50              // reports after each pause
-	maxLoginResponses = 32 << 10        // bytes of responses in a login's reports; a node limits its size
+	maxLoginResponses = 32 << 10        // bytes of responses in a login's reports; a node limits a login's size
 	recoveryTime      = 5 * time.Second // how long NOT_FOUND is not final after the node asked for the invitation
 )
 
-// stateReport returns the report for a node that may have lost the invitation. NoWord: there is none.
+// stateReport returns the report for a node that may have lost the invitation. It returns NoWord if there is nothing to
+// report.
 func (inv *common) stateReport() invitation.Word {
 	switch {
 	case inv.id().IsZero() || inv.expected():
@@ -30,8 +31,8 @@ func (inv *common) stateReport() invitation.Word {
 	}
 }
 
-// remaining returns the time until the state ends by itself, as a report carries it: 0 if it is not known, the minimum
-// if it is over.
+// remaining returns the time until the state times out, in the form that a report uses: 0 if the time is unknown, and
+// the minimum if it has passed.
 func (inv *common) remaining() time.Duration {
 	if inv.deadline == 0 {
 		return 0
@@ -39,7 +40,7 @@ func (inv *common) remaining() time.Duration {
 	return min(max(inv.deadline-inv.c.now(), time.Millisecond), invitation.MaxTimer)
 }
 
-// reportQueue has the invitations whose reports are to be sent, some at a time.
+// reportQueue has the invitations whose reports have not been sent yet. They are sent in batches.
 type reportQueue struct {
 	invitations []*common
 	nextAt      time.Duration // when to send the next ones
@@ -54,8 +55,8 @@ func (c *Client) queueReports(invitations []*common) {
 	}
 }
 
-// loginReports returns the reports for a login, and queues those that exceed its size: they follow the Welcome. more is
-// set if any report was queued.
+// loginReports returns the reports for a login, and queues the reports that do not fit in it. They are sent after the
+// Welcome. more is set if any report was queued.
 func (c *Client) loginReports() (reports []invitation.Word, more bool) {
 	c.trimEnded()
 	var all, rest []*common
@@ -105,7 +106,7 @@ func (c *Client) queueAllReports() {
 }
 
 // sendQueuedReports sends at most n queued reports, and schedules the others. Only nodes that asked for reports get
-// WordSent: older ones do not know it.
+// WordSent, because older nodes do not know it.
 func (c *Client) sendQueuedReports(n int) {
 	t := c.readLazy().unsentReports
 	if t == nil {
@@ -126,7 +127,7 @@ func (c *Client) sendQueuedReports(n int) {
 	c.armTimer(t.nextAt)
 }
 
-// sendReportNow sends a report without regard to minReportInterval, as the node has lost earlier ones.
+// sendReportNow sends a report without regard to minReportInterval, because the node has lost the earlier reports.
 func (c *Client) sendReportNow(inv *common, w invitation.Word) {
 	if w.Kind == invitation.NoWord {
 		return
@@ -156,8 +157,8 @@ func (c *Client) receiveRetell(r *invitation.Retell) {
 	}
 }
 
-// receiveUnknownRetell answers for an invitation that the client does not keep: with its final report, if that is
-// remembered. Otherwise an unanswered send may be this invitation, so these are repeated.
+// receiveUnknownRetell answers for an invitation that the client does not keep. It sends the final report if the client
+// remembers it. Otherwise it repeats the unanswered sends, because one of them may be this invitation.
 func (c *Client) receiveUnknownRetell(r *invitation.Retell) {
 	if w, ok := c.finalReports.find(r.ID, r.Side); ok {
 		c.sendReport(nil, w)
@@ -190,8 +191,8 @@ func (c *Client) resumeSend(l *LocalInvitation) {
 	}
 }
 
-// recoveryReport returns the report to send instead of w. A node that repeats an offer may have lost when the ringing
-// began, or an accept that it had recorded: then the report carries them.
+// recoveryReport returns the report to send instead of w. A node that repeats an offer may have lost the time at which
+// ringing began, or an accept that it had recorded. The report then includes them.
 func (c *Client) recoveryReport(inv *common, w invitation.Word) invitation.Word {
 	switch {
 	case w.Kind != invitation.WordSeen || inv.remote == nil:
@@ -228,8 +229,8 @@ func (c *Client) resendRequests(inv *common) {
 	}
 }
 
-// receiveResumedAnswer handles the answer to resumeSend's request. An error does not end the invitation: a notice or a
-// Retell follows, or the audit finds the end.
+// receiveResumedAnswer handles the answer to resumeSend's request. An error does not end the invitation, because a
+// notice or a Retell follows, or the audit finds the outcome.
 func (c *Client) receiveResumedAnswer(p *pending, a *invitation.Answer) {
 	inv := p.inv
 	c.resolve(p, nil)
@@ -243,8 +244,8 @@ func (c *Client) receiveResumedAnswer(p *pending, a *invitation.Answer) {
 	}
 }
 
-// ignoreNotFound reports whether NOT_FOUND may be premature for inv, as it is the first time: after a partition a node
-// learns late of what was sent meanwhile.
+// ignoreNotFound reports whether NOT_FOUND may be premature for inv, because it is the first such answer. After a
+// partition, a node is slow to learn about invitations that were sent during the partition.
 func (c *Client) ignoreNotFound(inv *common) bool {
 	if inv.list == &c.live && (inv.recoveringSince == 0 || c.now()-inv.recoveringSince > recoveryTime+maxRetryInterval) {
 		inv.recoveringSince = max(c.now(), 1)

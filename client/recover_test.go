@@ -376,7 +376,7 @@ func TestForgottenAfterAll(t *testing.T) {
 }
 
 // TestEndedSendIsNotRepeated: the node asked for a send again, and the invitation ended before the answer. The send is
-// not repeated on the next connection: a node that has lost the invitation would let it ring.
+// not repeated on the next connection, because a node that has lost the invitation would let it ring.
 func TestEndedSendIsNotRepeated(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.sendInvitation()
@@ -454,7 +454,8 @@ func TestUnansweredSendIsAskedFor(t *testing.T) {
 	})
 }
 
-// TestSendBeforeTheConnectionIsNoRepetition: no node can have received it.
+// TestSendBeforeTheConnectionIsNoRepetition: a send that was queued before the connection is not marked as repeated,
+// because no node can have received it.
 func TestSendBeforeTheConnectionIsNoRepetition(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		f.link().receiver.Lost(io.EOF)

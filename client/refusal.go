@@ -26,7 +26,8 @@ const (
 	maxReason  = 200
 )
 
-// read parses the response. It waits for the header only: a server that keeps the connection open never ends the body.
+// read parses the response. It waits for the header only, because a server that keeps the connection open never ends
+// the body.
 func (r *refusal) read(status int, _ []byte, answer io.Reader) {
 	r.status = status
 	buffered := bufio.NewReader(io.LimitReader(answer, maxRefusal))
@@ -56,7 +57,7 @@ func retryAfter(header http.Header) time.Duration {
 	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil {
 		after = time.Duration(seconds) * time.Second
 	} else if at, err := http.ParseTime(value); err == nil {
-		now, err := http.ParseTime(header.Get("Date")) // the server's clock, as the other time is
+		now, err := http.ParseTime(header.Get("Date")) // the server's clock, like the time in Retry-After
 		if err != nil {
 			now = time.Now()
 		}
@@ -88,8 +89,8 @@ func (r *refusal) err(address string, err error) error {
 	return fmt.Errorf("client: connect to %s: %w", address, err)
 }
 
-// earlierRetry returns the more useful of the errors of two nodes: the one that names a time to come back, and the
-// earlier of two times.
+// earlierRetry returns the more useful of the errors of two nodes: the error that names a time to retry or, if both do,
+// the error with the earlier time.
 func earlierRetry(a, b error) error {
 	first, hasFirst := endOf(a)
 	second, hasSecond := endOf(b)

@@ -7,12 +7,12 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// RemoteInvitation is an invitation from another user that this client was shown. The client makes it; see
+// RemoteInvitation is an invitation from another user that rang on this client. The client creates it; see
 // [Client.OnRemoteInvitation]. All methods are safe for concurrent use, and may be called from callbacks.
 type RemoteInvitation struct {
 	common
 	machine  device.Remote
-	withheld bool // it is not passed to OnRemoteInvitation's function yet: it crosses a call, or came during one
+	withheld bool // not passed to OnRemoteInvitation's function yet, because it crosses a call or came during one
 	shown    bool // it was passed to that function
 	replied  bool // Accept or Refuse was called
 	response string
@@ -52,22 +52,22 @@ func (r *RemoteInvitation) Response() string {
 	return r.response
 }
 
-// Accept accepts the invitation, with a response of at most [invitation.MaxResponse] bytes of UTF-8,
-// and returns when the node has recorded it. The call stands when RemoteInvitationAccepted comes; it
-// may still end in another way, if the caller cancels or cannot confirm.
+// Accept accepts the invitation, with a response of at most [invitation.MaxResponse] bytes of UTF-8, and returns when
+// the node has recorded it. The call is established when RemoteInvitationAccepted arrives. Until then the invitation
+// may still have another outcome, if the caller cancels or cannot confirm.
 //
-// The errors: INVALID_ARGUMENT; ALREADY_ACCEPT after an Accept; ALREADY_END after a Refuse or the
-// end: then the terminal event follows, or has come. When ctx ends first, the accept may still be
-// recorded: the client repeats the request.
+// The error is INVALID_ARGUMENT for an invalid response, and ALREADY_ACCEPT after an Accept. It is ALREADY_END after a
+// Refuse or after the invitation has ended. In that case the terminal event follows or was already delivered. If ctx is
+// done first, the accept may still be recorded, because the client repeats the request.
 func (r *RemoteInvitation) Accept(ctx context.Context, response string) error {
 	return r.reply(ctx, invitation.Accept, response)
 }
 
-// Refuse refuses the invitation, and returns when the node has recorded it. After nil a RemoteInvitationRefused
-// follows, or has come.
+// Refuse refuses the invitation, and returns when the node has recorded it. If it returns nil, a
+// RemoteInvitationRefused event follows or was already delivered.
 //
-// A refusal never fails because of its response: invalid UTF-8 and U+0000 are replaced by U+FFFD, and the text is cut
-// between two characters to [invitation.MaxResponse] bytes. The other errors are those of Accept.
+// A refusal never fails because of its response: invalid UTF-8 and U+0000 are replaced by U+FFFD, and the text is
+// truncated to [invitation.MaxResponse] bytes at a character boundary. The other errors are those of Accept.
 func (r *RemoteInvitation) Refuse(ctx context.Context, response string) error {
 	return r.reply(ctx, invitation.Refuse, repairResponse(response))
 }

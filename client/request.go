@@ -21,7 +21,7 @@ const (
 // pending is a request without an answer.
 type pending struct {
 	call        invitation.Call  // not changed once sent
-	resumedCall *invitation.Call // for a send that the node may have received: call with the invitation's state
+	resumedCall *invitation.Call // for a send that the node may have received: call plus the invitation's state
 	sent        bool             // it was sent, on any connection
 	inv         *common          // nil for a query
 	waiters     *waiter
@@ -34,8 +34,8 @@ type pending struct {
 
 func (p *pending) indexKey() uint64 { return p.call.RequestID }
 
-// waiter is a method that waits for an answer. Only the same client reuses it: its channel would tie the clients of
-// different synctest bubbles together.
+// waiter is a method that waits for an answer. Only the same client reuses it, because its channel would otherwise tie
+// the clients of different synctest bubbles together.
 type waiter struct {
 	result chan error // buffered: resolve does not block
 	p      *pending   // nil once answered
@@ -71,7 +71,8 @@ func (c *Client) recycleWaiter(w *waiter) {
 	}
 }
 
-// startRequest sends p for the first time, now or when there is a connection. p.call is set but for its request id.
+// startRequest sends p for the first time, now or when there is a connection. p.call must be complete except for its
+// request id.
 func (c *Client) startRequest(p *pending) {
 	c.requestID++
 	if c.requestID == 0 {
@@ -90,8 +91,8 @@ func (c *Client) startRequest(p *pending) {
 	c.sendRequest(p)
 }
 
-// resend repeats p. It drops the send of an invitation that has ended: a node that has lost the invitation would let it
-// ring.
+// resend repeats p. It drops the send of an invitation that has ended, because a node that has lost the invitation
+// would let it ring.
 func (c *Client) resend(p *pending) {
 	if p.call.Request == invitation.Send && p.inv.terminal() {
 		c.resolve(p, nil)
@@ -108,7 +109,8 @@ func (c *Client) resend(p *pending) {
 	c.sendRequest(p)
 }
 
-// maybeReceived returns the invitation of a send that the node may have received, or that is overdue; nil if p is none.
+// maybeReceived returns the invitation of a send that the node may have received, or that is overdue; nil if p is no
+// such send.
 func (p *pending) maybeReceived() *LocalInvitation {
 	switch {
 	case p.call.Request != invitation.Send:
@@ -135,8 +137,8 @@ func (c *Client) sendRequest(p *pending) {
 	c.armTimer(p.retryAt)
 }
 
-// retryLater schedules the next try of a request that was answered "try again". Except for a send it comes as soon as
-// without an answer, as the node may learn of the invitation at any moment.
+// retryLater schedules the next try of a request that was answered "try again". A request other than a send is retried
+// about as soon as an unanswered request would be, because the node may learn of the invitation at any moment.
 func (c *Client) retryLater(p *pending, a *invitation.Answer) {
 	p.retryCode, p.refusal = a.Error, a.Refusal
 	wait := p.interval
@@ -227,8 +229,8 @@ func (c *Client) sortedPending() []*pending {
 	return all
 }
 
-// armTimer has onTimer run at a time, or earlier. The timer is not stopped when the reason is gone: it fires in vain at
-// most once a second.
+// armTimer makes sure that onTimer runs at the given time or earlier. The timer is not stopped when it is no longer
+// needed, because it fires needlessly at most once a second.
 func (c *Client) armTimer(at time.Duration) {
 	if c.phase == closed || c.timerArmed && c.timerAt <= at {
 		return
@@ -308,10 +310,10 @@ func (c *Client) checkPending(now time.Duration) {
 }
 
 // answerTimeout is how long after the end of an invitation a request about it waits for its answer. After that
-// impliedAnswer is the answer: the node that had it may be lost.
+// impliedAnswer is the answer, because the node that had the invitation may be lost.
 const answerTimeout = 5 * time.Second
 
-// impliedAnswer returns the answer to a request that follows from how the invitation ended.
+// impliedAnswer returns the answer that the invitation's outcome implies for a request.
 func (inv *common) impliedAnswer(r invitation.Request) invitation.CallError {
 	won := false
 	switch {
@@ -328,8 +330,8 @@ func (inv *common) impliedAnswer(r invitation.Request) invitation.CallError {
 	return invitation.AlreadyEnd
 }
 
-// auditAfter is how long after a reconnect or an ALREADY_END the node has to send a notice of a live invitation, before
-// the client queries it.
+// auditAfter is how long the client waits for a notice of a live invitation after a reconnect or an ALREADY_END. After
+// that time it queries the invitation.
 const auditAfter = 2 * time.Second
 
 // scheduleAudit schedules a query for the invitations that await a notice.
@@ -340,7 +342,8 @@ func (c *Client) scheduleAudit() {
 	}
 }
 
-// audit queries the live invitations that await a notice: if the node has lost one, no notice ends it.
+// audit queries the live invitations that await a notice. If the node has lost such an invitation, no notice would ever
+// end it.
 func (c *Client) audit() {
 	c.writeLazy().auditAt = 0
 	c.freeLazy()
@@ -370,15 +373,15 @@ const (
 )
 
 // scheduleRingCheck schedules a query for a sent invitation that does not ring yet. The node sends the notice that it
-// rings only once; it repeats all others until they are answered.
+// rings only once, whereas it repeats all other notices until they are answered.
 func (c *Client) scheduleRingCheck(inv *common) {
 	if inv.local != nil && inv.local.machine.State() == invitation.LocalSentToRemote {
 		c.scheduleCheck(inv, auditAfter)
 	}
 }
 
-// scheduleRefusalCheck schedules a refusal's report again until the invitation is settled: if the node is lost, only
-// this device knows of the refusal.
+// scheduleRefusalCheck schedules a repeat of a refusal's report until the invitation is settled, because only this
+// device knows of the refusal if the node is lost.
 func (c *Client) scheduleRefusalCheck(inv *common) {
 	if inv.remote != nil && inv.remote.machine.State() == invitation.RemoteRefused {
 		inv.checks = 0

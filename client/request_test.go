@@ -44,7 +44,8 @@ func TestUnansweredRequestIsRepeated(t *testing.T) {
 	})
 }
 
-// TestSendWhoseAnswerGotLost: a notice of an unknown invitation may be about an unanswered send, so that is repeated.
+// TestSendWhoseAnswerGotLost: a notice of an unknown invitation may be about an unanswered send, so the client repeats
+// that send.
 func TestSendWhoseAnswerGotLost(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, first, result := f.pendingSend()
@@ -395,8 +396,8 @@ func TestSendThatTheNodeHasForgotten(t *testing.T) {
 	})
 }
 
-// TestEndingThatIsNeverTold: after ALREADY_END without a notice of the end, the client queries the invitation, or
-// nothing would end it. It waits first, as the notice may be on its way.
+// TestEndingThatIsNeverTold: after ALREADY_END without a notice of the end, the client queries the invitation, because
+// nothing else would end it. It waits first, because the notice may be on its way.
 func TestEndingThatIsNeverTold(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.receiveInvitation("1")

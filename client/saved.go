@@ -9,7 +9,7 @@ import (
 // Saved is the state of an outgoing call, with which another client of the same user and device can continue the call.
 // For the node that client is the same device on a new connection.
 //
-// The promises of the contract rest on what the device has said. So only one client may have the call at a time, and
+// The promises of the contract depend on what the device has said. So only one client may have the call at a time, and
 // the saved state must include each confirmation that the earlier client has sent: save after [Client.Close], or before
 // each [Link.Say].
 type Saved struct {
@@ -27,10 +27,12 @@ type SavedInvitation struct {
 	Callee invitation.User
 	Round  int                   // how often the group has called this callee before
 	State  invitation.LocalState // IDLE: the send was not answered
-	// until the state expires; 0: unknown. Subtract the time that passes until it is restored
+	// Remaining is the time until the state expires, or 0 if it is unknown. Subtract the time that passes until the call
+	// is restored.
 	Remaining time.Duration
 	Confirmed invitation.Device // the callee's device whose accept was confirmed; "": none
-	// of a cancel that was not answered: CallerCanceled or AnsweredElsewhere; NoReason: none
+	// Cancel is the reason of an unanswered cancel: CallerCanceled or AnsweredElsewhere. It is NoReason if there is no
+	// such cancel.
 	Cancel invitation.Reason
 }
 
@@ -44,8 +46,8 @@ func (s *Saved) Live() bool {
 	return false
 }
 
-// Save returns the state of the invitation. It has no invitations before Send, and after the node has rejected the
-// send.
+// Save returns the state of the invitation. The result has no invitations before Send, and after the node has rejected
+// the send.
 func (l *LocalInvitation) Save() Saved {
 	l.c.mu.Lock()
 	defer l.c.mu.Unlock()
@@ -56,7 +58,7 @@ func (l *LocalInvitation) Save() Saved {
 	return s
 }
 
-// Save returns the state of the call. It has no invitations before Send.
+// Save returns the state of the call. The result has no invitations before Send.
 func (g *GroupInvitation) Save() Saved {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestRestoredGroup: a restored client resumes the session with the reports of the saved one, repeats its unanswered
+// TestRestoredGroup: a restored client resumes the session with the reports of the saved client, repeats its unanswered
 // requests, and confirms no second accept.
 func TestRestoredGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -9,11 +9,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Login logs in and returns when the node has accepted the login. While the node answers that it is too
-// busy or stopping, Login tries again. Any other failure of the first connection is returned: an
-// error of the network, or one that wraps an [invitation.End], such as EndUnauthorized. When ctx ends first, the error
-// wraps the node's last refusal, too. After a Login
-// that succeeded the client reconnects by itself, until the session ends.
+// Login logs in and returns when the node has accepted the login. While the node answers that it is too busy or
+// stopping, Login tries again. Any other failure of the first connection is returned: an error of the network, or one
+// that wraps an [invitation.End], such as EndUnauthorized. If ctx is done first, the error also wraps the node's last
+// rejection. After a Login that succeeded the client reconnects by itself, until the session ends.
 func (c *Client) Login(ctx context.Context) error {
 	if err := c.user.Check(); err != nil {
 		return fmt.Errorf("client: log in: %w", &EndError{
@@ -40,7 +39,7 @@ func (c *Client) Login(ctx context.Context) error {
 		c.lazy.failures = 0
 	}
 	c.unlockAndFlush()
-	var refused error // the last refusal that said "try again"
+	var refused error // the last rejection that said "try again"
 	for {
 		err := c.connect(ctx, new(attempt))
 		if err == nil {
@@ -92,9 +91,9 @@ func (c *Client) sessionError() error {
 	return nil
 }
 
-// Logout ends the session: the node cancels what this device has sent and not confirmed
-// (CALLER_LOGGED_OUT), and every invitation that is live here gets its terminal event. It waits until
-// invitations that this device has confirmed are decided, then for the node. When ctx ends first, the
+// Logout ends the session. The node cancels the invitations that this device has sent and not confirmed
+// (CALLER_LOGGED_OUT), and every invitation that is live here gets its terminal event. Logout first waits until the
+// invitations that this device has confirmed are decided, and then waits for the node. If ctx is done first, the
 // session is ended on this side alone; the node notices after the grace. The client may Login again.
 func (c *Client) Logout(ctx context.Context) error {
 	c.mu.Lock()
@@ -139,8 +138,8 @@ func (c *Client) hasConfirmedAccept() bool {
 	return false
 }
 
-// hasUnsettledAccept reports whether an invitation that this device has accepted is not settled yet: the node may have
-// lost the report.
+// hasUnsettledAccept reports whether an invitation that this device has accepted is not settled yet. In that case the
+// node may have lost the report.
 func (c *Client) hasUnsettledAccept() bool {
 	for inv := c.ended.first; inv != nil; inv = inv.next {
 		if inv.remote != nil && inv.remote.machine.State() == invitation.RemoteAccepted && !inv.machine().Settled() {
@@ -165,10 +164,10 @@ func (c *Client) signalProgress() {
 	}
 }
 
-// Close ends the client without a logout, like the end of the program: for the node the device has lost its connection.
-// No more events are delivered: live invitations get no terminal event, and their Wait and every other waiting method
-// return [ErrClosed]. Close may be called more than once, and from callbacks; it does not wait for a callback that is
-// running. The error, there for io.Closer, is always nil.
+// Close stops the client without a logout, as if the program had exited. The node sees a lost connection. No more
+// events are delivered: live invitations get no terminal event, and their Wait and every other waiting method return
+// [ErrClosed]. Close may be called more than once, and from callbacks; it does not wait for a callback that is running.
+// The error exists for io.Closer, and is always nil.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	defer c.unlockAndFlush()
@@ -216,7 +215,7 @@ func (c *Client) whenClosed() <-chan struct{} {
 	return c.lazy.closed
 }
 
-// disconnect drops the connection, and stops a Login or reconnecting that is under way.
+// disconnect drops the connection, and stops a Login or reconnecting that is in progress.
 func (c *Client) disconnect() {
 	if conn := c.conn; conn != nil {
 		c.dropConnection(conn)

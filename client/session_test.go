@@ -172,7 +172,7 @@ func TestRemoteLoginEndsTheSession(t *testing.T) {
 		if login := f.node.logins[1]; login.Resume {
 			f.Fatalf("a new login resumes: %+v", login)
 		}
-		// What rang may ring again; what this device accepted may not.
+		// An invitation that rang may ring again, but an invitation that this device accepted may not.
 		f.noticeRemote(r, invitation.Notice{Remote: invitation.RemoteInvitationReceived})
 		f.wantEvents(RemoteInvitationReceived)
 		f.wantViolations()
@@ -490,7 +490,7 @@ func TestBackoff(t *testing.T) {
 }
 
 // TestReplacedByItsOwnGhost: an abandoned attempt to connect may reach the node late, and replace the newer connection.
-// That must not end the session; another program that uses the device id must.
+// That must not end the session, but another program that uses the device id must end it.
 func TestReplacedByItsOwnGhost(t *testing.T) {
 	withClient(t, Options{DialTimeout: time.Second}, func(f *fixture) {
 		f.node.noWelcome = true
@@ -524,7 +524,7 @@ func TestReplacedByItsOwnGhost(t *testing.T) {
 	})
 }
 
-// A connection that breaks at once counts as a failure, one that has lasted does not.
+// A connection that breaks at once counts as a failure. A connection that has lasted does not.
 func TestFlappingConnectionBacksOff(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		for range 50 {

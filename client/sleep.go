@@ -57,8 +57,8 @@ func (c *Client) checkClock() {
 	}
 }
 
-// scheduleClockCheck has the clocks compared soon while invitations are live. A connection that is not a WebSocket
-// cannot be probed, so there the comparison waits for the next message, or for the loss of the connection.
+// scheduleClockCheck schedules a comparison of the clocks while invitations are live. A connection that is not a
+// WebSocket cannot be probed, so there the comparison waits for the next message, or for the loss of the connection.
 func (c *Client) scheduleClockCheck() {
 	if c.live.n > 0 && (c.phase == away || c.conn != nil && c.conn.socket != nil) {
 		c.armTimer(c.now() + clockCheckInterval)
@@ -77,7 +77,7 @@ func (c *Client) ignoreSleep() {
 	}
 }
 
-// countSleep adds the gap to the client's clock. Whatever has begun since the gap keeps its time.
+// countSleep adds the gap to the client's clock. Timeouts that started after the gap are not shortened.
 func (c *Client) countSleep() {
 	r := c.readLazy()
 	if r.sleep == nil {
@@ -125,8 +125,8 @@ func (c *Client) endOverslept() {
 }
 
 // resumed returns the state for a repeated send. A send without an answer has no remaining time, so a node would give
-// it the whole time again. If it is overdue, it is therefore resumed as sent, with its time over: the node continues
-// the call if it still rings, and otherwise ends it without ringing.
+// it the whole time again. If it is overdue, it is therefore resumed as sent, with no time left. The node then
+// continues the call if it still rings, and otherwise ends it without ringing.
 func (l *LocalInvitation) resumed() *invitation.Resumed {
 	if l.overdue && l.machine.State() == invitation.LocalIdle {
 		return &invitation.Resumed{Local: invitation.LocalSentToRemote, Remaining: time.Millisecond}

@@ -69,7 +69,7 @@ func TestSleepDuringAnAttempt(t *testing.T) {
 }
 
 // TestShortSleep: a sleep counts as time without a connection. An offer whose time is over stops ringing within a
-// second, and the rest goes on with the time that remains.
+// second, and the other invitations continue with the time that remains.
 func TestShortSleep(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		over, accepted := f.ringFor("1", time.Minute), f.ringFor("2", time.Minute)
@@ -144,7 +144,7 @@ func TestCallAfterSleep(t *testing.T) {
 	})
 }
 
-// TestClockThatGoesBack: it neither prolongs a call nor hides a later sleep.
+// TestClockThatGoesBack: a clock that is set back neither prolongs a call nor hides a later sleep.
 func TestClockThatGoesBack(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.ringFor("1", time.Minute)

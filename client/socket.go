@@ -20,7 +20,7 @@ import (
 
 // Bounds of one connection.
 const (
-	readBuffer   = 1 << 10          // of a connection; larger payloads are read past it
+	readBuffer   = 1 << 10          // per connection; larger payloads bypass the buffer
 	maxUnwritten = 16 << 20         // limit of unwritten bytes; a connection that exceeds it is closed
 	keptBuffer   = 16 << 10         // larger buffers are freed after a burst
 	writeTimeout = 10 * time.Second // how long a write may take
@@ -162,7 +162,7 @@ func (l *socket) flush() {
 			timeout = closeTimeout
 		}
 		l.mu.Unlock()
-		l.conn.SetWriteDeadline(time.Now().Add(timeout)) // its error is that of the write
+		l.conn.SetWriteDeadline(time.Now().Add(timeout)) // if this fails, the write fails too
 		_, err := l.conn.Write(batch)
 		l.mu.Lock()
 		if cap(batch) <= keptBuffer {

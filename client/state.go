@@ -32,7 +32,7 @@ type common struct {
 	branch    *branch // nil: it does not belong to a Call
 	on        func(Event)
 	done      chan struct{} // made by Done; closed at the end
-	deadline  time.Duration // when the current state ends by itself, on the client's clock; 0: unknown
+	deadline  time.Duration // when the current state times out, on the client's clock; 0: unknown
 
 	list            *list // the list that has it
 	next, prev      *common
@@ -156,7 +156,7 @@ func (m *finalReports) find(id invitation.ID, side invitation.Side) (invitation.
 }
 
 // hasRoom reports whether one more invitation may begin. It bounds the live invitations, and with them the undelivered
-// events: an invitation has three at most.
+// events, because an invitation has at most three events.
 func (c *Client) hasRoom() bool {
 	return c.live.n < c.options.MaxInvitations && c.backlog() < c.options.MaxInvitations
 }
@@ -170,7 +170,7 @@ func (c *Client) register(inv *common) {
 	c.byID.put(inv)
 }
 
-// moveToEnded moves an invitation from the live to the ended ones.
+// moveToEnded moves an invitation from the live list to the ended list.
 func (c *Client) moveToEnded(inv *common) {
 	c.live.remove(inv)
 	inv.endedAt = c.now()
@@ -178,8 +178,9 @@ func (c *Client) moveToEnded(inv *common) {
 	c.trimEnded()
 }
 
-// trimEnded drops ended invitations over MaxEnded, and those older than the linger. It keeps up to MaxInvitations more
-// while the oldest is one that this device has accepted: the caller's outcome depends on that report.
+// trimEnded drops ended invitations above MaxEnded, and invitations older than the linger. It keeps up to
+// MaxInvitations more while the oldest is one that this device has accepted, because the caller's outcome depends on
+// that report.
 func (c *Client) trimEnded() {
 	for inv := c.ended.first; inv != nil; inv = c.ended.first {
 		limit := c.options.MaxEnded
@@ -236,7 +237,7 @@ func (c *Client) endWhere(err error, end func(*common) device.Output, matches fu
 // endForgotten ends an invitation whose outcome the client cannot learn.
 func endForgotten(inv *common) device.Output { return inv.machine().Forget() }
 
-// endAbandoned ends an invitation of a session that is over: the node cancels what was not confirmed.
+// endAbandoned ends an invitation of a session that is over. The node cancels the invitations that were not confirmed.
 func endAbandoned(reason invitation.Reason) func(*common) device.Output {
 	return func(inv *common) device.Output {
 		if inv.remote != nil {

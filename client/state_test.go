@@ -149,7 +149,7 @@ func TestInvitationsOfAnEarlierProgram(t *testing.T) {
 			}
 		}
 		f.wantEvents()
-		// While a send is unanswered, the notice may be about that one.
+		// While a send is unanswered, the notice may be about that send.
 		_, call, result := f.pendingSend()
 		ended := invitation.Notice{ID: id, Side: invitation.Caller, Local: invitation.LocalRefusedByRemote, Verdict: true}
 		f.link().notice(ended)

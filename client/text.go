@@ -46,7 +46,8 @@ func checkTerms(t *invitation.Terms) error {
 // repairResponse returns a response that nodes accept.
 func repairResponse(response string) string { return repairText(response, invitation.MaxResponse) }
 
-// repairText replaces invalid UTF-8 and U+0000 by U+FFFD, and cuts the text between two characters to limit bytes.
+// repairText replaces invalid UTF-8 and U+0000 by U+FFFD, and truncates the text to limit bytes at a character
+// boundary.
 func repairText(text string, limit int) string {
 	const replacement = string(utf8.RuneError)
 	text = strings.ReplaceAll(strings.ToValidUTF8(text, replacement), "\x00", replacement)

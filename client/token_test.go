@@ -43,7 +43,7 @@ func answerLogin(t *testing.T, p *peer, login *wire.Login) {
 	}
 }
 
-// TestRefusedToken: which refusals end the session, and after how many logins.
+// TestRefusedToken: which rejections end the session, and after how many logins.
 func TestRefusedToken(t *testing.T) {
 	seven := []string{"old", "old", "old", "old", "old", "old", "old"}
 	for name, c := range map[string]struct {
@@ -102,7 +102,7 @@ func TestRefusedToken(t *testing.T) {
 	}
 }
 
-// TestFirstLoginIsNotRepeated: Login returns a refusal at once, although there is a function for tokens.
+// TestFirstLoginIsNotRepeated: Login returns a rejection at once, although there is a function for tokens.
 func TestFirstLoginIsNotRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := 0

@@ -25,23 +25,23 @@ type WebSocket struct {
 	// same). The default path is [Path]. Connections use the URLs in turn, beginning with a random one; when a node
 	// cannot be reached or rejects the connection, the client tries the next at once.
 	URLs []string
-	// Token returns the token for the login. It is called for every connection, and again when that connection's token
-	// expires soon (the node warns a minute before): the new token then replaces the old one, and the connection stays.
-	// After an error it is called again until the token has expired; then the node ends the connection with
-	// TOKEN_EXPIRED, and the client reconnects. It may block until ctx is done. Nil: no token, for nodes in development
-	// mode.
+	// Token returns the token for the login. It is called for every connection. It is called again when the connection's
+	// token is about to expire, which the node announces a minute in advance. The new token then replaces the old one
+	// without a reconnect. After an error Token is retried until the old token has expired. Then the node closes the
+	// connection with TOKEN_EXPIRED, and the client reconnects. Token may block until ctx is done. If it is nil, no token
+	// is sent, which suits nodes in development mode.
 	//
-	// If a node refuses the token of a reconnect, the client calls Token again after its usual backoff. The eighth
-	// refusal in a row ends the session. The first refusal ends it if the token is another user's or a [StaticToken].
+	// If a node rejects the token of a reconnect, the client calls Token again after its usual backoff. The eighth
+	// rejection in a row ends the session. The first rejection ends it if the token is another user's or a [StaticToken].
 	Token func(ctx context.Context) (string, error)
-	// TokenFor, if set, is called instead of Token, with the user who logs in: for a WebSocket that clients of several
-	// users share.
+	// TokenFor, if set, is called instead of Token, with the user who logs in. It is for a WebSocket that clients of
+	// several users share.
 	TokenFor func(ctx context.Context, user invitation.User) (string, error)
 	// JSON selects protobuf's JSON mapping in text messages. The default is binary.
 	JSON bool
-	// TLS is the configuration for wss. Nil: the system's certificate authorities.
+	// TLS is the configuration for wss. If it is nil, the system's certificate authorities are used.
 	TLS *tls.Config
-	// NetDial opens the network connections, before TLS. The default is that of a net.Dialer.
+	// NetDial opens the network connections, before TLS. The default is the DialContext of a net.Dialer.
 	NetDial func(ctx context.Context, network, address string) (net.Conn, error)
 	// PingAfter is the time without a frame after which an idle client pings the node. The default is 30 s. While a
 	// request is unanswered or a call is live, a client pings after 2 s.
