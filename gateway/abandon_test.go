@@ -20,7 +20,7 @@ const (
 )
 
 // TestAbandonedByASecondProcess: a process opens 9,000 connections, logs in on two thirds of them, and exits. The
-// gateway removes all of them with their goroutines, and goes on serving.
+// gateway removes all of them with their goroutines, and keeps serving.
 func TestAbandonedByASecondProcess(t *testing.T) {
 	if testing.Short() {
 		t.Skip("opens 9,000 connections")
@@ -78,7 +78,7 @@ func TestAbandonForOthers(t *testing.T) {
 	}
 	deadline := time.AfterFunc(time.Minute, func() { panic("the connections do not come about") })
 	open := make(chan error, 16)
-	kept := make([]rawClient, conns) // out of the collector's reach
+	kept := make([]rawClient, conns) // keeps the garbage collector from closing them
 	for w := range cap(open) {
 		go func() {
 			var err error
@@ -99,5 +99,5 @@ func TestAbandonForOthers(t *testing.T) {
 	}
 	deadline.Stop()
 	runtime.KeepAlive(kept)
-	os.Exit(0) // without a word to anybody
+	os.Exit(0) // without closing any connection
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
-// A backlog has the frames that wait for room in a connection's queue. Other users decide how much a device is sent at
-// once: a thousand callers may cancel together, and JSON makes a text up to six times as long. Such a burst does not
+// A backlog has the frames that wait for room in a connection's queue. Other users decide how much is sent to a device
+// at once: a thousand callers may cancel together, and JSON makes a text up to six times as long. Such a burst does not
 // show that the device reads slowly. The frames are not encoded yet, so they share their texts with the invitations.
 type backlog struct{ frames []wire.ServerFrame }
 
@@ -22,7 +22,7 @@ func (c *conn) halfFullLocked() bool {
 	return 2*c.out.frameCount() >= c.g.config.QueueFrames || 2*c.waitingLocked() >= c.g.config.QueueBytes
 }
 
-// addBacklogLocked appends a frame to the backlog, and reports whether that is over its limit.
+// addBacklogLocked appends a frame to the backlog, and reports whether the backlog is over its limit.
 func (c *conn) addBacklogLocked(f *wire.ServerFrame) (full bool) {
 	if c.backlog == nil {
 		c.backlog = new(backlog)
@@ -31,7 +31,7 @@ func (c *conn) addBacklogLocked(f *wire.ServerFrame) (full bool) {
 	return len(c.backlog.frames) > c.g.config.Backlog
 }
 
-// refillLocked moves frames from the backlog to the queue while that has room.
+// refillLocked moves frames from the backlog to the queue while the queue has room.
 func (c *conn) refillLocked() {
 	for b := c.backlog; c.backlog != nil && !c.halfFullLocked(); {
 		if err := c.appendFrame(b.frames[0]); err != nil {

@@ -41,7 +41,7 @@ func TestConversationOverLoopback(t *testing.T) {
 	}
 }
 
-// exchange says each kind of thing once.
+// exchange sends each kind of frame once.
 func exchange(w *world, codec wire.Codec) {
 	c := w.connect(codec)
 	info := c.login("alice").Info

@@ -202,7 +202,7 @@ func dialRaw(b *testing.B, addr string, n int) []rawClient {
 	return conns
 }
 
-// dialIdle opens a connection that says nothing, and keeps it open.
+// dialIdle opens a connection that sends nothing, and keeps it open.
 func dialIdle(addr string) (rawClient, error) {
 	nc, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -244,8 +244,8 @@ func upgraded(r *bufio.Reader) error {
 	return nil
 }
 
-// BenchmarkSocketIdle reports the memory of a connection that has logged in, made a call, and is
-// silent since: resident, and of that the Go heap and the stacks.
+// BenchmarkSocketIdle reports the memory of a connection that has logged in, made a call, and has been silent since. It
+// reports the resident memory, and how much of that is Go heap and stacks.
 func BenchmarkSocketIdle(b *testing.B) {
 	const conns = 5_000
 	for b.Loop() {

@@ -12,7 +12,7 @@ import (
 const busyRate = 5
 
 // heldBusy has the Busy frames that wait because their user is over busyRate. A Busy frame has no answer, so it cannot
-// be rejected. But it replaces all earlier ones, so a connection has at most one entry.
+// be rejected. But it replaces all earlier Busy frames, so a connection has at most one entry.
 type heldBusy struct {
 	mu     sync.Mutex // held while a frame is forwarded, too, so that an earlier frame cannot overtake a later one
 	byConn map[uint64]heldFrame

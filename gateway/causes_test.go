@@ -40,7 +40,7 @@ func (l *lines) next() string {
 	return l.text.String()
 }
 
-// signed returns a token with these claims in addition to those of a valid one; nil removes a claim.
+// signed returns a token with these claims in addition to the claims of a valid token. A nil value removes a claim.
 func signed(t *testing.T, claims jwt.MapClaims) string {
 	t.Helper()
 	all := jwt.MapClaims{
@@ -121,7 +121,7 @@ func TestRefusedTokensSayWhy(t *testing.T) {
 					t.Errorf("%s: the client is told the node's own settings: %v", tt.name, said)
 				}
 			}
-			time.Sleep(10 * time.Minute) // of each cause one is logged in this time
+			time.Sleep(10 * time.Minute) // each cause is logged once in this time
 			text := log.next()
 			if strings.Count(text, "\n") != 1 || !strings.Contains(text, "login refused") ||
 				!strings.Contains(text, string(tt.cause)) || !strings.Contains(text, tt.logs) {
@@ -134,7 +134,7 @@ func TestRefusedTokensSayWhy(t *testing.T) {
 	})
 }
 
-// TestUsersOfDirectories logs in users as directories have them, and calls them.
+// TestUsersOfDirectories logs in users whose ids have the forms that identity providers use, and calls them.
 func TestUsersOfDirectories(t *testing.T) {
 	key := tokens(t)
 	configure := func(c *gateway.Config) {
@@ -165,7 +165,7 @@ func TestUsersOfDirectories(t *testing.T) {
 	})
 }
 
-// TestRatesSayWhose: the refusal of a login names the rate limit.
+// TestRatesSayWhose: the rejection of a login names the rate limit.
 func TestRatesSayWhose(t *testing.T) {
 	for cause, configure := range map[invitation.Cause]func(*gateway.Config){
 		invitation.UserLoginRate: func(c *gateway.Config) { c.LoginRatePerUser = 1 },

@@ -25,11 +25,13 @@ type Authenticator = auth.Authenticator
 //
 // A backend that knows calls has a method Talk, which is like Say but takes an *[invitation.Talk]. Say never gets one.
 type Backend interface {
-	// Attach is called for each authenticated login. The backend answers with a Welcome or an Ending, by Deliver. An error
-	// that is an invitation.End ends the connection with it; any other ends it with invitation.EndOverloaded.
+	// Attach is called for each authenticated login. The backend answers with a Welcome or an Ending, through Deliver. If
+	// the error is an invitation.End, the connection is closed with that code. For any other error the code is
+	// invitation.EndOverloaded.
 	Attach(conn uint64, login invitation.Login) error
-	// Say is called for each message of the device. The backend may keep up and what it points to. An error that is an
-	// invitation.CallError is the answer to a call; for any other the answer is invitation.Unavailable.
+	// Say is called for each message from the device. The backend may retain the argument up and what it points to. An
+	// error that is an invitation.CallError is the answer to a request. For any other error the answer is
+	// invitation.Unavailable.
 	Say(conn uint64, user invitation.User, device invitation.Device, up invitation.Up) error
 	// Detach is called when the connection has ended or was lost, also if the backend has ended it.
 	Detach(conn uint64, user invitation.User, device invitation.Device)
@@ -39,12 +41,12 @@ type Backend interface {
 type Config struct {
 	// Authenticator decides which user a connection belongs to. Required.
 	Authenticator Authenticator
-	// MayInvite, if set, decides whether caller may invite callee. It is called for every Send, repeated ones included;
-	// for false the caller receives FORBIDDEN. It is also called for each user of a presence query, by up to 32 goroutines
-	// at once, because a caller may only see the presence of users that it may invite. It may block until ctx is done,
-	// after HookTimeout; the device's other calls do not wait for it. An error that is or wraps an [*invitation.Refusal]
-	// refuses as well, and the caller receives its cause and message. For any other error the caller receives UNAVAILABLE,
-	// unless AllowUndecided is set.
+	// MayInvite, if set, decides whether caller may invite callee. It is called for every Send, including repeated ones.
+	// If it returns false, the caller receives FORBIDDEN. It is also called for each user of a presence query, by up to 32
+	// goroutines at once, because a caller may only see the presence of users that it may invite. It may block until ctx
+	// is done, which happens after HookTimeout. The device's other requests do not wait for it. An error that is or wraps
+	// an [*invitation.Refusal] also rejects the Send, and the caller receives its cause and message. For any other error
+	// the caller receives UNAVAILABLE, unless AllowUndecided is set.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
 	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries.
 	AllowUndecided bool
@@ -52,14 +54,14 @@ type Config struct {
 	// the other. The default is that only the two sides of a call can send each other texts.
 	PeerMessages bool
 	// Presence, if set, returns which of the users are online. A user that is missing in the result is
-	// [invitation.PresenceUnknown]. It must return soon after ctx is done, after a second at most. Without it clients
-	// cannot query presence; a [ringfleet.Node] sets it.
+	// [invitation.PresenceUnknown]. It must return soon after ctx is done, which happens after at most a second. Without
+	// it clients cannot query presence; a [ringfleet.Node] sets it.
 	//
 	// [ringfleet.Node]: https://pkg.go.dev/github.com/ringfleet/ringfleet#Node
 	Presence func(ctx context.Context, users []invitation.User) map[invitation.User]invitation.Presence
 	// Missed, if set, returns the calls that a device has missed, the newest first, at most [invitation.MaxMissedCalls].
-	// It must return soon after ctx is done, after a second at most. For an error the client receives UNAVAILABLE, and
-	// retries. Without it clients cannot query missed calls; a [ringfleet.Node] sets it.
+	// It must return soon after ctx is done, which happens after at most a second. For an error the client receives
+	// UNAVAILABLE, and retries. Without it clients cannot query missed calls; a [ringfleet.Node] sets it.
 	//
 	// [ringfleet.Node]: https://pkg.go.dev/github.com/ringfleet/ringfleet#Node
 	Missed func(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error)
@@ -78,21 +80,22 @@ type Config struct {
 	// Push, if set, lets clients register for push notifications. A node with push apps sets it.
 	Push *Push
 	// Logger gets a record for each connection at level debug, and errors at higher levels. User ids and content are never
-	// logged. The default discards.
+	// logged. By default nothing is logged.
 	Logger *slog.Logger
 	// WallClock returns the time that is sent to clients with every frame. The default is time.Now.
 	WallClock func() time.Time
 
-	// Node is the node's name. The Welcome has it, for support.
+	// Node is the node's name. It is sent in the Welcome, to help with troubleshooting.
 	Node string
 	// Timers are sent to clients in the Welcome. The default is invitation.DefaultTimers.
 	Timers invitation.Timers
 
-	// Origins are those of the pages that may connect, beside pages of the host that they connect to: like
-	// "https://app.example.com"; "https://*.example.com" for all names below a domain; "capacitor://localhost",
-	// "app://bundle" or "file://" for web views; "null" for pages without an origin, which any page can pretend to be;
-	// [AnyOrigin] for all. Letter case and a scheme's default port do not matter. Requests without an Origin, which no
-	// browser sends, are always allowed. With auth.Development, pages from localhost and loopback addresses are, too.
+	// Origins lists the origins of the web pages that may connect, in addition to pages from the host that they connect
+	// to. An entry looks like "https://app.example.com", or "https://*.example.com" for all names below a domain. Web
+	// views have origins such as "capacitor://localhost", "app://bundle" or "file://". "null" allows pages without an
+	// origin, but any page can pretend to be such a page. [AnyOrigin] allows all origins. Letter case and a scheme's
+	// default port do not matter. Requests without an Origin header do not come from browsers, and are always allowed.
+	// With auth.Development, pages from localhost and loopback addresses are allowed too.
 	Origins []string
 	// ClientAddress returns the client's address for a request; behind proxies see [BehindProxies]. The default is the
 	// address of the connection.
@@ -100,12 +103,12 @@ type Config struct {
 
 	LoginTimeout time.Duration // from the upgrade to the end of the login; default 10 s
 	PingInterval time.Duration // how often the client gets a WebSocket ping, or a pong; default 25 s
-	IdleTimeout  time.Duration // silence after which the connection ends; default 60 s
+	IdleTimeout  time.Duration // silence after which the connection is closed; default 60 s
 	WriteTimeout time.Duration // how long a write may be stuck; default 10 s
-	CloseTimeout time.Duration // how long an ended connection has to answer; default 5 s
+	CloseTimeout time.Duration // how long a client has to answer the close frame; default 5 s
 	HookTimeout  time.Duration // how long MayInvite may take; default 5 s
 	// ExpiryWarning is how long before the expiry of its token a client is warned, so that it sends a new one; default 1
-	// min. For a token that expires in less than twice that, it is half of the remaining time.
+	// min. For a token that expires in less than twice that, the warning comes after half of the remaining time.
 	ExpiryWarning time.Duration
 
 	MaxFrame    int   // bytes of a message, fragments together; default 131,072
@@ -117,11 +120,10 @@ type Config struct {
 	// from its limits of invitations.
 	Backlog int
 
-	// MaxConnections bounds the sockets, logged in or not. The default is the limit of open files
-	// less 512, at most 1,000,000.
+	// MaxConnections bounds the sockets, logged in or not. The default is the limit of open files minus 512, at most
+	// 1,000,000.
 	MaxConnections int
-	// MaxPending bounds the sockets that have yet to log in. The default is a quarter of
-	// MaxConnections, at least 64.
+	// MaxPending bounds the sockets that have not logged in yet. The default is a quarter of MaxConnections, at least 64.
 	MaxPending int
 	// MaxPerAddress bounds the sockets of one IPv4 address or IPv6 /64. The default is no bound, since all clients behind
 	// a proxy or NAT share an address.
@@ -129,50 +131,50 @@ type Config struct {
 	// MaxLocal bounds the in-process connections; default 4,000,000.
 	MaxLocal int
 
-	// The rates count on each node for itself.
+	// Each node applies the rates separately.
 
-	LoginRate int // logins per second, of all connections; default 5,000, with as many at once
+	LoginRate int // logins per second, over all connections; default 5,000, with an equal burst
 	// LoginRatePerAddress bounds the logins per second of one IPv4 address or IPv6 /64; the burst is ten seconds' worth.
 	// The default is no bound, as for MaxPerAddress.
 	LoginRatePerAddress int
 	// LoginRatePerUser bounds the logins per second of one user over WebSockets; the burst is ten seconds' worth. A login
-	// over it ends with OVERLOADED and a time to retry after. The default is no bound.
+	// above the limit is rejected with OVERLOADED and a time to retry. The default is no bound.
 	LoginRatePerUser int
 	// PresenceRate bounds the queries per second of one user over WebSockets, for presence, missed calls and
 	// do-not-disturb; the burst is ten seconds' worth. The default is 2. If it is negative, clients cannot query presence,
-	// and the others have the default rate.
+	// and the other queries have the default rate.
 	PresenceRate int
 	FrameRate    int // frames per second of one WebSocket connection; default 100
 	FrameBurst   int // frames at once; default 3,000
-	// LocalRate bounds the calls per second of one in-process connection; the burst is two seconds' worth. The default is
-	// no bound, because the program is trusted.
+	// LocalRate bounds the requests per second of one in-process connection; the burst is two seconds' worth. The default
+	// is no bound, because the program is trusted.
 	LocalRate int
 
-	// MaxDelay is the queueing delay above which the node is overloaded: then it answers new sends with UNAVAILABLE, while
-	// calls that have begun go on. The default is 100 ms. If it is negative, no send is rejected.
+	// MaxDelay is the queueing delay above which the node is overloaded. It then answers new sends with UNAVAILABLE, while
+	// calls that have begun continue. The default is 100 ms. If it is negative, no send is rejected.
 	MaxDelay time.Duration
 
 	// RetryAfter is sent with UNAVAILABLE and OVERLOADED where the cause has no time of its own; default 1 s.
 	RetryAfter time.Duration
-	// DrainRate is how many connections per second Shutdown ends; default 2,000. It goes faster
-	// where its context leaves too little time.
+	// DrainRate is how many connections per second Shutdown closes; default 2,000. Shutdown goes faster if its context
+	// leaves too little time.
 	DrainRate int
-	// DrainTime is the least time over which Shutdown spreads the ends of the connections; default 0.
+	// DrainTime is the minimum time over which Shutdown spreads the disconnects; default 0.
 	DrainTime time.Duration
 
-	// Scheduler runs the backend's actors. The default is none: the gateway's own goroutines pass on each frame, and
-	// write.
+	// Scheduler runs the backend's actors. By default there is none, and the gateway's own goroutines forward each frame
+	// and do the writing.
 	Scheduler Scheduler
-	// Deprecated: use Scheduler, which counts where both are set.
+	// Deprecated: use Scheduler, which wins if both are set.
 	Turns Turns
 
 	// FirstConnection is where the numbers of the connections start. In a cluster it must grow with each restart of the
-	// node, as other nodes may remember connections of the previous run; default 0.
+	// node, because other nodes may remember connections of the previous run; default 0.
 	FirstConnection uint64
 }
 
-// Scheduler runs the backend's actors on the goroutines that read frames, and writes on those that run actors. That
-// saves waking another goroutine, which at low load costs more than the work.
+// Scheduler runs the backend's actors on the goroutines that read frames, and writes frames on the goroutines that run
+// actors. That saves waking another goroutine, which at low load costs more than the work.
 type Scheduler interface {
 	// DeliverAndRun calls deliver, which passes frames to the backend, and then may run actors for a while.
 	DeliverAndRun(deliver func())
@@ -195,7 +197,7 @@ type BatchScheduler interface {
 const (
 	reservedFiles   = 512 // for listeners, other nodes, logs and what the embedding program opens
 	mostConnections = 1_000_000
-	// unlimitedConnections is what a system without a limit of open files is trusted to carry.
+	// unlimitedConnections is the default number of connections on a system that has no limit of open files.
 	unlimitedConnections = 16_384
 )
 
@@ -262,7 +264,7 @@ const (
 	maxFrame = 16 << 20
 )
 
-// Check returns what is wrong with a configuration that has its defaults, all reasons joined.
+// Check returns the errors of a configuration whose defaults have been applied, joined.
 func (c Config) Check() error {
 	var errs []error
 	want := func(ok bool, format string, args ...any) {

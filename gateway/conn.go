@@ -20,11 +20,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// conn is a WebSocket connection. A node has hundreds of thousands of idle ones, so it holds no buffers while it is
-// idle.
+// conn is a WebSocket connection. A node has hundreds of thousands of idle connections, so a conn holds no buffers
+// while it is idle.
 //
-// The reader, one goroutine at a time, reads and handles frames. The flusher writes or, without a poller, writeAll. All
-// others (Deliver, timeouts, Shutdown) only queue frames and set flags.
+// Only one goroutine at a time, the reader, reads and handles frames. Frames are written by the flusher or, without a
+// poller, by writeAll. All other callers (Deliver, timeouts, Shutdown) only queue frames and set flags.
 type conn struct {
 	g  *Gateway
 	id uint64
@@ -39,7 +39,7 @@ type conn struct {
 	discarding  bool // framing is lost: discard all input
 	loggedIn    bool // the backend has accepted the login
 	firstByte   [1]byte
-	discarded   int32 // bytes received after the end
+	discarded   int32 // bytes received after the connection began to close
 	inBuffered  int32 // bytes of partial that are counted in Gateway.buffered
 	frames      bucket
 	partial     *partialMessage // nil while no frame has begun
@@ -57,30 +57,30 @@ type conn struct {
 		attached, detached bool
 	}
 	pendingHooks atomic.Int32 // Sends that wait for MayInvite
-	expectedAcks atomic.Int32 // invitations and messages that the device has yet to acknowledge
+	expectedAcks atomic.Int32 // invitations and messages that the device has not acknowledged yet
 
 	mu            sync.Mutex
 	outBuffered   int32          // queued bytes that are counted in Gateway.buffered, while stalled
 	out           *buffer        // frames that wait
 	sending       *buffer        // frames that are being written
 	backlog       *backlog       // nil: empty
-	end           invitation.End // why it ended; 0 for one that was lost or closed by the client
+	end           invitation.End // the close code; 0 if the connection was lost or closed by the client
 	reading       bool           // the connection has a reader
 	readable      bool           // epoll has reported input since the reader began
-	peerClosed    bool           // the client has closed its side: read to the end
+	peerClosed    bool           // the client has closed its side, so read until EOF
 	writing       bool           // a goroutine is writing
 	queued        bool           // in the queue of a flusher
 	postponed     bool           // in Gateway.postponed
 	stalled       bool           // the socket's send buffer is full
-	writableAgain bool           // epoll has reported room in it since the write began
-	closing       bool           // a close frame is queued or sent, the last frame
+	writableAgain bool           // epoll has reported room in the send buffer since the write began
+	closing       bool           // the close frame is queued or sent; no frame may follow it
 	closeReceived bool           // the client's close frame was received
 	dead          bool           // torn down; fd is closed when reader and writer are done
-	pending       bool           // has yet to log in
+	pending       bool           // has not logged in yet
 	welcomed      bool           // a Welcome was queued
 	heartbeat     bool           // the client has asked for heartbeat frames
 
-	deadline invitation.Time // while closing: for the client's answer; else while stalled: for the write to continue
+	deadline invitation.Time // the close timeout, or else the write timeout while the socket is full
 	lastPing invitation.Time // when the node sent the last ping or pong
 	token    *tokenExpiry    // nil: it does not expire
 
@@ -113,7 +113,7 @@ func (c *conn) welcome() {
 	}
 }
 
-// send encodes a frame into the queue. A full queue ends the connection.
+// send encodes a frame into the queue. A full queue closes the connection.
 func (c *conn) send(f wire.ServerFrame) {
 	if f.Down.Answer != nil {
 		c.g.answered(c.id, f.Down.Answer)
@@ -129,7 +129,7 @@ func (c *conn) send(f wire.ServerFrame) {
 	}
 }
 
-// enqueue reports whether the queue is full.
+// enqueue queues a frame, and reports whether the queue is full.
 func (c *conn) enqueue(f wire.ServerFrame) (slow bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -214,8 +214,8 @@ func (c *conn) countOut(n int) {
 	c.g.buffered.Add(int64(n))
 }
 
-// queueLocked has a flusher write the queue, unless a write is going on or the socket is full. A closing connection
-// always goes to the flusher, because that also calls Detach.
+// queueLocked asks a flusher to write the queue, unless a write is in progress or the socket is full. A closing
+// connection always goes to the flusher, because the flusher also calls Detach.
 func (c *conn) queueLocked() {
 	if !c.queued && !c.dead && (c.closing || !c.writing && !c.stalled) {
 		c.queued = true
@@ -223,9 +223,9 @@ func (c *conn) queueLocked() {
 	}
 }
 
-// finish ends the connection with an Ending frame and a close frame. Only the first call has an effect. text is the
-// message for people; if it is "", the message comes from e.Refusal or from the table of ends. Any goroutine may call
-// finish; it does not block, and a flusher calls Detach.
+// finish closes the connection with an Ending frame and a close frame. Only the first call has an effect. text is the
+// message for people; if it is "", the message comes from e.Refusal or from the table of close codes. Any goroutine may
+// call finish; it does not block, and a flusher calls Detach.
 func (c *conn) finish(e invitation.Ending, text string) {
 	e.Refusal = endRefusal(e, text)
 	c.mu.Lock()
@@ -234,7 +234,7 @@ func (c *conn) finish(e invitation.Ending, text string) {
 		return
 	}
 	if e.End == invitation.EndSlowReader && c.out != nil {
-		c.out.b, c.out.frames = c.out.b[:0], 0 // the client does not read them; it may still read the code
+		c.out.b, c.out.frames = c.out.b[:0], 0 // the client is not reading; it may still read the close code
 	}
 	c.end = e.End
 	f := wire.ServerFrame{Down: invitation.Down{Ending: &e}}
@@ -245,8 +245,8 @@ func (c *conn) finish(e invitation.Ending, text string) {
 	c.closeLocked(ws.StatusCode(e.End), e.End.String())
 }
 
-// endRefusal returns the refusal of an ending. Its message begins with the name of the end, followed by text, if that
-// is set.
+// endRefusal returns the refusal of an ending. Its message begins with the name of the close code, followed by text, if
+// that is set.
 func endRefusal(e invitation.Ending, text string) *invitation.Refusal {
 	r := invitation.Refusal{Message: text}
 	if e.Refusal != nil {
@@ -330,7 +330,7 @@ func (c *conn) tearDown() {
 	}
 }
 
-// abort ends the connection without a close frame.
+// abort closes the connection without a close frame.
 func (c *conn) abort() { c.tearDown() }
 
 // releaseLocked closes the file descriptor of a dead connection when it has neither a reader nor a writer, because the
@@ -351,7 +351,7 @@ func (c *conn) releaseLocked() {
 	}
 }
 
-// recoverPanic is deferred while frames are handled: a panic ends only this connection.
+// recoverPanic is deferred while frames are handled, so that a panic closes only this connection.
 func (c *conn) recoverPanic() {
 	if fault := recover(); fault != nil {
 		c.g.stats.panics.Add(1)

@@ -11,10 +11,10 @@
 //
 // # Guarantees
 //
-// For each connection the gateway calls the backend's Attach; if that returns nil, Say for each message in the order in
-// which the device sent them, and then Detach exactly once. These calls never overlap. Messages to a device are written
-// in the order of the Deliver calls. Those that are still queued when a connection ends are lost; the device receives
-// the current state when it reconnects (docs/adr/0004-views-and-words.md).
+// For each connection the gateway first calls the backend's Attach. If that returns nil, it calls Say for each message,
+// in the order in which the device sent them, and finally Detach exactly once. These calls never overlap. Messages to a
+// device are written in the order of the Deliver calls. Messages that are still queued when a connection ends are lost;
+// the device receives the current state when it reconnects (docs/adr/0004-views-and-words.md).
 //
 // # Connections
 //
@@ -24,13 +24,13 @@
 // (reader.go). Frames to a device are encoded into a pooled buffer, and several go out in one write (flush.go). One
 // timing wheel has all timeouts (timeouts.go).
 //
-// # Ends
+// # Disconnects
 //
-// When the gateway or the backend ends a connection, the device receives an Ending frame and a close frame with the
+// When the gateway or the backend closes a connection, the device receives an Ending frame and a close frame with the
 // same code, and has CloseTimeout to answer. See invitation.Ends for the codes.
 //
 // # Failure
 //
-// A panic while a frame is handled ends that connection with invitation.EndInternal and is logged. So does a panic of
-// an in-process device's [Receiver].
+// A panic while a frame is handled closes that connection with invitation.EndInternal and is logged. A panic in an
+// in-process device's [Receiver] is treated the same way.
 package gateway

@@ -19,7 +19,7 @@ const (
 	fullRetryAfter = time.Minute
 )
 
-// doNotDisturb answers a request in its own goroutine. over is by how much the frame exceeds the rate limit.
+// doNotDisturb answers a request in its own goroutine. over is the time by which the frame exceeds the rate limit.
 func (c *conn) doNotDisturb(r *wire.DoNotDisturb, over time.Duration) {
 	if over <= 0 {
 		over = c.g.admission.countQuery(c.g.now(), c.user)
@@ -101,7 +101,7 @@ func (g *Gateway) doNotDisturb(
 }
 
 // requestOrder runs the requests of each connection one after the other, so that a device which sets do-not-disturb and
-// ends it at once is left with the later state. maxQueries bounds the requests.
+// immediately clears it ends up with the later state. maxQueries bounds the requests.
 type requestOrder struct {
 	mu   sync.Mutex
 	last map[uint64]chan struct{} // by connection; closed when its latest request has been answered

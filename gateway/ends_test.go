@@ -26,7 +26,7 @@ func (c *client) checkAlive() {
 	}
 }
 
-// TestInvalidCalls sends valid frames with invalid arguments: the gateway refuses the call without the backend, and
+// TestInvalidCalls sends valid frames with invalid arguments: the gateway rejects the request without the backend, and
 // keeps the connection.
 func TestInvalidCalls(t *testing.T) {
 	bubble(t, nil, func(w *world) {
@@ -124,7 +124,7 @@ func TestBadFrames(t *testing.T) {
 	})
 }
 
-// TestRandomBytes sends random bytes, over both kinds of socket. The gateway goes on serving.
+// TestRandomBytes sends random bytes, over both kinds of socket. The gateway keeps serving.
 func TestRandomBytes(t *testing.T) {
 	noise := func(w *world) {
 		random := rand.New(rand.NewPCG(1, 2))

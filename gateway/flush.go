@@ -34,7 +34,7 @@ func (f *flusher) push(c *conn) {
 	}
 }
 
-// flush writes on the caller's goroutine, unless another one is writing.
+// flush writes on the caller's goroutine, unless another goroutine is writing.
 func (f *flusher) flush() {
 	f.mu.Lock()
 	begin := !f.running && f.first != nil
@@ -103,7 +103,8 @@ func (c *conn) flush() {
 	}
 }
 
-// nextLocked moves the queue to sending, unless that still has bytes. It reports whether there is something to write.
+// nextLocked moves the queue to sending, unless sending still has bytes. It reports whether there is something to
+// write.
 func (c *conn) nextLocked() bool {
 	if c.sending == nil {
 		c.refillLocked()
@@ -140,7 +141,7 @@ func (c *conn) writeSome() (gone bool) {
 	return c.closeReceived
 }
 
-// stallLocked notes that the socket is full. The poller calls writable when it no longer is.
+// stallLocked notes that the socket is full. The poller calls writable when the socket has room again.
 func (c *conn) stallLocked() {
 	c.stalled = true
 	c.countOut(c.waitingLocked())
@@ -169,7 +170,7 @@ func (c *conn) writeAll() {
 	for err == nil && !c.dead && c.nextLocked() {
 		data := c.sending.b
 		c.mu.Unlock()
-		_ = c.nc.SetWriteDeadline(time.Now().Add(c.g.config.WriteTimeout)) // fails on a dead socket, as the write does
+		_ = c.nc.SetWriteDeadline(time.Now().Add(c.g.config.WriteTimeout)) // on a dead socket the write fails too
 		_, err = c.nc.Write(data)
 		c.g.stats.bytesOut.Add(uint64(len(data)))
 		c.mu.Lock()
@@ -177,7 +178,7 @@ func (c *conn) writeAll() {
 		c.sending = nil
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) && !c.closing {
-		c.end = invitation.EndSlowReader // after part of a frame no close frame can follow
+		c.end = invitation.EndSlowReader // a close frame cannot follow a partly written frame
 	}
 	c.writing = false
 	c.releaseLocked()

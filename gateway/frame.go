@@ -97,8 +97,8 @@ func closeReply(payload []byte) ws.StatusCode {
 	return code
 }
 
-// mayClose reports whether a close frame may carry a code: one that IANA's registry of WebSocket close codes
-// defines for it, or one from 3000 on, for libraries and applications.
+// mayClose reports whether a close frame may carry a code. The valid codes are those that IANA's registry of WebSocket
+// close codes allows in a close frame, and the codes from 3000 upward, which belong to libraries and applications.
 func mayClose(code ws.StatusCode) bool {
 	switch {
 	case code >= 1000 && code <= 1003, code >= 1007 && code <= 1014:

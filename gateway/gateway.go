@@ -24,7 +24,7 @@ type Gateway struct {
 	talks      talkBackend // the same as backend; nil: it does not know calls
 	log        *slog.Logger
 	sampledLog *logsample.Logger // for records that clients can cause at any rate
-	originLog  *logsample.Logger // refused pages, sampled by origin
+	originLog  *logsample.Logger // rejected pages, sampled by origin
 	started    time.Time         // the origin of the gateway's clock, which is monotonic
 	lastID     atomic.Uint64
 	conns      registry
@@ -34,15 +34,15 @@ type Gateway struct {
 	postponed  postponed
 	stats      stats
 	timing     timing
-	queries    atomic.Int64 // that are being answered, for presence, missed calls and do-not-disturb
-	lookups    atomic.Int64 // that are in progress; see LookUp
-	callChecks atomic.Int64 // that wait for MayInvite; see CheckCall
+	queries    atomic.Int64 // queries in progress, for presence, missed calls and do-not-disturb
+	lookups    atomic.Int64 // lookups in progress; see LookUp
+	callChecks atomic.Int64 // checks that wait for MayInvite; see CheckCall
 	heldBusy   heldBusy
-	inOrder    requestOrder // of do-not-disturb requests
-	refusals   atomic.Int64 // connections that only carry a refusal, see refuseByEnding
+	inOrder    requestOrder // orders do-not-disturb requests
+	refusals   atomic.Int64 // connections that only carry a rejection; see refuseByEnding
 	buffered   atomic.Int64 // bytes of unfinished frames and stalled queues
 
-	origins   []origin // of pages that may connect, beside those of the request's host
+	origins   []origin // origins of pages that may connect, in addition to the request's host
 	anyOrigin bool
 	loopback  bool // pages of this machine may connect, because the authenticator is auth.Development
 
@@ -58,7 +58,7 @@ type Gateway struct {
 	noPoll  bool
 
 	emptyMu sync.Mutex
-	empty   chan struct{} // closed by the last connection to go while Shutdown waits
+	empty   chan struct{} // closed by the last connection that ends while Shutdown waits
 }
 
 // New returns a gateway for backend. The error names all settings that are wrong.
@@ -110,8 +110,8 @@ func (g *Gateway) now() invitation.Time { return invitation.Time(time.Since(g.st
 func (g *Gateway) flusher(id uint64) *flusher { return &g.flushers[id%uint64(len(g.flushers))] }
 
 // Deliver queues a message for a device. An Ending is the last message of a connection. Deliver never blocks. If the
-// connection has ended or its queue is full, the message is dropped. The caller must not change what down points to, as
-// an in-process device receives the same pointers.
+// connection has ended or its queue is full, the message is dropped. The caller must not change what down points to,
+// because an in-process device receives the same pointers.
 //
 // It reports whether there is such a connection. If there is none, the gateway has called Detach for it, or the node
 // has restarted since. For a connection that is about to end, Detach follows.
@@ -204,7 +204,7 @@ func (g *Gateway) startConn(nc net.Conn, opened invitation.Time, first []byte, c
 	g.stats.opened.Add(1)
 	c.timer.Owner = c
 	g.wheel.Arm(&c.timer, c.opened.Add(g.config.LoginTimeout))
-	g.conns.add(c.id, c) // from here on others see c
+	g.conns.add(c.id, c) // from here on, other goroutines can see c
 	switch {
 	case c.nc != nil:
 		go c.readLoop(first)
@@ -226,8 +226,8 @@ func (g *Gateway) removed(c *conn, end invitation.End, pending bool) {
 	g.checkEmpty()
 }
 
-// poller returns the poller of a connection, nil if the system has none. There is one for two processors: reading is
-// the smaller part of the work, and fewer pollers find more events at each wake-up.
+// poller returns the poller of a connection, nil if the system has none. There is one poller for every two CPUs,
+// because reading is the smaller part of the work, and fewer pollers find more events at each wake-up.
 func (g *Gateway) poller(id uint64) *poller {
 	g.pollMu.Lock()
 	defer g.pollMu.Unlock()

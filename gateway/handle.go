@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Only the connection's reader calls the functions of this file. If a function returns a func, that may block: the
-// reader calls it outside of the poller.
+// Only the connection's reader calls the functions of this file. If a function returns a func, that func may block, and
+// the reader calls it outside the poller.
 
 // handle handles a complete WebSocket frame.
 func (c *conn) handle(h ws.Header, payload []byte, now invitation.Time) func() {
@@ -44,8 +44,9 @@ func (c *conn) handle(h ws.Header, payload []byte, now invitation.Time) func() {
 	return nil
 }
 
-// countFrame counts a frame against the connection's rate limit, and returns by how much it is too early. It returns
-// false if it has ended the connection for that. The acknowledgement of an invitation or a message is not counted.
+// countFrame counts a frame against the connection's rate limit, and returns the time by which the frame is too early.
+// It returns false if it has closed the connection for exceeding the limit. The acknowledgement of an invitation or a
+// message is not counted.
 func (c *conn) countFrame(now invitation.Time) (over time.Duration, ok bool) {
 	if c.expectedAcks.Load() > 0 {
 		c.expectedAcks.Add(-1)
@@ -110,7 +111,7 @@ func (c *conn) assemble(h ws.Header, payload []byte) (message []byte, whole bool
 	return message, true
 }
 
-// handleMessage handles a message of the protocol. over is by how much it exceeds the rate limit.
+// handleMessage handles a message of the protocol. over is the time by which the message exceeds the rate limit.
 func (c *conn) handleMessage(data []byte, over time.Duration, now invitation.Time) func() {
 	f, err := wire.DecodeUp(c.codec, data)
 	if f.Up.Call != nil {
@@ -150,7 +151,7 @@ func (c *conn) handleMessage(data []byte, over time.Duration, now invitation.Tim
 	return nil
 }
 
-// badFrame ends the connection for a WebSocket message that is not valid in the protocol.
+// badFrame closes the connection for a WebSocket message that is not valid in the protocol.
 func (c *conn) badFrame(why string) {
 	c.finish(invitation.Ending{End: invitation.EndBadFrame}, "BAD_FRAME: "+why)
 }
@@ -165,7 +166,7 @@ func (c *conn) beforeLogin(up invitation.Up) {
 	case up.Call == nil:
 		c.badFrame("a word before the login")
 	case up.Call.Request == invitation.Send:
-		// The contract has no call error for it: the invitation begins, and ends as a failure.
+		// The contract has no call error for a Send before the login. Instead the invitation begins, and ends as a failure.
 		c.answer(up.Call, invitation.Answer{Notice: &invitation.Notice{
 			Side: invitation.Caller, Peer: up.Call.Callee,
 			Local: invitation.LocalFailure, Code: uint8(invitation.LocalNotLoggedIn), Settled: true,
@@ -259,7 +260,7 @@ func (c *conn) callSay(up invitation.Up) error {
 	return c.g.backend.Say(c.id, c.user, c.device, up)
 }
 
-// answer answers a call without the backend.
+// answer answers a request without involving the backend.
 func (c *conn) answer(call *invitation.Call, a invitation.Answer) {
 	a.Request, a.RequestID = call.Request, call.RequestID
 	c.send(wire.ServerFrame{Down: invitation.Down{Answer: &a}, Time: c.g.config.WallClock()})

@@ -28,7 +28,7 @@ func (g *Gateway) Handler() http.Handler {
 	return mux
 }
 
-// An upgradeRefusal is the HTTP response to a refused upgrade. Its text says what to do instead.
+// An upgradeRefusal is the HTTP response to a rejected upgrade. Its text says what to do instead.
 type upgradeRefusal struct {
 	name   string // in metrics
 	status int
@@ -76,7 +76,7 @@ A token may also come in the HTTP request, as "Authorization: Bearer ...".`
 
 // connect upgrades a request and starts the connection.
 func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
-	opened := g.now() // before the upgrade is answered: after that the client may open its next connection
+	opened := g.now() // before the upgrade response, after which the client may open its next connection
 	from := g.config.ClientAddress(r)
 	refused := g.refuseUpgrade(r)
 	if refused == nil {
@@ -145,7 +145,7 @@ func (g *Gateway) refuse(w http.ResponseWriter, r *http.Request, refused *upgrad
 	http.Error(w, refused.text, refused.status)
 }
 
-// refuseUpgrade checks what ws.HTTPUpgrader does not; nil: the request may be upgraded.
+// refuseUpgrade makes the checks that ws.HTTPUpgrader does not make. It returns nil if the request may be upgraded.
 func (g *Gateway) refuseUpgrade(r *http.Request) *upgradeRefusal {
 	offered := r.Header.Values("Sec-WebSocket-Protocol")
 	known := func(line string) bool {
@@ -161,7 +161,7 @@ func (g *Gateway) refuseUpgrade(r *http.Request) *upgradeRefusal {
 		return &refusedPlain
 	case g.draining.Load():
 		return &refusedDraining
-	case viaProxy(r) && !g.ready(): // any other client is told the reason in the answer to its login
+	case viaProxy(r) && !g.ready(): // a direct client learns the reason from the answer to its login
 		return &refusedNotReady
 	case !g.AllowsOrigin(r):
 		return &refusedOrigin

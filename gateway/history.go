@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// queryHistory answers a query in its own goroutine. over is by how much the frame exceeds the rate limit.
+// queryHistory answers a query in its own goroutine. over is the time by which the frame exceeds the rate limit.
 func (c *conn) queryHistory(q *wire.HistoryQuery, over time.Duration) {
 	if over <= 0 {
 		over = c.g.admission.countQuery(c.g.now(), c.user)

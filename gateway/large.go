@@ -10,20 +10,20 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// maxLarge is the length in bytes up to which a request over Config.MaxFrame is answered. A longer one ends the
+// maxLarge is the length in bytes up to which a request over Config.MaxFrame is answered. A longer request closes the
 // connection.
 const maxLarge = 16 << 20
 
 // A large message exceeds Config.MaxFrame. Only the fields that identify its request are kept, so that the request can
-// be refused without the end of the connection.
+// be rejected without closing the connection.
 type large struct {
 	outline wire.Outline
-	size    int64         // of the message, by the headers received so far
+	size    int64         // the size of the message, according to the headers so far
 	mask    [4]byte       // of the current frame
 	read    int           // bytes received of the current frame
 	left    int64         // bytes of the current frame that are still missing
 	fin     bool          // the current frame is the last one
-	part    int           // bytes since the rate limit counted the message
+	part    int           // bytes received since the rate limit last counted the message
 	over    time.Duration // by how much it exceeds the rate limit
 }
 

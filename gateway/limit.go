@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A bucket is a token bucket in one number, by the generic cell rate algorithm (ITU-T I.371): the time at which the
-// bucket is full again.
+// A bucket is a token bucket that is stored as one number, the time at which the bucket is full again. This is the
+// generic cell rate algorithm (ITU-T I.371).
 type bucket invitation.Time
 
 // add counts an event, and returns by how much it exceeds rate events per second with the given burst; 0 or less is
@@ -26,7 +26,7 @@ func (b *bucket) add(now invitation.Time, rate, burst int) time.Duration {
 // admission enforces the limits of connections, logins and queries.
 type admission struct {
 	sockets atomic.Int64 // all WebSocket connections
-	pending atomic.Int64 // those that have yet to log in
+	pending atomic.Int64 // the connections that have not logged in yet
 	local   atomic.Int64
 
 	maxSockets, maxPending, maxPerAddress int
@@ -49,12 +49,12 @@ type admission struct {
 type keyedRates[K comparable] struct {
 	rate    int             // per second; 0: no limit
 	buckets map[K]bucket    // at most maxKeys
-	shared  bucket          // of keys without a bucket of their own
+	shared  bucket          // shared by the keys without a bucket of their own
 	swept   invitation.Time // when full buckets were last removed
 }
 
-// maxKeys bounds the keys that have a bucket of their own. Over it, those whose bucket is full are removed, because
-// they count like new ones; if that does not make room, new keys share one bucket.
+// maxKeys bounds the keys that have a bucket of their own. Above the limit, keys whose bucket is full are removed,
+// because they behave like new keys. If that does not make room, new keys share one bucket.
 const maxKeys = 1 << 16
 
 // sourceBurst is the burst of a key, in seconds of its rate.
@@ -101,7 +101,7 @@ func (r *keyedRates[K]) makeRoom(now invitation.Time) bool {
 	return len(r.buckets) < maxKeys
 }
 
-// enter admits a connection, or returns the refusal.
+// enter admits a connection, or returns the rejection.
 func (a *admission) enter(from netip.Addr) *upgradeRefusal {
 	if a.sockets.Add(1) > int64(a.maxSockets) {
 		a.sockets.Add(-1)
@@ -147,7 +147,7 @@ func (a *admission) leave(from netip.Addr, pending bool) {
 	}
 }
 
-// countLogin counts a login. If there are too many, it returns how long to wait, and which limit that is. Refused
+// countLogin counts a login. If there are too many, it returns how long to wait, and which limit was exceeded. Rejected
 // logins do not count, so that a client that waits and retries succeeds.
 func (a *admission) countLogin(now invitation.Time, from netip.Addr) (time.Duration, invitation.Cause) {
 	a.loginMu.Lock()
@@ -183,7 +183,7 @@ func (a *admission) countFor(
 	return rates.add(now, user)
 }
 
-// addressKey returns the network that one host can take any address of: an IPv4 address, or an IPv6 /64.
+// addressKey returns the range of addresses that one host may control: an IPv4 address, or an IPv6 /64.
 func addressKey(a netip.Addr) netip.Prefix {
 	a = a.Unmap()
 	bits := 32

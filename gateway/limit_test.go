@@ -19,8 +19,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestFrameRate: 10 frames at once and 5 a second; then calls are refused with the time to wait;
-// after 10 more the connection ends.
+// TestFrameRate: the limit is 10 frames at once and 5 a second. Above it, requests are rejected with the time to wait.
+// After 10 more frames the connection is closed.
 func TestFrameRate(t *testing.T) {
 	configure := func(c *gateway.Config) { c.FrameRate, c.FrameBurst = 5, 10 }
 	bubble(t, configure, func(w *world) {
@@ -37,7 +37,7 @@ func TestFrameRate(t *testing.T) {
 		if a.Error != invitation.LimitExceeded || a.RetryAfter != 200*time.Millisecond {
 			t.Fatalf("over the burst: got %s, retry after %v", a.Error, a.RetryAfter)
 		}
-		time.Sleep(2 * a.RetryAfter) // the refused one counted too
+		time.Sleep(2 * a.RetryAfter) // the rejected frame counted too
 		c.call(send(1, "bob"))
 		if a := c.answer(1); a.Error != invitation.OK {
 			t.Fatalf("after waiting: got %s", a.Error)
@@ -69,7 +69,7 @@ func TestReportsAreNotRefused(t *testing.T) {
 	})
 }
 
-// TestFloodOfControlFrames and of empty fragments count like any other.
+// TestFloodOfControlFrames: control frames and empty fragments count toward the rate limit like any other frame.
 func TestFloodOfControlFrames(t *testing.T) {
 	for _, f := range []ws.Frame{ws.NewPingFrame(nil), ws.NewPongFrame(nil), ws.NewFrame(ws.OpContinuation, false, nil)} {
 		bubble(t, func(c *gateway.Config) { c.FrameBurst = 200 }, func(w *world) {
@@ -104,7 +104,7 @@ func TestLoginRate(t *testing.T) {
 	})
 }
 
-// refused requests an upgrade, and checks that it is refused.
+// refused requests an upgrade, and checks that it is rejected.
 func (w *world) refused(status int, header ...string) string {
 	w.t.Helper()
 	client := http.Client{Transport: &http.Transport{
@@ -172,7 +172,7 @@ func TestRequestsThatAreNotUpgraded(t *testing.T) {
 	})
 }
 
-// TestConnectionsAreBounded, and a connection that ends makes room.
+// TestConnectionsAreBounded: the number of connections is limited, and a connection that ends makes room for another.
 func TestConnectionsAreBounded(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.MaxConnections = 3 }, func(w *world) {
 		first := w.online("alice")
@@ -272,8 +272,8 @@ func TestMayInvite(t *testing.T) {
 	})
 }
 
-// TestAllowUndecided: with it a Send goes on when MayInvite fails, but not when it refuses. More than maxPendingHooks
-// Sends that wait for MayInvite delay the messages after them; fewer do not.
+// TestAllowUndecided: with this setting a Send proceeds when MayInvite fails, but not when MayInvite denies it. More
+// than maxPendingHooks Sends that wait for MayInvite delay the messages after them; fewer do not.
 func TestAllowUndecided(t *testing.T) {
 	var judging, most atomic.Int32
 	configure := func(c *gateway.Config) {

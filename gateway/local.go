@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Local is an in-process connection: like a WebSocket connection, without socket and serialization. Its user is not
-// authenticated. It is safe for concurrent use.
+// Local is an in-process connection. It behaves like a WebSocket connection, but has no socket and no serialization.
+// Its user is not authenticated. It is safe for concurrent use.
 type Local struct {
 	g      *Gateway
 	id     uint64
@@ -24,7 +24,7 @@ type Local struct {
 
 	welcomed bool         // it has received a Welcome; guarded by mu
 	hooks    atomic.Int32 // Sends that wait for Config.MayInvite
-	frames   atomic.Int64 // with Config.LocalRate: a bucket
+	frames   atomic.Int64 // a bucket, used with Config.LocalRate
 }
 
 // maxLocalHooks is how many Sends of an in-process connection may wait for MayInvite. Further ones are answered with
@@ -32,17 +32,17 @@ type Local struct {
 const maxLocalHooks = 1024
 
 // Receiver is an in-process device's end of its connection. Its methods are called one at a time, by the actor of the
-// device's home or by a goroutine of the gateway. They must not block, because all else of that user waits for them;
-// they may call Say and Close.
+// device's home or by a goroutine of the gateway. They must not block, because all other work for that user waits for
+// them. They may call Say and Close.
 type Receiver interface {
 	// Receive is called for each message to the device. An Ending is the last one. A call that has begun before Close may
-	// still go on after it.
+	// still continue after Close returns.
 	Receive(down invitation.Down)
 	// Lost is called when the connection has ended, after the Ending with the reason.
 	Lost(err error)
 }
 
-// closedByProgram is the end of a Local that was closed.
+// closedByProgram is the close code of a Local that was closed.
 var closedByProgram invitation.End
 
 // Open connects an in-process device. receiver gets all messages to the device: the first is a Welcome or an Ending,
@@ -96,10 +96,10 @@ func (g *Gateway) enterLocal() invitation.End {
 	return 0
 }
 
-// Say sends a message of the device. The answer to a call comes by Receive, never during Say. The error is the
-// invitation.End of a connection that has ended, net.ErrClosed after Close, or EndOverloaded for a Logout that the
-// device has to repeat. Say does not block: a Send that waits for Config.MayInvite gets a goroutine. The caller must
-// not use up after that.
+// Say sends a message from the device. The answer to a request arrives through Receive, never during Say. The error is
+// the invitation.End of a connection that has ended, net.ErrClosed after Close, or EndOverloaded for a Logout that the
+// device has to repeat. Say does not block, because a Send that waits for Config.MayInvite gets a goroutine. The caller
+// must not use the argument up afterwards.
 func (l *Local) Say(up invitation.Up) error {
 	if err := l.err(); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (l *Local) Say(up invitation.Up) error {
 	return l.send(up)
 }
 
-// sendAfterHook handles a Send on its own goroutine, because Config.MayInvite may block. A panic ends the connection.
+// sendAfterHook handles a Send on its own goroutine, because Config.MayInvite may block. A panic closes the connection.
 func (l *Local) sendAfterHook(up invitation.Up) {
 	if l.hooks.Add(1) > maxLocalHooks {
 		l.hooks.Add(-1)
@@ -127,7 +127,7 @@ func (l *Local) sendAfterHook(up invitation.Up) {
 	}
 	go func() {
 		defer l.hooks.Add(-1)
-		// after an end the client repeats the Send
+		// if the connection has ended, the client repeats the Send
 		if !l.g.contain("panic while handling a frame", func() { _ = l.send(up) }) {
 			l.deliver(invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
 		}
@@ -159,7 +159,7 @@ func (l *Local) rejected(up invitation.Up, cause error) error {
 	return nil
 }
 
-// check returns the gateway's answer to a call; its Error is OK if the call goes on to the backend.
+// check returns the gateway's answer to a request. Its Error is OK if the request may be passed to the backend.
 func (l *Local) check(call *invitation.Call) invitation.Answer {
 	if rate := l.g.config.LocalRate; rate > 0 {
 		if over := l.countCall(rate); over > 0 {
@@ -173,7 +173,7 @@ func (l *Local) check(call *invitation.Call) invitation.Answer {
 	if l.g.Busy(call) {
 		return l.g.unavailable(nil)
 	}
-	// The API resumes only calls that another node has permitted. A refusal would leave such a call without an outcome.
+	// The API resumes only calls that another node has permitted. A rejection would leave such a call without an outcome.
 	permitted := l.device == invitation.Agent && call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle
 	if call.Request == invitation.Send && l.g.config.MayInvite != nil && !permitted {
 		return l.g.mayInvite(l.user, call.Callee)
@@ -181,7 +181,7 @@ func (l *Local) check(call *invitation.Call) invitation.Answer {
 	return invitation.Answer{}
 }
 
-// countCall counts a call, and returns by how much it exceeds the rate limit.
+// countCall counts a request, and returns by how much it exceeds the rate limit.
 func (l *Local) countCall(rate int) time.Duration {
 	for {
 		was := l.frames.Load()
@@ -199,7 +199,7 @@ func (l *Local) answer(call *invitation.Call, a invitation.Answer) {
 }
 
 // Close drops the connection, like a lost socket: the device is not logged out, and may resume by a new Login. To log
-// out, send Logout and wait for the Ending. The error, there for io.Closer, is always nil.
+// out, send Logout and wait for the Ending. The error exists for io.Closer, and is always nil.
 func (l *Local) Close() error {
 	if l.closed.CompareAndSwap(nil, &closedByProgram) {
 		l.leave(0)
@@ -207,7 +207,7 @@ func (l *Local) Close() error {
 	return nil
 }
 
-// deliver passes a message to the receiver. A panic of the receiver ends the connection.
+// deliver passes a message to the receiver. A panic of the receiver closes the connection.
 func (l *Local) deliver(down invitation.Down) {
 	const fault = "panic in the receiver of an in-process connection"
 	if down.Answer != nil {

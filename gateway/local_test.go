@@ -28,7 +28,7 @@ func (e *recorded) Receive(d invitation.Down) {
 
 func (e *recorded) Lost(error) {}
 
-// hear is a receiver of a function.
+// hear adapts a function to a receiver.
 type hear func(invitation.Down)
 
 func (h hear) Receive(d invitation.Down) { h(d) }
@@ -173,7 +173,7 @@ func TestLocalLoginsThatAreRefused(t *testing.T) {
 			}
 		}
 		w.backend.fail(invitation.EndTooMany, nil)
-		for range 3 { // a refused one takes no place
+		for range 3 { // a rejected connection does not count toward the limit
 			if err := open("alice", "desk"); !errors.Is(err, invitation.EndTooMany) {
 				t.Errorf("got %v", err)
 			}

@@ -13,10 +13,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// rejection is the answer to a login that is refused.
+// rejection is the answer to a login that is not accepted.
 type rejection struct {
 	ending invitation.Ending
-	detail error // for the log; nil: the ending has all
+	detail error // for the log; nil if the ending says everything
 }
 
 // reject returns a rejection with a cause of the public table.
@@ -98,14 +98,14 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 	return nil
 }
 
-// badUser returns the rejection of a login with a malformed user id, with the rule.
+// badUser returns the rejection of a login with a malformed user id. The rejection names the rule that the id breaks.
 func badUser(user invitation.User) *rejection {
 	r := reject(invitation.EndBadLogin, invitation.UserID)
 	r.ending.Refusal.Message = r.ending.Refusal.Text() + ": " + user.Check().Error()
 	return r
 }
 
-// unauthenticated returns the rejection for an error of the authenticator, which has refused the login or failed.
+// unauthenticated returns the rejection for an error of the authenticator, which has rejected the login or failed.
 func (g *Gateway) unauthenticated(err error) *rejection {
 	if refusal := auth.Explain(err); refusal != nil {
 		return &rejection{invitation.Ending{End: invitation.EndUnauthorized, Refusal: truncated(refusal)}, err}
@@ -119,7 +119,7 @@ func (g *Gateway) unauthenticated(err error) *rejection {
 	return r
 }
 
-// The longest cause and message of a refusal by a hook of the deployment, in bytes.
+// The maximum lengths, in bytes, of the cause and the message that a deployment's hook may return.
 const (
 	maxCause   = 64
 	maxMessage = 512
@@ -131,7 +131,7 @@ func truncated(r *invitation.Refusal) *invitation.Refusal {
 	return &invitation.Refusal{Cause: invitation.Cause(cut(string(r.Cause), maxCause)), Message: cut(r.Text(), maxMessage)}
 }
 
-// logRefusal logs why a client was refused, at most once in ten minutes for each cause.
+// logRefusal logs why a client was rejected, at most once in ten minutes for each cause.
 func (g *Gateway) logRefusal(what string, conn uint64, end invitation.End, refusal *invitation.Refusal, detail error) {
 	attrs := []slog.Attr{slog.Uint64("conn", conn), slog.String("end", end.String())}
 	key := end.String()
@@ -184,7 +184,7 @@ func (c *conn) callAttach(login invitation.Login) error {
 	c.backend.Lock()
 	defer c.backend.Unlock()
 	if c.backend.detached {
-		return invitation.EndLoginTimeout // only for the metrics: the client has received the end
+		return invitation.EndLoginTimeout // only for the metrics, because the client already has its close code
 	}
 	err := c.g.backend.Attach(c.id, login)
 	c.backend.attached = err == nil

@@ -152,7 +152,7 @@ func TestTokens(t *testing.T) {
 	})
 }
 
-// TestTokenExpiresOnALiveConnection: an hour and the leeway of 10 s after the token was made.
+// TestTokenExpiresOnALiveConnection: the connection is closed an hour plus the leeway of 10 s after the token was made.
 func TestTokenExpiresOnALiveConnection(t *testing.T) {
 	key := tokens(t)
 	configure := func(c *gateway.Config) {

@@ -10,9 +10,9 @@ import (
 // goroutine, and sends the result to the connection. notFound is the answer without a lookup. LookUp does not block,
 // and find must return within seconds.
 //
-// Lookups have the limits of presence queries, and are counted apart from them: a rate for each user of WebSockets, 256
-// at once, and none while the node is overloaded. Over a limit find is not called and the answer is UNAVAILABLE, after
-// which the SDKs repeat the Query.
+// Lookups have the same limits as presence queries, but are counted separately. Each WebSocket user has a rate limit,
+// at most 256 lookups run at once, and none start while the node is overloaded. Above a limit, find is not called and
+// the answer is UNAVAILABLE, after which the SDKs repeat the Query.
 func (g *Gateway) LookUp(
 	conn uint64, user invitation.User, notFound *invitation.Answer, find func() *invitation.Answer,
 ) {

@@ -35,8 +35,8 @@ func TestLookupsHaveARate(t *testing.T) {
 	})
 }
 
-// TestBusyFramesHaveARate: each Busy frame causes a message to the directory. Of a flood the backend gets the burst,
-// and the last one.
+// TestBusyFramesHaveARate: each Busy frame causes a message to the directory. From a flood of them the backend gets
+// only the burst and the last frame.
 func TestBusyFramesHaveARate(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("eve")

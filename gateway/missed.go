@@ -13,7 +13,7 @@ import (
 
 const defaultPresenceRate = 2
 
-// queryRate returns how many queries per second a user may send, by Config.PresenceRate.
+// queryRate returns how many queries per second a user may send, according to Config.PresenceRate.
 func queryRate(presence int) int {
 	if presence < 0 {
 		return defaultPresenceRate
@@ -21,8 +21,8 @@ func queryRate(presence int) int {
 	return presence
 }
 
-// queryMissed answers a query for missed calls, in its own goroutine. over is by how much the frame exceeds the rate
-// limit.
+// queryMissed answers a query for missed calls, in its own goroutine. over is the time by which the frame exceeds the
+// rate limit.
 func (c *conn) queryMissed(requestID uint64, byUser bool, over time.Duration) {
 	if over <= 0 {
 		over = c.g.admission.countQuery(c.g.now(), c.user)
@@ -44,9 +44,9 @@ func (c *conn) queryMissed(requestID uint64, byUser bool, over time.Duration) {
 // Missed returns the calls that the device has missed, the newest first, at most [invitation.MaxMissedCalls]. It takes
 // about a second at most.
 //
-// The error is an invitation.CallError: LimitExceeded over Config.LocalRate; Unavailable if the node is overloaded or
-// another node was just lost: retry after a second. It is [errors.ErrUnsupported] without Config.Missed. Once the
-// connection has ended it is the error of [Local.Say].
+// The error is an invitation.CallError. It is LimitExceeded above Config.LocalRate. It is Unavailable if the node is
+// overloaded or another node was just lost, and the caller should then retry after a second. It is
+// [errors.ErrUnsupported] without Config.Missed. Once the connection has ended it is the error of [Local.Say].
 func (l *Local) Missed(ctx context.Context) ([]invitation.MissedCall, error) {
 	return l.missed(ctx, false)
 }

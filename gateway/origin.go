@@ -44,7 +44,7 @@ func parseOrigin(text string) (origin, error) {
 	return o, nil
 }
 
-// canonicalHost returns the host of a URL as browsers write it. A wildcard in front stays.
+// canonicalHost returns the host of a URL as browsers write it. A leading wildcard is kept.
 func canonicalHost(u *url.URL) string {
 	host := strings.ToLower(u.Hostname())
 	if ip, err := netip.ParseAddr(host); err == nil {
@@ -84,8 +84,8 @@ func (o origin) allows(page origin) bool {
 	return o.host == page.host
 }
 
-// sameHost reports whether a page is from the host that a request is for. Behind a proxy that ends TLS, the request may
-// name port 443, 80 or none for the same address, so these are equal.
+// sameHost reports whether a page is from the host that a request is for. Behind a proxy that terminates TLS, the
+// request may name port 443, 80 or none for the same address, so these ports count as equal.
 func (o origin) sameHost(requested string) bool {
 	other := url.URL{Host: requested}
 	port := func(p string) string {
@@ -107,7 +107,8 @@ func (o origin) isLoopback() bool {
 // AnyOrigin is the setting that allows all origins.
 const AnyOrigin = "*"
 
-// CheckOrigin returns an error with the correct form for an element of [Config.Origins] that no browser sends.
+// CheckOrigin checks an element of [Config.Origins]. If no browser would send such an origin, the error shows the
+// correct form.
 func CheckOrigin(setting string) error {
 	err := validateOrigin(setting)
 	if err == nil {
@@ -186,8 +187,8 @@ func parseOrigins(settings []string) (list []origin, all bool) {
 	return list, all
 }
 
-// AllowsOrigin reports whether [Config.Origins] allows the page that has sent a request, and logs a refusal. Without
-// this check any web page could make calls through a development node on the machine of its reader.
+// AllowsOrigin reports whether [Config.Origins] allows the page that has sent a request, and logs a rejection. Without
+// this check any web page could make calls through a development node on the visitor's machine.
 func (g *Gateway) AllowsOrigin(r *http.Request) bool {
 	text := r.Header.Get("Origin")
 	if text == "" || g.anyOrigin {

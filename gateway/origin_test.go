@@ -73,7 +73,7 @@ func TestOrigins(t *testing.T) {
 		{"https://a.example file://", "node", "file://", yes},
 		{"*", "node", "whatever", yes},
 
-		// What no browser sends.
+		// Origins that no browser sends.
 		{"app.example.com", "", "", "want https://app.example.com"},
 		{"localhost:3000", "", "", "want http://localhost:3000"},
 		{"192.168.1.5:3000", "", "", "want https://192.168.1.5:3000"},
@@ -160,7 +160,7 @@ func (w *world) upgrade(host, origin string) string {
 	return status
 }
 
-// TestRefusedOriginIsLogged once for each origin, with escapes.
+// TestRefusedOriginIsLogged: a rejected origin is logged once, with special characters escaped.
 func TestRefusedOriginIsLogged(t *testing.T) {
 	var mu sync.Mutex
 	var log bytes.Buffer

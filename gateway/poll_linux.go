@@ -120,20 +120,21 @@ func duplicate(fd int) int {
 	return dup
 }
 
-// stop ends the poller, and does not wait for that. All its connections must have ended.
+// stop stops the poller without waiting for it. All its connections must have ended.
 func (p *poller) stop() { _ = p.file.SetReadDeadline(time.Unix(1, 0)) }
 
 // run polls at once and after each event, until stop is called.
 func (p *poller) run() {
 	raw, _ := p.file.SyscallConn()    // fails only for a nil file
-	_ = raw.Read(func(uintptr) bool { // one Read for all: each new one would forget an event that came during poll
+	_ = raw.Read(func(uintptr) bool { // a single Read, because each new Read would lose an event that came during poll
 		p.poll()
 		return false
 	})
 	_, _, _ = p.file.Close(), syscall.Close(p.probeIn), syscall.Close(p.probeOut)
 }
 
-// manyEvents is from how many events on the poller looks for more before it waits, because handling them takes a while.
+// manyEvents is the number of events at which the poller polls again before it waits, because handling that many events
+// takes a while.
 const manyEvents = 16
 
 // poll handles the events that have arrived. It never waits for more: a batch is whatever has come in while the poller
@@ -186,8 +187,8 @@ func (p *poller) handle() {
 // maxReads is the number of reads after which the other connections get a turn.
 const maxReads = 8
 
-// readConn reads and handles the input of c, whose reader the poller is. After maxReads it continues in the next turn.
-// For work that may block it starts a goroutine, which becomes the reader.
+// readConn reads and handles the input of c while the poller is its reader. After maxReads it continues in the next
+// turn. For work that may block it starts a goroutine, which becomes the reader.
 func (p *poller) readConn(c *conn) {
 	for range maxReads {
 		n, wait := c.readSome(p.buf[:])

@@ -12,7 +12,8 @@ import (
 const maxPostponed = 250 * time.Millisecond
 
 // onlyFreesMemory reports whether a notice tells a device nothing except that it may forget an invitation. An accepted
-// invitation is settled only after both devices have reported their end. The notice of any other outcome may be news.
+// invitation is settled only after both devices have reported their outcome. The notice of any other outcome may be
+// news.
 func onlyFreesMemory(n *invitation.Notice) bool {
 	return n != nil && n.Settled &&
 		(n.Local == invitation.LocalAcceptedByRemote || n.Remote == invitation.RemoteAccepted)

@@ -13,21 +13,22 @@ import (
 )
 
 const (
-	presenceTimeout = time.Second // of the lookup of a query; after it the remaining users are PresenceUnknown
+	presenceTimeout = time.Second // for a query's lookup; after it the remaining users are PresenceUnknown
 	maxQueries      = 256         // concurrent queries of all connections, for presence and missed calls
 )
 
 // Limits for the calls of MayInvite that precede the lookup.
 const (
-	hookTimeout  = time.Second     // of one call, unless Config.HookTimeout is shorter
-	hooksTimeout = 5 * time.Second // of all calls of one query; SDKs wait 10 s for the answer
+	hookTimeout  = time.Second     // for one call, unless Config.HookTimeout is shorter
+	hooksTimeout = 5 * time.Second // for all calls of one query; SDKs wait 10 s for the answer
 	maxHooks     = 32              // concurrent calls for one query
 	// maxPresenceHooks bounds the concurrent calls for all queries. Package permission has twice as many connections, so
 	// the call for a Send never waits behind queries. If that call timed out, Config.AllowUndecided would let it ring.
 	maxPresenceHooks = 128
 )
 
-// queryPresence answers a presence query, in its own goroutine. over is by how much the frame exceeds the rate limit.
+// queryPresence answers a presence query, in its own goroutine. over is the time by which the frame exceeds the rate
+// limit.
 func (c *conn) queryPresence(q *wire.PresenceQuery, over time.Duration) {
 	answer := wire.Presence{RequestID: q.RequestID}
 	if over <= 0 {
@@ -43,7 +44,7 @@ func (c *conn) queryPresence(q *wire.PresenceQuery, over time.Duration) {
 	}()
 }
 
-// Presence returns which users are online. Those that the connection's user may not invite are missing. It takes about
+// Presence returns which users are online. Users that the connection's user may not invite are missing. It takes about
 // a second at most, and up to 5 s more if Config.MayInvite is slow. A user without an answer in that time is
 // [invitation.PresenceUnknown].
 //
@@ -66,7 +67,7 @@ func (l *Local) Presence(
 	return l.g.presence(ctx, l.user, users), nil
 }
 
-// beginPresence returns the code of the answer if a query is refused, and when to retry. After OK the caller must call
+// beginPresence returns the code of the answer if a query is rejected, and when to retry. After OK the caller must call
 // presence.
 func (g *Gateway) beginPresence(users []invitation.User, over time.Duration) (invitation.CallError, time.Duration) {
 	if !invitation.ValidPresenceQuery(users) {
@@ -75,7 +76,7 @@ func (g *Gateway) beginPresence(users []invitation.User, over time.Duration) (in
 	return g.beginQuery(g.config.Presence != nil, over)
 }
 
-// beginQuery returns the code of the answer if a query is refused, and when to retry. After OK the caller must
+// beginQuery returns the code of the answer if a query is rejected, and when to retry. After OK the caller must
 // decrement g.queries. enabled is whether the gateway has a hook for this kind of query.
 func (g *Gateway) beginQuery(enabled bool, over time.Duration) (invitation.CallError, time.Duration) {
 	switch {
@@ -90,8 +91,8 @@ func (g *Gateway) beginQuery(enabled bool, over time.Duration) (invitation.CallE
 	return invitation.OK, 0
 }
 
-// presence returns the presence of those users that user may invite. It takes hooksTimeout and presenceTimeout at most,
-// if the hooks honor their context.
+// presence returns the presence of those users that user may invite. It takes at most hooksTimeout plus
+// presenceTimeout, if the hooks honor their context.
 func (g *Gateway) presence(
 	ctx context.Context, user invitation.User, users []invitation.User,
 ) map[invitation.User]invitation.Presence {
@@ -116,8 +117,8 @@ func (g *Gateway) presence(
 	return answer
 }
 
-// invitable returns the users that user may invite, and deletes those that it may not from answer. Users for which
-// MayInvite fails or is too late stay in answer, as PresenceUnknown.
+// invitable returns the users that user may invite, and deletes the other users from answer. Users for which MayInvite
+// fails or is too late stay in answer, as PresenceUnknown.
 func (g *Gateway) invitable(
 	ctx context.Context, user invitation.User, answer map[invitation.User]invitation.Presence,
 ) []invitation.User {

@@ -339,7 +339,7 @@ func TestHeartbeat(t *testing.T) {
 	})
 }
 
-// TestHeartbeatOfALostClient: heartbeats do not keep a connection open whose client answers no pings.
+// TestHeartbeatOfALostClient: heartbeats do not keep a connection open if its client answers no pings.
 func TestHeartbeatOfALostClient(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.connect(wire.Binary)

@@ -16,11 +16,12 @@ const (
 )
 
 // BehindProxies returns a [Config.ClientAddress] for a node behind the proxies whose addresses are in trusted. header
-// is [XForwardedFor] or [Forwarded], whichever the proxies set: they may pass on the other one from clients.
+// is [XForwardedFor] or [Forwarded], whichever the proxies set. The other header is not trustworthy, because proxies
+// may pass it on from clients.
 //
 // For a connection from a trusted proxy, the client's address is the last one in the header that is not a trusted
-// proxy: a client can write anything before it. A malformed entry ends the search. For other connections the header is
-// ignored.
+// proxy, because a client can write anything before it. A malformed entry ends the search. For other connections the
+// header is ignored.
 func BehindProxies(trusted []netip.Prefix, header string) (func(*http.Request) netip.Addr, error) {
 	if len(trusted) == 0 {
 		return nil, errors.New("gateway: no trusted proxies: want their addresses")

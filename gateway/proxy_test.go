@@ -18,7 +18,7 @@ func prefixes(texts ...string) []netip.Prefix {
 	return list
 }
 
-// TestBehindProxies uses the headers of trusted proxies, and ignores those of others.
+// TestBehindProxies uses the headers of trusted proxies, and ignores the headers of other peers.
 func TestBehindProxies(t *testing.T) {
 	trusted := prefixes("10.0.0.0/8", "fd00::/8")
 	for name, tt := range map[string]struct {

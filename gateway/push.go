@@ -47,7 +47,7 @@ func (p *Push) apps() []wire.PushApp {
 	return apps
 }
 
-// push answers a request in its own goroutine. over is by how much the frame exceeds the rate limit.
+// push answers a request in its own goroutine. over is the time by which the frame exceeds the rate limit.
 func (c *conn) push(r *wire.PushRequest, over time.Duration) {
 	if over <= 0 {
 		over = c.g.admission.countQuery(c.g.now(), c.user)

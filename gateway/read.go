@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// How many bytes of input are discarded after the end of a connection before its socket is closed. If a socket is
-// closed with unread input, the client may not receive the close frame.
+// The number of input bytes that are discarded between the start of a disconnect and the closing of the socket. If a
+// socket is closed with unread input, the client may not receive the close frame.
 const (
 	maxDiscard = 1 << 20      // after the close frame was written
 	maxUnread  = 2 * maxLarge // before that
@@ -68,8 +68,8 @@ func (c *conn) workSafely(work func()) {
 }
 
 // feed handles the frames in data, together with the incomplete frame before it, and keeps an incomplete frame at the
-// end. It does not block: for a frame that may, it returns the work and keeps the input after it. The caller then does
-// the work and calls feed again. feed overwrites data. Only the reader calls it.
+// end. It does not block. If handling a frame may block, feed returns that work and keeps the input after the frame.
+// The caller then does the work and calls feed again. feed overwrites data. Only the reader calls it.
 func (c *conn) feed(data []byte) (work func()) {
 	if c.discarding {
 		c.discard(len(data))
@@ -145,7 +145,7 @@ func (c *conn) countPartial() bool {
 	return held == 0 || total <= c.g.config.MaxBuffered
 }
 
-// discard counts input after the end, and tears the connection down when it is too much.
+// discard counts input that arrives after the disconnect, and tears the connection down if there is too much.
 func (c *conn) discard(n int) {
 	if c.discarded += int32(n); c.discarded <= maxDiscard {
 		return
@@ -197,8 +197,8 @@ func (c *conn) frame(data []byte, now invitation.Time) (int, func()) {
 	return whole, c.handle(h, payload, now)
 }
 
-// fail ends a connection with malformed or too much input, and discards all that follows, even the client's close
-// frame.
+// fail closes a connection that has sent malformed or too much input. It discards all further input, even the client's
+// close frame.
 func (c *conn) fail(end invitation.End, text string) {
 	c.discarding = true
 	e := invitation.Ending{End: end}

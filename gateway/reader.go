@@ -2,8 +2,8 @@ package gateway
 
 // The reader of a polled connection is the poller or, while it handles work that may block, a goroutine of its own.
 
-// startReading makes the caller the reader, unless there is one: that will read again before it stops. over reports
-// that the client has closed its side.
+// startReading makes the caller the reader, unless there already is a reader, which will then read again before it
+// stops. over reports that the client has closed its side.
 func (c *conn) startReading(over bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -16,8 +16,8 @@ func (c *conn) startReading(over bool) bool {
 	return true
 }
 
-// stopReading ends the caller's part as the reader, and reports whether it did: not if an event has reported input
-// meanwhile.
+// stopReading gives up the caller's role as the reader, and reports whether it did. It does not if an event has
+// reported more input meanwhile.
 func (c *conn) stopReading() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

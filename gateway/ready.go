@@ -11,7 +11,7 @@ import (
 // A load balancer that counts connections prefers a node that is not ready, because that node has none. So the node
 // must show its state in a way that proxies understand: by its health check, and by the status 503 for every upgrade.
 
-// readyPath is the health check for load balancers that can ask only the port of the clients.
+// readyPath is the health check for load balancers that can check only the client port.
 const readyPath = "/readyz"
 
 // ready reports whether the gateway and its backend take new connections.

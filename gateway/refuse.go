@@ -15,7 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A browser does not show a page the HTTP status and text of a refused upgrade. So a page that uses JSON is upgraded
+// A browser hides the HTTP status and text of a rejected upgrade from the page. So a page that uses JSON is upgraded
 // and receives an Ending and a close frame. Its input is not decoded. Other programs, which send no Origin, receive the
 // HTTP response.
 
@@ -25,8 +25,8 @@ const (
 	maxRefusedIn = 256 << 10       // bytes that are read from such a client
 )
 
-// refusalEnds are the ends for refused upgrades. Refusals without an end are for requests that pages do not send, or
-// without a known subprotocol.
+// refusalEnds are the close codes for rejected upgrades. A rejection has no close code if pages never send such a
+// request, or if the request has no known subprotocol.
 var refusalEnds = map[*upgradeRefusal]invitation.End{
 	&refusedOrigin:   invitation.EndOriginRefused,
 	&refusedPath:     invitation.EndBadVersion,
@@ -36,7 +36,7 @@ var refusalEnds = map[*upgradeRefusal]invitation.End{
 	&refusedAddress:  invitation.EndOverloaded,
 }
 
-// refuseByEnding refuses a request with an Ending, and reports whether it has answered the request.
+// refuseByEnding rejects a request with an Ending, and reports whether it has answered the request.
 func (g *Gateway) refuseByEnding(w http.ResponseWriter, r *http.Request, refused *upgradeRefusal) bool {
 	end, ok := refusalEnds[refused]
 	if !ok || !isPage(r) {
@@ -75,7 +75,7 @@ func (g *Gateway) refuseByEnding(w http.ResponseWriter, r *http.Request, refused
 	return true
 }
 
-// awaitClose reads until the client's close frame: if a socket is closed with unread input, the client may not receive
+// awaitClose reads until the client's close frame. If a socket is closed with unread input, the client may not receive
 // the last frames.
 func awaitClose(nc net.Conn, buffered *bufio.Reader) {
 	in := io.LimitReader(io.MultiReader(io.LimitReader(buffered, int64(buffered.Buffered())), nc), maxRefusedIn)

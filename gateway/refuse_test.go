@@ -35,7 +35,7 @@ func (w *world) page(path, origin string, protocols ...string) *client {
 	return c
 }
 
-// refusedPage connects as a page, logs in at once, and reads why it is refused.
+// refusedPage connects as a page, logs in at once, and reads why it is rejected.
 func (w *world) refusedPage(end invitation.End, text, path, origin string, protocols ...string) {
 	w.t.Helper()
 	c := w.page(path, origin, protocols...)
@@ -95,7 +95,7 @@ func TestPagesLearnWhyTheyAreRefused(t *testing.T) {
 	})
 }
 
-// TestRefusedPagesAreBounded: a page that does not answer the close frame, or goes on sending, keeps its connection for
+// TestRefusedPagesAreBounded: a page that does not answer the close frame, or keeps sending, keeps its connection for
 // two seconds. With 256 such connections, further pages receive the HTTP status.
 func TestRefusedPagesAreBounded(t *testing.T) {
 	bubble(t, nil, func(w *world) {

@@ -28,7 +28,7 @@ func TestSecondWelcome(t *testing.T) {
 	})
 }
 
-// TestResumedSendIsChecked: the gateway refuses an impossible state without the backend.
+// TestResumedSendIsChecked: the gateway rejects an impossible state without the backend.
 func TestResumedSendIsChecked(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")

@@ -11,7 +11,8 @@ import (
 const (
 	HeaderTimeout  = 5 * time.Second  // for the whole request header, and a TLS handshake
 	RequestTimeout = 10 * time.Second // for the whole of a request that is not upgraded
-	// for the next request on the same connection: longer than load balancers keep it
+	// KeepAlive is how long the server waits for the next request on a connection. It is longer than load balancers keep
+	// an idle connection.
 	KeepAlive = keepalive.IdleTimeout
 	MaxHeader = 16 << 10 // bytes; net/http adds 4 KiB
 )

@@ -8,13 +8,13 @@ import (
 )
 
 // A shedder measures the node's queueing delay, and rejects new sends while that is too long. A call costs ten times as
-// much as its rejection, so without this a node with twice its capacity of work would finish hardly any call in time.
-// Messages of calls that have begun are never rejected.
+// much as its rejection, so without this a node that gets twice as much work as it can handle would finish hardly any
+// call in time. Messages of calls that have begun are never rejected.
 //
-// To measure the delay, a probe passes the same queues as a client's message: that of a poller in the kernel, and that
-// of the actors. There is one probe at a time, and only while clients send invitations.
+// To measure the delay, a probe passes through the same queues as a client's message: a poller's queue in the kernel,
+// and the actors' queue. There is one probe at a time, and only while clients send invitations.
 type shedder struct {
-	limit time.Duration // of the delay; 0 or less: none
+	limit time.Duration // the highest acceptable delay; 0 or less: no limit
 	send  func()        // sends a probe, after which probeReturned is called
 
 	probing    atomic.Bool  // a probe is under way
@@ -30,10 +30,10 @@ type shedder struct {
 const (
 	// probeEvery is the time between two probes.
 	probeEvery = 10 * time.Millisecond
-	// shedAfter is how long the delay has to be over the limit before sends are rejected: a garbage collection or a short
-	// burst is no overload.
+	// shedAfter is how long the delay has to be over the limit before sends are rejected. A garbage collection or a short
+	// burst is not an overload.
 	shedAfter = 100 * time.Millisecond
-	// recently is how long a measured delay counts, and how long after a rejection shedAfter does not apply.
+	// recently is how long a measured delay stays valid, and how long after a rejection shedAfter does not apply.
 	recently = time.Second
 )
 
@@ -46,7 +46,7 @@ func (s *shedder) rejects(now invitation.Time) bool {
 	return over
 }
 
-// overloaded is rejects without the count.
+// overloaded is like rejects, but does not count a rejection.
 func (s *shedder) overloaded(now invitation.Time) bool {
 	if s.limit <= 0 {
 		return false
@@ -71,8 +71,8 @@ func (s *shedder) overloaded(now invitation.Time) bool {
 	return true
 }
 
-// currentDelay returns the delay of the last probe, if that was recently, or the time since the current probe was sent,
-// if that is longer.
+// currentDelay returns the delay of the last probe if that probe was recent. If the current probe has been in flight
+// for longer, it returns that time instead.
 func (s *shedder) currentDelay(now invitation.Time) time.Duration {
 	var found, waits time.Duration
 	came, began := invitation.Time(s.returnedAt.Load()), invitation.Time(s.sentAt.Load())
@@ -100,15 +100,16 @@ func (s *shedder) probeReturned(now invitation.Time) {
 	s.probing.Store(false)
 }
 
-// Busy reports whether to reject a call with UNAVAILABLE, because it is a new send and the queueing delay exceeds
+// Busy reports whether to reject a request with UNAVAILABLE, because it is a new send and the queueing delay exceeds
 // Config.MaxDelay. A repeated send is never rejected, because the first one may have been accepted. Call it once for
-// each call, because it counts rejections; calls that do not come from a connection of this gateway need it, too.
+// each request, because it counts rejections. Call it also for requests that do not come from a connection of this
+// gateway.
 func (g *Gateway) Busy(call *invitation.Call) bool {
 	return call.Request == invitation.Send && call.Resumed == nil && g.shed.rejects(g.now())
 }
 
-// Overloaded reports whether new sends are rejected now. A backend uses it to hold back repeated sends that nobody else
-// knows, which [Gateway.Busy] lets pass.
+// Overloaded reports whether new sends are rejected now. A backend uses it to hold back repeated sends of invitations
+// that nobody else knows, because [Gateway.Busy] lets all repeated sends pass.
 func (g *Gateway) Overloaded() bool { return g.shed.overloaded(g.now()) }
 
 // startShedding sets how probes are sent, and what happens when they return.

@@ -105,7 +105,7 @@ func (l listener) Receive(d invitation.Down) {
 
 func (listener) Lost(error) {}
 
-// TestBusy: while the actors are late, the gateway rejects new sends, but no other calls.
+// TestBusy: while the actors are late, the gateway rejects new sends, but no other requests.
 func TestBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		scheduler, back := slowScheduler{make(chan func(), 8)}, new(refuser)

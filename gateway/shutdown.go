@@ -7,22 +7,22 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// drainStep is the time between two batches of connections to end.
+// drainStep is the time between two batches of disconnects.
 const drainStep = 50 * time.Millisecond
 
-// StopAccepting refuses new connections. Existing ones stay.
+// StopAccepting rejects new connections. Existing connections stay open.
 func (g *Gateway) StopAccepting() { g.draining.Store(true) }
 
 // StartAccepting undoes StopAccepting. It must not be called after Shutdown.
 func (g *Gateway) StartAccepting() { g.draining.Store(false) }
 
-// EndAll ends the existing connections as Shutdown does, but does not wait until the last one has closed.
+// EndAll closes the existing connections as Shutdown does, but does not wait until the last one has closed.
 func (g *Gateway) EndAll(ctx context.Context) error { return g.drain(ctx) }
 
-// Shutdown refuses new connections, ends the existing ones with invitation.EndShutdown, and returns when the last one
-// has closed. It spreads the ends over time (Config.DrainTime and DrainRate), because all clients reconnect to the
-// other nodes, but takes at most two thirds of the time until the deadline of ctx for that. When ctx is done it drops
-// the remaining connections and returns the cause. Another call waits as well.
+// Shutdown rejects new connections, closes the existing ones with invitation.EndShutdown, and returns when the last one
+// has closed. It spreads the disconnects over time (Config.DrainTime and DrainRate), because all clients reconnect to
+// the other nodes. For this it uses at most two thirds of the time until the deadline of ctx. When ctx is done it drops
+// the remaining connections and returns the cause. A second call waits as well.
 func (g *Gateway) Shutdown(ctx context.Context) error {
 	g.draining.Store(true)
 	err := g.drain(ctx)
@@ -41,7 +41,7 @@ func (g *Gateway) Shutdown(ctx context.Context) error {
 	return err
 }
 
-// drain ends the connections batch by batch.
+// drain closes the connections batch by batch.
 func (g *Gateway) drain(ctx context.Context) error {
 	list := g.conns.all()
 	rate := float64(g.config.DrainRate)

@@ -72,7 +72,7 @@ func TestShutdownIsSpread(t *testing.T) {
 	})
 }
 
-// TestShutdownInAHurry: when the context is done, connections are dropped whose clients do not answer.
+// TestShutdownInAHurry: when the context is done, Shutdown drops the connections whose clients do not answer.
 func TestShutdownInAHurry(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.DrainRate = 1 }, func(w *world) {
 		var closed []<-chan struct{}

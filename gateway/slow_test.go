@@ -77,8 +77,8 @@ func TestReaderThatStopsForGood(t *testing.T) {
 	})
 }
 
-// TestSlowReaderOverLoopback stops reading a real socket until both buffers are full. A client that then reads on
-// receives the frames sent so far, and the reason.
+// TestSlowReaderOverLoopback stops reading a real socket until both buffers are full. A client that then resumes
+// reading receives the frames sent so far, and the reason.
 func TestSlowReaderOverLoopback(t *testing.T) {
 	w := loopback(t, nil)
 	c := w.online("alice")

@@ -19,15 +19,15 @@ type stats struct {
 	forbidden           atomic.Uint64
 	hookErrors          atomic.Uint64
 	panics              atomic.Uint64
-	renewals            [2]atomic.Uint64 // new tokens: accepted, refused
+	renewals            [2]atomic.Uint64 // new tokens: accepted, rejected
 
 	answers  [invitation.Requests][answerCodes]atomic.Uint64
 	logins   [len(ends)]atomic.Uint64 // by end; 0: accepted
-	endings  [len(ends)]atomic.Uint64 // by end; 0: lost or closed by the client
+	endings  [len(ends)]atomic.Uint64 // by close code; 0: lost or closed by the client
 	upgrades [len(upgradeRefusals)]atomic.Uint64
 }
 
-// ends are the ends that have a counter. Others count as EndInternal.
+// ends are the close codes that have a counter. Other codes count as EndInternal.
 var ends = [...]invitation.End{
 	0, invitation.EndShutdown, invitation.EndSlowReader, invitation.EndIdle, invitation.EndOverloaded,
 	invitation.EndLoginTimeout, invitation.EndReplaced, invitation.EndInternal, invitation.EndTokenExpired,
@@ -94,7 +94,7 @@ func codeAt(i int) invitation.CallError {
 	return invitation.CallError(i)
 }
 
-// endName returns the name of an end for metrics and logs.
+// endName returns the name of a close code for metrics and logs.
 func endName(end invitation.End) string {
 	if end == 0 {
 		return "LOST"

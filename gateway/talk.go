@@ -21,7 +21,7 @@ type talker interface {
 }
 
 const (
-	// messageOverhead is more than the bytes of a message's frame beside its text.
+	// messageOverhead is an upper bound for the bytes of a message's frame other than its text.
 	messageOverhead = 1 << 10
 	// maxCallChecks is how many calls of [Gateway.CheckCall] may wait for MayInvite.
 	maxCallChecks = 1024
@@ -48,15 +48,15 @@ func textOf(t *invitation.Talk) (text string, ok bool) {
 	return "", false
 }
 
-// needsAck reports whether a device has to acknowledge t. Other users decide how often that is, so the acknowledgement
-// does not count for the frame rate.
+// needsAck reports whether a device has to acknowledge t. Other users decide how often that happens, so the
+// acknowledgement does not count for the frame rate.
 func needsAck(t *invitation.Talk) bool {
 	_, ok := textOf(t)
 	return ok
 }
 
-// droppable reports whether t may be dropped when the device reads slowly: devices repeat their messages. So no flood
-// of another user ends a connection.
+// droppable reports whether t may be dropped when the device reads slowly, because senders repeat their messages. So a
+// flood from another user cannot close a connection.
 func droppable(t *invitation.Talk) bool { return t != nil && t.View == nil && t.Error == nil }
 
 // talk checks a Talk of a device and passes it to the backend. hooks counts the connection's waits for MayInvite, of
@@ -106,8 +106,8 @@ func (g *Gateway) checkMessage(user invitation.User, t *invitation.Talk) invitat
 	return invitation.Answer{}
 }
 
-// mayMessage asks MayInvite whether one of two users may invite the other: a callee must be able to answer a caller
-// whom it may not call.
+// mayMessage asks MayInvite whether one of two users may invite the other, because a callee must be able to answer a
+// caller whom it may not call.
 func (g *Gateway) mayMessage(from, to invitation.User) invitation.Answer {
 	a := g.mayInvite(from, to)
 	if a.Error != invitation.Forbidden {
@@ -150,8 +150,8 @@ func messageError(t *invitation.Talk, why invitation.Answer) invitation.Down {
 	return invitation.Down{Talk: &invitation.Talk{Error: e}}
 }
 
-// talk handles a Talk of a WebSocket. over is by how much it exceeds the rate limit. A long text counts as several
-// frames, which bounds the bytes that a connection can make nodes carry.
+// talk handles a Talk from a WebSocket. over is the time by which the frame exceeds the rate limit. A long text counts
+// as several frames, which bounds the bytes that a connection can make nodes carry.
 func (c *conn) talk(t *invitation.Talk, over time.Duration) {
 	if c.g.talks == nil {
 		c.badFrame("a leg or a message, but the Welcome had no call_grace_ms")

@@ -26,7 +26,7 @@ func TestLoginNeverSent(t *testing.T) {
 		c := w.connect(wire.Binary)
 		c.checkEnd(invitation.EndLoginTimeout)
 		checkElapsed(t, start, 10*time.Second)
-		c = w.connect(wire.Binary) // talking is not logging in
+		c = w.connect(wire.Binary) // sending frames does not count as logging in
 		start = time.Now()
 		time.Sleep(9 * time.Second)
 		c.checkAlive()
@@ -129,7 +129,7 @@ func TestUnfinishedFrameIsIdle(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		<-done
-		checkElapsed(t, start, time.Minute+5*time.Second) // and the close timeout, as nobody answered
+		checkElapsed(t, start, time.Minute+5*time.Second) // plus the close timeout, because nobody answered
 		w.wantLog("attach 1 alice/phone", "detach 1")
 	})
 }
@@ -151,14 +151,14 @@ func TestCloseTimeout(t *testing.T) {
 		synctest.Wait()
 		w.wantLog("attach 1 alice/phone", "detach 1")
 		checkElapsed(t, start, 0)
-		c.call(send(1, "bob")) // after the end: nobody hears
+		c.call(send(1, "bob")) // ignored, because the connection is closing
 		c.checkClosed()
 		checkElapsed(t, start, 5*time.Second)
 		w.wantLog("attach 1 alice/phone", "detach 1")
 	})
 }
 
-// TestEndedClientThatTalksOn: after the end a client may send a megabyte before its connection is dropped.
+// TestEndedClientThatTalksOn: after the close frame a client may send a megabyte before its connection is dropped.
 func TestEndedClientThatTalksOn(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")

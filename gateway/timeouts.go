@@ -10,11 +10,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// timeoutTick is by how much a timeout may be late.
+// timeoutTick is the most that a timeout may be late.
 const timeoutTick = 100 * time.Millisecond
 
-// checkDue checks the connections whose timer has expired. The wheel calls it without its lock, because a check may end
-// a connection.
+// checkDue checks the connections whose timer has expired. The wheel calls it without its lock, because a check may
+// close a connection.
 func (g *Gateway) checkDue() bool {
 	for i, c := range g.due {
 		if again := c.checkTimeouts(g.now()); again != 0 {
@@ -26,8 +26,8 @@ func (g *Gateway) checkDue() bool {
 	return false
 }
 
-// checkTimeouts ends a connection whose time is over, sends pings and the warning about the token, and returns when to
-// check again.
+// checkTimeouts closes a connection that has timed out, sends pings and the warning about the token, and returns when
+// to check again.
 func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 	config := &c.g.config
 	c.mu.Lock()
@@ -74,8 +74,8 @@ func (c *conn) checkTimeouts(now invitation.Time) invitation.Time {
 }
 
 // pingLocked sends a ping if one is due, and returns when the next one is. Input from the client does not postpone it,
-// as proxies close connections on which the node sends nothing. If the client has asked for it, a heartbeat frame
-// follows: pages in a browser see no pings.
+// because proxies close connections on which the node sends nothing. If the client has asked for it, a heartbeat frame
+// follows, because web pages cannot see pings.
 func (c *conn) pingLocked(now invitation.Time) invitation.Time {
 	interval := c.g.config.PingInterval
 	if due := c.lastPing.Add(interval); now < due {

@@ -14,7 +14,7 @@ import (
 // a request may never be answered. A request has a few possible slots; if none is free, it replaces the oldest request
 // there, which is then not measured.
 //
-// It neither locks nor allocates: two requests that use a slot at the same moment lose a measurement.
+// It neither locks nor allocates, so two requests that use a slot at the same moment lose a measurement.
 type timing struct {
 	seed      uint64
 	slots     []slot
@@ -48,7 +48,7 @@ type result uint8
 const (
 	resultOK      result = iota
 	resultRefused        // the client does not retry: the request was wrong or too late
-	resultRetry          // the client retries: UNAVAILABLE, LIMIT_EXCEEDED, an end after which it reconnects
+	resultRetry          // the client retries: UNAVAILABLE, LIMIT_EXCEEDED, or a disconnect that allows it
 	results
 )
 
@@ -66,7 +66,7 @@ func resultOf(code invitation.CallError) result {
 	}
 }
 
-// resultOfLogin returns the result of a login that was refused with an end; 0: it was accepted.
+// resultOfLogin returns the result of a login that was rejected with the close code end. 0 means that it was accepted.
 func resultOfLogin(end invitation.End) result {
 	switch {
 	case end == 0:
@@ -143,7 +143,7 @@ func (g *Gateway) answered(conn uint64, a *invitation.Answer) {
 	}
 }
 
-// recordLogin records the duration of a login. end is the end that has refused it, or 0.
+// recordLogin records the duration of a login. end is the close code that rejected the login, or 0.
 func (g *Gateway) recordLogin(conn uint64, end invitation.End) {
 	g.timing.end(conn, loginID, loginRequest, resultOfLogin(end), g.now)
 }
@@ -178,7 +178,7 @@ var durationDesc = prometheus.NewDesc("ringfleet_gateway_request_seconds",
 		"client retries).",
 	[]string{"request", "result"}, nil)
 
-// collect sends the histograms. Each request has at least that for the result ok.
+// collect sends the histograms. Each kind of request has at least the histogram for the result ok.
 func (t *timing) collect(ch chan<- prometheus.Metric) {
 	for request := range t.durations {
 		name := invitation.Request(request).String()

@@ -31,7 +31,7 @@ func TestTimingIsBounded(t *testing.T) {
 	now = now.Add(time.Millisecond)
 	for i := range uint64(100) {
 		timing.end(7, 1<<40+i, invitation.Send, resultOK, clock)
-		timing.end(7, 1<<40+i, invitation.Send, resultOK, clock) // an answer that is told twice counts once
+		timing.end(7, 1<<40+i, invitation.Send, resultOK, clock) // a duplicate answer counts once
 	}
 	if n, took := measured(&timing); n != 100 || took != 100*time.Millisecond || len(timing.slots) != slotCount {
 		t.Errorf("%d measured, %v, in %d slots", n, took, len(timing.slots))
@@ -42,7 +42,7 @@ func TestTimingIsBounded(t *testing.T) {
 	}
 }
 
-// TestTimingKeepsWhatFits: almost all requests are measured with as many pending as a busy node has.
+// TestTimingKeepsWhatFits: almost all requests are measured when as many are pending as on a busy node.
 func TestTimingKeepsWhatFits(t *testing.T) {
 	timing := newTiming()
 	const busy = 3000
@@ -68,7 +68,7 @@ func TestTimingOfARepeat(t *testing.T) {
 	}
 }
 
-// TestTimingAllocatesNothing, as it is done for each request.
+// TestTimingAllocatesNothing: timing must not allocate, because it runs for each request.
 func TestTimingAllocatesNothing(t *testing.T) {
 	timing := newTiming()
 	now := invitation.Time(0)

@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestDurations: they are from the receipt of a request to its answer, whether the backend or the gateway answers, over
-// a socket and in process.
+// TestDurations: durations are measured from the receipt of a request to its answer, whether the backend or the gateway
+// answers, over a socket and in process.
 func TestDurations(t *testing.T) {
 	configure := func(c *gateway.Config) {
 		c.MayInvite = func(_ context.Context, _, callee invitation.User) (bool, error) {
@@ -34,9 +34,9 @@ func TestDurations(t *testing.T) {
 		time.Sleep(300 * time.Millisecond)
 		for id := range uint64(2) {
 			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 5}})
-			// of a repeat
+			// the answer to a repeated request
 			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 5}})
-			// asked elsewhere
+			// the answer to a request that was made elsewhere
 			w.g.Deliver(id+1, invitation.Down{Answer: &invitation.Answer{Request: invitation.Query, RequestID: 6}})
 		}
 		c.call(send(7, "never"))
@@ -52,7 +52,8 @@ func TestDurations(t *testing.T) {
 	})
 }
 
-// TestDurationsOfLogins: they end with the first Welcome, or with the refusal. Further Welcomes are not measured.
+// TestDurationsOfLogins: a login's duration ends with the first Welcome, or with the rejection. Further Welcomes are
+// not measured.
 func TestDurationsOfLogins(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		w.backend.fail(invitation.EndOverloaded, nil)

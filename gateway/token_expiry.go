@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// renewInterval is the least time between two new tokens of a connection.
+// renewInterval is the minimum time between two new tokens of a connection.
 const renewInterval = time.Second
 
 // tokenExpiry is when a connection's token expires. It is nil for a token that never does. Its methods need conn.mu.
@@ -76,8 +76,8 @@ func (c *conn) warnTokenExpiryLocked(now invitation.Time) {
 	c.queueLocked()
 }
 
-// renew has the authenticator check a new token. That takes a goroutine, because it may have to fetch the issuer's
-// keys. A connection has one at a time.
+// renew asks the authenticator to check a new token. The check runs in a goroutine, because it may have to fetch the
+// issuer's keys. A connection has at most one check at a time.
 func (c *conn) renew(token string) {
 	state, ok := c.beginRenewal()
 	if !ok {
@@ -115,7 +115,7 @@ func (c *conn) beginRenewal() (wire.TokenState, bool) {
 	return wire.TokenState{}, true
 }
 
-// checkRenewal returns the user of the token, or the answer that refuses it.
+// checkRenewal returns the user of the token, or the answer that rejects it.
 func (c *conn) checkRenewal(token string) (auth.Identity, wire.TokenState) {
 	ctx, cancel := context.WithTimeout(context.Background(), c.g.config.LoginTimeout)
 	defer cancel()
@@ -166,7 +166,7 @@ func (c *conn) endRenewal(who auth.Identity, state wire.TokenState) {
 	c.send(wire.ServerFrame{Token: &state})
 }
 
-// recoverRenewal ends only this connection if the authenticator panics.
+// recoverRenewal closes only this connection if the authenticator panics.
 func (c *conn) recoverRenewal() {
 	if fault := recover(); fault != nil {
 		c.g.stats.panics.Add(1)

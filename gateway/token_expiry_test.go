@@ -101,7 +101,7 @@ func TestRefusedRenewals(t *testing.T) {
 	})
 }
 
-// TestShorterToken: the newer token counts, even if it expires sooner.
+// TestShorterToken: the newer token wins, even if it expires sooner.
 func TestShorterToken(t *testing.T) {
 	bubble(t, withTokens(t), func(w *world) {
 		start := time.Now()
@@ -120,7 +120,7 @@ func TestShorterToken(t *testing.T) {
 	})
 }
 
-// TestManyRenewals: the node checks one new token per second for a connection, and refuses the others.
+// TestManyRenewals: the node checks one new token per second for a connection, and rejects the others.
 func TestManyRenewals(t *testing.T) {
 	checked := 0
 	count := func(c *gateway.Config) { c.Authenticator = counting{c.Authenticator, &checked} }
@@ -221,7 +221,7 @@ func (a fragile) Authenticate(ctx context.Context, r auth.Request) (auth.Identit
 	return a.Authenticator.Authenticate(ctx, r)
 }
 
-// TestLoginRateOfAUser: a refused login has the time to retry after. Other users can log in.
+// TestLoginRateOfAUser: a rejected login says when to retry. Other users can log in.
 func TestLoginRateOfAUser(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.LoginRatePerUser = 2 }, func(w *world) {
 		login := func(user invitation.User) wire.ServerFrame {

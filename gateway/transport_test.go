@@ -69,7 +69,7 @@ func TestFramesBehindTheRequest(t *testing.T) {
 	hasty(loopback(t, nil))
 }
 
-// TestSlowRequests: headers that never end, or are too many, over a server of NewServer.
+// TestSlowRequests: a server from NewServer gets headers that never end, and too many headers.
 func TestSlowRequests(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		nc, err := w.dial()
@@ -257,14 +257,14 @@ func TestBufferedBytesAreCounted(t *testing.T) {
 		synctest.Wait()
 		third := w.online("carol")
 		third.bytes(half)
-		third.bytes(make([]byte, 4096-52)) // the frame is complete, and not of the protocol
+		third.bytes(make([]byte, 4096-52)) // the frame is complete, and violates the protocol
 		third.checkEnd(invitation.EndBadFrame)
 		synctest.Wait()
 		w.wantMetrics("buffered_bytes 0")
 	})
 }
 
-// TestLogsAreAnonymous: they have no user, token or content, at any level.
+// TestLogsAreAnonymous: the logs have no user, token or content, at any level.
 func TestLogsAreAnonymous(t *testing.T) {
 	var mu sync.Mutex
 	var log bytes.Buffer

@@ -9,7 +9,7 @@ type Turns interface {
 	Settles() bool    // WillFlush
 }
 
-// turns makes a Scheduler of Turns.
+// turns adapts Turns to a Scheduler.
 type turns struct{ Turns }
 
 func (t turns) DeliverAndRun(deliver func()) { t.Help(deliver) }

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// checkCall returns what is wrong with a call's arguments, nil if they are valid. The answer is INVALID_ARGUMENT,
-// without a call of MayInvite or of the backend.
+// checkCall returns the error in a request's arguments, or nil if they are valid. An invalid request is answered with
+// INVALID_ARGUMENT, and reaches neither MayInvite nor the backend.
 func checkCall(user invitation.User, call *invitation.Call) *invitation.Refusal {
 	if call.Request == invitation.Send {
 		terms := invitation.Terms{
@@ -60,7 +60,7 @@ func (g *Gateway) mayInvite(caller, callee invitation.User) invitation.Answer {
 	return invitation.Answer{}
 }
 
-// askHook calls MayInvite. A refusal that MayInvite returns as an error becomes why.
+// askHook calls MayInvite. If MayInvite's error is a rejection, askHook returns it as why.
 func (g *Gateway) askHook(
 	ctx context.Context, caller, callee invitation.User,
 ) (may bool, why *invitation.Refusal, err error) {

@@ -179,7 +179,7 @@ func (w *world) wantLog(want ...string) {
 	}
 }
 
-// eventually waits until ok, for at most 20 s: of fake time in a bubble.
+// eventually waits until ok returns true, for at most 20 s. In a bubble that is fake time.
 func (w *world) eventually(ok func() bool) {
 	w.t.Helper()
 	tick := time.NewTicker(time.Millisecond)

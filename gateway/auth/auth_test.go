@@ -111,7 +111,7 @@ func TestEachAlgorithmIsBelieved(t *testing.T) {
 	}
 }
 
-// TestForgedTokens shows tokens that nobody may be let in with.
+// TestForgedTokens checks that forged tokens are rejected.
 func TestForgedTokens(t *testing.T) {
 	k := newKeys(t)
 	edOnly := newJWT(t, auth.JWTConfig{Keys: []auth.Key{k.edwards}})
@@ -302,7 +302,8 @@ func TestDevelopmentIsForThisMachine(t *testing.T) {
 	}
 }
 
-// TestDevelopmentSaysWhatToDo: the client learns how to get there from an emulator, and in vain from elsewhere.
+// TestDevelopmentSaysWhatToDo: the rejection tells the client how to connect from an emulator, or why it cannot connect
+// from elsewhere.
 func TestDevelopmentSaysWhatToDo(t *testing.T) {
 	here := netip.MustParseAddr("127.0.0.1")
 	for _, c := range []struct {

@@ -65,7 +65,7 @@ func dateOf(claims jwt.MapClaims, name string) (time.Time, error) {
 	return time.Unix(int64(whole), int64(part*1e9)), nil
 }
 
-// maxSeconds is the year 9999, since 1970.
+// maxSeconds is the end of the year 9999, in seconds since 1970.
 const maxSeconds = 253_402_300_799
 
 func (j *JWT) checkIssuer(claims jwt.MapClaims) error {
@@ -102,7 +102,7 @@ func (j *JWT) checkAudience(claims jwt.MapClaims) error {
 		quote(strings.Join(got, " "))), fmt.Sprintf("want %q", want))
 }
 
-// missing returns the refusal of a token that lacks a required claim.
+// missing returns the rejection of a token that lacks a required claim.
 func missing(sentinel error, why, detail string) error {
 	err := refuse(sentinel, why, detail)
 	if r, ok := errors.AsType[*refused](err); ok {

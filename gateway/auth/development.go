@@ -12,9 +12,9 @@ import (
 )
 
 // Development accepts the user that a connection claims, and ignores tokens. Anybody who can reach the port can call as
-// any user, so call [CheckLoopback] with each address that the program listens on. In addition, Development refuses
-// connections from other machines, through proxies, and with another host in the request (DNS rebinding). It does not
-// detect a proxy on this machine that sets no header.
+// any user, so call [CheckLoopback] with each address that the program listens on. In addition, Development rejects
+// connections that come from other machines, come through a proxy, or name another host in the request (DNS rebinding).
+// It does not detect a proxy on this machine that sets no header.
 type Development struct{}
 
 // Authenticate returns the claimed user.
@@ -30,7 +30,7 @@ func (Development) Authenticate(_ context.Context, r Request) (Identity, error) 
 	return Identity{User: r.User}, nil
 }
 
-// notLocal returns the message for a refused connection, with what to do instead.
+// notLocal returns the message for a rejected connection, with what to do instead.
 func notLocal(r Request) string {
 	text := "development authentication takes connections from this machine only: "
 	switch {
@@ -64,7 +64,7 @@ func hostOf(host string) string {
 }
 
 // CheckLoopback returns an error if other machines can reach address, which has the form for net.Listen. It resolves no
-// names, and accepts only "localhost". An address without a host means all interfaces, and is refused.
+// names, and accepts only "localhost". An address without a host means all interfaces, and is rejected.
 func CheckLoopback(address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

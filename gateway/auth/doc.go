@@ -6,11 +6,12 @@
 //
 // # Errors
 //
-// An error that is, or wraps, one of the sentinels of this package or an [*invitation.Refusal] refuses the login: the
-// connection ends with invitation.EndUnauthorized, and the client receives the cause and the text that [Explain]
-// returns. Any other error means that authentication has failed, for example because the key server is unavailable: the
-// connection ends with invitation.EndOverloaded, and the client retries. The text of the error itself is only logged,
-// and sampled. It may contain what a client must not know, but never a token or part of one.
+// An error that is, or wraps, one of the sentinels of this package or an [*invitation.Refusal] rejects the login. The
+// connection is then closed with invitation.EndUnauthorized, and the client receives the cause and the text that
+// [Explain] returns. Any other error means that authentication has failed, for example because the key server is
+// unavailable. The connection is then closed with invitation.EndOverloaded, and the client retries. The text of the
+// error itself is only logged, and sampled. It may contain what a client must not know, but never a token or part of
+// one.
 //
 // Other authenticators can give reasons of their own:
 //
@@ -30,14 +31,14 @@ import (
 // Authenticator decides which user a connection belongs to. This package has two: [JWT] and [Development].
 type Authenticator interface {
 	// Authenticate returns the user of a connection. It is called once for each login, in a goroutine of that login, and
-	// may block until ctx is done, after gateway.Config.LoginTimeout.
+	// may block until ctx is done, which happens after gateway.Config.LoginTimeout.
 	Authenticate(ctx context.Context, r Request) (Identity, error)
 }
 
 // Request has the credentials of a connection.
 type Request struct {
 	Token string          // from the login frame, else from the HTTP request; "" if neither has one
-	User  invitation.User // that the login claims; "" if only the token names the user
+	User  invitation.User // the user that the login claims; "" if only the token names the user
 
 	// Address is the client's address. It is the zero Addr for a transport without IP addresses.
 	Address netip.Addr
@@ -50,10 +51,10 @@ type Request struct {
 // Identity is the authenticated user of a connection.
 type Identity struct {
 	User    invitation.User
-	Expires time.Time // when the connection is ended with EndUnauthorized; zero: never
+	Expires time.Time // when the connection is closed with EndUnauthorized; zero: never
 }
 
-// The refusals. The more specific ones wrap ErrBadToken; ErrNoExpiry and ErrSubject wrap ErrClaims.
+// The errors that reject a login. The more specific errors wrap ErrBadToken; ErrNoExpiry and ErrSubject wrap ErrClaims.
 var (
 	ErrNoToken   = errors.New("the token is missing")
 	ErrBadToken  = errors.New("the token is not valid")
@@ -102,8 +103,8 @@ func Refusal(err error) error {
 	return nil
 }
 
-// Explain returns the refusal that the client receives for err: the [*invitation.Refusal] in it, else that of the
-// sentinel that [Refusal] returns. It returns nil for other errors.
+// Explain returns the rejection that the client receives for err. That is the [*invitation.Refusal] in err or, without
+// one, the rejection for the sentinel that [Refusal] returns. Explain returns nil for other errors.
 func Explain(err error) *invitation.Refusal {
 	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
 		return refusal

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 )
 
-// FuzzToken: whatever comes as a token, only one that was signed is taken, and none does harm.
+// FuzzToken: only a correctly signed token is accepted, and no input does harm.
 func FuzzToken(f *testing.F) {
 	public, private, err := ed25519.GenerateKey(strings.NewReader(strings.Repeat("seed of a fuzz target", 2)))
 	if err != nil {
@@ -55,7 +55,7 @@ func FuzzToken(f *testing.F) {
 	})
 }
 
-// sameToken reports whether two tokens are the same bytes: base64 has some ways to write them.
+// sameToken reports whether two tokens decode to the same bytes. Base64 has several ways to write the same bytes.
 func sameToken(a, b string) bool {
 	x, y := strings.Split(a, "."), strings.Split(b, ".")
 	if len(x) != len(y) {

@@ -29,8 +29,8 @@ const (
 	JWKSRetry = 30 * time.Second
 )
 
-// ErrKeysAway means that the key set could not be fetched, so that a token cannot be verified. It is not a refusal: the
-// client retries.
+// ErrKeysAway means that the key set could not be fetched, so that a token cannot be verified. It is not a rejection,
+// so the client retries.
 var ErrKeysAway = errors.New("auth: the keys of the token's issuer cannot be had")
 
 // JWKSConfig configures a [JWKS]. Each zero field has a default, except URL.
@@ -43,14 +43,15 @@ type JWKSConfig struct {
 	Keep time.Duration
 	// Transport makes the requests; default http.DefaultTransport.
 	Transport http.RoundTripper
-	// Logger gets failed fetches, and changes of the set. The default discards.
+	// Logger gets failed fetches, and changes of the set. By default nothing is logged.
 	Logger *slog.Logger
 }
 
-// JWKS has the keys that an issuer publishes. Only tokens start fetches, at most one in [JWKSInterval]: the first
-// token, a token with an unknown key, which waits for the fetch, and any token when the keys are older than Refresh,
-// which does not. While the issuer is unavailable, the last keys stay valid for Keep; for tokens with other keys the
-// error is [ErrKeysAway]. Make it with [NewJWKS]; it is safe for concurrent use.
+// JWKS has the keys that an issuer publishes. Only tokens start fetches, and at most one fetch starts per
+// [JWKSInterval]. The first token and a token with an unknown key start a fetch and wait for it. When the keys are
+// older than Refresh, any token starts a fetch but does not wait for it. While the issuer is unavailable, the last keys
+// stay valid for Keep; for tokens with other keys the error is [ErrKeysAway]. Make it with [NewJWKS]; it is safe for
+// concurrent use.
 type JWKS struct {
 	config   JWKSConfig
 	shownURL string // without a password
@@ -118,7 +119,7 @@ func redacted(u *url.URL) string {
 }
 
 // Refresh fetches the set, or waits for the current fetch, and returns its error. Within [JWKSInterval] of the last
-// fetch it returns the error of that one.
+// fetch it returns the error of that fetch.
 func (j *JWKS) Refresh(ctx context.Context) error {
 	j.mu.Lock()
 	done := j.running
@@ -139,7 +140,7 @@ func (j *JWKS) Refresh(ctx context.Context) error {
 }
 
 // Ready returns nil once the set was fetched, else the reason why it was not. Until then Ready also starts a fetch if
-// one is due, without waiting for it: a node that is not ready gets no logins that would start one.
+// one is due, without waiting for it, because a node that is not ready gets no logins that would start one.
 func (j *JWKS) Ready() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -171,8 +172,8 @@ func (j *JWKS) find(ctx context.Context, match func(Key) bool) ([]Key, error) {
 	}
 }
 
-// tryFind returns the keys that match, or a function to wait with before the next try. before is the number of fetches
-// that had started when the token was received: only a later fetch proves that there is no such key.
+// tryFind returns the keys that match, or a function that waits until the next try. before is the number of fetches
+// that had started when the token was received. Only a later fetch proves that there is no such key.
 func (j *JWKS) tryFind(before uint64, match func(Key) bool) (keys []Key, wait func(context.Context) error, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -19,7 +19,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 )
 
-// issuer publishes keys, and can go away.
+// issuer publishes keys, and can become unavailable.
 type issuer struct {
 	t       *testing.T
 	mu      sync.Mutex
@@ -71,14 +71,14 @@ func (i *issuer) goAway(away bool) {
 	i.away = away
 }
 
-// asked tells how often it was fetched.
+// asked returns how often the key set was fetched.
 func (i *issuer) asked() int {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.fetches
 }
 
-// published returns an authenticator that believes an issuer, with that issuer.
+// published returns an authenticator that trusts an issuer, and that issuer.
 func published(t *testing.T, c auth.JWTConfig, keys ...jose.JSONWebKey) (*auth.JWT, *issuer) {
 	t.Helper()
 	i := &issuer{t: t, status: http.StatusOK}
@@ -117,7 +117,7 @@ func check(t *testing.T, j *auth.JWT, token string, want error) {
 	}
 }
 
-// TestPublishedKeys believes tokens of each algorithm whose key is in the set, and no others.
+// TestPublishedKeys checks that tokens of each algorithm are accepted if their key is in the set, and only then.
 func TestPublishedKeys(t *testing.T) {
 	k := newKeys(t)
 	_, stranger := edwards(t)
@@ -139,8 +139,8 @@ func TestPublishedKeys(t *testing.T) {
 	})
 }
 
-// TestRotatedKey publishes a new key: its first token waits for the set, and the old key's tokens stop counting when
-// it is gone from a set that was fetched again.
+// TestRotatedKey publishes a new key. Its first token waits for the set. The old key's tokens become invalid once a
+// fetched set no longer has that key.
 func TestRotatedKey(t *testing.T) {
 	olderPublic, older := edwards(t)
 	newerPublic, newer := edwards(t)
@@ -153,14 +153,14 @@ func TestRotatedKey(t *testing.T) {
 		i.publish(jwk("2", newerPublic))
 		check(t, j, named(t, older, "1"), nil)
 		time.Sleep(10 * time.Minute)
-		check(t, j, named(t, newer, "2"), nil) // has it fetched again, and does not wait
+		check(t, j, named(t, newer, "2"), nil) // starts another fetch, and does not wait
 		synctest.Wait()
 		check(t, j, named(t, older, "1"), auth.ErrNoKey)
 	})
 }
 
-// TestUnknownKeysAreBounded floods with tokens of keys that do not exist: each is refused for good, and the issuer
-// is asked once in JWKSInterval.
+// TestUnknownKeysAreBounded sends many tokens with unknown keys. Each is rejected, and the issuer is asked once per
+// JWKSInterval.
 func TestUnknownKeysAreBounded(t *testing.T) {
 	public, private := edwards(t)
 	_, stranger := edwards(t)
@@ -184,7 +184,8 @@ func TestUnknownKeysAreBounded(t *testing.T) {
 	})
 }
 
-// TestIssuerAway goes on with the keys that there are, for the time that was said, and decides nothing about others.
+// TestIssuerAway: while the issuer is unavailable, the known keys stay valid for the configured time, and tokens with
+// other keys are neither accepted nor rejected.
 func TestIssuerAway(t *testing.T) {
 	public, private := edwards(t)
 	newerPublic, newer := edwards(t)
@@ -209,7 +210,7 @@ func TestIssuerAway(t *testing.T) {
 	})
 }
 
-// TestIssuerSpoilt keeps the keys when what comes is no set of keys, and gives up on an answer that does not come.
+// TestIssuerSpoilt: the keys are kept if the response is not a key set, and a fetch without a response times out.
 func TestIssuerSpoilt(t *testing.T) {
 	public, private := edwards(t)
 	k := newKeys(t)
@@ -244,7 +245,7 @@ func TestIssuerSpoilt(t *testing.T) {
 	})
 }
 
-// TestStaticKeysBesideASet believes them at once, whether the issuer is there or not.
+// TestStaticKeysBesideASet: static keys work at once, whether or not the issuer is available.
 func TestStaticKeysBesideASet(t *testing.T) {
 	public, private := edwards(t)
 	k := newKeys(t)
@@ -275,7 +276,7 @@ func TestCurrentKeys(t *testing.T) {
 	check(t, j, sign(t, jwt.SigningMethodRS256, k.rsaPrivate, alice(time.Hour)), nil)
 }
 
-// TestRefresh asks for the set, and hears what is wrong with it.
+// TestRefresh checks that Refresh fetches the set and returns its errors.
 func TestRefresh(t *testing.T) {
 	public, _ := edwards(t)
 	synctest.Test(t, func(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 // DefaultLeeway is how much the issuer's clock may differ from the node's.
 const DefaultLeeway = 10 * time.Second
 
-// MaxKeys bounds the keys of a [JWT], except those of a [JWKS]. This also bounds the signatures that are checked for a
-// token.
+// MaxKeys bounds the keys of a [JWT], not counting the keys of a [JWKS]. This also bounds the signatures that are
+// checked for a token.
 const MaxKeys = 32
 
 // JWTConfig says which tokens are valid. At least one of Keys, Current and JWKS is required.
@@ -23,7 +23,7 @@ type JWTConfig struct {
 	// Keys verify the signatures of tokens.
 	Keys []Key
 	// Current, if set, returns further keys, which may change while the node runs. It is called for each token, and must
-	// not block. Of all keys the first MaxKeys count.
+	// not block. Only the first MaxKeys of all keys are used.
 	Current func() []Key
 	// JWKS, if set, has the keys that an issuer publishes.
 	JWKS *JWKS
@@ -38,8 +38,8 @@ type JWTConfig struct {
 }
 
 // JWT authenticates with JSON Web Tokens (RFC 7519). A token must be signed by one of the keys, and must have an exp;
-// nbf is checked as well. A token with a critical header (RFC 7515 §4.1.11) is refused, as none is supported, and so is
-// alg "none". A JWT is safe for concurrent use.
+// nbf is checked as well. A token with a critical header (RFC 7515 §4.1.11) is rejected, because none is supported. A
+// token with alg "none" is rejected too. A JWT is safe for concurrent use.
 type JWT struct {
 	config JWTConfig // with its defaults
 	parser *jwt.Parser
@@ -72,8 +72,8 @@ func NewJWT(c JWTConfig) (*JWT, error) {
 	}, nil
 }
 
-// Ready returns nil if the JWT has keys. Until those of a [JWKS] were fetched once, it starts to fetch them and returns
-// an error. It does not block.
+// Ready returns nil if the JWT has keys. Until the keys of a [JWKS] have been fetched once, it starts to fetch them and
+// returns an error. It does not block.
 func (j *JWT) Ready() error {
 	if j.config.JWKS == nil {
 		return nil
@@ -81,7 +81,7 @@ func (j *JWT) Ready() error {
 	return j.config.JWKS.Ready()
 }
 
-// Authenticate returns the user that the token names. The gateway checks that the login claims the same one. It blocks
+// Authenticate returns the user that the token names. The gateway checks that the login claims the same user. It blocks
 // only while a [JWKS] is fetched.
 func (j *JWT) Authenticate(ctx context.Context, r Request) (Identity, error) {
 	text := strings.TrimSpace(r.Token)
@@ -147,7 +147,7 @@ func (c *candidates) fromMemory(t *jwt.Token) (any, error) {
 	return set, nil
 }
 
-// explain returns the refusal of a token whose signature is not verified. It does not wrap the library's error, which
+// explain returns the rejection of a token whose signature is not verified. It does not wrap the library's error, which
 // may hold parts of the token.
 func (c *candidates) explain(text string, token *jwt.Token, err error) error {
 	switch {
@@ -191,7 +191,7 @@ func (c *candidates) mayBeNew(err error) bool {
 		(errors.Is(err, ErrNoKey) || errors.Is(err, jwt.ErrTokenSignatureInvalid))
 }
 
-// fetch returns the candidates of the JWKS, and fetches that if necessary.
+// fetch returns the candidates of the JWKS, and fetches the key set if necessary.
 func (c *candidates) fetch(ctx context.Context) (any, error) {
 	keys, err := c.j.config.JWKS.find(ctx, c.match)
 	if err != nil {

@@ -16,14 +16,14 @@ import (
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
-// The least sizes of keys.
+// The minimum sizes of keys.
 const (
 	MinSecretBytes = 32    // HS256: as long as its hash, RFC 7518 §3.2
 	MinRSABits     = 2_048 // RS256, RFC 7518 §3.3
 )
 
-// Key verifies the signatures of tokens, with one algorithm. A token that names another algorithm is refused, so that a
-// public key is never used as an HMAC secret.
+// Key verifies the signatures of tokens, with one algorithm. A token that names another algorithm is rejected, so that
+// a public key is never used as an HMAC secret.
 type Key struct {
 	id        string
 	algorithm string // HS256, EdDSA, ES256 or RS256
@@ -89,7 +89,7 @@ func PublicKey(key any) (Key, error) {
 }
 
 // ParsePublicKey parses a PEM block "PUBLIC KEY" (PKIX), as `openssl pkey -pubout` writes it, with an Ed25519, P-256 or
-// RSA key. It refuses private keys, which should not be on a node.
+// RSA key. It rejects private keys, which should not be on a node.
 func ParsePublicKey(text []byte) (Key, error) {
 	text, err := textfile.PEM(text)
 	if err != nil {

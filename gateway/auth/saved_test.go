@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/forms"
 )
 
-// TestSavedKeys reads keys and key sets in all forms in which people and tools save them, and web servers hand them
-// out.
+// TestSavedKeys reads keys and key sets in all the forms in which people and tools save them and web servers serve
+// them.
 func TestSavedKeys(t *testing.T) {
 	public, _, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
