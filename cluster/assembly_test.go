@@ -64,7 +64,7 @@ func assemble(t *testing.T, name string, boot uint64, seeds ...string) *assembly
 	return a
 }
 
-// crash ends a node without a farewell.
+// crash stops a node without informing the others.
 func (a *assembly) crash() {
 	a.stream.Close()
 	a.members.Load().Stop()
@@ -85,8 +85,8 @@ func until(t *testing.T, what string, holds func() bool) time.Duration {
 	return time.Since(start)
 }
 
-// TestAssembly: three nodes on real sockets; messages find their owners, also after one of them dies and is
-// started again at another address under its old name.
+// TestAssembly: three nodes run on real sockets. Messages find their owners, also after one node dies and restarts at
+// another address under its old name.
 func TestAssembly(t *testing.T) {
 	nodes := []*assembly{assemble(t, "node-0", 1)}
 	seed := nodes[0].members.Load().Self().Gossip

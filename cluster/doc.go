@@ -18,14 +18,14 @@
 //	err = router.Send(shard, kind, payload)
 //
 // A message is addressed to a node, or to the owner of a shard. On this node its payload is passed to Config.Deliver;
-// for another node it is encoded and passed to the link. A node that receives a message for a shard of another owner,
-// by its own view, forwards it, up to a limit of hops.
+// for another node it is encoded and passed to the link. If a node receives a message for a shard that its own view
+// assigns to another owner, it forwards the message, up to a limit of hops.
 //
 // # Guarantees
 //
-// Messages arrive at most once, and in order only from one goroutine to one node over one connection. Homes, which need
-// more, repeat their messages until they are answered. An error means that this node has dropped the message; nil does
-// not mean that it arrives.
+// Messages arrive at most once. They are in order only if one goroutine sends them to one node over one connection.
+// Homes need stronger guarantees, so they repeat their messages until they are answered. An error means that this node
+// has dropped the message; nil does not mean that it arrives.
 //
 // No method blocks: every queue is bounded, and [ErrBusy] is returned when it is full.
 //
@@ -41,6 +41,6 @@
 //
 // # Testing
 //
-// link.Network is a network in memory that loses, duplicates, delays and cuts as a test requires, and works in
-// testing/synctest bubbles; envelopes are encoded as between processes.
+// link.Network is a network in memory that loses, duplicates and delays envelopes and cuts connections as a test
+// requires. It works in testing/synctest bubbles, and encodes envelopes just as they are encoded between processes.
 package cluster

@@ -26,14 +26,15 @@ type Envelope struct {
 type Codec interface {
 	// Append appends the encoded payload to buf and keeps no reference to either.
 	Append(buf []byte, kind Kind, payload any) ([]byte, error)
-	// Decode reads the result of Append of any version of the product. It keeps no reference to data, and must be safe for
-	// arbitrary data. Its error wraps ErrUnknown for messages that a newer version may have written.
+	// Decode reads what Append has written in any version of the product. It keeps no reference to data, and must be safe
+	// for arbitrary data. Its error wraps ErrUnknown for messages that a newer version may have written.
 	Decode(kind Kind, data []byte) (payload any, err error)
 }
 
 // AgedDecoder is a [Codec] of messages that contain remaining times.
 type AgedDecoder interface {
-	// DecodeAged is Decode for a message that was delayed by age: it reduces the remaining times in the message by that.
+	// DecodeAged is Decode for a message that was delayed by age. It subtracts age from the remaining times in the
+	// message.
 	DecodeAged(kind Kind, data []byte, age time.Duration) (payload any, err error)
 }
 
@@ -107,7 +108,7 @@ func (h *header) encode(buf []byte, codec Codec, payload any) (envelope, grown [
 	if err != nil {
 		return nil, buf, fmt.Errorf("cluster: %w", err)
 	}
-	whole := h.append(out, len(out)-room) // behind the payload at first, as its length is unknown before
+	whole := h.append(out, len(out)-room) // appended after the payload first, because its length is not known yet
 	head := whole[len(out):]
 	start := room - len(head)
 	copy(out[start:], head)

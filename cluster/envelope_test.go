@@ -80,7 +80,8 @@ func TestEnvelopeIsTheSchemas(t *testing.T) {
 	})
 }
 
-// TestEncodeReusesBuffers: a buffer that is large enough is used again, and what was in it does not show.
+// TestEncodeReusesBuffers: a buffer that is large enough is used again, and its old content does not appear in the
+// result.
 func TestEncodeReusesBuffers(t *testing.T) {
 	h := header{version: 1, kind: 1, shard: 4095, node: "node-2"}
 	_, buf, err := h.encode(nil, raw{}, bytes.Repeat([]byte("x"), 100))

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// shardOf returns a shard that is one node's by a view of some members, and another's by another view.
+// shardOf returns a shard that one node owns in one view of the members, and another node owns in another view.
 func shardOf(t *testing.T, owner string, members []string, other string, others []string) invitation.Shard {
 	t.Helper()
 	one, err := cluster.NewView(1, serving(members...)...).Placement()
@@ -33,7 +33,7 @@ func shardOf(t *testing.T, owner string, members []string, other string, others 
 	return 0
 }
 
-// TestForwarding: with different views a message reaches the owner by the view of the receiver.
+// TestForwarding: with different views a message reaches the owner according to the receiver's view.
 func TestForwarding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, link.NewNetwork(link.NetworkOptions{}), 3)
@@ -141,8 +141,8 @@ func (l oneWay) Send(to cluster.Member, envelope []byte) error {
 	return l.Link.Send(to, envelope)
 }
 
-// TestRelayArrives: a connection is missing between two nodes only, and messages get around it, to
-// identities and to nodes.
+// TestRelayArrives: only the connection between two nodes is missing. Messages to shards and to nodes are relayed
+// around it.
 func TestRelayArrives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := link.NewNetwork(link.NetworkOptions{})

@@ -16,22 +16,22 @@ type Link interface {
 // Batcher is a [Link] that can delay an envelope to write it together with others, which saves a system call and a
 // wake-up.
 type Batcher interface {
-	// SendBatched is Send for an envelope that is not urgent: it is written with the next one to that peer, or after some
-	// milliseconds. The order of the envelopes stays.
+	// SendBatched is Send for an envelope that is not urgent: it is written with the next envelope to that peer, or after
+	// some milliseconds. The order of the envelopes is preserved.
 	SendBatched(to Member, envelope []byte) error
 }
 
 // The errors of sending. The message was dropped.
 var (
-	// ErrBusy: a queue is full, on this node or, from Deliver, the receiver's. Retry later.
+	// ErrBusy means that a queue on this node is full. If Deliver returns it, the receiver's queue is full. Retry later.
 	ErrBusy = errors.New("cluster: too many messages wait: try again later")
-	// ErrUnreachable: there is no connection to the owner, and no other member to forward the message. Retry later, when
-	// there is a connection or another owner.
+	// ErrUnreachable means that there is no connection to the owner, and no other member to forward the message. Retry
+	// later, when there is a connection or another owner.
 	ErrUnreachable = errors.New("cluster: the node cannot be reached: try again later")
-	// ErrNoOwner: this node knows no member that serves. Retry later, or at another node.
+	// ErrNoOwner means that this node knows no member that serves. Retry later, or at another node.
 	ErrNoOwner = errors.New("cluster: no member serves")
-	// ErrNoNode: the node is not in the view. It is gone, with its connections.
+	// ErrNoNode means that the node is not in the view. It is gone, with its connections.
 	ErrNoNode = errors.New("cluster: no such node")
-	// ErrTooLarge: the encoded message exceeds Config.MaxEnvelope. Do not retry.
+	// ErrTooLarge means that the encoded message exceeds Config.MaxEnvelope. Do not retry.
 	ErrTooLarge = errors.New("cluster: the message is too large for another node")
 )

@@ -26,16 +26,17 @@ type Config struct {
 	Self string
 	// Codec encodes messages to other nodes. Required.
 	Codec Codec
-	// Deliver handles messages to this node: from Send and SendNode on the goroutine of the caller, from peers on that of
-	// the link. It must not block. Send returns its errors; for messages from peers they are counted as Refused. Required.
+	// Deliver handles messages to this node. For messages from Send and SendNode it runs on the caller's goroutine, and
+	// for messages from peers on the link's goroutine. It must not block. Send returns its errors; for messages from peers
+	// they are counted as Refused. Required.
 	Deliver func(Envelope) error
-	// Link sends to other nodes. The default is none: then Send returns ErrUnreachable for them.
+	// Link sends to other nodes. Without a link, Send returns ErrUnreachable for other nodes.
 	Link Link
 	// MaxHops is how often a message is forwarded before it is dropped. The default value is 4.
 	MaxHops int
 	// MaxEnvelope is the largest encoded message, in bytes. The default value is 256 KiB.
 	MaxEnvelope int
-	// Logger gets panics. The default discards.
+	// Logger gets panics. By default nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -49,7 +50,7 @@ type Router struct {
 	counts      counts
 }
 
-// state is a view with the placement that follows from it.
+// state is a view with the placement that is computed from it.
 type state struct {
 	view    View
 	table   *placement.Table
@@ -85,8 +86,8 @@ func NewRouter(config Config) (*Router, error) {
 	return r, nil
 }
 
-// SetView sets the view, and the peers of the link. A view that is older than the current one is ignored. The error is
-// that of too many members; the view then stays. It takes about 7 µs for each member.
+// SetView sets the view, and the peers of the link. A view that is older than the current one is ignored. If the view
+// has too many members, SetView returns an error and keeps the current view. It takes about 7 µs for each member.
 func (r *Router) SetView(view View) error {
 	r.views.Lock()
 	defer r.views.Unlock()
@@ -121,7 +122,7 @@ func (r *Router) SetView(view View) error {
 // View returns the current view.
 func (r *Router) View() View { return r.state.Load().view }
 
-// Placement returns the owner of each shard by the current view; nil before the first view.
+// Placement returns the owner of each shard according to the current view; nil before the first view.
 func (r *Router) Placement() *placement.Table { return r.state.Load().table }
 
 // Owner returns the name of the owner of a shard, "" if there is none, and whether that is this node.
@@ -267,8 +268,8 @@ func (s *state) relay(self, target string, shard invitation.Shard) *Member {
 	return nil
 }
 
-// Receive handles an envelope of a peer, without keeping it. It forwards envelopes to other nodes. age is how long the
-// envelope was delayed on the link, for an [AgedDecoder]. Malformed envelopes are dropped and counted.
+// Receive handles an envelope from a peer, without keeping it. It forwards envelopes to other nodes. age is how long
+// the envelope was delayed on the link, for an [AgedDecoder]. Malformed envelopes are dropped and counted.
 func (r *Router) Receive(from string, envelope []byte, age time.Duration) {
 	defer r.recoverPanic(from)
 	h, payload, err := parse(envelope, r.config.Self)
@@ -295,7 +296,8 @@ func (r *Router) Receive(from string, envelope []byte, age time.Duration) {
 	}
 }
 
-// destination returns the receiver of an envelope by this view, nil if there is none, and whether that is this node.
+// destination returns the receiver of an envelope according to this view, nil if there is none, and whether that is
+// this node.
 func (r *Router) destination(s *state, h *header) (to *Member, here bool) {
 	if h.node == "" {
 		return s.locate(h.shard)

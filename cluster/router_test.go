@@ -149,8 +149,7 @@ func (w *world) where(text string) []string {
 	return names
 }
 
-// TestRouting sends from every node to identities on all shards: each arrives once, at the owner, as it
-// was sent.
+// TestRouting sends from every node to all shards. Each message arrives once, at the owner, as it was sent.
 func TestRouting(t *testing.T) {
 	for _, n := range []int{1, 2, 5, 50} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
@@ -198,8 +197,8 @@ func TestRouting(t *testing.T) {
 	}
 }
 
-// TestLocalDeliveryIsDirect: on one node a payload is handed over as it is, before Send returns, and the
-// receiver's refusal is the sender's error.
+// TestLocalDeliveryIsDirect: on one node a payload is handed over as it is, before Send returns, and the receiver's
+// error is the sender's error.
 func TestLocalDeliveryIsDirect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, link.NewNetwork(link.NetworkOptions{}), 1)
@@ -246,7 +245,7 @@ func TestSendNode(t *testing.T) {
 	})
 }
 
-// TestRefusals: what cannot be sent is an error at once, and counted.
+// TestRefusals: a message that cannot be sent causes an error at once, and is counted.
 func TestRefusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := func(string, string, []byte) link.Fate { return link.Fate{Delay: time.Second} }
@@ -290,7 +289,7 @@ func TestRefusals(t *testing.T) {
 	})
 }
 
-// TestAlone: without a link there is this node, and what is for others is refused.
+// TestAlone: without a link local delivery works, and messages for other nodes fail.
 func TestAlone(t *testing.T) {
 	got := 0
 	r, err := cluster.NewRouter(cluster.Config{

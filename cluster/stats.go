@@ -8,9 +8,9 @@ type Stats struct {
 	Remote    uint64 // passed to the link, forwarded ones included
 	Bytes     uint64 // the size of the envelopes in Remote
 	Received  uint64 // from peers, addressed to this node
-	Aged      uint64 // of these, how many were delayed, so that their times were reduced
+	Aged      uint64 // received messages that were delayed, so their times were reduced
 	Forwarded uint64 // from peers, forwarded to another node
-	Relayed   uint64 // sent through another member, as the right one was unreachable
+	Relayed   uint64 // sent through another member, because the destination was unreachable
 
 	// Dropped messages, by cause.
 	Refused     uint64 // Deliver returned an error
@@ -30,7 +30,7 @@ type counts struct {
 	tooLarge, malformed, unknown, panics                     atomic.Uint64
 }
 
-// Stats returns the counts. They are not from one instant.
+// Stats returns the counts. They are not a consistent snapshot.
 func (r *Router) Stats() Stats {
 	c := &r.counts
 	return Stats{

@@ -7,11 +7,11 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/placement"
 )
 
-// ProtocolVersion is the version of the peer protocol of this package. Nodes of different versions refuse each other
+// ProtocolVersion is the version of the peer protocol of this package. Nodes of different versions reject each other
 // (docs/upgrading.md).
 const ProtocolVersion = 3
 
-// Lifecycle is the state of a member, set by itself.
+// Lifecycle is the state of a member. Each member sets its own.
 type Lifecycle uint8
 
 // The lifecycle of a member, in order.
@@ -39,7 +39,7 @@ func (l Lifecycle) String() string {
 
 // Member is one node of the cluster.
 type Member struct {
-	// Name is stable over restarts, for example the name of a pod. It determines the placement of shards.
+	// Name is stable across restarts, for example the name of a pod. It determines the placement of shards.
 	Name string
 	// Boot is different for each start of the process.
 	Boot uint64
@@ -59,7 +59,7 @@ type View struct {
 	Members []Member
 }
 
-// NewView returns a view of the members, in any order. It keeps no reference to the slice.
+// NewView returns a view of the members, which may be in any order. It keeps no reference to the slice.
 func NewView(epoch uint64, members ...Member) View {
 	v := View{Epoch: epoch, Members: slices.Clone(members)}
 	slices.SortFunc(v.Members, func(a, b Member) int {
@@ -68,7 +68,7 @@ func NewView(epoch uint64, members ...Member) View {
 	return v
 }
 
-// Member returns the member of a name. O(log n).
+// Member returns the member with this name. O(log n).
 func (v View) Member(name string) (Member, bool) {
 	if m := v.member(name); m != nil {
 		return *m, true
@@ -76,7 +76,7 @@ func (v View) Member(name string) (Member, bool) {
 	return Member{}, false
 }
 
-// member returns the member of a name, which must not be changed; nil: there is none.
+// member returns the member with this name, or nil. The caller must not change the member.
 func (v *View) member(name string) *Member {
 	for low, high := 0, len(v.Members); low < high; {
 		middle := int(uint(low+high) / 2)
@@ -92,8 +92,8 @@ func (v *View) member(name string) *Member {
 	return nil
 }
 
-// Owners returns the names of the members that may own shards: those that serve or, if there are none, those that
-// drain, so that a cluster has owners until its end.
+// Owners returns the names of the members that may own shards. These are the serving members or, if there are none, the
+// draining members, so that a cluster has owners until it has shut down.
 func (v View) Owners() []string {
 	for _, lifecycle := range []Lifecycle{Serving, Draining} {
 		var names []string
@@ -109,6 +109,6 @@ func (v View) Owners() []string {
 	return nil
 }
 
-// Placement computes the owner of each shard by this view, which takes some 7 µs for each member. [Router.Placement] is
-// cached.
+// Placement computes the owner of each shard according to this view, which takes about 7 µs for each member.
+// [Router.Placement] is cached.
 func (v View) Placement() (*placement.Table, error) { return placement.New(v.Owners()) }

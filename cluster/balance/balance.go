@@ -1,13 +1,14 @@
-// Package balance equalizes the numbers of connections of the nodes of a cluster. Behind a load balancer a node can
-// only disconnect a device, which then connects to any node. Each node knows the numbers of the others, and acts alone:
+// Package balance spreads connections evenly over the nodes of a cluster. Behind a load balancer a node can only
+// disconnect a device, which then connects to any node. Each node knows the other nodes' connection counts, and acts
+// alone:
 //
 //	var b balance.Balancer
 //	each second: send away b.Next(now, connections, mean) devices
 //	when such a device is connected again, or after a second: b.Moved(now, returned)
 //
-// A node sends away 1/50 of its surplus in a second, and 250 devices at most. So it is relieved within minutes, the
-// additional logins are few, and it learns the new numbers of the others before it has sent away too many. A [Balancer]
-// is not safe for concurrent use.
+// Each second a node disconnects 1/50 of its surplus, but at most 250 devices. So the surplus is gone within minutes,
+// there are few additional logins, and the node learns the other nodes' new counts before it has disconnected too many.
+// A [Balancer] is not safe for concurrent use.
 package balance
 
 import (
@@ -16,12 +17,12 @@ import (
 )
 
 const (
-	// spread is the surplus divided by the devices that are sent away in a second.
+	// spread divides the surplus. The result is the number of devices that are sent away each second.
 	spread = 50
 	// maxRate is the most devices that are sent away in a second. All of them may log in at the same node.
 	maxRate = 250
-	// A node pauses if most devices of a sample return to it. Its load balancer may be sticky, or may not have noticed
-	// the other nodes yet. So the first pause is short, and each further one is twice as long.
+	// A node pauses if most devices of a sample return to it. Its load balancer may be sticky, or may not have noticed the
+	// other nodes yet. So the first pause is short, and each further pause is twice as long.
 	sample      = 50
 	mostOfThem  = sample * 8 / 10
 	firstPause  = time.Minute
@@ -40,7 +41,8 @@ type Balancer struct {
 }
 
 // Next returns how many devices to send away in this second. mean is the mean number of connections of all nodes. A
-// node starts when it exceeds the mean by 10 % and by more than chance explains, and stops at a quarter of that.
+// node starts when it exceeds the mean by 10 % and by more than random variation explains. It stops when the surplus
+// has fallen to a quarter of that threshold.
 func (b *Balancer) Next(now time.Time, connections int, mean float64) int {
 	surplus := float64(connections) - mean
 	begin := max(leastExcess*mean, 2*math.Sqrt(mean))
@@ -59,7 +61,7 @@ func (b *Balancer) Next(now time.Time, connections int, mean float64) int {
 	return n
 }
 
-// Moved records whether a device that was sent away has returned to this node. It returns true if most devices do: then
+// Moved records whether a device that was sent away has returned to this node. It returns true if most devices do. Then
 // the node pauses, for a minute at first, and for up to an hour if that happens again and again.
 func (b *Balancer) Moved(now time.Time, returned bool) (pinned bool) {
 	b.moved++

@@ -78,7 +78,8 @@ func (w *world) even() bool { return float64(slices.Max(w.nodes)) <= 1.1*w.mean(
 // rolled is 5 nodes after a rolling restart: the last one has no connections.
 func rolled() []int { return []int{180_000, 140_000, 110_000, 70_000, 0} }
 
-// TestEvens: no node has more than 10 % over the mean after some minutes, no node swings, and no node is stormed.
+// TestEvens: after some minutes no node is more than 10 % above the mean. No node's count oscillates, and no node gets
+// a flood of logins.
 func TestEvens(t *testing.T) {
 	fifty := slices.Repeat([]int{20_000}, 50)
 	for i := range fifty {
@@ -88,7 +89,7 @@ func TestEvens(t *testing.T) {
 		nodes   []int
 		choose  func(*rand.Rand, []int, int) int
 		minutes int
-		logins  int // at a node in a second, at most
+		logins  int // the most logins at one node in a second
 	}{
 		"few, any node":            {[]int{0, 142, 258}, anyNode, 5, 4},
 		"few, fewest connections":  {[]int{0, 142, 258}, fewest, 2, 4},
@@ -121,7 +122,7 @@ func TestEvens(t *testing.T) {
 	}
 }
 
-// TestChance: where devices come to any node by chance, none is sent away for that.
+// TestChance: if devices connect to random nodes, the random variation causes no device to be sent away.
 func TestChance(t *testing.T) {
 	for _, mean := range []int{3, 100, 10_000} {
 		w := newWorld(make([]int, 5), anyNode)

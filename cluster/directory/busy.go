@@ -45,8 +45,8 @@ func (e *entry) releaseBusy(match func(invitation.Device) bool) {
 	}
 }
 
-// registerBusy stores the Busy of a registration, unless the directory has a later one. newer reports whether the
-// registration has brought a new place.
+// registerBusy stores the Busy of a registration, unless the directory has a later Busy. newer reports whether the
+// registration has brought a new location.
 func (r *request) registerBusy(d *device, newer bool) {
 	in := r.in.Register
 	if !newer && (in.Place != d.place || in.Round < d.busyRound) {
@@ -62,8 +62,8 @@ func (r *request) registerBusy(d *device, newer bool) {
 	}
 }
 
-// sameBusy reports whether two registrations carry the same Busy. Messages have durations, so the ends differ by the
-// times in transit.
+// sameBusy reports whether two registrations carry the same Busy. Messages carry durations, so the computed end times
+// differ by the transit times.
 func sameBusy(a, b facts.Busy) bool {
 	return a.Response == b.Response && a.Until.Sub(b.Until).Abs() < time.Second
 }

@@ -28,13 +28,13 @@ func (r *request) offer() {
 			r.forwardTo(d, &sync)
 		}
 	}
-	// A recreated invitation is older than a cluster that has just started: the callee's devices may reconnect, as the
-	// caller's has.
+	// A recreated invitation is older than a cluster that has just started. The callee's devices may still reconnect, just
+	// as the caller's device did.
 	recreated := sync.WantReply && !sync.Ring
 	offline := !online && (r.now >= r.table.completeAt || r.table.started && !recreated) &&
 		// otherwise another node is the owner, and homes register here only after this node has noticed the change
 		r.owner(r.in.To.Device.User) == r.in.To.Node
-	// Send the invitation the places of the devices if the forwarded message may have been lost, if no device is
+	// Send the device locations to the invitation actor if the forwarded message may have been lost, if no device is
 	// connected, or if the user is busy.
 	if online && sync.WantReply || offline || refused {
 		r.sendSync(r.in.From, &facts.Sync{
@@ -74,7 +74,7 @@ func (r *request) refuseIfBusy(f, places *facts.Facts) bool {
 	return true
 }
 
-// remember stores the caller. If the user is offline and the limit of waiting callers is reached, it does not, and
+// remember stores the caller. If the user is offline and the limit of waiting callers is reached, it stores nothing and
 // returns true.
 func (r *request) remember(online bool) (full bool) {
 	sync, e, config := r.in.Sync, r.entry, &r.table.config
@@ -95,7 +95,7 @@ func (r *request) remember(online bool) (full bool) {
 		return true
 	}
 	if c == nil {
-		if len(e.callers) >= config.MaxCallers { // the oldest one that does not wait has probably ended
+		if len(e.callers) >= config.MaxCallers { // the oldest non-waiting invitation has probably ended
 			i := max(slices.IndexFunc(e.callers, func(c *caller) bool { return !c.counts }), 0)
 			e.forget(e.callers[i])
 			e.callers = slices.Delete(e.callers, i, i+1)

@@ -9,8 +9,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// TestAllCallersLearnOfADevice: a home that asks for as long as callers are named that it does not know brings all of
-// them, whether or not the user was connected elsewhere. They are sent its place by and by, the oldest first.
+// TestAllCallersLearnOfADevice: a home keeps asking while the directory names callers that the home does not know. In
+// this way it reaches all callers, whether or not the user was connected elsewhere. Its location is sent to the callers
+// in batches, the oldest first.
 func TestAllCallersLearnOfADevice(t *testing.T) {
 	const callers = 1_000
 	node := facts.NewMember("a", 1)

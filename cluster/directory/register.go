@@ -8,11 +8,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// register stores where a device is connected, and answers with the current place. It sends a new place to the device's
-// earlier home and to all callers of the user.
+// register stores where a device is connected, and answers with the current location. It sends a new location to the
+// device's earlier home and to all callers of the user.
 func (r *request) register() {
 	in, name := r.in.Register, r.in.From.Device.Name
-	if name == invitation.Agent { // the API has no place here
+	if name == invitation.Agent { // the API has no location here
 		r.sendCallers(r.entry.callers, []facts.Recipient{{Name: name, Place: in.Place}})
 		return
 	}
@@ -69,7 +69,7 @@ func (r *request) register() {
 		r.sendHome(&moved, facts.Registered{Place: d.place, RaisedFrom: d.raisedFrom})
 		displaces = true
 	}
-	if displaces { // without a round the home registers again, until the earlier ones have ended
+	if displaces { // without a round, the home registers again until the earlier logins have ended
 		round = 0
 	}
 	var next []*caller
@@ -88,8 +88,8 @@ func (r *request) register() {
 	}
 }
 
-// evictDisconnected makes room for a device: at most limit disconnected devices are kept, because all places are sent
-// to every caller. It removes the one with the oldest registration.
+// evictDisconnected makes room for a device. At most limit disconnected devices are kept, because all locations are
+// sent to every caller. It removes the device with the oldest registration.
 func (e *entry) evictDisconnected(limit int) {
 	away, first := 0, 0
 	for i := range e.devices {
@@ -107,18 +107,18 @@ func (e *entry) evictDisconnected(limit int) {
 	}
 }
 
-// sendHome sends a message to the home at a device's place.
+// sendHome sends a message to the home at a device's location.
 func (r *request) sendHome(d *device, m facts.Registered) {
 	m.Number = d.place.Number
 	r.sendRegistered(facts.Address{Node: d.place.Node, Device: facts.Device{User: r.in.To.Device.User, Name: d.name}}, &m)
 }
 
-// callersAtOnce is how many callers are sent a place at once, the oldest first. The home asks for the others every 300
-// ms: about 1,000 a second, so that a user with very many callers overloads neither the node nor the device's
-// connection.
+// callersAtOnce is the number of callers to which a location is sent at once, the oldest first. The home asks for the
+// next batch every 300 ms, which makes about 1,000 callers a second. So a user with very many callers overloads neither
+// the node nor the device's connection.
 const callersAtOnce = 300
 
-// nextCallers returns the callers that are sent the place next. After the last one it starts again.
+// nextCallers returns the next callers to send the location to. After the last caller it starts again.
 func (e *entry) nextCallers() []*caller {
 	count := int32(len(e.callers))
 	if e.informed >= count {
@@ -129,8 +129,7 @@ func (e *entry) nextCallers() []*caller {
 	return e.callers[from:e.informed]
 }
 
-// callers returns the invitations that wait for the user, and those that have not been sent the place, at most
-// callersAtOnce.
+// callers returns at most callersAtOnce invitations that wait for the user or have not received the location yet.
 func (r *request) callers() (ids []invitation.ID) {
 	all, informed := r.entry.callers, int(r.entry.informed)
 	for i := range all {
@@ -143,8 +142,8 @@ func (r *request) callers() (ids []invitation.ID) {
 	return ids
 }
 
-// noCallers reports whether the directory is sure that no invitation to the user is under way. It is not told of every
-// end, so an invitation counts until its timers are over, unless it was canceled.
+// noCallers reports whether the directory is sure that no invitation to the user is in progress. The directory does not
+// learn every outcome, so it assumes that an invitation is live until its timers have expired, unless it was canceled.
 func (r *request) noCallers() bool {
 	mayRing := func(c *caller) bool { return c.cancel == invitation.NoReason && c.until > r.now }
 	return r.table.Complete(r.now) && !slices.ContainsFunc(r.entry.callers, mayRing)
@@ -162,7 +161,7 @@ func (r *request) sendCallers(callers []*caller, recipients []facts.Recipient) {
 }
 
 // displace enforces the policy for several logins. over reports whether the login of d has ended or must get a higher
-// number, displaces whether d ends the login of another connected device.
+// number. displaces reports whether d ends the login of another connected device.
 func (r *request) displace(d *device) (over, displaces bool) {
 	if !r.table.config.Single {
 		return r.tooMany(d), false

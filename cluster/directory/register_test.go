@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// TestLaterLoginWithoutTimes: of the later login the directory has only the message that its home was removed, which
-// has no times. The earlier login is ended by its number, and is not asked to raise that.
+// TestLaterLoginWithoutTimes: the directory knows the later login only from the message that its home was removed,
+// which has no times. The earlier login is ended because of its lower number, and is not asked to raise that number.
 func TestLaterLoginWithoutTimes(t *testing.T) {
 	node, now := facts.NewMember("a", 1), Time(time.Hour)
 	table := New(1, Config{Single: true, MaxDevices: 2, MaxCallers: 1, MaxPerCaller: 1})

@@ -13,11 +13,12 @@ type Time = invitation.Time
 
 // Config are the limits and policies of the deployment. None of the numbers may be 0.
 type Config struct {
-	Single       bool // a user may be logged in on one device: each login ends the earlier ones
+	Single       bool // a user may have one device, so each login logs the earlier devices out
 	MaxDevices   int  // the limit of connected devices of a user
 	MaxCallers   int  // the limit of invitations to a user who is offline
 	MaxPerCaller int  // the limit of these from one caller
-	// Busy returns until when a user wants no calls, in addition to what the user's devices report. nil: never.
+	// Busy returns a user's do-not-disturb, which applies in addition to what the user's devices report. If Busy is nil,
+	// no user has one.
 	Busy func(invitation.User) facts.Busy
 	Pool *facts.Pool // makes the messages; may be nil
 }
@@ -49,14 +50,14 @@ type entry struct {
 	callers  []*caller    // the oldest first
 	index    *callerIndex // nil: the callers are searched linearly
 	count    int32        // how many of callers count for the user's limits
-	informed int32        // how many of callers were sent the current place
+	informed int32        // how many of callers have received the current location
 }
 
 type device struct {
 	name         invitation.Device
 	place        facts.Place
-	earlier      *facts.Place // the place of the previous home, which has not reported its end yet; nil: none
-	connectedAt  Time         // 0: unknown, as only the removal of its home has arrived
+	earlier      *facts.Place // the location of the previous home, until it reports that it has stopped
+	connectedAt  Time         // 0: unknown, because only the removal of its home has arrived
 	loginAt      Time         // 0: unknown
 	raisedFrom   uint64       // see facts.Register
 	registeredAt Time
@@ -65,7 +66,7 @@ type device struct {
 	busyReleased bool        // busy is valid only while the device is connected; see [Table.ReleaseBusy]
 }
 
-// caller is an invitation to the user. It is sent the places of devices that connect.
+// caller is an invitation to the user. When a device connects, its location is sent to the invitation.
 type caller struct {
 	id      invitation.ID
 	home    facts.Address
@@ -74,7 +75,7 @@ type caller struct {
 	cancel  invitation.Reason // as of its last message
 	waiting bool              // no device was connected at its last offer
 
-	counts bool // counts for the user's limits: it waits, and no device has connected since, whose home would count it
+	counts bool // it counts for the user's limits: it waits, and no device's home has counted it since
 }
 
 // New returns an empty table.
@@ -106,10 +107,10 @@ func (t *Table) Presence(now Time, members facts.Members, u invitation.User) inv
 	return invitation.PresenceOffline
 }
 
-// Places returns a user's devices with their places.
+// Places returns a user's devices with their locations.
 func (t *Table) Places(u invitation.User) []facts.Recipient { return t.users[u].places() }
 
-// places returns the devices with their places. e may be nil.
+// places returns the devices with their locations. e may be nil.
 func (e *entry) places() []facts.Recipient {
 	var f facts.Facts
 	if e != nil {
@@ -126,8 +127,8 @@ func (t *Table) Expire(now Time) { t.ExpireInBatches(now, func() {}) }
 // expireBatch is how many users ExpireInBatches checks between two pauses.
 const expireBatch = 256
 
-// ExpireInBatches is [Table.Expire] for a table that others wait for: it calls pause after each batch of users. The
-// table may be used during pause.
+// ExpireInBatches is [Table.Expire] for a table that other goroutines wait for. It calls pause after each batch of
+// users. The table may be used during pause.
 func (t *Table) ExpireInBatches(now Time, pause func()) {
 	checked := 0
 	for u, s := range t.users {
@@ -177,7 +178,7 @@ func (s *slot) sweep(now Time) {
 }
 
 // Receive handles a message to the directory and returns the messages to send. The next call reuses their slice.
-// members are the members that the node reaches, and owner returns the one that has a user's part of the directory.
+// members are the members that the node reaches, and owner returns the member that has a user's part of the directory.
 func (t *Table) Receive(
 	now Time, members facts.Members, owner func(invitation.User) facts.Member, m *facts.Message,
 ) []*facts.Message {
@@ -227,7 +228,7 @@ func (r *request) sendSync(to facts.Address, sync *facts.Sync) {
 	r.send(to, r.table.config.Pool.NewSync(sync))
 }
 
-// forwardTo forwards the current message to the home of a device. SentAt stays.
+// forwardTo forwards the current message to the home of a device. SentAt is not changed.
 func (r *request) forwardTo(d *device, sync *facts.Sync) {
 	m := r.table.config.Pool.NewSync(sync)
 	m.From, m.Route, m.SentAt = r.in.From, facts.Forwarded, r.in.SentAt

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// TestOddMessages: a message that lacks what it is about changes nothing and is not answered. How the directory works
-// is tested in internal/verify/sim.
+// TestOddMessages: a message that lacks its subject changes nothing and is not answered. How the directory works is
+// tested in internal/verify/sim.
 func TestOddMessages(t *testing.T) {
 	node := facts.NewMember("a", 1)
 	from, to := facts.Address{Node: node, Device: facts.Device{User: "alice", Name: "a"}}, facts.Address{
@@ -35,7 +35,8 @@ func TestOddMessages(t *testing.T) {
 	}
 }
 
-// TestManyDevices: logged out and lost devices leave few places behind, as every caller is sent all places.
+// TestManyDevices: logged out and lost devices leave few locations behind, because all locations are sent to every
+// caller.
 func TestManyDevices(t *testing.T) {
 	node := facts.NewMember("a", 1)
 	for _, single := range []bool{true, false} {

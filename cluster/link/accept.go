@@ -55,7 +55,7 @@ func (s *Stream) accept() {
 	}
 }
 
-// addConn counts a connection that is to send its hello. false: there are too many.
+// addConn counts a connection that awaits its handshake. It returns false if there are too many.
 func (s *Stream) addConn(conn net.Conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,7 +87,7 @@ func (s *Stream) serveInbound(raw net.Conn) {
 		return
 	}
 	if in == nil {
-		return // refused; the peer has the reason
+		return // rejected; the peer has the reason
 	}
 	err = s.readFrames(conn, reader, in)
 	if current := s.removeInbound(in); !current || s.ctx.Err() != nil {
@@ -100,7 +100,7 @@ func (s *Stream) serveInbound(raw net.Conn) {
 	s.config.Evidence(in.node, in.boot, fmt.Errorf("its connection broke: %w", err))
 }
 
-// causeOf returns the part of an error that is the same for all errors of its cause: all but addresses.
+// causeOf returns an error's text without the addresses, so that all errors with the same cause have the same text.
 func causeOf(err error) string {
 	var op *net.OpError
 	switch {
@@ -112,7 +112,7 @@ func causeOf(err error) string {
 	return "handshake " + err.Error()
 }
 
-// readHandshake reads a hello and answers it. in is nil if the answer was a refusal.
+// readHandshake reads a hello and answers it. in is nil if the answer was a rejection.
 func (s *Stream) readHandshake(raw net.Conn) (conn net.Conn, reader *frameReader, in *inbound, err error) {
 	conn = raw
 	if err := raw.SetDeadline(time.Now().Add(s.config.Timeout)); err != nil {
@@ -156,8 +156,8 @@ func (s *Stream) readHandshake(raw net.Conn) (conn net.Conn, reader *frameReader
 	return conn, reader, in, nil
 }
 
-// logRefusal logs a refusal. Peers that are not members are logged at level Debug: a node that joins, or was away, is
-// not a member at first.
+// logRefusal logs a rejected connection. Peers that are not members are logged at level Debug, because a node that
+// joins, or was away, is not a member at first.
 func (s *Stream) logRefusal(raw net.Conn, hello *peerpb.Hello, refusal peerpb.Refusal) {
 	if refusal == peerpb.Refusal_REFUSAL_STRANGER || refusal == peerpb.Refusal_REFUSAL_NODE {
 		s.counts.refused.Add(1)

@@ -8,19 +8,21 @@ import (
 	"time"
 )
 
-// The sender stamps envelopes with its clock when it queues them. The receiver keeps the lowest recent difference to
-// its own clock: the offset of the clocks plus the shortest transmission time. If the difference of a later stamp
-// exceeds that, the message was delayed by the excess: in the queue, by the network, or in a buffer of either node.
+// The sender stamps envelopes with its clock when it queues them. The receiver keeps the lowest recent difference
+// between a stamp and its own clock, which is the offset of the clocks plus the shortest transmission time. If the
+// difference of a later stamp exceeds that, the message was delayed by the excess: in the queue, by the network, or in
+// a buffer of either node.
 
 const (
 	stampSize = 8
-	// stampEvery is the largest age of a stamp that is used for another envelope.
+	// stampEvery is how long a stamp is reused for further envelopes.
 	stampEvery = 10 * time.Millisecond
 	// tolerance is subtracted from the measured delay, so that no deadline comes early. It exceeds the errors of the
 	// stamps and of the clock offset.
 	tolerance = 50 * time.Millisecond
-	// window is how long a difference counts at least; it counts for at most two windows. So clocks may drift apart by 300
-	// ppm before messages seem older than they are, and messages that were delayed by less than a window age correctly.
+	// window is the minimum time for which a difference is remembered. The maximum is two windows. So clocks may drift
+	// apart by 300 ppm before messages seem older than they are, and messages that were delayed by less than a window age
+	// correctly.
 	window = time.Minute
 )
 
@@ -63,8 +65,8 @@ func (o *clockOffset) observe(now, stamp ticks) time.Duration {
 	return min(o.lowest, o.lowestBefore)
 }
 
-// offset returns the clock offset of a peer. It is kept when a connection ends, because the first stamp on a new one
-// may be delayed, too.
+// offset returns the clock offset of a peer. It is kept when a connection ends, because the first stamp on a new
+// connection may be delayed, too.
 func (s *Stream) offset(node string, boot uint64) *clockOffset {
 	s.mu.Lock()
 	defer s.mu.Unlock()

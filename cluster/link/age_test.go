@@ -14,7 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster"
 )
 
-// road is a connection on which what one end writes waits while it is shut.
+// road is a connection that holds back written data while it is shut.
 type road struct {
 	net.Conn
 	mu   sync.Mutex
@@ -73,11 +73,11 @@ func (r *road) carry() {
 	}
 }
 
-// pair are two streams in a bubble, of which a sends to b, with what has come there: a line of text and its age.
+// pair has two streams in a bubble. a sends to b, and the pair records what arrives as a line of text and its age.
 type pair struct {
 	a, b *Stream
-	road chan *road  // of each connection of a's
-	shut atomic.Bool // whether the next one begins so
+	road chan *road  // receives the road of each connection that a opens
+	shut atomic.Bool // whether the next connection starts shut
 	mu   sync.Mutex
 	got  []string
 }
@@ -138,8 +138,8 @@ func (w *pair) is(t *testing.T, want ...string) {
 	w.got = nil
 }
 
-// TestHeldBack: what a network, a queue or a new connection holds back comes with its age, what follows without, and so
-// does what crosses a slow network that was never faster.
+// TestHeldBack: an envelope that the network, a queue or a new connection has delayed arrives with its age. Later
+// envelopes have no age, and neither do envelopes on a network that was always slow.
 func TestHeldBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newPair(t)
@@ -159,7 +159,7 @@ func TestHeldBack(t *testing.T) {
 		w.send(t, "after")
 		w.is(t, "first 3s", "second 1s", "after 0s")
 
-		w.a.SetPeers(nil) // another connection, of the same starts
+		w.a.SetPeers(nil) // a new connection between the same boots
 		synctest.Wait()
 		w.shut.Store(true)
 		w.a.SetPeers([]cluster.Member{toB})
@@ -189,7 +189,7 @@ func TestSlowNetwork(t *testing.T) {
 	})
 }
 
-// TestClocks: clocks that drift apart, and one that has stood still, count as what they are before long.
+// TestClocks: if clocks drift apart or one of them pauses, the measured ages soon become correct again.
 func TestClocks(t *testing.T) {
 	for _, drift := range []int64{-200, 200} { // ppm
 		o := &clockOffset{}
@@ -211,7 +211,7 @@ func TestClocks(t *testing.T) {
 		now += 1_000_000
 		stamp := now
 		if second >= 100 {
-			stamp -= 10_000_000 // the sender's machine stood still
+			stamp -= 10_000_000 // the sender's machine was paused
 		}
 		d := ageMeter{offset: o, stamp: stamp}
 		d.lowest = o.observe(now, stamp)
@@ -234,7 +234,7 @@ func TestStamps(t *testing.T) {
 	}
 }
 
-// TestOffsetsAreBounded: names that come and go leave nothing behind for long, and a start has a clock of its own.
+// TestOffsetsAreBounded: the offsets of departed peers are soon dropped, and each boot of a peer has its own offset.
 func TestOffsetsAreBounded(t *testing.T) {
 	s := &Stream{config: StreamConfig{MaxPeers: 4}, offsets: map[string]*clockOffset{}}
 	for i := range 100 {

@@ -2,7 +2,7 @@ package link
 
 import "sync"
 
-// blockSize is the most that one system call writes of a long queue.
+// blockSize is the most bytes of a long queue that one system call writes.
 const blockSize = 32 << 10
 
 var blockPool = sync.Pool{New: func() any { return new([blockSize]byte) }}

@@ -54,7 +54,7 @@ func TestStreamFlush(t *testing.T) {
 	}
 }
 
-// TestStreamSendBatched: what may wait goes with the next envelope, in its order, or before long.
+// TestStreamSendBatched: a batched envelope is written in order with the next envelope, or after a short delay.
 func TestStreamSendBatched(t *testing.T) {
 	a, b := open(t, "a", 1, nil), open(t, "b", 2, nil)
 	meet(a, b)
@@ -75,7 +75,7 @@ func TestStreamSendBatched(t *testing.T) {
 	}
 }
 
-// TestStreamFlushLeavesOut: what may wait for one peer does not go out with what another one is sent.
+// TestStreamFlushLeavesOut: a flush for one peer does not write the batched envelopes for another peer.
 func TestStreamFlushLeavesOut(t *testing.T) {
 	promise := new(scheduler)
 	promise.promise.Store(true)
@@ -84,7 +84,7 @@ func TestStreamFlushLeavesOut(t *testing.T) {
 	a.SetPeers([]cluster.Member{b.member, c.member})
 	eventually(t, "connected", connected(a, 2))
 	sent, once := 0, 0
-	// it does not wait for ever, and that moment may have come
+	// a batched envelope does not wait forever, and its delay may just have expired
 	eventually(t, "written once, five times in a row", func() bool {
 		before := a.Stats().Writes
 		if err := a.SendBatched(b.member, []byte("later")); err != nil {

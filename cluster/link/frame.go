@@ -33,7 +33,7 @@ const (
 	readBuffer  = 64 << 10
 )
 
-// errGarbage is wrapped by the errors about bytes that are not of the protocol.
+// errGarbage is wrapped by the errors about bytes that do not follow the protocol.
 var errGarbage = errors.New("not a peer")
 
 // appendHeader appends a frame's header.

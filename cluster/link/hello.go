@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// refusals are the texts of refusals.
+// refusals are the texts for the reasons to reject a peer.
 var refusals = map[peerpb.Refusal]string{
 	peerpb.Refusal_REFUSAL_CLUSTER:  "it is of another cluster",
 	peerpb.Refusal_REFUSAL_VERSION:  "there is no version of the peer protocol in common",
@@ -22,7 +22,7 @@ var refusals = map[peerpb.Refusal]string{
 	peerpb.Refusal_REFUSAL_FULL:     "there are as many connections as there may be",
 }
 
-// refusedError is the error of a connection that the other node has refused.
+// refusedError is the error of a connection that the other node has rejected.
 type refusedError struct{ refusal peerpb.Refusal }
 
 func (e *refusedError) Error() string {
@@ -32,8 +32,8 @@ func (e *refusedError) Error() string {
 	return fmt.Sprintf("refused for a reason %d that this version does not know", e.refusal)
 }
 
-// provesDeath reports whether an error of a connection is evidence that the peer is dead. A node that refuses this
-// node, for whatever this node is, lives.
+// provesDeath reports whether a connection's error is evidence that the peer is dead. A peer that rejects this node is
+// alive, unless the rejection says that another node or boot has answered at that address.
 func provesDeath(err error) bool {
 	var refused *refusedError
 	return !errors.As(err, &refused) || refused.refusal == peerpb.Refusal_REFUSAL_NODE
@@ -52,7 +52,7 @@ func (s *Stream) hello(to cluster.Member) ([]byte, error) {
 	return append(appendHeader([]byte(magic), frameHello, len(body)), body...), nil
 }
 
-// readAnswer reads the answer to hello. A refusal is an error, too.
+// readAnswer reads the answer to hello. A rejection is an error, too.
 func readAnswer(r *frameReader) (*peerpb.HelloAnswer, error) {
 	t, body, err := r.next(maxHello)
 	if err != nil {
@@ -94,7 +94,7 @@ func readHello(r *frameReader) (*peerpb.Hello, error) {
 	return hello, nil
 }
 
-// checkHello returns why a peer is refused, or REFUSAL_UNSPECIFIED.
+// checkHello returns why a peer is rejected, or REFUSAL_UNSPECIFIED.
 func (s *Stream) checkHello(hello *peerpb.Hello) peerpb.Refusal {
 	switch {
 	case hello.GetCluster() != s.config.Cluster:

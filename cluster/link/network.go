@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/cluster"
 )
 
-// Receive handles an envelope of a peer, and must not keep it. age is how long the envelope was delayed, as far as that
-// can be measured; 0: not longer than usual. It must not block.
+// Receive handles an envelope from a peer, and must not keep it. age is how long the envelope was delayed, as far as
+// that can be measured. An age of 0 means no unusual delay. Receive must not block.
 type Receive func(from string, envelope []byte, age time.Duration)
 
 // DefaultQueue is how many envelopes may be in flight from one node of a [Network] to another.
@@ -25,17 +25,18 @@ type NetworkOptions struct {
 	Fault func(from, to string, envelope []byte) Fate
 }
 
-// Fate is the fault that is applied to an envelope. The zero Fate: it arrives once, at once and in order.
+// Fate is the fault that is applied to an envelope. With the zero Fate the envelope arrives exactly once, immediately
+// and in order.
 type Fate struct {
 	Lost  bool
 	Twice bool
 	Delay time.Duration // over 0: later envelopes may overtake it
 }
 
-// Network is a network in memory, for several nodes in one process and for tests with faults. Envelopes are encoded, as
-// between processes, and have an age. Without a Fault with delays, envelopes between two nodes arrive in order. Each
-// node has one goroutine, until its link is closed. Safe for concurrent use, and usable in a testing/synctest bubble if
-// it was created there.
+// Network is a network in memory, for several nodes in one process and for tests with faults. Envelopes are encoded as
+// they are between processes, and have an age. Unless a Fault delays them, envelopes between two nodes arrive in order.
+// Each node has one goroutine, until its link is closed. A Network is safe for concurrent use, and usable in a
+// testing/synctest bubble if it was created there.
 type Network struct {
 	options NetworkOptions
 	fault   sync.Mutex // held while Fault decides
@@ -66,8 +67,8 @@ func (n *Network) Join(name string) (*Memory, error) {
 	return m, nil
 }
 
-// Cut drops all that one node sends to another from now on. It cuts one direction; a full cut takes two calls. Senders
-// get no error, as with an unplugged cable.
+// Cut drops everything that one node sends to another from now on. It cuts one direction; a full cut takes two calls.
+// Senders get no error, as with an unplugged cable.
 func (n *Network) Cut(from, to string) { n.setCut(from, to, true) }
 
 // Mend ends a cut.
@@ -219,7 +220,7 @@ func (m *Memory) run(receive Receive, done chan struct{}) {
 }
 
 // Close removes the node from the network, as a crash would: envelopes in flight to it are lost. It returns after the
-// last call of Receive, which therefore must not call it.
+// last call of Receive, which therefore must not call Close.
 func (m *Memory) Close() {
 	m.network.mu.Lock()
 	if m.network.nodes[m.name] == m {

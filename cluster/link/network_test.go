@@ -84,7 +84,7 @@ func TestNetworkKeepsOrder(t *testing.T) {
 	})
 }
 
-// TestNetworkCopies: a sender's buffer is the sender's again when Send returns.
+// TestNetworkCopies: the sender may reuse its buffer when Send returns.
 func TestNetworkCopies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := link.NewNetwork(link.NetworkOptions{})

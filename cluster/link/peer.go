@@ -17,7 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
-// peer is the outgoing connection to one member, in one start of that member.
+// peer is the outgoing connection to one boot of one member.
 type peer struct {
 	stream *Stream
 	member cluster.Member
@@ -57,7 +57,7 @@ func (p *peer) load() (queued int, up bool) {
 	return p.waiting.bytes, p.up
 }
 
-// send queues an envelope; later allows to delay it for a batch.
+// send queues an envelope. If later is set, the envelope may wait for a batch.
 func (p *peer) send(envelope []byte, later bool) error {
 	p.mu.Lock()
 	switch {
@@ -86,9 +86,9 @@ func (p *peer) send(envelope []byte, later bool) error {
 	return nil
 }
 
-// tooSlowLocked reports whether the peer reads more slowly than this node sends. Messages that arrive much too late
-// were repeated by then, which would keep the peer overloaded. The time to connect does not count, and neither does one
-// round trip, because a full TCP window opens no sooner than that.
+// tooSlowLocked reports whether the peer reads more slowly than this node sends. If messages arrived much too late,
+// their senders would have repeated them by then, which would keep the peer overloaded. The time to connect does not
+// count, and neither does one round trip, because a full TCP window opens no sooner than that.
 func (p *peer) tooSlowLocked() bool {
 	return p.up && p.waiting.bytes > 0 && p.stream.now().sub(p.since) > maxQueueTime+p.roundTrip
 }
@@ -141,7 +141,7 @@ func (p *peer) reportBroken(err error) {
 	}
 }
 
-// disconnect drops the queue, and refuses messages until the next connection.
+// disconnect drops the queue, and rejects messages until the next connection.
 func (p *peer) disconnect() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -217,8 +217,8 @@ func (p *peer) handshake(conn net.Conn) (net.Conn, *frameReader, error) {
 // errNoPong is the error of a connection on which nothing was received within the timeout.
 var errNoPong = errors.New("no pong within the timeout")
 
-// serve writes the queue until the connection breaks or the member leaves the view. A write may take as long as pongs
-// arrive: the peer is busy then.
+// serve writes the queue until the connection breaks or the member leaves the view. A write may block for as long as
+// pongs keep arriving, because the peer is then only busy.
 func (p *peer) serve(conn net.Conn, reader *frameReader) error {
 	ended := make(chan error, 1)
 	p.stream.running.Go(func() {

@@ -68,8 +68,8 @@ func (c cable) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// TestSilence: a cable that is pulled, without a word from anybody, is noticed on both sides within the timeout
-// and a ping; what stands idle for an hour stays.
+// TestSilence: both sides notice a silently pulled cable within the timeout plus a ping interval. A connection that is
+// idle for an hour stays open.
 func TestSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()
@@ -158,7 +158,8 @@ func TestPingIsNoBacklog(t *testing.T) {
 	})
 }
 
-// TestOverload: a node that works for longer than the timeout on what has come is alive, and gets all of it.
+// TestOverload: a node that needs longer than the timeout to handle its input counts as alive, and receives all
+// envelopes.
 func TestOverload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()
@@ -193,8 +194,8 @@ func TestOverload(t *testing.T) {
 	})
 }
 
-// TestSentTooMuch: a node that is sent three times what it can do gets what is new, and nothing is late soon after that
-// ends.
+// TestSentTooMuch: a node that receives three times as much as it can handle gets recent envelopes. Soon after the
+// overload ends, no envelope is late.
 func TestSentTooMuch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()
@@ -252,7 +253,7 @@ func TestStuckWriter(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer a.Close()
-		go func() { // says the right things, then nothing
+		go func() { // completes the handshake, then stays silent
 			conn, err := p.Accept()
 			if err != nil {
 				return

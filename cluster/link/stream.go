@@ -17,7 +17,7 @@ import (
 
 // StreamConfig configures a [Stream].
 type StreamConfig struct {
-	// Cluster, Node and Boot are those of the membership. Node and Boot are required.
+	// Cluster, Node and Boot have the same values as in the membership. Node and Boot are required.
 	Cluster string
 	Node    string
 	Boot    uint64
@@ -26,13 +26,13 @@ type StreamConfig struct {
 	// TLS authenticates both nodes. The default is none: anyone who reaches the port and knows a member's boot number can
 	// impersonate it.
 	TLS *TLS
-	// Admit reports whether a node is a member; others are refused. It must not block. The default admits all.
+	// Admit reports whether a node is a member; others are rejected. It must not block. By default all nodes are admitted.
 	Admit func(node string, boot uint64) bool
 	// Evidence is called when a connection to or from a peer was refused or broke, unless this node closed it. It must not
 	// block. The default does nothing.
 	Evidence func(node string, boot uint64, cause error)
-	// Queue is how many bytes may wait for a peer. Over it, and when the oldest have waited for a second plus
-	// the round trip, Send returns cluster.ErrBusy. The default value is 4 MiB.
+	// Queue is how many bytes may wait for a peer. Send returns cluster.ErrBusy above this limit, and also when the oldest
+	// bytes have waited for a second plus the round trip. The default value is 4 MiB.
 	Queue int
 	// MaxEnvelope is the largest envelope that is accepted from a peer, in bytes, at most 8 MiB. The default value is 256
 	// KiB.
@@ -43,17 +43,19 @@ type StreamConfig struct {
 	// default values are 1 s and 5 s. The gossip detects suspended processes sooner, and a busy process should not count
 	// as dead.
 	Ping, Timeout time.Duration
-	// Scheduler runs the actors. The default is none: the link's own goroutines pass on each envelope, and write.
+	// Scheduler runs the actors. By default there is none, and the link's own goroutines deliver each envelope and do the
+	// writing.
 	Scheduler Scheduler
-	// Logger gets connections at level Debug and refusals, once for each cause, at level Warn. The default discards.
+	// Logger gets connections at level Debug and rejections, once for each cause, at level Warn. By default nothing is
+	// logged.
 	Logger *slog.Logger
 
 	listener net.Listener                                             // tests: instead of Listen
 	dial     func(ctx context.Context, addr string) (net.Conn, error) // tests: instead of TCP
 }
 
-// Scheduler runs the actors on the goroutines that read envelopes, and writes on those that run actors. That saves
-// waking another goroutine, which at low load costs more than the work.
+// Scheduler runs the actors on the goroutines that read envelopes, and writes envelopes on the goroutines that run
+// actors. That saves waking another goroutine, which at low load costs more than the work.
 type Scheduler interface {
 	// DeliverAndRun calls deliver, which passes on envelopes that came together, and then may run actors for a while.
 	DeliverAndRun(deliver func())
@@ -75,7 +77,7 @@ const (
 	lastBackoff   = time.Second
 	// for TCP's handshake, plus the measured round trip; TLS and the hello have StreamConfig.Timeout
 	dialTimeout  = 2 * time.Second
-	maxRoundTrip = time.Second // the longest round trip that timeouts follow
+	maxRoundTrip = time.Second // the longest round trip that timeouts adapt to
 )
 
 func (c StreamConfig) withDefaults() (StreamConfig, error) {
@@ -193,7 +195,8 @@ func (s *Stream) Start(receive Receive) error {
 	return nil
 }
 
-// SetPeers implements cluster.Link. It connects to new members, and again to those with another start or address.
+// SetPeers implements cluster.Link. It connects to new members, and reconnects to members that have restarted or
+// changed their address.
 func (s *Stream) SetPeers(members []cluster.Member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -254,7 +257,7 @@ func (s *Stream) onBatchTimer() {
 	s.writeBatched()
 }
 
-// writeBatched writes the batched envelopes that no other envelope has taken along.
+// writeBatched writes the batched envelopes that were not written together with another envelope.
 func (s *Stream) writeBatched() {
 	for _, p := range *s.peers.Load() {
 		if queued, up := p.load(); up && queued > 0 {
@@ -265,7 +268,7 @@ func (s *Stream) writeBatched() {
 	}
 }
 
-// Flush writes what waits for the peers, as far as that goes without blocking. A [Scheduler] calls it.
+// Flush writes the queued envelopes, as far as possible without blocking. A [Scheduler] calls it.
 func (s *Stream) Flush() {
 	if !s.flushPending.Swap(false) {
 		return
@@ -289,7 +292,7 @@ func (s *Stream) willFlush() bool {
 }
 
 // Close closes all connections and drops the queues. It returns after the last call of Receive, which therefore must
-// not call it.
+// not call Close.
 func (s *Stream) Close() {
 	s.mu.Lock()
 	s.cancel()
@@ -301,7 +304,7 @@ func (s *Stream) Close() {
 	s.running.Wait()
 }
 
-// refuse logs the cause of a refusal, once for each cause and host.
+// refuse logs the cause of a rejected connection, once for each cause and host.
 func (s *Stream) refuse(cause string, remote net.Addr, err error, attrs ...slog.Attr) {
 	s.counts.refused.Add(1)
 	host := remote.String()

@@ -13,8 +13,8 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/link"
 )
 
-// TestStreamCarries: what is sent arrives, in order, in both directions, also what is sent before the
-// connection stands.
+// TestStreamCarries: envelopes arrive in order in both directions, including envelopes that were sent before the
+// connection was established.
 func TestStreamCarries(t *testing.T) {
 	a, b := open(t, "a", 1, nil), open(t, "b", 2, nil)
 	meet(a, b)
@@ -39,8 +39,8 @@ func TestStreamCarries(t *testing.T) {
 	}
 }
 
-// TestStreamSizes: envelopes from nothing to the largest one arrive whole; a larger one is refused by the
-// sender, also when only the receiver knows the bound.
+// TestStreamSizes: envelopes of every size from empty to the maximum arrive intact. The sender rejects a larger
+// envelope, even if only the receiver is configured with that limit.
 func TestStreamSizes(t *testing.T) {
 	const most = 100_000
 	a := open(t, "a", 1, nil)
@@ -93,8 +93,8 @@ func TestStreamIsBounded(t *testing.T) {
 	}
 }
 
-// TestStreamBreaks: the death of a peer is evidence on both connections at once; sends are refused, and go on
-// when the peer is back, also as another start.
+// TestStreamBreaks: the death of a peer is evidence on both connections at once. Sends fail, and work again when the
+// peer is back, even with a new boot.
 func TestStreamBreaks(t *testing.T) {
 	a, b := open(t, "a", 1, nil), open(t, "b", 2, nil)
 	meet(a, b)
@@ -128,14 +128,14 @@ func TestStreamBreaks(t *testing.T) {
 	eventually(t, "hung up", func() bool { return again.Stats().Inbound == 0 })
 }
 
-// TestStreamRefuses: who does not belong here is refused, and the cause is logged once at the node that
-// refuses.
+// TestStreamRefuses: a node that does not belong to the cluster is rejected, and the rejecting node logs the cause
+// once.
 func TestStreamRefuses(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*link.StreamConfig)
 		peer   func(*cluster.Member)
 		log    string
-		dead   bool // it speaks for the death of the one that was meant
+		dead   bool // the error is evidence that the intended peer is dead
 	}{
 		"another cluster": {change: func(c *link.StreamConfig) { c.Cluster = "prod" }, log: "another cluster"},
 		"stranger":        {change: func(c *link.StreamConfig) { c.Node = "stranger" }},
@@ -176,8 +176,7 @@ func TestStreamRefuses(t *testing.T) {
 	}
 }
 
-// TestStreamGarbage: whatever comes in on the port is refused and logged once, and peers are not
-// disturbed.
+// TestStreamGarbage: garbage on the port is rejected and logged once, and peers are not disturbed.
 func TestStreamGarbage(t *testing.T) {
 	a, b := open(t, "a", 1, nil), open(t, "b", 2, nil)
 	meet(a, b)

@@ -13,9 +13,9 @@ type StreamStats struct {
 	Bytes     uint64 // bytes written
 	Received  uint64 // envelopes
 	Dropped   uint64 // envelopes that were queued when a connection broke or a peer left
-	Busy      uint64 // envelopes refused because a queue was full
+	Busy      uint64 // envelopes rejected because a queue was full
 	Broken    uint64 // connections that broke or could not be made
-	Refused   uint64 // connections of others that were refused
+	Refused   uint64 // incoming connections that were rejected
 	Skipped   uint64 // frames of an unknown type
 }
 
@@ -23,7 +23,7 @@ type streamCounts struct {
 	sent, writes, bytes, received, dropped, busy, broken, refused, skipped atomic.Uint64
 }
 
-// Stats returns the counts. They are not from one instant.
+// Stats returns the counts. They are not a consistent snapshot.
 func (s *Stream) Stats() StreamStats {
 	c := &s.counts
 	stats := StreamStats{

@@ -15,10 +15,10 @@ import (
 // TLS configures mutual TLS: each node has a certificate for the same name from a common authority. The files are read
 // again when they have changed, so certificates can be renewed while the node runs; open connections are not affected.
 type TLS struct {
-	// Cert and Key are this node's certificate, with the chain to the authority, and its key. PEM files. The
-	// certificate must be good for both client and server.
+	// Cert and Key are PEM files with this node's certificate, including the chain to the authority, and its key. The
+	// certificate must be valid for both client and server authentication.
 	Cert, Key string
-	// CA has the certificates of the trusted authorities. A PEM file.
+	// CA is a PEM file with the certificates of the trusted authorities.
 	CA string
 	// Name is the DNS name that is in the certificate of every node. The default value is
 	// "ringfleet-node".
@@ -41,7 +41,7 @@ type material struct {
 	roots *x509.CertPool
 }
 
-// Check returns the first error in the files; [Listen] checks them, too. It sets Name if that has its default value.
+// Check returns the first error in the files; [Listen] checks them, too. It sets Name to its default if Name is empty.
 func (t *TLS) Check() error {
 	if t.Name == "" {
 		t.Name = "ringfleet-node"
@@ -125,7 +125,7 @@ func (t *TLS) server() *tls.Config {
 	}}
 }
 
-// verify checks that a client is a node: the authority may also issue certificates for others.
+// verify checks that a client is a node, because the authority may also issue certificates for other purposes.
 func (t *TLS) verify(state tls.ConnectionState) error {
 	if len(state.PeerCertificates) == 0 {
 		return errors.New("link: no certificate")

@@ -96,8 +96,8 @@ func withTLS(c *link.TLS) func(*link.StreamConfig) {
 	return func(s *link.StreamConfig) { s.TLS = c }
 }
 
-// TestTLS: nodes with certificates of one authority connect. Without a certificate, with one of another authority, or
-// with one that is not for a node, they are refused, in both directions.
+// TestTLS: nodes with certificates of one authority connect. Nodes are rejected in both directions if they have no
+// certificate, a certificate from another authority, or a certificate that is not for a node.
 func TestTLS(t *testing.T) {
 	ours, theirs := newAuthority(t), newAuthority(t)
 	a, b := open(t, "a", 1, withTLS(ours.node("a"))), open(t, "b", 2, withTLS(ours.node("b")))
@@ -137,11 +137,11 @@ func TestTLS(t *testing.T) {
 		defer conn.Close()
 		_, _ = conn.Write([]byte("ringpeer"))
 	}
-	// The others of above may still be trying, so it is the log that tells who was refused.
+	// The clients from above may still be trying, so the test uses the log to tell who was rejected.
 	eventually(t, "somebody is refused", func() bool { return strings.Contains(b.logged(), "somebody") })
 }
 
-// TestTLSFiles: files that cannot work are refused at the start, with the reason.
+// TestTLSFiles: files that cannot work are rejected at the start, with the reason.
 func TestTLSFiles(t *testing.T) {
 	ours, theirs := newAuthority(t), newAuthority(t)
 	hour := time.Now().Add(time.Hour)

@@ -7,9 +7,9 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/rawio"
 )
 
-// The queue of a peer is written in batches, by one writer at a time: either by flush, which goroutines that run actors
-// call and which does not block, or by the peer's own goroutine, which may block. If flush cannot write all of a batch,
-// it leaves the rest to that goroutine.
+// The queue of a peer is written in batches, by one writer at a time. One writer is flush, which does not block and is
+// called by goroutines that run actors. The other is the peer's own goroutine, which may block. If flush cannot write
+// all of a batch, it leaves the rest to that goroutine.
 
 // flush writes the queue, as far as possible without blocking. It skips a queue with batched envelopes only, unless all
 // is set. It returns false if the connection does not support this.
@@ -71,7 +71,7 @@ func (p *peer) write(conn net.Conn) error {
 	p.handedOver = p.handedOver && !writer
 	p.mu.Unlock()
 	if !writer {
-		return writeErr // another goroutine is writing: it wakes this one if something is left
+		return writeErr // another goroutine is writing, and wakes this one if something is left
 	}
 	err := p.writeBatch(conn)
 	p.mu.Lock()

@@ -10,11 +10,11 @@ import (
 	"slices"
 )
 
-// machine has the inputs of the choice of an address.
+// machine has the information from which an address is chosen.
 type machine struct {
 	addresses []ownAddress
-	// source returns this machine's source address for packets to another one, the zero value if there is no route. It
-	// sends nothing.
+	// source returns this machine's source address for packets to another machine, or the zero value if there is no route.
+	// It sends nothing.
 	source func(to netip.Addr) netip.Addr
 }
 
@@ -56,7 +56,7 @@ func thisMachine() (machine, error) {
 	return m, nil
 }
 
-// sourceTo uses the routes of the system: connecting a UDP socket sends nothing.
+// sourceTo asks the system's routing table by connecting a UDP socket. Connecting a UDP socket sends nothing.
 func sourceTo(to netip.Addr) netip.Addr {
 	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(to, DefaultPort)))
 	if err != nil {
@@ -66,9 +66,10 @@ func sourceTo(to netip.Addr) netip.Addr {
 	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()
 }
 
-// advertise returns the IP at which others reach a node that listens on every interface: one that a seed names, or the
-// source address to a seed; else a private one, that of the default route first; else that of the default route.
-// wildcard is the address that the node listens on, 0.0.0.0 or ::; its family is preferred.
+// advertise returns the IP at which other nodes reach a node that listens on every interface. It prefers an address of
+// this machine that a seed names, or the source address for a seed. Next it takes a private address, and tries the
+// default route's address first. After that it takes the default route's address even if it is not private. wildcard is
+// the address that the node listens on, 0.0.0.0 or ::, and addresses of its family are preferred.
 func (m machine) advertise(wildcard netip.Addr, seeds []netip.Addr) (netip.Addr, bool) {
 	usable := func(ip netip.Addr) bool { return ip.IsGlobalUnicast() && m.has(ip) }
 	for _, seed := range seeds {

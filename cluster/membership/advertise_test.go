@@ -86,7 +86,7 @@ func TestAdvertise(t *testing.T) {
 	}
 }
 
-// TestVirtualInterfaces: what is a network within a machine, by its name.
+// TestVirtualInterfaces: the name of an interface shows whether its network is internal to the machine.
 func TestVirtualInterfaces(t *testing.T) {
 	for name, want := range map[string]bool{
 		"docker0": true, "br-0123456789ab": true, "virbr0": true, "vethab12": true, "cni0": true,

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 )
 
-// TestMissedNews: a node loses all packets with the news of a drain, and later those of a join. Each time it learns the
-// news from its next probes. Nodes that have the same members compare no lists.
+// TestMissedNews: a node loses all packets with the news of a drain, and later all packets with the news of a join.
+// Each time it learns the news from its next probes. Nodes that have the same members compare no lists.
 func TestMissedNews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -34,13 +34,13 @@ type Timing struct {
 	// A value of half of Probe or more is lowered to two fifths, which is logged: indirect probes take
 	// twice the timeout, and if their answers come too late, this node considers itself slow.
 	ProbeTimeout time.Duration
-	// Gossip is how often news is sent to three other members. The default value is 100 ms.
+	// Gossip is how often updates are sent to three other members. The default value is 100 ms.
 	Gossip time.Duration
-	// Sync is how often the complete list is compared with that of another member. The default value is 15 s.
+	// Sync is how often the complete list is compared with another member's list. The default value is 15 s.
 	Sync time.Duration
-	// Rejoin is how often a node with others tries to join its seeds and lost members. The default value is 10 s. After
-	// the loss of a member the interval is a twentieth of the time since the loss, between Rejoin/10 and Rejoin. A node
-	// that is alone starts with 200 ms and doubles that up to the current interval, or up to Rejoin/10 while it is
+	// Rejoin is how often a node that is not alone tries to join its seeds and lost members. The default value is 10 s.
+	// After the loss of a member the interval is a twentieth of the time since the loss, between Rejoin/10 and Rejoin. A
+	// node that is alone starts with 200 ms and doubles that up to the current interval, or up to Rejoin/10 while it is
 	// joining.
 	Rejoin time.Duration
 }
@@ -50,17 +50,17 @@ const (
 	firstJoin = 200 * time.Millisecond
 	// viewDelay is how long changes are collected before a new view.
 	viewDelay = 20 * time.Millisecond
-	// reprobeInterval is how often a member is probed that a probe has found dead and that is still in the gossip.
+	// reprobeInterval is how often this node probes a member again that it has found dead but that is still in the gossip.
 	reprobeInterval = time.Second
 )
 
 // Config configures this node and how it finds others.
 type Config struct {
-	// Cluster is the name of the cluster; nodes of another one are refused. The default value is
-	// "ringfleet".
+	// Cluster is the name of the cluster; nodes of another cluster are rejected. The default value is "ringfleet".
 	Cluster string
-	// Namespace is the namespace of the cluster, for example in Kubernetes. Nodes of different namespaces refuse each
-	// other: clusters of the same name may reuse addresses of each other. The default is none, which matches all.
+	// Namespace is the namespace of the cluster, for example in Kubernetes. Nodes of different namespaces reject each
+	// other, because clusters with the same name may reuse each other's addresses. The default is none, which matches
+	// every namespace.
 	Namespace string
 	// Name is the name of this node, the same after a restart. Required.
 	Name string
@@ -70,7 +70,7 @@ type Config struct {
 	// "127.0.0.1:7946".
 	Bind string
 	// Advertise is the IP:port at which others reach Bind. The default is Bind. If that is every interface, it is the
-	// source address to a seed, else a private address, else that of the default route.
+	// source address to a seed, else a private address, else the address of the default route.
 	Advertise string
 	// Peer and Gateway are the addresses for peers and for clients, host:port, as sent to other members. If the host is
 	// empty or every interface, the host of the gossip is sent.
@@ -81,24 +81,25 @@ type Config struct {
 	Features cluster.Features
 	// Lifecycle is the first lifecycle of this node. The default is cluster.Joining.
 	Lifecycle cluster.Lifecycle
-	// Seeds are addresses of other members: IP:port; name:port, where the name may resolve to several addresses;
-	// file:PATH, a file with one of these on each line. They are looked up again for each attempt. The default port is 7946.
-	// The default is none: others must find this node.
+	// Seeds are addresses of other members. A seed is IP:port, name:port or file:PATH. A name may resolve to several
+	// addresses, and a file has one seed on each line. Seeds are looked up again for each attempt. The default port is
+	// 7946. Without seeds, other nodes must find this node.
 	Seeds []string
 	// Keys encrypt the gossip: 16, 24 or 32 bytes each. The first one encrypts, all of them decrypt. The
 	// default is none: the gossip is neither secret nor authenticated.
 	Keys [][]byte
-	// OnView is called with each new view, for the first one before Start returns. It should be fast.
+	// OnView is called with each new view. The first call happens before Start returns. It should be fast.
 	OnView func(cluster.View)
 	// OnConflict is called when another node of this name, which started earlier, is alive. This node is in no view then,
-	// and should end. The default is to log only.
+	// and should stop. The default is to log only.
 	OnConflict func(error)
-	// NameTimeout is how long a node that is still joining waits for that other node to end, before OnConflict is
-	// called. Its view is empty meanwhile. The default is not to wait.
+	// NameTimeout is how long a node that is still joining waits for that other node to stop, before OnConflict is called.
+	// Its view is empty meanwhile. The default is not to wait.
 	NameTimeout time.Duration
 	// Timing of the gossip.
 	Timing Timing
-	// Logger gets changes of members at level Info and refusals, once for each cause, at level Warn. The default discards.
+	// Logger gets changes of members at level Info and rejections, once for each cause, at level Warn. By default nothing
+	// is logged.
 	Logger *slog.Logger
 	// Resolver looks up the names of seeds. The default is net.DefaultResolver.
 	Resolver Resolver
@@ -199,7 +200,7 @@ func checkKey(key []byte) error {
 	return nil
 }
 
-// splitAddress parses an IP:port; what is its name in the error.
+// splitAddress parses an IP:port. The argument what names the address in the error.
 func splitAddress(what, address string) (ip string, port int, err error) {
 	ip, text, err := net.SplitHostPort(address)
 	if err == nil && net.ParseIP(ip) == nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// countValid is how long a member's number of connections is valid: two of three messages may be lost.
+// countValid is how long a member's number of connections is valid. It is long enough that two of three messages may be
+// lost.
 const countValid = 35 * time.Second
 
 // SendConnections sends the other members the number of devices that are connected to this node. Call it every 10 s.
@@ -32,7 +33,7 @@ func (m *Membership) SendConnections(count int) {
 }
 
 // Connections returns the number of devices that are connected to each other member that serves, in no order. ok is
-// false if the number of one of them is older than [countValid].
+// false if the count of any member is older than [countValid].
 func (m *Membership) Connections() (counts []int, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TestConnections: a node knows how many connections the others have, or that it does not know it.
+// TestConnections: a node knows how many connections the others have, or knows that its numbers are outdated.
 func TestConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -31,6 +31,6 @@ func TestConnections(t *testing.T) {
 		all[1].SendConnections(7)
 		want(0, 7)
 		time.Sleep(10 * time.Second)
-		want() // of one it is too long ago
+		want() // one node's number is too old
 	})
 }

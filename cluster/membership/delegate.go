@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
-// The callbacks of memberlist. It holds a lock during them, so they must not call it or wait.
+// These are the callbacks of memberlist. It holds a lock while it calls them, so they must not call memberlist or wait.
 
 // delegate returns this node's metadata, and receives messages.
 type delegate Membership
@@ -64,7 +64,7 @@ func (m *Membership) nodeChanged(n *memberlist.Node) {
 	}
 	member, err := decodeMeta(m.config.place(), n.Name, n.Address(), n.Meta)
 	if err != nil {
-		return // NotifyAlive has refused it
+		return // NotifyAlive has rejected it
 	}
 	m.mu.Lock()
 	changed := m.roster.set(n.Name, member)
@@ -74,7 +74,7 @@ func (m *Membership) nodeChanged(n *memberlist.Node) {
 	}
 }
 
-// admission refuses nodes that do not belong to the cluster.
+// admission rejects nodes that do not belong to the cluster.
 type admission Membership
 
 var (
@@ -82,14 +82,14 @@ var (
 	_ memberlist.MergeDelegate = (*admission)(nil)
 )
 
-// NotifyAlive refuses a node.
+// NotifyAlive rejects a node that does not belong to the cluster.
 func (a *admission) NotifyAlive(n *memberlist.Node) error {
 	_, err := (*Membership)(a).admit(n)
 	return err
 }
 
 // NotifyMerge refuses to compare lists with a node of another cluster, and with a node whose list has only nodes that
-// would be refused.
+// would be rejected.
 func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
 	var first error
 	suitable := false
@@ -112,7 +112,7 @@ func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
 	return first
 }
 
-// admit returns why a node is refused, which it logs.
+// admit logs and returns the reason why a node is rejected.
 func (m *Membership) admit(n *memberlist.Node) (cause string, err error) {
 	if n.Name == m.gossip {
 		return "", nil

@@ -13,9 +13,9 @@
 //
 // A member's name is the same after a restart; its boot number is higher. In the gossip each start is a node of its
 // own, name@boot, so others notice a restart within a round of gossip, at the same address or another one. If two live
-// nodes have one name, the one that started first is the member; the other one is in no view, and its
-// [Config].OnConflict is called if the first one is still alive after [Config].NameTimeout. Until it is known whether
-// the first is alive, it is probed.
+// nodes have one name, the one that started first is the member. The second node is in no view, and its
+// [Config].OnConflict is called if the first node is still alive after [Config].NameTimeout. The first node is probed
+// until it is known whether it is alive.
 //
 // # Guarantees
 //
@@ -27,13 +27,13 @@
 // # Failure detection
 //
 // memberlist probes members: with the default timing a lost node is removed within some seconds. Other sources can be
-// faster, like a link whose connection was refused or broke. They call [Membership.Evidence]: then the member is probed
+// faster, like a link whose connection was refused or broke. They call [Membership.Evidence]. The member is then probed
 // at once, directly and through three others, and removed from the view if none reaches it, after about 600 ms. This
 // result applies to this node only, until memberlist agrees. The member is probed again every second, and returns to
 // the view when it answers.
 //
-// The timeouts of these probes follow the round trip. Each second a node pings one member to measure it, and waits that
-// much longer for the member's answers. This needs cluster.FeaturePing in the member's [Config].Features.
+// The timeouts of these probes adapt to the round trip. Each second a node pings one member to measure it, and waits
+// that much longer for the member's answers. This needs cluster.FeaturePing in the member's [Config].Features.
 //
 // A node keeps trying to join its seeds and, for a day, the last addresses of lost members, so that a cluster heals
 // after a partition. It tries most often right after the loss; see [Timing].Rejoin.

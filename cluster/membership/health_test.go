@@ -10,13 +10,13 @@ import (
 	"github.com/ringfleet/ringfleet/cluster"
 )
 
-// loss is the reaction of the other nodes to the death of one without evidence from connections.
+// loss is the reaction of the other nodes to the death of one node, without evidence from connections.
 type loss struct {
 	health int           // the worst health score of a node that lives
-	seen   time.Duration // until the last of them has it out of its view
+	seen   time.Duration // until the last node has removed the dead node from its view
 }
 
-// lose ends one of n nodes, and watches the others for 20 s.
+// lose stops one of n nodes, and watches the others for 20 s.
 func lose(t *testing.T, n int, timing Timing) loss {
 	t.Helper()
 	var l loss
@@ -60,7 +60,7 @@ func lose(t *testing.T, n int, timing Timing) loss {
 	return l
 }
 
-// TestTheDeadDoNotMakeTheLivingIll: who does not answer is no sign that the others are slow.
+// TestTheDeadDoNotMakeTheLivingIll: a node that does not answer does not worsen the health score of the other nodes.
 func TestTheDeadDoNotMakeTheLivingIll(t *testing.T) {
 	for _, tt := range []struct {
 		n      int

@@ -65,9 +65,9 @@ func (m *Membership) join() {
 	}
 }
 
-// rejoinInterval returns the time until the next round. It is short after a loss, as calls wait for the end of a
-// partition, and grows with the age of the loss. It is also short while this node is joining, because clients wait for
-// that.
+// rejoinInterval returns the time until the next round. It is short after a loss, because calls wait for the end of a
+// partition, and grows with the time since the loss. It is also short while this node is joining, because clients wait
+// for that.
 func (m *Membership) rejoinInterval() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -143,8 +143,8 @@ func (m *Membership) hasMember(address string) bool {
 	return false
 }
 
-// joinAll joins several addresses in parallel, as each attempt can take seconds. It returns the addresses of nodes that
-// answered but cannot be joined.
+// joinAll joins several addresses in parallel, because each attempt can take seconds. It returns the addresses of nodes
+// that answered but cannot be joined.
 func (m *Membership) joinAll(targets []string) (rejected []string) {
 	var mu sync.Mutex
 	var running sync.WaitGroup

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestFifty: fifty nodes converge after their start, after ten are lost at once, and after a split into
-// halves heals. It prints how long that takes and what it costs, all together and for each node a second.
+// TestFifty: fifty nodes converge after their start, after ten are lost at once, and after a split into halves heals.
+// It prints how long that takes and what it costs, in total and per node and second.
 func TestFifty(t *testing.T) {
 	if testing.Short() {
 		t.Skip("half a minute under the race detector")
@@ -67,8 +67,8 @@ func TestFifty(t *testing.T) {
 	})
 }
 
-// TestTraffic: at rest a node sends as much in a large cluster as in a small one, but for
-// the list of members, which is compared with one other each 15 s.
+// TestTraffic: at rest a node sends as much in a large cluster as in a small one, except for the member list, which it
+// compares with one other node every 15 s.
 func TestTraffic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("some seconds under the race detector")
@@ -109,7 +109,7 @@ func (m *meter) rest(what string, nodes int) (packets, bytes float64) {
 	return m.report(what, nodes)
 }
 
-// report returns how many packets and bytes each node has sent a second, those that were lost included.
+// report returns how many packets and bytes each node has sent per second, including lost packets.
 func (m *meter) report(what string, nodes int) (packets, bytes float64) {
 	m.world.t.Helper()
 	before := *m

@@ -27,7 +27,7 @@ type logWriter struct {
 // text, which may be truncated.
 var variable = regexp.MustCompile(`'[^']*'|"(\\.|[^"\\])*("|\\?$)|\b[0-9a-f]{6,}\b|\d+`)
 
-// from matches the address of a peer, without its port, at the end of a line: elsewhere the text may come from a peer.
+// from matches the address of a peer, without its port, at the end of a line. Elsewhere the text may come from a peer.
 var from = regexp.MustCompile(`from=\[?([0-9a-f:.]+?)\]?:\d+$`)
 
 // causeOf returns the part of a message that is the same for all messages of its cause: the failed action and the peer.
@@ -73,11 +73,11 @@ func (w *logWriter) Write(line []byte) (int, error) {
 		w.logger.LogAttrs(context.Background(), slog.LevelDebug, "gossip",
 			renamed.WithOldKeys(slog.String("detail", message))...)
 	default:
-		// causeOf needs the whole line, as it does not recognize truncated parts.
+		// causeOf needs the whole line, because it does not recognize truncated parts.
 		w.once.Log(level, causeOf(string(text)), "gossip", renamed.WithOldKeys(slog.String("detail", message))...)
 	}
 	return len(line), nil
 }
 
-// isOwnRefusal reports whether a line repeats a refusal of this package.
+// isOwnRefusal reports whether a line repeats a rejection by this package.
 func isOwnRefusal(text []byte) bool { return bytes.Contains(text, []byte(errRefused.Error())) }

@@ -45,7 +45,7 @@ type Membership struct {
 	probing     map[string]bool
 	waiting     map[uint64]chan bool // receivers of answers to probe requests, by their number
 	asked       uint64               // the number of the last probe request
-	helping     int                  // probe requests of others in progress
+	helping     int                  // other nodes' probe requests in progress
 	conflict    bool                 // OnConflict was called
 	nameTakenAt time.Time            // when an earlier node with this node's name first answered
 	seeds       Seeds
@@ -59,11 +59,11 @@ type Stats struct {
 	Probes   uint64 // probes after evidence, of dead members, and for other nodes
 	Verdicts uint64 // members found dead by probes
 	Revivals uint64 // members that answered after that
-	Refusals uint64 // messages about refused nodes
+	Refusals uint64 // messages about rejected nodes
 }
 
 // Start starts the gossip, and keeps joining other nodes until [Membership.Stop]. It returns when the sockets are open,
-// also if no other node is reachable. The error names the invalid setting, or the address that cannot be opened.
+// even if no other node is reachable. The error names the invalid setting, or the address that cannot be opened.
 func Start(config Config) (*Membership, error) {
 	given := config.Timing.ProbeTimeout
 	config, err := config.withDefaults()
@@ -107,7 +107,7 @@ func (m *Membership) create() error {
 	c.ProbeInterval, c.ProbeTimeout = timing.Probe, timing.ProbeTimeout
 	c.GossipInterval, c.PushPullInterval = timing.Gossip, timing.Sync
 	c.TCPTimeout = 3 * time.Second
-	c.RetransmitMult = 12       // with 6, some of 50 nodes miss some news until they compare lists
+	c.RetransmitMult = 12       // with 6, a 50-node cluster misses updates until the next comparison of lists
 	c.EnableCompression = false // the packets are small
 	c.LogOutput = memberlistLog(m.config.Logger, m.once)
 	c.Delegate, c.Events, c.Alive, c.Merge = (*delegate)(m), (*events)(m), (*admission)(m), (*admission)(m)
@@ -176,8 +176,8 @@ func (m *Membership) View() cluster.View {
 	return m.view
 }
 
-// Knows reports whether this start of a node is in the gossip, so that it may connect as a peer. That includes members
-// that this node has found dead, as this node may be the one that is cut off.
+// Knows reports whether this boot of a node is in the gossip, so that it may connect as a peer. That includes members
+// that this node has found dead, because this node may be the one that is cut off.
 func (m *Membership) Knows(name string, boot uint64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -227,7 +227,7 @@ func (m *Membership) publish() {
 	m.mu.Lock()
 	members, contested := m.roster.members()
 	if m.roster.self.Lifecycle == cluster.Joining && !slices.Contains(members, m.roster.self) {
-		// Its name is in use. If it connected to the members, it would replace the connections of the name's owner.
+		// This node's name is in use. If it connected to the members, it would replace the connections of the name's owner.
 		members = nil
 	}
 	same := m.stats.Views > 0 && slices.Equal(members, m.view.Members)
@@ -352,9 +352,10 @@ func (m *Membership) KeyIDs() []string {
 	return ids
 }
 
-// Leave informs the others that this node leaves, so that they need not detect it, and stops. It waits until gossip has
-// sent the news often enough, usually about 0.6 s, and at most until the deadline of ctx or about 3 s. If ctx is
-// canceled already, it does not wait. After an error the node has stopped, too, but others may not know.
+// Leave tells the other members that this node is leaving, so that they need not detect it, and then stops the gossip.
+// It waits until gossip has sent the news often enough, usually about 0.6 s, and at most until the deadline of ctx or
+// about 3 s. If ctx is canceled already, it does not wait. After an error the node has stopped, too, but others may not
+// know.
 func (m *Membership) Leave(ctx context.Context) error {
 	if err := m.setLifecycle(cluster.Left, timeLeft(ctx, updateTimeout)); err != nil {
 		return err
@@ -367,7 +368,7 @@ func (m *Membership) Leave(ctx context.Context) error {
 	return nil
 }
 
-// timeLeft returns how long to wait: until the deadline of ctx, but at most for limit. memberlist takes 0 for no limit.
+// timeLeft returns how long to wait: until the deadline of ctx, but at most for limit. memberlist treats 0 as no limit.
 func timeLeft(ctx context.Context, limit time.Duration) time.Duration {
 	if ctx.Err() != nil {
 		return time.Nanosecond
@@ -378,8 +379,8 @@ func timeLeft(ctx context.Context, limit time.Duration) time.Duration {
 	return max(limit, time.Nanosecond)
 }
 
-// Stop ends the gossip without informing others, as a crash would. It waits for running operations, some seconds if a
-// node that is being joined does not answer. Calling it again does nothing.
+// Stop ends the gossip without informing others, as a crash would. It waits for running operations, which takes a few
+// seconds if a node that is being joined does not answer. Calling it again does nothing.
 func (m *Membership) Stop() {
 	m.mu.Lock()
 	m.left = true

@@ -138,16 +138,16 @@ func TestCrash(t *testing.T) {
 	})
 }
 
-// TestEvidence: a broken connection is checked by a probe, and a death is acted on after two rounds of probes, or up to
-// four by a node that doubts itself, because it has just missed the answer to a probe of memberlist's; a false alarm
-// changes nothing.
+// TestEvidence: a broken connection starts a probe, and a dead node is removed after two rounds of probes. A node that
+// suspects itself of being slow, because it has just missed the answer to one of memberlist's probes, takes up to four
+// rounds. A false alarm changes nothing.
 func TestEvidence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		all := w.startAll(5)
 		w.await("joined", 10*time.Second, see(all, namesOf(all)...))
 		all[0].Evidence("node-1", 0, errBroken)
-		all[0].Evidence("node-1", 99, errBroken) // another start of it: not there
+		all[0].Evidence("node-1", 99, errBroken) // another boot of that node, which is not a member
 		all[0].Evidence("node-7", 0, errBroken)  // nobody
 		all[0].Evidence("node-0", 0, errBroken)  // itself
 		time.Sleep(2 * time.Second)
@@ -165,7 +165,8 @@ func TestEvidence(t *testing.T) {
 	})
 }
 
-// TestSecondChance: a node that lets the first probes go unanswered, as it does not get a processor, is not dead.
+// TestSecondChance: a node that lets the first probes go unanswered, because it gets no CPU time, does not count as
+// dead.
 func TestSecondChance(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -192,7 +193,7 @@ func TestSecondChance(t *testing.T) {
 	})
 }
 
-// TestOneWayIsNotDeath: a node that this one cannot reach, and others can, stays.
+// TestOneWayIsNotDeath: a node stays in the view if this node cannot reach it but other nodes can.
 func TestOneWayIsNotDeath(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -263,7 +264,8 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestNameInUse: a second node of a name is in no view, and OnConflict is called; the first one is not affected.
+// TestNameInUse: a second node with the same name is in no view, and OnConflict is called; the first one is not
+// affected.
 func TestNameInUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -337,8 +339,9 @@ func TestLoss(t *testing.T) {
 	})
 }
 
-// TestAddressOfAnotherCluster: two clusters of one name and one key, as of one set of manifests in two namespaces, stay
-// apart when a node of one gets the address that a node of the other had, and is looked for there.
+// TestAddressOfAnotherCluster: two clusters have the same name and key, like one set of manifests in two namespaces.
+// They stay apart when a node of one cluster gets the former address of a node of the other, which then looks for its
+// lost node there.
 func TestAddressOfAnotherCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

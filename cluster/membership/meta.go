@@ -47,10 +47,10 @@ func encodeMeta(in place, m cluster.Member) ([]byte, error) {
 	return data, nil
 }
 
-// errRefused is wrapped by the errors about refused nodes.
+// errRefused is wrapped by the errors about rejected nodes.
 var errRefused = errors.New("membership: not let in")
 
-// refusal is the error about a refused node; cause is the same for all nodes that are refused for the same reason.
+// refusal is the error about a rejected node. cause is the same for all nodes that are rejected for the same reason.
 type refusal struct{ cause, text string }
 
 func (r *refusal) Error() string { return errRefused.Error() + ": " + r.text }

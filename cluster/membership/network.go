@@ -19,8 +19,8 @@ const (
 )
 
 // Network is a gossip network in memory, for tests and for several nodes in one process. Tests can cut connections, and
-// drop or delay packets; connecting to a node that is gone fails at once. Safe for concurrent use, and usable in a
-// testing/synctest bubble if the nodes were created there.
+// drop or delay packets; connecting to a node that is gone fails at once. A Network is safe for concurrent use, and
+// usable in a testing/synctest bubble if the nodes were created there.
 type Network struct {
 	packets, streams, bytes atomic.Uint64
 
@@ -36,7 +36,7 @@ func NewNetwork() *Network {
 	return &Network{nodes: map[string]*transport{}, cuts: map[[2]string]bool{}}
 }
 
-// Cut drops all that the node at one address sends to another from now on, in one direction.
+// Cut drops everything that the node at one address sends to another from now on, in one direction.
 func (n *Network) Cut(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

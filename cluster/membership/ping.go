@@ -13,7 +13,8 @@ import (
 // away than that timeout could never be measured, and would always look dead. So members send their own pings. A pong
 // carries the time of its ping, and is a measurement even if it arrives after the timeout.
 
-// maxRoundTrip is the longest round trip that timeouts follow. A longer one comes from a process that was paused.
+// maxRoundTrip is the longest round trip that timeouts adapt to. A longer round trip comes from a process that was
+// paused.
 const maxRoundTrip = time.Second
 
 // roundTrip holds the last two measurements of the round trip to a member.

@@ -18,9 +18,9 @@ import (
 const (
 	// helpers is how many other members are asked to probe a member.
 	helpers = 3
-	// maxMissed is how many rounds of probes a member may miss before it counts as dead, and extraMissed how many more at
-	// most while this node may be slow itself. maxRounds limits all rounds, including those that do not count because this
-	// node was late by more than maxLate.
+	// maxMissed is how many rounds of probes a member may miss before it counts as dead. extraMissed is how many more
+	// rounds it may miss while this node may be slow itself. A round does not count if this node was late by more than
+	// maxLate. maxRounds limits all rounds, including the ones that do not count.
 	maxMissed   = 3
 	extraMissed = 2
 	maxRounds   = 8
@@ -34,8 +34,8 @@ const (
 var errContested = errors.New("another node has this name")
 
 // Evidence reports a sign that a member is dead: a connection that was refused or that broke. The member is probed at
-// once, and removed from the view if it cannot be reached. boot is the start of the member; 0 stands for the one in the
-// view. It does not wait, and may be called often.
+// once, and removed from the view if it cannot be reached. boot is the member's boot number, and 0 means the boot in
+// the view. Evidence does not wait, and may be called often.
 func (m *Membership) Evidence(name string, boot uint64, cause error) {
 	m.mu.Lock()
 	gossip, ok := m.roster.find(name, boot)
@@ -63,9 +63,9 @@ func (m *Membership) startProbe(gossip string, cause error) {
 	})
 }
 
-// probe reports whether a node answers this one, or one of some others. A node that gets no processor in time looks
-// dead. So it may miss a round, and more of them while this node may be slow itself: by memberlist's health score, or
-// because the round took longer than its timeouts.
+// probe reports whether a node answers this node or one of a few helpers. A node that gets no CPU time looks dead, so
+// it may miss one round. It may miss more rounds while this node may be slow itself, which is the case if memberlist's
+// health score says so or if the round took longer than its timeouts.
 func (m *Membership) probe(gossip, address string) bool {
 	pong := m.nextPong(gossip) // shared by all rounds, so that a late pong counts, too
 	for round, silent := 0, 0; silent < maxMissed+min(m.list.GetHealthScore(), extraMissed) && round < maxRounds; round++ {
@@ -111,7 +111,7 @@ func (m *Membership) probeOnce(gossip, address string, pong <-chan struct{}) (al
 }
 
 // ping sends a direct probe, and waits for the measured round trip plus the probe timeout. pong is the result of
-// nextPong. If it is nil, the node is sent memberlist's ping, which waits for the probe timeout only.
+// nextPong. If it is nil, ping uses memberlist's ping, which waits for the probe timeout only.
 func (m *Membership) ping(gossip, address string, pong <-chan struct{}) bool {
 	m.mu.Lock()
 	m.stats.Probes++
@@ -167,7 +167,7 @@ func (m *Membership) finishProbe(gossip string, alive bool, cause error) {
 	}
 }
 
-// nameTaken handles an answer of an earlier node that has the name of this one. That node may be about to end, for
+// nameTaken handles an answer from an earlier node that has this node's name. That node may be about to stop, for
 // example in a pod that was deleted by force. So the conflict is reported only after Config.NameTimeout, and only once.
 func (m *Membership) nameTaken(gossip string) {
 	m.mu.Lock()
@@ -194,7 +194,7 @@ func (m *Membership) nameTaken(gossip string) {
 	}
 }
 
-// probeAgain probes dead members, and those whose name is contested.
+// probeAgain probes dead members, and members whose name is contested.
 func (m *Membership) probeAgain() {
 	m.mu.Lock()
 	judged := m.roster.deadNodes()
@@ -208,7 +208,7 @@ func (m *Membership) probeAgain() {
 	}
 }
 
-// askHelpers asks some other members to probe a node, and returns how many, and the longest round trip to them.
+// askHelpers asks some other members to probe a node, and returns how many it asked and the longest round trip to them.
 func (m *Membership) askHelpers(
 	gossip, address string,
 ) (number uint64, answers chan bool, asked int, furthest time.Duration) {

@@ -21,7 +21,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// stranger is a node that speaks the gossip, with meta data of its own making.
+// stranger is a node that speaks the gossip, with made-up metadata.
 type stranger struct{ meta []byte }
 
 func (s stranger) NodeMeta(int) []byte                { return s.meta }
@@ -110,8 +110,8 @@ func TestRefused(t *testing.T) {
 	})
 }
 
-// visit makes a cluster of two, lets a stranger try to join for a minute, and returns what one of the two
-// has logged, and whom it sees.
+// visit makes a cluster of two, lets a stranger try to join for a minute, and returns what one of the two has logged,
+// and which members it sees.
 func visit(t *testing.T, meta []byte) (said string, names []string) {
 	synctest.Test(t, func(t *testing.T) {
 		n := NewNetwork()
@@ -193,7 +193,7 @@ func FuzzMeta(f *testing.F) {
 	})
 }
 
-// TestRosterIsBounded: what is remembered about lost members is bounded in number and time.
+// TestRosterIsBounded: the remembered addresses of lost members are bounded in number and time.
 func TestRosterIsBounded(t *testing.T) {
 	r := newRoster(cluster.Member{Name: "self", Gossip: "self"})
 	start := time.Unix(0, 0)
@@ -221,7 +221,7 @@ func TestRosterIsBounded(t *testing.T) {
 	}
 }
 
-// TestMemberlistLog: what memberlist warns of is logged once for each cause, whatever the ports.
+// TestMemberlistLog: memberlist's warnings are logged once for each cause, whatever the ports.
 func TestMemberlistLog(t *testing.T) {
 	var text logBuffer
 	logger := slog.New(slog.NewTextHandler(&text, nil))

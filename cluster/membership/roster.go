@@ -26,7 +26,7 @@ type entry struct {
 	pingedAt  time.Time
 	pong      chan struct{} // closed by the next pong; nil if no probe has waited since the last pong
 
-	connections int       // the number that the node has sent
+	connections int       // the number of connections that the node has reported
 	countedAt   time.Time // when it was received
 }
 
@@ -117,7 +117,7 @@ func (r *roster) deadNodes() []string {
 	return names
 }
 
-// find returns a member's name in the gossip; boot 0 stands for the start in the view.
+// find returns a member's name in the gossip. A boot of 0 means the boot that is in the view.
 func (r *roster) find(name string, boot uint64) (string, bool) {
 	best, found := "", false
 	for gossip, e := range r.others {
@@ -130,8 +130,8 @@ func (r *roster) find(name string, boot uint64) (string, bool) {
 	return best, found
 }
 
-// members returns the members of the view, ascending by name, and the names in the gossip of the nodes whose name
-// another node, which started later, claims, too.
+// members returns the members of the view, sorted by name. It also returns the gossip names of the contested nodes,
+// whose name is also claimed by a node that started later.
 func (r *roster) members() (members []cluster.Member, contested []string) {
 	first := map[string]string{} // by name: the node that started first
 	boot := func(gossip string) uint64 {
@@ -172,7 +172,7 @@ func (r *roster) members() (members []cluster.Member, contested []string) {
 }
 
 // checksum returns a checksum of the nodes in the gossip and their lifecycles. The results of this node's own probes
-// are left out: comparing lists does not change them.
+// are left out, because comparing lists does not change them.
 func (r *roster) checksum() []byte {
 	of := func(m cluster.Member) uint32 {
 		if m.Lifecycle == cluster.Left {

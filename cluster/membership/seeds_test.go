@@ -95,7 +95,7 @@ func TestConfig(t *testing.T) {
 	}
 }
 
-// TestHeadlessService: a name that resolves to several addresses, which change and of which some have no node.
+// TestHeadlessService: a name resolves to several addresses. The addresses change, and some of them have no node.
 func TestHeadlessService(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dns := names{"peers": {"10.0.0.1", "10.0.0.77"}}

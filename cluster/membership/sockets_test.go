@@ -85,7 +85,8 @@ func newKey(t *testing.T) []byte {
 	return key
 }
 
-// TestSockets: join, change, death on evidence and farewell over UDP and TCP, encrypted.
+// TestSockets: nodes join, change their lifecycle, are found dead after evidence, and leave, over encrypted UDP and
+// TCP.
 func TestSockets(t *testing.T) {
 	var log buffer
 	keys := [][]byte{newKey(t)}
@@ -114,7 +115,7 @@ func TestSockets(t *testing.T) {
 	t.Logf("a death was acted on after %v", time.Since(start).Round(time.Millisecond))
 }
 
-// TestKeys: a node with a wrong key gets nowhere, and each cause is logged once; keys change without a break.
+// TestKeys: a node with a wrong key cannot join, and each cause is logged once; keys change without an interruption.
 func TestKeys(t *testing.T) {
 	var log, wrongLog buffer
 	old, fresh := newKey(t), newKey(t)
@@ -167,7 +168,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// TestGarbage: what is no gossip is dropped, and changes nothing.
+// TestGarbage: data that is not gossip is dropped, and changes nothing.
 func TestGarbage(t *testing.T) {
 	var log buffer
 	a := onLoopback(t, "a", &log, nil)

@@ -126,13 +126,13 @@ func (w *world) startAll(n int) []*member {
 	return all
 }
 
-// crash ends a node without a word.
+// crash stops a node without informing the others.
 func (w *world) crash(m *member) {
 	m.Stop()
 	delete(w.members, m.address)
 }
 
-// cutAll cuts, or mends, every way between two groups, both ways.
+// cutAll cuts, or mends, all paths between two groups, in both directions.
 func (w *world) cutAll(one, other []*member, cut bool) {
 	for _, a := range one {
 		for _, b := range other {
@@ -147,7 +147,7 @@ func (w *world) cutAll(one, other []*member, cut bool) {
 	}
 }
 
-// await waits until a condition holds, and returns for how long.
+// await waits until a condition holds, and returns how long that took.
 func (w *world) await(what string, limit time.Duration, holds func() bool) time.Duration {
 	w.t.Helper()
 	start := time.Now()

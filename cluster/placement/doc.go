@@ -9,13 +9,12 @@
 // Agreement: the table is a function of the set of names; order and repetition do not matter. The function is part of
 // the protocol between nodes: testdata has owners that must never change.
 //
-// Minimal disruption: a new member only takes shards over, and one that leaves only hands its own over; no shard moves
-// between two members that stay.
+// Minimal disruption: a new member only gains shards, and a member that leaves gives up only its own shards. No shard
+// moves between two members that stay.
 //
-// Spread: with n members of m = 4096/n shards on average, every member owns between m - 4.5√m and
-// m + 4.5√m shards, for each of 1 to 100 members named as pods are named (tested). That is the spread of
-// independent throws, ±12 % for 3 members and ±70 % for 100. Evening it out further would move shards
-// between members that stay.
+// Spread: with n members of m = 4096/n shards on average, every member owns between m - 4.5√m and m + 4.5√m shards.
+// This is tested for 1 to 100 members with names like those of pods. That is the spread of a random assignment: ±12 %
+// for 3 members and ±70 % for 100. Evening it out further would move shards between members that stay.
 //
 // Names, not addresses: a restarted pod keeps its name, and so its shards, but gets a new address.
 // docs/adr/0008-placement.md compares protoactor's rendezvous and consistent hash rings.

@@ -14,10 +14,9 @@ import (
 
 var writeGolden = flag.Bool("write-golden", false, "write the golden files that do not exist; none is ever changed")
 
-// TestGoldenOwners compares the owners with those that a release gave its nodes: while it rolls
-// through a cluster, old and new binaries must agree. The files are added, never edited. A file is the
-// members in ascending order, then 64 lines of 64 letters: the owner of shard 0, 1, 2 …, "a" for the
-// first member.
+// TestGoldenOwners compares the owners with the owners that a release computed, because during a rolling upgrade old
+// and new binaries must agree. The files are added, never edited. A file has the members in ascending order, then 64
+// lines of 64 letters: the owner of shard 0, 1, 2 …, "a" for the first member.
 func TestGoldenOwners(t *testing.T) {
 	for name, members := range map[string][]string{
 		"one":   {"node-0"},

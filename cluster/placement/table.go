@@ -24,8 +24,8 @@ type Table struct {
 }
 
 // New returns the table for the names of members, in any order; repeated names count once. It takes O(shards ×
-// members), about 7 µs for each member. The error wraps [ErrMembers]: an empty name, or more than [MaxMembers]. New
-// keeps no reference to names.
+// members), about 7 µs for each member. The error wraps [ErrMembers] if a name is empty or there are more than
+// [MaxMembers] names. New keeps no reference to names.
 func New(names []string) (*Table, error) {
 	t := &Table{names: slices.Clone(names)}
 	slices.Sort(t.names)
@@ -46,8 +46,8 @@ func New(names []string) (*Table, error) {
 	return t, nil
 }
 
-// highest returns the index of the member with the highest score for a shard; of equal scores, the one with the lowest
-// name.
+// highest returns the index of the member with the highest score for a shard. If scores are equal, the lowest name
+// wins.
 func highest(shard uint64, seeds []uint64) uint16 {
 	salt := mix(shard + 1)
 	best, owner := uint64(0), 0
@@ -155,7 +155,7 @@ type Move struct {
 	From, To string // "": none
 }
 
-// Moves yields the shards with another owner in the table after, in ascending order. O(shards).
+// Moves yields the shards that have a different owner in the table called after, in ascending order. O(shards).
 func (t *Table) Moves(after *Table) iter.Seq[Move] {
 	return func(yield func(Move) bool) {
 		for shard := range invitation.Shard(invitation.Shards) {

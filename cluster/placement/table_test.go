@@ -80,7 +80,7 @@ func TestMinimalDisruption(t *testing.T) {
 	})
 }
 
-// TestSpread holds the tolerance that the package documentation states.
+// TestSpread checks the tolerance that the package documentation states.
 func TestSpread(t *testing.T) {
 	worst := 0.0
 	for _, prefix := range []string{"node", "ringfleet", "ringfleet-0.peers.calls.svc.cluster.local"} {
@@ -103,7 +103,7 @@ func TestSpread(t *testing.T) {
 	t.Logf("no member is further than %.2f√m from the mean m", worst)
 }
 
-// TestIndependence: whose shards fall to whom when a member goes is spread over all who stay.
+// TestIndependence: when a member leaves, its shards are spread over all remaining members.
 func TestIndependence(t *testing.T) {
 	names := pods("node", 10)
 	before := table(t, names...)
@@ -200,7 +200,7 @@ func BenchmarkOwner(b *testing.B) {
 	}
 }
 
-// TestRanked: each member of the list owns the shard when those before it are gone.
+// TestRanked: each member of the list owns the shard when the members before it are gone.
 func TestRanked(t *testing.T) {
 	for shard := range invitation.Shard(64) {
 		names := []string{"a", "b", "c", "d", "e"}
