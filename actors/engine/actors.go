@@ -1,9 +1,9 @@
 package engine
 
-// actors are the live actors of a shard by key: a hash table that chains the actors themselves. Beside a map it takes a
-// third of the memory, and does not hash the key again. The zero value is empty.
+// actors holds the live actors of a shard by key. It is a hash table that chains the actors themselves. Compared with a
+// map it takes a third of the memory, and does not hash the key again. The zero value is empty.
 type actors[K comparable] struct {
-	chains []*activation[K] // as many as a power of two, by the bits of the hash above those that name the shard
+	chains []*activation[K] // a power of two in number; indexed by the hash bits above the shard's bits
 	count  int
 }
 

@@ -42,7 +42,7 @@ func (l leaver) Receive(c *Context, _ any) { c.Leave(); l.left.Done() }
 
 func (leaver) OnPanic(*Context, any, []byte, any) {}
 
-// BenchmarkChurn is the life of an actor: made by a message, which it handles, then it leaves.
+// BenchmarkChurn measures the life of an actor, which is created by a message, handles it, and leaves.
 func BenchmarkChurn(b *testing.B) {
 	for _, live := range []int{0, 1_000_000} {
 		b.Run(fmt.Sprintf("live=%d", live), func(b *testing.B) {
@@ -122,7 +122,7 @@ func heap() (uint64, uint64) {
 	return m.HeapAlloc, m.HeapObjects
 }
 
-// BenchmarkIdle is what an actor costs that does nothing, with its place in the directory.
+// BenchmarkIdle measures the cost of an idle actor, including its entry in the directory.
 func BenchmarkIdle(b *testing.B) {
 	for _, armed := range []bool{false, true} {
 		b.Run(fmt.Sprintf("armed=%v", armed), func(b *testing.B) {

@@ -12,7 +12,7 @@ type Clock interface {
 	Now() invitation.Time
 }
 
-// startTime is the time of a new clock. It is so large that events on other nodes before the start of this one have a
+// startTime is the time of a new clock. It is so large that events on other nodes before this node started still have a
 // positive time. It is a whole number of the usual ticks, so that tests can expect exact deadlines.
 const startTime = 10_000 * time.Hour
 

@@ -8,15 +8,15 @@ import (
 )
 
 // Behavior is the code of an actor. Its methods are called by one goroutine at a time, in the order of the messages,
-// and must not block: the workers serve all actors.
+// and must not block, because the workers are shared by all actors.
 type Behavior interface {
-	// Receive handles one message: one sent to the actor's key, or a [Tick]. Messages are shared with their senders and
-	// must not be changed.
+	// Receive handles one message, which was either sent to the actor's key or is a [Tick]. Messages are shared with their
+	// senders and must not be changed.
 	Receive(c *Context, msg any)
 
-	// OnPanic is called by the supervisor after Receive has panicked over msg, with the stack of the panic. The actor
-	// then resumes with the state that Receive left behind, unless OnPanic calls [Context.Leave]. If OnPanic panics
-	// too, the supervisor stops the actor.
+	// OnPanic is called by the supervisor after Receive has panicked while handling msg, and gets the stack of the panic.
+	// The actor then resumes with the state that Receive left behind, unless OnPanic calls [Context.Leave]. If OnPanic
+	// panics too, the supervisor stops the actor.
 	OnPanic(c *Context, recovered any, stack []byte, msg any)
 }
 
@@ -40,8 +40,8 @@ type Context struct {
 // Now returns the node's time. It reads the clock.
 func (c *Context) Now() invitation.Time { return c.sys.clock.Now() }
 
-// Arm sets the actor's only deadline, replacing an earlier one. A [Tick] follows at the first tick of the wheel at or
-// after it ([Options.Tick]). 0 cancels. O(1), without allocation.
+// Arm sets the actor's only deadline, replacing an earlier deadline. A [Tick] follows at the first tick of the wheel at
+// or after the deadline ([Options.Tick]). A deadline of 0 cancels the timer. Arm is O(1) and does not allocate.
 func (c *Context) Arm(deadline invitation.Time) {
 	if deadline == 0 {
 		c.sys.wheel.Disarm(&c.timer)
@@ -50,18 +50,18 @@ func (c *Context) Arm(deadline invitation.Time) {
 	c.sys.wheel.Arm(&c.timer, deadline)
 }
 
-// Leave ends the actor after Receive has returned: it handles no further message and its deadline is canceled. Messages
-// in its mailbox go to the next actor of the same key, in the same order, or to the directory's Miss. Calling it again
-// does nothing.
+// Leave stops the actor after Receive has returned. The actor handles no further message, and its deadline is canceled.
+// Messages in its mailbox go to the next actor of the same key, in the same order, or to the directory's Miss. Calling
+// it again does nothing.
 func (c *Context) Leave() { c.sys.root.Stop(c.pid) }
 
-// Tell appends a message to the actor's own mailbox. Unlike [Directory.Tell] it has no limit: an actor that sends
-// itself more messages than it receives grows for ever. If the actor leaves first, the message is handled like the
-// others in the mailbox.
+// Tell appends a message to the actor's own mailbox. Unlike [Directory.Tell] it has no limit, and so the mailbox grows
+// forever if an actor sends itself more messages than it receives. If the actor leaves first, the message is handled
+// like the others in the mailbox.
 func (c *Context) Tell(msg any) { c.sys.root.Send(c.pid, msg) }
 
 // PID returns the actor's PID, with which other protoactor actors can send it messages, watch it and stop it. The PID
-// belongs to this actor and not to its key: the guarantees of [Directory] do not hold for messages sent to it. A
+// belongs to this actor and not to its key, so the guarantees of [Directory] do not hold for messages sent to it. A
 // request reaches the behavior as an *actor.MessageEnvelope, which names the sender.
 func (c *Context) PID() *actor.PID { return c.pid }
 

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 )
 
-// TestTellPastTheBounds: neither a full mailbox nor a full directory refuses.
+// TestTellPastTheBounds: neither a full mailbox nor a full directory rejects these messages.
 func TestTellPastTheBounds(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		open := make(chan struct{})

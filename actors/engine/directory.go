@@ -13,30 +13,30 @@ import (
 
 // The errors of [Directory.Tell]. The message was dropped.
 var (
-	// ErrBusy: the actor's mailbox or the directory is full. Try again later.
+	// ErrBusy means that the actor's mailbox or the directory is full. Try again later.
 	ErrBusy = errors.New("engine: too many messages wait for this actor, or too many actors are live: try again later")
-	// ErrFull is the [ErrBusy] of a message for which there is no actor, while too many others are live.
+	// ErrFull is an [ErrBusy] for a message that needs a new actor while too many actors are live.
 	ErrFull = fmt.Errorf("engine: the directory is full: %w", ErrBusy)
-	// ErrStopped: the system is stopping. Try again elsewhere.
+	// ErrStopped means that the system is stopping. Try again elsewhere.
 	ErrStopped = errors.New("engine: the node is stopping: try another one")
-	// ErrPanic: the key could not be hashed or compared. The panic was logged and counted.
+	// ErrPanic means that the key could not be hashed or compared. The panic was logged and counted.
 	ErrPanic = errors.New("engine: panic in the directory")
 )
 
 // DirectoryOptions configure a [Directory].
 type DirectoryOptions[K comparable] struct {
-	// Activate returns a new actor for key, whose first message is msg, or nil if there is to be none. It is called under
-	// a lock: it must be fast, and must not send messages. Required.
+	// Activate returns a new actor for key, whose first message is msg, or nil if no actor should be created. It is called
+	// under a lock, so it must be fast and must not send messages. Required.
 	Activate func(key K, msg any) Behavior
-	// Miss handles each message for which Activate returned nil, on the goroutine of the sender or, for a message that an
-	// actor left behind, of that actor. No lock is held. The default drops them.
+	// Miss handles each message for which Activate returned nil. It runs on the sender's goroutine or, for a message that
+	// an actor left behind, on that actor's goroutine. No lock is held. By default such messages are dropped.
 	Miss func(key K, msg any)
-	// Hash returns the hash of a key, of which the low 32 bits count. The default is hash/maphash.
+	// Hash returns the hash of a key. Only the low 32 bits are used. The default is hash/maphash.
 	Hash func(key K) uint64
-	// Mailbox is how many messages may wait for one actor; over it, Tell returns ErrBusy. Ticks, and messages of an actor
-	// to itself, count but are never refused. The default is 1,024.
+	// Mailbox is how many messages may wait for one actor. Above the limit, Tell returns ErrBusy. Ticks, and messages of
+	// an actor to itself, count toward the limit but are never rejected. The default is 1,024.
 	Mailbox int
-	// Limit is how many actors may be live; over it, a Tell that needs a new one returns ErrFull. The default is
+	// Limit is how many actors may be live. Above the limit, a Tell that needs a new actor returns ErrFull. The default is
 	// 8,388,608.
 	Limit int
 }
@@ -54,9 +54,9 @@ const (
 //
 // Every message for which Tell returned nil is handled exactly once: by the Receive of an actor of the key, or by Miss.
 // The only exception is [System.Stop], which drops waiting messages and counts them. There is at most one actor of a
-// key at a time, and all messages of a key are handled in the order in which Tell accepted them, also when one actor
-// replaces another. Two Tells by one goroutine are accepted in their order. Messages that go to Miss are ordered only
-// among themselves.
+// key at a time, and all messages of a key are handled in the order in which Tell accepted them, even when one actor
+// replaces another. Two Tells by one goroutine are accepted in the order of the calls. Messages that go to Miss are
+// ordered only among themselves.
 //
 // All methods are safe for concurrent use, by actors too, and never block for longer than another
 // Tell to the same shard takes.
@@ -73,7 +73,7 @@ type Directory[K comparable] struct {
 }
 
 // shard is a part of a directory. Messages are posted under its lock. So after an actor was removed from live under
-// that lock, no message follows those in its mailbox.
+// that lock, no further message arrives in its mailbox.
 type shard[K comparable] struct {
 	dir      *Directory[K]
 	props    *actor.Props
@@ -151,7 +151,7 @@ func (d *Directory[K]) shard(key K) (*shard[K], uint32) {
 	return &d.shards[hash%shards], hash
 }
 
-// find returns the actor for msg, or nil if there is to be none.
+// find returns the actor for msg, or nil if no actor should be created.
 func (s *shard[K]) find(key K, hash uint32, msg any, limited bool) (*activation[K], error) {
 	if s.closed {
 		return nil, ErrStopped
@@ -183,8 +183,8 @@ func (s *shard[K]) remove(a *activation[K]) {
 	}
 }
 
-// replace removes a, and gives its messages to the next actor of its key. It returns the messages for which there is
-// none.
+// replace removes a, and gives its messages to the next actor of its key. It returns the messages for which there is no
+// next actor.
 func (s *shard[K]) replace(a *activation[K]) (missed []any) {
 	d := s.dir
 	s.mu.Lock()
@@ -258,14 +258,14 @@ type DirectoryStats struct {
 	Live        int    // live actors
 	Activated   uint64 // actors started
 	Left        uint64 // actors ended
-	Redelivered uint64 // messages that an actor left behind for the next one of its key
+	Redelivered uint64 // messages that an actor left behind for the next actor of its key
 	Missed      uint64 // messages passed to Miss
 	Dropped     uint64 // messages dropped when the system stopped
-	Busy        uint64 // messages refused with ErrBusy
+	Busy        uint64 // messages rejected with ErrBusy
 }
 
-// Stats returns the counts. While the directory is in use they are not from one instant. It takes each shard's lock
-// once.
+// Stats returns the counts. While the directory is in use they are not a consistent snapshot. It takes each shard's
+// lock once.
 func (d *Directory[K]) Stats() DirectoryStats {
 	stats := DirectoryStats{Live: d.Len(), Missed: d.missed.Load()}
 	for i := range d.shards {

@@ -119,8 +119,8 @@ func TestTellOverTheLimitIsBusy(t *testing.T) {
 	})
 }
 
-// TestLeaveHandsOver: the messages that an actor leaves behind go to the next one before any later message, including
-// those to itself, but not its tick.
+// TestLeaveHandsOver: the messages that an actor leaves behind go to the next actor before any later message. That
+// includes its messages to itself, but not its tick.
 func TestLeaveHandsOver(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		gate := make(chan struct{})
@@ -197,7 +197,7 @@ type storm struct {
 	dir     *Directory[int]
 	live    [stormKeys]atomic.Int32 // actors of a key inside Receive
 	handled [stormSenders][stormMessages]atomic.Int32
-	last    [stormKeys][stormSenders]int // guarded by there being one actor of a key
+	last    [stormKeys][stormSenders]int // safe without a lock, because a key has one actor at a time
 	pending sync.WaitGroup
 }
 

@@ -29,8 +29,8 @@ func always[K comparable](receive func(c *Context, key K, msg any)) func(K, any)
 	}
 }
 
-// newSystem starts a system that is stopped at the end of the test. In a bubble that also shows that
-// no goroutine is left, for the bubble fails on one.
+// newSystem starts a system that is stopped at the end of the test. In a bubble that also checks that no goroutine is
+// left, because the bubble would fail.
 func newSystem(t testing.TB, options Options) *System {
 	t.Helper()
 	sys := New(options)
@@ -47,14 +47,14 @@ func stop(t testing.TB, sys *System) {
 	}
 }
 
-// bubble runs f in a bubble with a system. What f leaves undone deadlocks the bubble, which fails the
-// test with the goroutines' stacks.
+// bubble runs f in a bubble with a system. Work that f leaves unfinished deadlocks the bubble, which fails the test
+// with the goroutines' stacks.
 func bubble(t *testing.T, options Options, f func(t *testing.T, sys *System)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) { f(t, newSystem(t, options)) })
 }
 
-// tell sends a message, and fails the test if it is refused.
+// tell sends a message, and fails the test if it is rejected.
 func tell[K comparable](t *testing.T, d *Directory[K], key K, msg any) {
 	t.Helper()
 	if err := d.Tell(key, msg); err != nil {

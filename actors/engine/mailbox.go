@@ -14,25 +14,26 @@ const (
 	running              // queued on the pool, or being run by one worker
 )
 
-// mailbox implements actor.Mailbox: lock-free, any number of producers, one consumer at a time, no memory while it is
-// empty. System messages come before user messages; each kind is first in, first out. It is embedded in the activation,
-// which saves an allocation. Compared with protoactor's own mailbox, short-lived actors start 1.2 to 1.35 times as fast
-// in 0.6 times the memory; a flood of messages to long-lived actors is 0.8 times as fast, as each message takes 24
-// bytes, where protoactor keeps a ring buffer of the longest queue.
+// mailbox implements actor.Mailbox. It is lock-free, allows any number of producers and one consumer at a time, and
+// needs no memory while it is empty. System messages come before user messages; each kind is first in, first out. It is
+// embedded in the activation, which saves an allocation. Compared with protoactor's own mailbox, short-lived actors
+// start 1.2 to 1.35 times as fast in 0.6 times the memory. A flood of messages to long-lived actors is 0.8 times as
+// fast, because each message takes 24 bytes, whereas protoactor reuses a ring buffer that fits the longest queue.
 //
 // Producers push onto a stack. When the consumer has no message left, it takes the whole stack and reverses it, which
 // restores the order of arrival.
 //
-// Messages may be posted before RegisterHandlers and Start: protoactor registers a process before it calls those.
+// Messages may be posted before RegisterHandlers and Start, because protoactor registers a process before it calls
+// these methods.
 type mailbox struct {
 	system, user atomic.Pointer[item] // posted, newest first
-	systemNext   *item                // taken from the stack, oldest first; like the fields below, for the consumer only
+	systemNext   *item                // popped from the stack, oldest first; this and the fields below are the consumer's
 	userNext     *item
 	invoker      actor.MessageInvoker
 	pool         *pool
 	state        atomic.Int32
 	waiting      atomic.Int32 // user messages posted and not yet handed to the actor
-	suspended    bool         // by protoactor's supervision: system messages only
+	suspended    bool         // set by protoactor's supervision: only system messages are handled
 }
 
 var _ actor.Mailbox = (*mailbox)(nil)
@@ -47,7 +48,7 @@ type item struct {
 // a stack is emptied as a whole, so reuse cannot cause an ABA problem.
 var itemPool = sync.Pool{New: func() any { return new(item) }}
 
-// release returns the message of an item, and the item to the pool.
+// release returns an item's message, and puts the item back into the pool.
 func (l *item) release() any {
 	msg := l.msg
 	l.next, l.msg = nil, nil
@@ -106,7 +107,7 @@ func (m *mailbox) Start() { m.yield() }
 // UserMessageCount implements actor.Mailbox.
 func (m *mailbox) UserMessageCount() int { return int(m.waiting.Load()) }
 
-// yield ends the role of the consumer, unless something was posted since its last look.
+// yield gives up the role of the consumer, unless a message was posted since the consumer last checked.
 func (m *mailbox) yield() {
 	suspended := m.suspended
 	m.state.Store(idle)
@@ -174,7 +175,7 @@ func (m *mailbox) invokeSystem(msg any) {
 	}
 }
 
-// nextUser removes the oldest user message; nil: there is none. For the consumer only.
+// nextUser removes the oldest user message, or returns nil if there is none. Only the consumer may call it.
 func (m *mailbox) nextUser() *item {
 	if m.userNext == nil {
 		m.userNext = popAll(&m.user)

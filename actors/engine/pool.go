@@ -21,16 +21,16 @@ type task interface{ run() }
 // actors limit the length of the queue.
 //
 // Waking a worker costs more than most tasks. So while few tasks wait, they are left to the active goroutines: workers,
-// and callers of help. Each of these looks for tasks before it rests. If an actor blocks one of them, a watchdog wakes
-// another worker.
+// and callers of help. Each of these looks for tasks before it goes idle. If an actor blocks one of them, a watchdog
+// wakes another worker.
 //
-// protoactor's own dispatcher starts a goroutine for each run of a mailbox; docs/adr/0005-protoactor-engine.md has the
-// cost.
+// protoactor's own dispatcher starts a goroutine for each run of a mailbox; docs/adr/0005-protoactor-engine.md shows
+// what that costs.
 type pool struct {
 	queue         taskQueue
 	backlog       int           // see Options.Backlog
-	flush         func()        // called by each active goroutine before it rests
-	wake          chan struct{} // one value for each worker that was counted as active and is yet to wake up
+	flush         func()        // called by each active goroutine before it goes idle
+	wake          chan struct{} // one value for each worker that counts as active but has not woken up yet
 	active        atomic.Int32  // workers and callers of help that will look for tasks
 	resting       atomic.Int32  // workers that can be woken
 	watchdog      *time.Timer   // calls onWatchdog
@@ -43,7 +43,7 @@ type pool struct {
 const (
 	// tasksPerWorker is how many tasks may wait for each active goroutine before another worker is woken.
 	tasksPerWorker = 64
-	// flushEvery is after how many tasks an active goroutine calls flush while there are more.
+	// flushEvery is the number of tasks after which an active goroutine calls flush even though more tasks are waiting.
 	flushEvery = 256
 	// helperTasks is how many tasks a caller of help runs before it leaves the rest to the workers.
 	helperTasks = 256
@@ -97,8 +97,8 @@ func (p *pool) run(limit int) {
 	}
 }
 
-// deactivate ends the active state of the calling goroutine. Senders that relied on its flush did so before that: it
-// flushes now.
+// deactivate ends the active state of the calling goroutine. It then flushes, because senders may have relied on this
+// goroutine's flush while it was active.
 func (p *pool) deactivate() {
 	p.active.Add(-1)
 	p.flush()
@@ -107,7 +107,7 @@ func (p *pool) deactivate() {
 	}
 }
 
-// help calls deliver and then runs tasks on the calling goroutine, which is cheaper than to wake a worker.
+// help calls deliver and then runs tasks on the calling goroutine, which is cheaper than waking a worker.
 func (p *pool) help(deliver func()) {
 	p.active.Add(1)
 	defer p.deactivate()
@@ -132,7 +132,7 @@ func (p *pool) ensureWorker() {
 	}
 }
 
-// wakeWorker wakes a worker, if one rests.
+// wakeWorker wakes a worker, if one is idle.
 func (p *pool) wakeWorker() {
 	for n := p.resting.Load(); n > 0; n = p.resting.Load() {
 		if p.resting.CompareAndSwap(n, n-1) {
@@ -152,7 +152,8 @@ func (p *pool) willFlush() bool {
 	return true
 }
 
-// startWatchdog starts the watchdog, as the caller relies on the active goroutines.
+// startWatchdog arms a timer that wakes a worker if all active goroutines block. It is called whenever a caller leaves
+// work to those goroutines.
 func (p *pool) startWatchdog() {
 	if !p.watchdogArmed.Load() && p.watchdogArmed.CompareAndSwap(false, true) {
 		p.watchdog.Reset(watchdogDelay)
@@ -168,7 +169,7 @@ func (p *pool) onWatchdog() {
 	p.flush()
 }
 
-// backlogged reports whether more than half of the backlog waits, so that work which can wait should.
+// backlogged reports whether more than half of the backlog is in use. Work that is not urgent should then wait.
 func (p *pool) backlogged() bool { return p.queue.len() > p.backlog/2 }
 
 // stop ends the workers after they have run the queued tasks. Later tasks may never run, so the caller stops the actors

@@ -34,7 +34,7 @@ func TestPoolHelps(t *testing.T) {
 	})
 }
 
-// TestPoolHelpEnds: a helper leaves what is too much for it to the workers, and all of what many wait for is run.
+// TestPoolHelpEnds: a helper leaves excess tasks to the workers, and all tasks run.
 func TestPoolHelpEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(3, 10_000, func() {})
@@ -100,7 +100,7 @@ func TestPoolWatches(t *testing.T) {
 	})
 }
 
-// TestPoolManyAtOnce: no task is left behind while workers start and rest.
+// TestPoolManyAtOnce: no task is left behind while workers wake up and go idle.
 func TestPoolManyAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(4, 64, func() {})

@@ -18,9 +18,8 @@ func newActorSystem(logger *slog.Logger) *actor.ActorSystem {
 }
 
 // mergeBuckets reduces protoactor's registry of PIDs from 1,024 buckets to one, which still has 32 maps with a lock
-// each. The 32,768 maps of the default take 12 MB once each has been used, and every spawn misses the processor's
-// cache. One bucket also avoids a panic where int has 32 bits: there the bucket's index is negative for half of all
-// names.
+// each. The 32,768 maps of the default take 12 MB once each has been used, and every spawn misses the CPU cache. One
+// bucket also avoids a panic where int has 32 bits, because there the bucket's index is negative for half of all names.
 func mergeBuckets(pids *actor.SliceMap) {
 	for _, bucket := range pids.LocalPIDs[1:] {
 		bucket.IterCb(pids.LocalPIDs[0].Set) // protoactor has already registered its own processes

@@ -26,7 +26,7 @@ func (q *taskQueue) push(t task) int {
 	return int(q.count.Add(1))
 }
 
-// pop removes the oldest task; nil: there is none.
+// pop removes the oldest task, or returns nil if there is none.
 func (q *taskQueue) pop() task {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// What exists once per actor is kept small: the next size class of the allocator is 192.
+// The struct that exists once per actor must stay small. The next size class of the allocator is 192.
 func TestSizeOfAnActivation(t *testing.T) {
 	if n := unsafe.Sizeof(activation[invitation.ID]{}); n > 176 {
 		t.Errorf("an invitation's activation takes %d bytes, want at most 176", n)

@@ -18,25 +18,25 @@ import (
 
 // Options configure a [System]. The zero value is a working default.
 type Options struct {
-	// Logger gets panics, and the messages of protoactor. The default discards.
+	// Logger gets panics, and the messages of protoactor. By default nothing is logged.
 	Logger *slog.Logger
 	// Clock is the node's time. The default is NewClock. Another clock must run at the same speed, because the wheel
 	// sleeps by the process's own time.
 	Clock Clock
 	// Workers is how many goroutines run the actors. The default is 4 × GOMAXPROCS.
 	Workers int
-	// Backlog is how many actors may wait for a worker before Stats.Overflow counts them. From half of it on, deadlines
-	// wait. The default is 16,384.
+	// Backlog is how many actors may wait for a worker before Stats.Overflow counts them. Once half of that number are
+	// waiting, deadlines are postponed. The default is 16,384.
 	Backlog int
 	// Flush sends the messages that the actors have queued; see [System.WillFlush]. A goroutine that runs actors calls it
-	// before it rests, and now and then while it runs. It must not block. The default does nothing.
+	// before it goes idle, and periodically while it runs. It must not block. The default does nothing.
 	Flush func()
 	// Tick is the resolution of deadlines. The default is 25 ms.
 	Tick time.Duration
-	// Stall is called when the process was suspended for at least StallAfter, before the deadlines of that time expire.
-	// The default does nothing.
+	// Stall is called when the process was suspended for at least StallAfter, before the deadlines that fell into the
+	// pause expire. The default does nothing.
 	Stall func(standstill time.Duration)
-	// StallAfter must be some ticks. The default is 3 s.
+	// StallAfter is the shortest pause for which Stall is called. It must be several ticks long. The default is 3 s.
 	StallAfter time.Duration
 }
 
@@ -112,7 +112,7 @@ func New(options Options) *System {
 func (s *System) Now() invitation.Time { return s.clock.Now() }
 
 // DeliverAndRun calls deliver, which may send messages to actors, and then runs actors on this goroutine for a while,
-// as that is cheaper than to wake a worker. An actor must not call it.
+// because that is cheaper than waking a worker. An actor must not call it.
 func (s *System) DeliverAndRun(deliver func()) { s.pool.help(deliver) }
 
 // Hold does nothing.
@@ -125,19 +125,19 @@ func (s *System) Hold() {}
 // Deprecated: see [System.Hold].
 func (s *System) Release() {}
 
-// Enqueue calls f after the actors that are waiting for a worker now have run: to measure how long that takes. It does
-// not block. After Stop, f may never be called.
+// Enqueue calls f after the actors that are waiting for a worker now have run, for example to measure how long that
+// takes. Enqueue does not block. After Stop, f may never be called.
 func (s *System) Enqueue(f func()) { s.pool.submit(funcTask(func() { s.Contain("enqueue", f) })) }
 
-// Contain calls f on this goroutine, and logs and counts a panic of f like that of an actor. It is for work beside the
-// actors whose panic must not end the process. where names that work in the log.
+// Contain calls f on this goroutine, and logs and counts a panic of f like a panic of an actor. It is for work outside
+// the actors whose panic must not end the process. where names that work in the log.
 func (s *System) Contain(where string, f func()) {
 	defer s.recoverPanic(where)
 	f()
 }
 
-// WillFlush reports whether Options.Flush will be called soon, because a goroutine runs actors. That call sends all
-// that was queued before this one.
+// WillFlush reports whether Options.Flush will be called soon, because a goroutine runs actors. That Flush will send
+// everything that was queued before the call of WillFlush.
 func (s *System) WillFlush() bool { return s.pool.willFlush() }
 
 // ActorSystem returns protoactor's system, in which all actors of the directories are spawned. Its event stream reports

@@ -77,7 +77,7 @@ func TestStaleTick(t *testing.T) {
 	})
 }
 
-// A panic is kept to its message: the actor has its state still, and the others do not notice.
+// A panic affects only its message. The actor keeps its state, and other actors do not notice.
 func TestPanic(t *testing.T) {
 	var log bytes.Buffer
 	options := Options{Logger: slog.New(slog.NewTextHandler(&log, nil))}
@@ -120,7 +120,7 @@ func TestPanic(t *testing.T) {
 
 func panicOnPurpose() { panic("on purpose") }
 
-// An actor whose OnPanic panics leaves, and loses nothing that waits for it.
+// An actor whose OnPanic panics leaves, and none of its waiting messages is lost.
 func TestPanicInOnPanic(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		gate := make(chan struct{})
@@ -150,7 +150,7 @@ func TestPanicInOnPanic(t *testing.T) {
 	})
 }
 
-// A callback that panics does so alone: its shard stays usable, and an actor that leaves is gone.
+// A panic in a callback affects nothing else. Its shard stays usable, and an actor that leaves is gone.
 func TestPanicInCallbacks(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		dir := NewDirectory(sys, DirectoryOptions[int]{
@@ -263,7 +263,7 @@ func TestProcess(t *testing.T) {
 		for _, pid := range []*actor.PID{one, two, away} {
 			root.Stop(pid)
 		}
-		time.Sleep(time.Minute) // what counts dead letters ends
+		time.Sleep(time.Minute) // until the goroutine that counts dead letters ends
 	})
 }
 
@@ -314,7 +314,7 @@ func TestStopUnderLoad(t *testing.T) {
 	})
 }
 
-// Stop does not wait for ever for an actor that blocks, and can be asked again.
+// Stop does not wait forever for an actor that blocks, and can be called again.
 func TestStopWithAStuckActor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sys := New(Options{})

@@ -14,7 +14,7 @@ import (
 // functions may block.
 type CallOptions struct {
 	Config call.Config
-	// Send sends an envelope to the node e.To.Node, which is not this one. It may drop it.
+	// Send sends an envelope to the node e.To.Node, which is not this node. It may drop the envelope.
 	Send func(e *call.Envelope)
 	// Check finds out whether caller may invite callee, and calls done on another goroutine. If it cannot decide, it
 	// does not call done.
@@ -23,7 +23,7 @@ type CallOptions struct {
 	Ended func(*call.Ended)
 }
 
-// The inputs of a home about calls, beside *call.Envelope and a *deviceInput with Talk.
+// The inputs of a home that concern calls, in addition to *call.Envelope and a *deviceInput with Talk.
 type (
 	checked struct {
 		check     *call.Check
@@ -54,7 +54,7 @@ func (t *talking) change(before, now call.Counts) {
 	}
 }
 
-// Talking returns how many calls in progress have their caller on this node, and how many their callee. O(1).
+// Talking returns how many calls in progress have their caller on this node, and how many have their callee here. O(1).
 func (h *Host) Talking() (callers, callees int) {
 	return int(h.talking.callers.Load()), int(h.talking.callees.Load())
 }
@@ -73,8 +73,8 @@ func (h *Host) Calls(ctx context.Context, d facts.Device) ([]call.Summary, error
 	return *found, nil
 }
 
-// HangUp ends a call of a device on this node for the back end, and reports whether the device was in that call. Both
-// sides receive text. An actor must not call it. It fails only when ctx is done.
+// HangUp ends a call of a device on this node on behalf of the back end, and reports whether the device was in that
+// call. Both sides receive text. An actor must not call it. It fails only when ctx is done.
 func (h *Host) HangUp(ctx context.Context, d facts.Device, id invitation.ID, text string) (bool, error) {
 	m := hangUp{inspect[bool]{make(chan *bool, 1)}, id, text}
 	if h.options.Calls == nil || !h.homes.TellLive(d, m) {
@@ -84,7 +84,8 @@ func (h *Host) HangUp(ctx context.Context, d facts.Device, id invitation.ID, tex
 	return ended != nil && *ended, err
 }
 
-// ReceiveCall handles an envelope of another node. It drops it if the mailbox of its home is full.
+// ReceiveCall handles an envelope from another node. It drops the envelope if the mailbox of the receiving home is
+// full.
 func (h *Host) ReceiveCall(e *call.Envelope) {
 	switch user := e.To.Device.User; {
 	case e.To.Node != h.options.Self: // for an earlier process of this node

@@ -53,7 +53,7 @@ func (n *node) mute(login invitation.Login) *mute {
 	return m
 }
 
-// call has the device ask for something, and returns the answer, nil if there was none.
+// call sends a request from the device, and returns the answer, or nil if there was none.
 func (m *mute) call(c invitation.Call) *invitation.Answer {
 	m.t.Helper()
 	m.mu.Lock()
@@ -221,7 +221,8 @@ func TestRejectedSend(t *testing.T) {
 	})
 }
 
-// TestLooks: who looks sees what there is, makes no actor, and does not wait for one that does not answer.
+// TestLooks: inspecting returns the current state, creates no actor, and does not wait for an actor that does not
+// answer.
 func TestLooks(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		host, bobs := w.nodes[0].host, facts.Device{User: "bob", Name: "b"}
@@ -282,8 +283,8 @@ func TestLooks(t *testing.T) {
 	})
 }
 
-// TestPanics: a panic over a call ends that invitation or home, and its device's connection. The device connects again
-// and reports what it knows, and the call goes on. Other calls are not touched.
+// TestPanics: a panic while a call is handled stops that invitation or home, and its device's connection. The device
+// connects again and reports what it knows, and the call continues. Other calls are not touched.
 func TestPanics(t *testing.T) {
 	for _, where := range []string{"invitation", "home"} {
 		t.Run(where, func(t *testing.T) {
@@ -324,7 +325,7 @@ func TestPanics(t *testing.T) {
 	}
 }
 
-// TestPanicAndLimits: what a lost home has counted for its user's limits is free again.
+// TestPanicAndLimits: the invitations of a lost home no longer count toward its user's limits.
 func TestPanicAndLimits(t *testing.T) {
 	in(t, 1, session.Config{MaxOutgoing: 1}, func(t *testing.T, w *world) {
 		alice, bob := w.nodes[0].phone("alice", "a"), w.nodes[0].phone("bob", "b")
@@ -383,8 +384,8 @@ func TestCallAcrossACut(t *testing.T) {
 }
 
 // TestWelcomeComesFirst: a device reports an invitation in its login. The invitation's actor must not send it anything
-// before the Welcome, however late that is: a client cannot answer yet, so the call would wait a second for the next
-// Retell.
+// before the Welcome, however late the Welcome is. A client cannot answer yet, so the call would wait a second for the
+// next Retell.
 func TestWelcomeComesFirst(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		n, sent := w.nodes[0], make(chan *invitation.Down, 10)

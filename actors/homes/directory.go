@@ -37,9 +37,9 @@ func (d *directoryParts) part(u invitation.User) *directoryPart {
 	return &d.parts[maphash.String(d.seed, string(u))%uint64(len(d.parts))]
 }
 
-// receive handles a message and sends the resulting ones in order. It sends without the lock: the receiver may run on
-// this goroutine, and call the directory. A panic loses only the message that was being handled or sent, and the
-// machines repeat it.
+// receive handles a message and sends the resulting messages in order. It sends without the lock, because the receiver
+// may run on this goroutine and call the directory. A panic loses only the message that was being handled or sent, and
+// the machines repeat it.
 func (d *directoryParts) receive(m *facts.Message) {
 	p, view := d.part(m.To.Device.User), d.host.view.Load()
 	p.mu.Lock()

@@ -1,4 +1,4 @@
-// Package homes runs the machines of packages home and directory on a node: each home and each invitation is a
+// Package homes runs the machines of packages home and directory on a node. Each home and each invitation is a
 // protoactor actor (see package engine) with one timer, and the node's part of the directory is a set of tables with
 // locks. It contains no part of the protocol: it passes inputs to the machines and carries out their effects. Design:
 // docs/adr/0015-homes.md.
@@ -12,11 +12,11 @@
 // # Failure
 //
 // After a panic in a home or an invitation, the engine's supervisor calls OnPanic and resumes the actor. The panic may
-// have left the machine half updated, so OnPanic leaves, and closes the device's connection with INTERNAL. The device
-// reconnects and reports its state, as it does after the loss of a node, and the call continues.
+// have left the machine half updated, so OnPanic stops the actor and closes the device's connection with INTERNAL. The
+// device reconnects and reports its state, as it does after the loss of a node, and the call continues.
 //
-// A panic in the directory loses one message, which its sender repeats. An input to a full mailbox is refused with
-// [engine.ErrBusy]; otherwise messages between the machines of a node are never lost.
+// A panic in the directory loses one message, which its sender repeats. An input to a full mailbox is rejected with
+// [engine.ErrBusy]. Apart from that, messages between the machines of a node are never lost.
 //
 // All methods of [Host] are safe for concurrent use, and do not block.
 package homes

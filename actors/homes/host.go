@@ -15,7 +15,7 @@ import (
 )
 
 // Network sends the messages of machines to other nodes and to devices. Its methods must not block, must not change
-// their arguments, and may drop messages: the machines send again.
+// their arguments, and may drop messages, because the machines resend them.
 type Network interface {
 	// Send sends a message to the node m.To.Node, which is not this one. With Options.Pool it must not keep m.
 	Send(m *facts.Message)
@@ -38,26 +38,29 @@ type Options struct {
 	// DelaySent delays EventSent until the callee's side has answered, for a second at most. It is for a back end that
 	// wakes phones on that event, because the callee may turn out to be busy.
 	DelaySent bool
-	// MoveDone is called after [Host.Move] has sent a device to another node: when the device connects again, or when its
-	// time for that is over. returned reports whether it is connected to this node. It must not block. nil: not called.
+	// MoveDone is called after [Host.Move] has sent a device to another node: when the device connects again, or when the
+	// time allowed for that has passed. returned reports whether it is connected to this node. It must not block. It may
+	// be nil.
 	MoveDone func(returned bool)
 	// Expired is called with an outcome that perhaps only a callee's home knows, at most once for each device; see
-	// [home.Effect]. It must not block. nil: not called.
+	// [home.Effect]. It must not block. It may be nil.
 	Expired func(*invitation.View)
-	// Query is called with the answer NOT_FOUND to a device that asks for an invitation which its home does not know. It
-	// must send this answer or a better one, and must not block. nil: the answer is sent.
+	// Query is called when a device asks for an invitation that its home does not know, and gets the answer NOT_FOUND as
+	// an argument. It must send that answer or a better one, and must not block. If Query is nil, the host sends
+	// NOT_FOUND.
 	Query func(d facts.Device, conn uint64, a *invitation.Answer)
-	// Busy returns until when a user wants no calls, in addition to what the user's devices report. It must not block.
-	// nil: never.
+	// Busy returns a user's do-not-disturb, which applies in addition to what the user's devices report. It must not
+	// block. If Busy is nil, no user has one.
 	Busy func(invitation.User) facts.Busy
-	// Overloaded reports whether the node rejects new sends; see [home.Senders]. It must not block. nil: never.
+	// Overloaded reports whether the node rejects new sends; see [home.Senders]. It must not block. If it is nil, the node
+	// is never overloaded.
 	Overloaded func() bool
-	// Calls makes the homes keep calls, and relay messages between devices. nil: they do not.
+	// Calls makes the homes keep calls, and relay messages between devices. If it is nil, they do neither.
 	Calls *CallOptions
-	// Pool makes the messages of the machines, and gets back all that were handled, including those passed to
-	// [Host.Receive]. It must be safe for concurrent use. nil: no message is reused.
+	// Pool makes the messages of the machines, and gets back all messages that were handled, including those passed to
+	// [Host.Receive]. It must be safe for concurrent use. If it is nil, no message is reused.
 	Pool *facts.Pool
-	// MaxHomes and MaxInvitations limit the live actors; over them an input that needs a new one is refused with
+	// MaxHomes and MaxInvitations limit the live actors. Above a limit, an input that needs a new actor is rejected with
 	// [engine.ErrFull]. The default of each is 8,388,608.
 	MaxHomes, MaxInvitations int
 }
@@ -116,8 +119,8 @@ func New(options Options) *Host {
 	return h
 }
 
-// Suspended must be called when the process was resumed. Devices may have connected to other nodes meanwhile: devices
-// whose login was waiting have to connect again, and the node makes no phone ring for [home.QuietAfterPause].
+// Suspended must be called when the process resumes after a pause. Devices may have connected to other nodes meanwhile.
+// So devices whose login was waiting must reconnect, and the node makes no phone ring for [home.QuietAfterPause].
 func (h *Host) Suspended() {
 	h.resumedAt.Store(int64(h.system.Now()))
 	h.updateView()
@@ -156,15 +159,16 @@ func (h *Host) updateView() {
 	h.view.Store(&v)
 }
 
-// ClusterStarted must be called on a node that is alone or the first of its cluster: users without a connection are
-// offline, not unknown.
+// ClusterStarted must be called on a node that is alone or the first of its cluster. Users without a connection then
+// count as offline instead of unknown.
 func (h *Host) ClusterStarted() { h.directory.started() }
 
-// BeforeTakeover must be called before this node's part of the directory gets more users, because it joins a cluster
-// or another node gives up its part. Their devices have not registered here.
+// BeforeTakeover must be called before this node's part of the directory gets more users, because it joins a cluster or
+// another node gives up its part. The devices of those users have not registered here yet.
 func (h *Host) BeforeTakeover() { h.directory.membersChanged() }
 
-// updateAll makes every machine look at the new view. If a mailbox is full, its next input does that.
+// updateAll makes every machine look at the new view. If a mailbox is full, that machine sees the view with its next
+// input.
 func (h *Host) updateAll() {
 	for d := range h.homes.Keys() {
 		_ = h.homes.Tell(d, update{})
@@ -175,7 +179,7 @@ func (h *Host) updateAll() {
 }
 
 // Connect handles a device's authenticated connection. Messages to the device are sent through [Network].Device. age is
-// how long ago the connection was opened: a device's newest connection wins, whichever login arrives last.
+// how long ago the connection was opened. A device's newest connection wins, whichever login arrives last.
 func (h *Host) Connect(conn uint64, age time.Duration, login *invitation.Login) error {
 	m := h.connects.Get().(*connect)
 	now := h.system.Now()
@@ -183,7 +187,7 @@ func (h *Host) Connect(conn uint64, age time.Duration, login *invitation.Login) 
 	return h.homes.Tell(facts.Device{User: login.User, Name: login.Device}, m)
 }
 
-// FromDevice handles a message of a device. Messages that the device does not repeat are never refused.
+// FromDevice handles a message from a device. Messages that the device does not repeat are never rejected.
 func (h *Host) FromDevice(d facts.Device, conn uint64, up invitation.Up) error {
 	if up.Word != nil || up.Busy != nil || up.Talk != nil && up.Talk.Leg != nil {
 		return h.homes.TellAlways(d, &deviceInput{conn, up})
@@ -191,15 +195,15 @@ func (h *Host) FromDevice(d facts.Device, conn uint64, up invitation.Up) error {
 	return h.homes.Tell(d, &deviceInput{conn, up})
 }
 
-// Disconnect handles the end of a connection. It is never refused.
+// Disconnect handles the end of a connection. It is never rejected.
 func (h *Host) Disconnect(d facts.Device, conn uint64) { _ = h.homes.TellAlways(d, disconnect{conn}) }
 
 // Release removes the home of a device that will resume its session on another node, and the invitations that the
-// device has sent. They do not end. Close the device's connection first. It is for the API's device, whose moves the
-// directory does not know.
+// device has sent. The invitations get no outcome. Close the device's connection first. Release is for the API's
+// device, whose moves the directory does not know.
 func (h *Host) Release(d facts.Device) { _ = h.homes.TellAlways(d, leave{}) }
 
-// Receive handles a message of another node.
+// Receive handles a message from another node.
 func (h *Host) Receive(m *facts.Message) error {
 	if m.To.Node != h.options.Self {
 		return nil // for an earlier process of this node
@@ -283,10 +287,10 @@ type Stats struct {
 	Invitations engine.DirectoryStats
 }
 
-// Stats returns the counts. It takes some hundred short locks.
+// Stats returns the counts. It takes a few hundred locks, each briefly.
 func (h *Host) Stats() Stats {
 	return Stats{Engine: h.system.Stats(), Homes: h.homes.Stats(), Invitations: h.invitations.Stats()}
 }
 
-// Close ends the host's own goroutine. The actors end with Options.System.
+// Close stops the host's own goroutine. The actors stop with Options.System.
 func (h *Host) Close() { h.halt.Do(func() { close(h.halted) }) }

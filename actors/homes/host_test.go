@@ -89,7 +89,7 @@ func TestCalls(t *testing.T) {
 	}
 }
 
-// TestNodeLost: a call rings on, whichever side's node is lost, and can be answered.
+// TestNodeLost: a call keeps ringing, whichever side's node is lost, and can be answered.
 func TestNodeLost(t *testing.T) {
 	for name, side := range map[string]int{"caller": 0, "callee": 1, "another": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -108,8 +108,8 @@ func TestNodeLost(t *testing.T) {
 	}
 }
 
-// TestPresence is asked of the node that has the user's part of the directory. On that node a device is online when it
-// is told of its login, and offline when it is told of its logout.
+// TestPresence queries the node that has the user's part of the directory. On that node a device is online when it is
+// told of its login, and offline when it is told of its logout.
 func TestPresence(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		host := w.nodes[0].host
@@ -138,8 +138,8 @@ func (f told) Receive(down invitation.Down) { f(down) }
 
 func (told) Lost(error) {}
 
-// TestPresenceAfterJoining: a node that joins late, when it has run for long, knows of no user at first whether she is
-// connected.
+// TestPresenceAfterJoining: a node that has run for a long time before it joins does not know at first whether any user
+// is connected.
 func TestPresenceAfterJoining(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		sleep(time.Minute)
@@ -155,7 +155,7 @@ func TestPresenceAfterJoining(t *testing.T) {
 	})
 }
 
-// TestSuspended: a node whose process stood still makes no phone ring for a moment, and then does.
+// TestSuspended: a node whose process was paused makes no phone ring for a moment, and then does.
 func TestSuspended(t *testing.T) {
 	in(t, 2, session.Config{}, func(t *testing.T, w *world) {
 		alice, bob := w.nodes[0].phone("alice", "a"), w.nodes[1].phone("bob", "b")
@@ -197,7 +197,7 @@ func TestLoginDuringAStandstill(t *testing.T) {
 	})
 }
 
-// hears is a client.Receiver that hears only how the connection ends.
+// hears is a client.Receiver that records only how the connection ends.
 type hears func(error)
 
 func (hears) Receive(invitation.Down) {}

@@ -27,8 +27,8 @@ type Invitation struct {
 	Sent, Reached invitation.Time // when it was sent, if known, and when its stage was reached
 }
 
-// Device returns the state of the home of a device on this node; nil: there is none. An actor must not call it. The
-// error comes from ctx.
+// Device returns the state of the home of a device on this node, or nil if there is none. An actor must not call it.
+// The error comes from ctx.
 func (h *Host) Device(ctx context.Context, d facts.Device) (*home.Device, error) {
 	l := inspect[home.Device]{make(chan *home.Device, 1)}
 	if !h.homes.TellLive(d, l) {
@@ -37,8 +37,8 @@ func (h *Host) Device(ctx context.Context, d facts.Device) (*home.Device, error)
 	return l.wait(ctx)
 }
 
-// Invitation returns an invitation that a device on this node has sent; nil: there is none. An actor must not call it.
-// The error comes from ctx.
+// Invitation returns an invitation that a device on this node has sent, or nil if there is none. An actor must not call
+// it. The error comes from ctx.
 func (h *Host) Invitation(ctx context.Context, id invitation.ID) (*Invitation, error) {
 	l := inspect[Invitation]{make(chan *Invitation, 1)}
 	if !h.invitations.TellLive(id, l) {
@@ -47,7 +47,7 @@ func (h *Host) Invitation(ctx context.Context, id invitation.ID) (*Invitation, e
 	return l.wait(ctx)
 }
 
-// Places returns the last known places of the devices of a user in this node's part of the directory.
+// Places returns the last known locations of the devices of a user in this node's part of the directory.
 func (h *Host) Places(u invitation.User) []facts.Recipient { return h.directory.places(u) }
 
 // BusyDevices returns the devices that refuse calls for a user in this node's part of the directory.

@@ -43,14 +43,14 @@ func (c *crowd) join(n *node, users int) {
 	}
 }
 
-// answers calls every user, one each 100 ms, and waits until all have ended: each has to ring and to answer within a
-// time.
+// answers calls every user, one every 100 ms, and waits until all calls have ended. Each user must ring and answer
+// within the given time.
 func (c *crowd) answers(when string, within time.Duration) {
 	c.t.Helper()
 	c.calls(when, within)()
 }
 
-// calls is answers without the wait, which is what it returns.
+// calls is like answers, but returns a function that waits instead of waiting itself.
 func (c *crowd) calls(when string, within time.Duration) (wait func()) {
 	var calls sync.WaitGroup
 	for _, u := range c.users {
@@ -110,8 +110,8 @@ func withLoss(t *testing.T, nodes int, do func(w *world, within time.Duration)) 
 // settled is how long the directory needs after a change of members to know all devices, with lost messages.
 const settled = 15 * time.Second
 
-// TestMembersChange: when a node joins or is lost, the users who are then in its or the others' part of the directory
-// are known there, and can be called meanwhile.
+// TestMembersChange: when a node joins or is lost, each user becomes known to the new owner in the directory, and can
+// be called meanwhile.
 func TestMembersChange(t *testing.T) {
 	withLoss(t, 3, func(w *world, within time.Duration) {
 		c := w.crowd(10, w.nodes...)
@@ -131,8 +131,8 @@ func TestMembersChange(t *testing.T) {
 	})
 }
 
-// TestMembersDisagree: nodes see different members for a while, and each finds users at another one. Calls get through,
-// and all are known where they belong once the nodes agree.
+// TestMembersDisagree: nodes see different members for a while, so they look for users at different nodes. Calls get
+// through, and all users are registered at the right owner once the nodes agree.
 func TestMembersDisagree(t *testing.T) {
 	withLoss(t, 4, func(w *world, within time.Duration) {
 		a, b, c, d := w.nodes[0], w.nodes[1], w.nodes[2], w.nodes[3]
@@ -151,7 +151,7 @@ func TestMembersDisagree(t *testing.T) {
 	})
 }
 
-// TestJoinerIsLost: a node joins and is lost before all who are connected have registered with it.
+// TestJoinerIsLost: a node joins and is lost before all connected devices have registered with it.
 func TestJoinerIsLost(t *testing.T) {
 	withLoss(t, 2, func(w *world, within time.Duration) {
 		c := w.crowd(20, w.nodes...)
@@ -189,8 +189,8 @@ func TestBackAfterACut(t *testing.T) {
 	})
 }
 
-// TestLoginsBeforeTheDirectoryBegan: of two logins on nodes that did not see each other the later one stays, also if a
-// node that was started after both finds them.
+// TestLoginsBeforeTheDirectoryBegan: if a user logs in on two nodes that do not see each other, the later login wins,
+// even if a node that was started after both finds them.
 func TestLoginsBeforeTheDirectoryBegan(t *testing.T) {
 	in(t, 2, session.Config{Policy: session.Single}, func(t *testing.T, w *world) {
 		a, b := w.nodes[0], w.nodes[1]

@@ -7,7 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// move requests that a home sends its device to another node, if may allows that for the connection.
+// move asks a home to send its device to another node, if the function may allows that for the connection.
 type move struct {
 	may   func(conn uint64) bool
 	reply chan bool // buffered
@@ -16,8 +16,8 @@ type move struct {
 // Devices returns the devices that have a home on this node, each once. O(homes).
 func (h *Host) Devices() iter.Seq[facts.Device] { return h.homes.Keys() }
 
-// Move sends a device to another node if it has been connected for long enough, has no invitations, and may allows it
-// for the connection. It reports whether it did. An actor must not call it.
+// Move sends a device to another node if the device has been connected for long enough and has no invitations, and if
+// the callback returns true for its connection. It reports whether it did. An actor must not call it.
 func (h *Host) Move(ctx context.Context, d facts.Device, may func(conn uint64) bool) bool {
 	m := move{may, make(chan bool, 1)}
 	if !h.homes.TellLive(d, m) {

@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// answerTimeout is how long a connected device may take to answer before it counts as unreachable: the connection of a
-// phone whose system has suspended it stays open for a minute.
+// answerTimeout is how long a connected device may take to answer before it counts as unreachable. A timeout is needed
+// because the connection of a suspended app stays open for a minute.
 const answerTimeout = time.Second
 
 // reported is what Options.Observer and Options.Events have received about an invitation.
@@ -125,8 +125,8 @@ func (a *invitationActor) delaysSent(s *home.Summary, now invitation.Time) bool 
 	return a.host.options.DelaySent && undecided && now < a.reported.reached.Add(answerTimeout)
 }
 
-// unreachable returns why the awaited device does not answer: the callee's before it rings, the caller's after an
-// accept.
+// unreachable returns why the awaited device does not answer. That is the callee's device before it rings, and the
+// caller's device after an accept.
 func (a *invitationActor) unreachable(s *home.Summary, now invitation.Time) invitation.Reason {
 	late := now >= a.reported.reached.Add(answerTimeout)
 	switch {

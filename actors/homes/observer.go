@@ -19,7 +19,7 @@ type Stage struct {
 	Rang      invitation.Time // when a device first showed it; 0: none has
 	Answered  invitation.Time // when it was accepted or refused; 0: it was not
 	Recovered bool            // the invitation was recreated after the loss of a node, and its time of sending is unknown
-	Guessed   bool            // another node has reported the true outcome, which this one must not replace
+	Guessed   bool            // another node has reported the true outcome, which this node must not replace
 
 	// For [Events] only.
 	Unreachable  invitation.Reason // with EventCalleeOffline and EventCallerOffline: why the device does not answer
@@ -30,16 +30,16 @@ type Stage struct {
 	Facts *facts.Facts
 }
 
-// Observer receives the stages of each invitation on this node. Its methods are called by actors: they must be quick,
-// must not block, and may be called for several invitations at once; for one invitation they are called in order.
+// Observer receives the stages of each invitation on this node. Its methods are called by actors, so they must be quick
+// and must not block. They may be called for several invitations at once. For one invitation they are called in order.
 type Observer interface {
 	// StageReached is called when an invitation reaches a stage: from Offering, when it is sent, to Ended, which comes
 	// once. Stages may be skipped.
 	StageReached(s Stage)
 	// Settled is called when an ended invitation is removed from memory.
 	Settled(s Stage)
-	// Departed is called when an invitation moves to another node with the caller's device, Arrived when it comes from
-	// another node. From is its stage.
+	// Departed is called when an invitation moves to another node with the caller's device. Arrived is called when it
+	// comes from another node. s.From is the invitation's stage.
 	Departed(s Stage)
 	Arrived(s Stage)
 	// Late is called with the delay of each deadline that is handled.
@@ -53,7 +53,8 @@ type Events interface {
 	// while the invitation is on this node. An invitation that is recreated after the loss of a node repeats the events
 	// that still apply (Stage.Recovered).
 	//
-	// The last event is EventEnded with final set. An EventEnded without final may precede it: a provisional outcome,
-	// which is reported before any device receives it. Only the outcome "accepted" can follow a final one, and correct it.
+	// The last event is EventEnded with final set. An EventEnded without final may precede it. That is a provisional
+	// outcome, which is reported before any device receives it. Only the outcome "accepted" can follow a final one, and
+	// correct it.
 	Happened(kind invitation.EventKind, s Stage, final bool)
 }

@@ -75,7 +75,7 @@ func (s *seen) now() [invitation.Stages]int {
 	return s.live
 }
 
-// observed is in with an observer.
+// observed is like the function in, but adds an observer.
 func observed(t *testing.T, nodes int, do func(t *testing.T, w *world, s *seen)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -87,7 +87,7 @@ func observed(t *testing.T, nodes int, do func(t *testing.T, w *world, s *seen))
 	})
 }
 
-// isOver checks that nothing is left of so many calls.
+// isOver checks that nothing is left of the given number of calls.
 func (s *seen) isOver(t *testing.T, calls int) {
 	t.Helper()
 	sleep(time.Minute)
@@ -117,7 +117,7 @@ func TestObserver(t *testing.T) {
 	})
 }
 
-// TestTimers keeps the contract's 30 s and 60 s: never early, and at most a tick late.
+// TestTimers checks that the contract's timers of 30 s and 60 s are never early, and at most a tick late.
 func TestTimers(t *testing.T) {
 	const tick = 50 * time.Millisecond
 	for name, c := range map[string]struct {
@@ -154,8 +154,8 @@ func TestTimers(t *testing.T) {
 	}
 }
 
-// TestRoaming: the phones of both sides connect to other nodes while it rings. The call goes on, and its deadline
-// stays.
+// TestRoaming: the phones of both sides connect to other nodes while it rings. The call continues, and its deadline
+// does not change.
 func TestRoaming(t *testing.T) {
 	for name, c := range map[string]struct {
 		local  invitation.LocalState

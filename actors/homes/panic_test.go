@@ -88,8 +88,8 @@ func TestPanicIsSupervised(t *testing.T) {
 	}
 }
 
-// TestPanicWhileTheDirectorySends: the message is lost like any other. The call goes on, and the same table serves the
-// next call.
+// TestPanicWhileTheDirectorySends: the message is lost like any other. The call continues, and the same table serves
+// the next call.
 func TestPanicWhileTheDirectorySends(t *testing.T) {
 	in(t, 2, session.Config{}, func(t *testing.T, w *world) {
 		owner, other := w.nodes[0], w.nodes[1]

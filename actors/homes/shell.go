@@ -8,7 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// The inputs of a home, beside *facts.Message, *home.ToHome, and a *home.ToInvitation that could not be delivered.
+// The inputs of a home, in addition to *facts.Message, *home.ToHome, and a *home.ToInvitation that could not be
+// delivered.
 type (
 	connect struct {
 		conn   uint64
@@ -155,7 +156,7 @@ func (h *Host) noHome(_ facts.Device, msg any) {
 		m.reply <- nil
 	case hangUp:
 		m.reply <- nil
-	case *deviceInput: // the home was lost: the device is to connect again and report its state
+	case *deviceInput: // the home was lost: the device must reconnect and report its state
 		h.endInternal(m.conn)
 	}
 }
@@ -212,7 +213,7 @@ func (a *homeActor) Receive(c *engine.Context, msg any) {
 	} else {
 		arm(c, &a.timer, a.deadline(), msg)
 	}
-	a.host.release(msg) // last, as OnPanic reads msg
+	a.host.release(msg) // last, because OnPanic reads msg
 }
 
 // arm sets an actor's timer if the deadline has changed, or the timer has just expired.

@@ -27,14 +27,15 @@ type world struct {
 	mu     sync.Mutex // guards nodes while messages are sent
 	nodes  []*node
 	sent   atomic.Int64 // messages between nodes
-	// the share of them that is lost, beside those for a node that is gone; not to be changed while any are sent
+	// loss is the share of messages that are lost, in addition to messages for a node that is gone. Do not change it while
+	// messages are being sent.
 	loss  float64
 	delay time.Duration                             // that messages between nodes take
 	seen  *seen                                     // observes all nodes; may be nil
 	lost  atomic.Pointer[func(*facts.Message) bool] // whether a message between nodes is lost; may be nil
 }
 
-// loses has the world lose the messages between nodes that the function reports.
+// loses makes the world drop the messages between nodes for which the function returns true.
 func (w *world) loses(which func(*facts.Message) bool) { w.lost.Store(&which) }
 
 // node is a host with the connections of its devices. It implements Network and client.Carrier.
@@ -49,7 +50,7 @@ type node struct {
 	conns  map[uint64]*conn
 	gone   bool
 	next   *node                       // where its devices connect now
-	fails  func(*invitation.Down) bool // whether to panic over what a device is to get; may be nil
+	fails  func(*invitation.Down) bool // whether to panic on a message to a device; may be nil
 }
 
 type conn struct {
@@ -59,7 +60,8 @@ type conn struct {
 	receiver client.Receiver
 }
 
-// sleep lets time pass, and everything end that happens then: what others have written may be read.
+// sleep lets time pass and waits until all resulting work is done, so the caller may read what other goroutines have
+// written.
 func sleep(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
@@ -118,7 +120,7 @@ func (w *world) updateMembers() {
 	}
 }
 
-// sees sends a node the members: these, but for those that are gone.
+// sees gives a node a view with these members, except for the members that are gone.
 func (n *node) sees(nodes ...*node) {
 	var members facts.Members
 	for _, o := range nodes {
@@ -145,7 +147,7 @@ func (n *node) isGone() bool {
 	return n.gone
 }
 
-// kill loses the node with all that it knows; the others learn of it after a while.
+// kill removes the node together with its state. The other nodes learn of the loss after a while.
 func (n *node) kill() {
 	n.mu.Lock()
 	n.gone = true
@@ -158,7 +160,7 @@ func (n *node) kill() {
 	time.AfterFunc(time.Second, n.world.updateMembers)
 }
 
-// roam has the devices of a node connect to another one, as if they had changed networks.
+// roam makes the devices of a node connect to another node, as if they had changed networks.
 func (n *node) roam(to *node) {
 	n.mu.Lock()
 	conns := n.conns
