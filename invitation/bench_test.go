@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// A line is the cheapest pair of devices there can be: what a call costs here it costs at least anywhere.
+// A line is the cheapest pair of devices possible, so the cost of a call here is a lower bound.
 type line struct {
 	host     *play.Cluster
 	local    device.Local
@@ -92,7 +92,7 @@ func (l *line) say(conn uint64, out device.Output, id invitation.ID) {
 	}
 }
 
-// call makes a whole call: send, ring, then what the end is, until both devices have reported it.
+// call makes a whole call: send, ring, and the given request, until both devices have reported the outcome.
 func (l *line) call(b testing.TB, request invitation.Request) {
 	l.local, l.remote = device.Local{}, device.Remote{}
 	out, _ := l.local.Send()
@@ -132,7 +132,7 @@ func BenchmarkWholeCall(b *testing.B) {
 	}
 }
 
-// TestMessages holds how many messages a call is, those of the devices and within a node included.
+// TestMessages checks how many messages a call takes, including the devices' messages and the messages within a node.
 func TestMessages(t *testing.T) {
 	for request, want := range map[invitation.Request]int{
 		invitation.Accept: 26, invitation.Refuse: 23, invitation.Cancel: 23,

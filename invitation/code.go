@@ -26,7 +26,7 @@ type RemoteError uint8
 // The remote codes.
 const (
 	RemoteOK            RemoteError = 0
-	RemoteLocalOffline  RemoteError = 1 // the caller was away when the accept was recorded and stayed away
+	RemoteLocalOffline  RemoteError = 1 // the caller was disconnected when the accept was recorded, and stayed so
 	RemoteAcceptFailure RemoteError = 2 // the caller was online but did not confirm
 	RemoteExpire        RemoteError = 3 // ended without an answer; the reason says how
 )
@@ -39,12 +39,12 @@ func (e RemoteError) String() string {
 	return name([]string{"OK", "LOCAL_OFFLINE", "ACCEPT_FAILURE", "EXPIRE"}, int(e))
 }
 
-// CallError answers a request that breaks a rule (InvitationApiCallError, docs/spec.md §5). The
-// request changed nothing; the invitation goes on. The zero value, OK, is not an error: a function
-// that returns error returns nil for it (see [CallError.Err]).
+// CallError answers a request that breaks a rule (InvitationApiCallError, docs/spec.md §5). The request changed
+// nothing; the invitation continues. The zero value, OK, is not an error: a function that returns error returns nil for
+// it (see [CallError.Err]).
 type CallError uint8
 
-// The call errors. The vendor's end at 5; ours start at 100.
+// The call errors. The original codes end at 5, and the codes that ringfleet adds start at 100.
 const (
 	OK              CallError = 0
 	InvalidArgument CallError = 1
@@ -141,7 +141,7 @@ func (e CallError) Err() error {
 	return e
 }
 
-// Reason is the finer cause of an ending, beside the code (docs/spec.md §5).
+// Reason is the finer explanation of an outcome, in addition to the code (docs/spec.md §5).
 type Reason uint8
 
 // The reasons.

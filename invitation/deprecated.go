@@ -23,7 +23,7 @@ const (
 	MsgAccept     MessageKind = 6 // callee: a device accepts
 	MsgRefuse     MessageKind = 7 // callee: a device refuses
 	MsgCalleeDone MessageKind = 8 // callee: a device's word "done"
-	// callee: presence of the callee's side; answers an offer that no device is shown, or that is repeated
+	// MsgCallee reports the presence of the callee's side. It answers an offer that is repeated or that rings no device.
 	MsgCallee     MessageKind = 9
 	MsgAbort      MessageKind = 10 // host: the actor panicked; end as a failure
 	MsgTick       MessageKind = 11 // host: the deadline is due
@@ -72,7 +72,8 @@ type Message struct {
 	Fresh     bool   // callee: the session is new and may not know yet what its devices were shown
 	Concluded bool   // callee, callee done: every device that was shown the invitation is done
 	Ask       bool   // caller, callee: wants the current view
-	// start, caller, callee, seen: the number of the user's last change of presence; names the question that Ask puts
+	// Permit is set in start, caller, callee and seen messages. It is the number of the user's last change of presence,
+	// and identifies the question that Ask asks.
 	Permit uint64
 }
 

@@ -2,20 +2,21 @@ package invitation
 
 import "time"
 
-// The messages between a device and its node. The gateway and the client carry them over
-// WebSockets as protobuf; in process they travel as they are.
+// This file has the messages between a device and its node. The gateway and the client carry them over WebSockets as
+// protobuf; in process they travel without encoding.
 
-// MaxLoginWords is the largest number of words in a [Login]. A device with more sets MoreWords, and sends the others
-// after the [Welcome].
+// MaxLoginWords is the largest number of reports in a [Login]. A device with more reports sets MoreWords, and sends the
+// others after the [Welcome].
 const MaxLoginWords = 1_000
 
-// Login is the first message on a connection: the user, the device, and the words that the device has sent before.
+// Login is the first message on a connection. It has the user, the device, and the reports that the device has sent
+// before.
 type Login struct {
 	User     User
 	Device   Device
 	Resume   bool   // a reconnect within the login that Stamp names, not a new login
 	Stamp    uint64 // from the Welcome of that login
-	Words    []Word // the device's word about each invitation that it still keeps
+	Words    []Word // the device's report about each invitation that it still keeps
 	Busy     Busy   // the last value that the device has sent
 	Reattach bool   // Deprecated: not set.
 
@@ -28,38 +29,38 @@ type Login struct {
 	Age time.Duration
 }
 
-// Busy is sent for a user who wants no calls for a while: new invitations to the user are refused at once. The zero
-// value: the user takes calls.
+// Busy is sent for a user who wants no calls for a while. New invitations to the user are refused at once. The zero
+// value means that the user takes calls.
 type Busy struct {
 	For      time.Duration // from the time of sending
 	Response string        // sent to the callers, as with any refusal
 }
 
-// Welcome is the answer to an accepted [Login]. Notices with the states of the user's live invitations follow.
+// Welcome is the answer to an accepted [Login]. Views of the user's live invitations follow.
 type Welcome struct {
 	Stamp uint64 // identifies the login on resume; a later login has a higher one
-	// Tell requests the word about every invitation that the device keeps, as on a resume. Only nodes of earlier versions
+	// Tell requests a report about every invitation that the device keeps, as on a resume. Only nodes of earlier versions
 	// set it, in a Welcome that may come at any time after the first.
 	Tell bool
-	// CallGrace is how long a call waits for a device that is not connected; 0: the node does not know [Talk].
+	// CallGrace is how long a call waits for a device that is not connected. It is 0 if the node does not know [Talk].
 	CallGrace time.Duration
 }
 
-// Retell requests the state of one invitation, which the server may have lost: the device that sent a live invitation
-// repeats its send with [Resumed], and every device sends its word.
+// Retell requests the state of one invitation, which the server may have lost. The device that sent a live invitation
+// repeats its send with [Resumed], and every device sends its report.
 type Retell struct {
 	ID   ID
 	Side Side
 }
 
-// Ending is the last message of the server on a connection.
+// Ending is the last message from the server on a connection.
 type Ending struct {
 	End        End
 	RetryAfter time.Duration // 0: use the client's own back-off
 	Refusal    *Refusal      // the exact cause; nil: none beyond End
 }
 
-// Up is a message of a device after its login. One field is set.
+// Up is a message from a device after its login. Exactly one field is set.
 type Up struct {
 	Call   *Call
 	Word   *Word
@@ -68,7 +69,7 @@ type Up struct {
 	Talk   *Talk // only to a node whose Welcome has a CallGrace
 }
 
-// Down is a message to a device. One field is set.
+// Down is a message to a device. Exactly one field is set.
 type Down struct {
 	Welcome *Welcome
 	Answer  *Answer

@@ -8,16 +8,16 @@
 //
 // # Purity
 //
-// This package and those below it are pure: no clock, socket, goroutine, lock, actor or generated type. Time ([Time])
-// and randomness are arguments, and machines return their effects as data. So internal/verify/sim runs the
-// production code through every interleaving of small worlds, and through millions of large ones.
+// This package and the packages below it are pure. They use no clock, socket, goroutine, lock, actor or generated type.
+// Time ([Time]) and randomness are arguments, and machines return their effects as data. So internal/verify/sim runs
+// the production code through every interleaving of small scenarios, and through millions of runs of large scenarios.
 //
 // # How agreement works
 //
-// Each side's device is the authority on its own word (docs/spec.md §7). A caller's device says "confirmed" or
-// "canceled", never both; a callee's device says "accepted" or "failed", never both. The server sends devices the state
-// of the invitation ([Notice]), and devices send their words ([Word]). Both may be lost, duplicated and reordered: each
-// side repeats what was not answered.
+// Each side's device is the authority on its own reports (docs/spec.md §7). A caller's device says "confirmed" or
+// "canceled", never both; a callee's device says "accepted" or "failed", never both. The server sends views of the
+// invitation to the devices ([Notice]), and devices send their reports ([Word]). Both may be lost, duplicated and
+// reordered, so each side repeats what was not answered.
 //
 // # Concurrency
 //

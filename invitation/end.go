@@ -1,10 +1,11 @@
 package invitation
 
-// End is the reason for which the server ended a connection, and its WebSocket close code. 4000–4499: reconnect with
-// back-off, and resume. 4500–4999: do not reconnect automatically; the session has ended, or the client is at fault.
+// End is the reason why the server closed a connection, and also its WebSocket close code. After a code from 4000 to
+// 4499, the client reconnects with backoff and resumes. After a code from 4500 to 4999 it does not reconnect
+// automatically, because the session has ended or the client is at fault.
 type End uint16
 
-// The ends of a connection.
+// The close codes.
 const (
 	EndShutdown      End = 4000 // the node stops or drains: reconnect, to another node
 	EndSlowReader    End = 4001 // the outgoing queue was full
@@ -17,7 +18,7 @@ const (
 	EndRemoteLogin   End = 4500 // policy single: the user logged in on another device
 	EndLoggedOut     End = 4501 // the client logged out, or an operator ended the session
 	EndUnauthorized  End = 4502 // a login with a missing, wrong, or expired token, or one for another user
-	EndBadFrame      End = 4503 // a frame that is not of the protocol
+	EndBadFrame      End = 4503 // a frame that violates the protocol
 	EndFrameTooLarge End = 4504 // a frame over the size limit
 	EndRateExceeded  End = 4505 // more frames than the limit allows, after warnings by LIMIT_EXCEEDED
 	EndBadVersion    End = 4506 // no protocol version in common
@@ -26,7 +27,7 @@ const (
 	EndOriginRefused End = 4509 // a page in a browser whose origin may not connect
 )
 
-// EndCode is a row of the public table of connection ends.
+// EndCode is a row of the public table of close codes.
 type EndCode struct {
 	End  End
 	Name string
@@ -87,7 +88,7 @@ func (e End) Row() EndCode {
 // Reconnect reports whether a client should reconnect automatically.
 func (e End) Reconnect() bool { return e < EndRemoteLogin && e != EndReplaced }
 
-// String returns the name of the end.
+// String returns the name of the close code.
 func (e End) String() string { return e.Row().Name }
 
 // Error returns the cause and what the client should do.

@@ -11,10 +11,12 @@ const (
 	EventSent          EventKind = 1 // the send was accepted
 	EventCalleeOffline EventKind = 2 // no device of the callee is connected, or none has acknowledged within a second
 	EventRinging       EventKind = 3 // a device of the callee has acknowledged
-	// after EventCalleeOffline, or after an EventSent with a link: remove the notification that devices show
+	// EventClose tells the back end to remove the notification that devices show. It follows an EventCalleeOffline, or an
+	// EventSent with a link.
 	EventClose EventKind = 4
 	EventEnded EventKind = 5 // the outcome
-	// a device of the callee has accepted, and the caller's device is offline, or has not confirmed within a second
+	// EventCallerOffline means that a device of the callee has accepted, and that the caller's device is offline or has
+	// not confirmed within a second.
 	EventCallerOffline EventKind = 6
 	EventGroupEnded    EventKind = 7 // all invitations of a call to several users have ended
 	EventCallEnded     EventKind = 8 // a call that was answered is over
@@ -23,7 +25,7 @@ const (
 // EventKinds is the number of kinds of event, 0 included.
 const EventKinds = 9
 
-// String returns the kind's name, as it is part of an event's id and type.
+// String returns the name that is used in an event's id and type.
 func (k EventKind) String() string {
 	return name([]string{
 		"none", "sent", "callee_offline", "ringing", "close", "ended", "caller_offline", "group_ended", "call_ended",
@@ -46,31 +48,33 @@ type Event struct {
 
 	Remaining time.Duration // sent, ringing, both offline kinds: until that state expires
 
-	// SentOnly is set for a close without an EventCalleeOffline: only receivers that notify devices on EventSent need it.
+	// SentOnly is set for a close without an EventCalleeOffline. Only receivers that notify devices on EventSent need such
+	// an event.
 	SentOnly bool
 
-	// Close: the state of a device that did not answer. Ended: the state of the caller. Reason is also set for both
-	// offline kinds: CalleeOffline or NoResponse, and CallerOffline or AcceptNotConfirmed.
+	// A close event has the state of a device that did not answer, and an ended event has the caller's state. Reason is
+	// also set in the two offline events. It is CalleeOffline or NoResponse for the callee, and CallerOffline or
+	// AcceptNotConfirmed for the caller.
 	Remote  RemoteState
 	Outcome Outcome
 	Local   LocalState
 	Code    LocalError
 	Reason  Reason
 
-	// Ended: from the send to the first ack; from there to the answer or, without one, to the end; from the send to the
-	// end. 0: did not happen.
+	// An ended event has three durations: from the send to the first acknowledgement, from then to the answer (or to the
+	// outcome if nobody answered), and from the send to the outcome. A duration is 0 if its step did not happen.
 	SetUp, Ring, Total time.Duration
-	// Recovered is set if the node that accepted the send was lost: the durations were lost with it, and are 0.
+	// Recovered is set if the node that accepted the send was lost. The durations were lost with it, and are 0.
 	Recovered bool
 	// Replied is set for ended if a device had accepted or refused. CalleeDevice is empty if the caller then canceled.
 	Replied bool
 
-	// GroupResult is set for group_ended. ID, Callee, Outcome and so on are those of the callee who answered the call or,
-	// if none did, of the invitation that ended last.
+	// GroupResult is set for group_ended. ID, Callee, Outcome and so on describe the invitation of the callee who answered
+	// the call or, if none did, the invitation that ended last.
 	GroupResult *GroupResult
 
-	// CallEnd is set for call_ended, which has only the id, the time, and the users and their devices besides. Its Text
-	// is "" like Content.
+	// CallEnd is set for call_ended. Apart from it, that event has only the id, the time, the users and their devices.
+	// Like Content, its Text is "" if the deployment omits content from events.
 	CallEnd *CallEnd
 	// OneSided is set for a call_ended if only one device has said that the call was answered.
 	OneSided bool

@@ -10,7 +10,7 @@ import (
 	"fmt"
 )
 
-// Sizes of what the contract bounds, in bytes (docs/spec.md §1).
+// The size limits of the contract, in bytes (docs/spec.md §1).
 const (
 	MaxUser     = 255   // a user id, printable ASCII
 	MaxDevice   = 64    // a device id, of letters, digits, space and most punctuation
@@ -23,12 +23,12 @@ const (
 // User is an account id: 1 to [MaxUser] bytes of printable ASCII, which is what OpenID Connect allows in a sub.
 type User string
 
-// Device names one endpoint of a user; it is chosen by the client, stable over reconnects, and has 1 to [MaxDevice]
+// Device names one endpoint of a user. The client chooses it, and keeps it across reconnects. It has 1 to [MaxDevice]
 // letters, digits, spaces and characters of !#$%&()+-:;<=.>?@[]^_{}|~,
 type Device string
 
 // Agent is the device under which the server sends on behalf of a user. It gets no calls, does not make the user
-// online, and does not count for the limit of devices or for the policy of one login. Clients cannot log in as it.
+// online, and does not count toward the limit of devices or the policy of one login. Clients cannot log in as it.
 const Agent Device = "api"
 
 // Valid reports whether u is a well-formed user id.
@@ -88,8 +88,8 @@ const Shards = 4_096
 // Shard is a unit of placement, 0 to [Shards]-1.
 type Shard uint16
 
-// ShardOf returns the shard of a user: a 64-bit FNV-1a hash, finalized so that ids that differ only
-// in their last byte spread, reduced to [Shards]. It is part of the contract between nodes.
+// ShardOf returns the shard of a user. It is a 64-bit FNV-1a hash, reduced to [Shards]. The hash is finalized so that
+// ids that differ only in their last byte are spread out. It is part of the contract between nodes.
 func ShardOf(u User) Shard {
 	const offset, prime = 14695981039346656037, 1099511628211
 	h := uint64(offset)
@@ -104,9 +104,10 @@ func ShardOf(u User) Shard {
 	return Shard(h % Shards)
 }
 
-// ID identifies one invitation for ever. It is issued by the server and opaque to clients: two bytes of the caller's
-// shard, which lead a node to the caller's home, and fourteen bytes of a hash of the sending device and the send key.
-// So a repeated send names the same invitation even after the server has lost all state (docs/adr/0003-derived-ids.md).
+// ID identifies one invitation forever. It is issued by the server and opaque to clients. It consists of two bytes of
+// the caller's shard, which lead a node to the caller's home, and fourteen bytes of a hash of the sending device and
+// the send key. So a repeated send names the same invitation even after the server has lost all state
+// (docs/adr/0003-derived-ids.md).
 type ID [16]byte
 
 // NewID returns the id of the invitation that a device of caller sends with key.
@@ -133,14 +134,14 @@ func (id ID) String() string { return idText.EncodeToString(id[:]) }
 // AppendTo appends the text form to b.
 func (id ID) AppendTo(b []byte) []byte { return idText.AppendEncode(b, id[:]) }
 
-// TraceID returns the id in hexadecimal digits: the id of the invitation's trace, and trace_id in log lines about it.
+// TraceID returns the id in hexadecimal digits. That is the id of the invitation's trace, and the value of trace_id in
+// log lines about it.
 func (id ID) TraceID() string { return hex.EncodeToString(id[:]) }
 
 // IsZero reports whether id is the zero ID, which names no invitation.
 func (id ID) IsZero() bool { return id == ID{} }
 
-// Compare returns -1, 0 or +1 as id is before, the same as or after other. The order is that of the text
-// forms too.
+// Compare returns -1, 0 or +1 as id is before, the same as or after other. The text forms sort in the same order.
 func (id ID) Compare(other ID) int {
 	return cmp.Or(
 		cmp.Compare(binary.BigEndian.Uint64(id[:8]), binary.BigEndian.Uint64(other[:8])),

@@ -44,7 +44,7 @@ func TestIDGolden(t *testing.T) {
 	}
 }
 
-// TestIDsDiffer moves a byte from each field to the next: the lengths keep them apart.
+// TestIDsDiffer moves a byte from each field to the next. The ids must differ, because the hash includes the lengths.
 func TestIDsDiffer(t *testing.T) {
 	seen := map[invitation.ID]string{}
 	for _, f := range []struct {
@@ -137,7 +137,8 @@ func TestShardsSpread(t *testing.T) {
 		for i := range users {
 			counts[invitation.ShardOf(invitation.User(form+decimal(i)))]++
 		}
-		// Of a fair hash a shard has 100 ± 10; six deviations leave one chance in 10^6 for any of them.
+		// With a fair hash a shard has 100 ± 10 users. At six standard deviations, the chance that any shard is outside the
+		// range is 1 in 10^6.
 		for s, n := range counts {
 			if n < 40 || n > 160 {
 				t.Errorf("%s: shard %d has %d users of an average of 100", form, s, n)

@@ -5,23 +5,25 @@ import "time"
 // WordKind is the kind of a [Word].
 type WordKind uint8
 
-// The words. A device's word about an invitation only moves forward, in the order of the contract.
+// The kinds of report. A device's report about an invitation only moves forward, in the order of the contract.
 const (
 	NoWord        WordKind = 0
 	WordSeen      WordKind = 1 // callee: the device has shown the invitation (the ack)
 	WordConfirmed WordKind = 2 // caller: the accept of Word.Named is confirmed; no cancel can follow
 	WordDone      WordKind = 3 // both: the application has received the terminal event; with the final state
 	WordSent      WordKind = 4 // caller: it was sent and has not ended; sent only to a server that may have lost it
-	// callee: this device has accepted, with Word.Response; sent only to a server that may have lost it
+	// WordAccepting means that this device of the callee has accepted, with Word.Response. It is sent only to a server
+	// that may have lost the accept.
 	WordAccepting WordKind = 5
 )
 
-// String returns the word's name.
+// String returns the name of the kind.
 func (k WordKind) String() string {
 	return name([]string{"NONE", "SEEN", "CONFIRMED", "DONE", "SENT", "ACCEPTING"}, int(k))
 }
 
-// Word is a device's report about an invitation, made without its user. Devices agree on the outcome by their words.
+// Word is a device's report about an invitation. The device sends it without any action of its user. Devices agree on
+// the outcome through their reports.
 type Word struct {
 	ID     ID
 	Side   Side
@@ -31,7 +33,8 @@ type Word struct {
 	Remote RemoteState // done, callee: the terminal state
 
 	Response string // accepting
-	// sent, seen, accepting, on a resume or on request: the last known time until that state expires
+	// Remaining is the last known time until the state expires. It is set in the reports sent, seen and accepting, on a
+	// resume or on request.
 	Remaining time.Duration
 }
 
@@ -56,16 +59,16 @@ func (r Request) String() string {
 	return name([]string{"none", "send", "cancel", "accept", "refuse", "query"}, int(r))
 }
 
-// Call is a request of a device for its user. The device chooses the request id. Calls are idempotent: repeated with
-// the same request id, a call gets the same answer.
+// Call is a request that a device makes for its user. The device chooses the request id. Calls are idempotent, so a
+// call that is repeated with the same request id gets the same answer.
 //
 // The name means a remote procedure call. The frames of a call between two users are in [Talk].
 type Call struct {
 	Request   Request
-	RequestID uint64 // not 0; unique per device, over reconnects too
+	RequestID uint64 // not 0; unique per device, also across reconnects
 	ID        ID     // all but send: the invitation
 	Response  string // accept, refuse
-	Elsewhere bool   // cancel: in a call to several users another one has answered; see Group
+	Elsewhere bool   // cancel: another callee of the group has answered; see Group
 
 	// For send:
 	Key       string // chosen by the device; the same key names the same invitation
@@ -78,7 +81,7 @@ type Call struct {
 	Resumed   *Resumed // set if the device repeats the send; nil: first send
 }
 
-// About returns the id of the call's invitation. That of a send is derived from the user, the device and the key.
+// About returns the id of the call's invitation. For a send, the id is derived from the user, the device and the key.
 func (c *Call) About(user User, device Device) ID {
 	if c.Request == Send {
 		return NewID(user, device, c.Key)
@@ -86,9 +89,9 @@ func (c *Call) About(user User, device Device) ID {
 	return c.ID
 }
 
-// Resumed is the state of an invitation that its device sends again, for a server that may have lost it: on a [Retell],
-// and whenever the send was not answered. A server that knows the invitation ignores it; another one recreates the
-// invitation in this state.
+// Resumed is the state that a device includes when it repeats a send for a server that may have lost the invitation.
+// The device does that on a [Retell], and whenever the send was not answered. A server that knows the invitation
+// ignores this state. Any other server recreates the invitation in this state.
 type Resumed struct {
 	Local     LocalState    // IDLE: the send was not answered; otherwise SENT_TO_REMOTE or RECEIVED_BY_REMOTE
 	Remaining time.Duration // until that state expires; limited by the timers; unused with IDLE

@@ -5,7 +5,7 @@ import "time"
 // MaxMissedCalls is the largest number of missed calls in one message to a device.
 const MaxMissedCalls = 100
 
-// MissedCall is a call that has ended without an answer of a device of the user, even if a device has shown it.
+// MissedCall is a call that has ended without an answer from a device of the user. It counts as missed even if it rang.
 type MissedCall struct {
 	ID        ID
 	Caller    User

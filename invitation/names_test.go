@@ -23,7 +23,7 @@ func names[T interface {
 	return strings.Join(list, ", ")
 }
 
-// TestNumbersAndNames holds the enumerations of docs/spec.md §3 and §5 against the contract.
+// TestNumbersAndNames checks the enumerations of docs/spec.md §3 and §5 against the contract.
 func TestNumbersAndNames(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
 		{
@@ -78,7 +78,7 @@ func TestNumbersAndNames(t *testing.T) {
 	}
 }
 
-// TestConstants holds the constants against their numbers: 3 and 4 are swapped between the sides.
+// TestConstants checks the constants against their numbers: 3 and 4 are swapped between the sides.
 func TestConstants(t *testing.T) {
 	local := []invitation.LocalState{
 		invitation.LocalIdle, invitation.LocalSentToRemote, invitation.LocalReceivedByRemote,
@@ -151,7 +151,7 @@ func TestCallErrors(t *testing.T) {
 
 var upperName = regexp.MustCompile(`^[A-Z]+(_[A-Z]+)*$`)
 
-// TestEnds holds the close codes against their ranges: 4000–4499 reconnect, 4500–4999 do not.
+// TestEnds checks the close codes against their ranges: 4000–4499 reconnect, 4500–4999 do not.
 func TestEnds(t *testing.T) {
 	seen := map[string]bool{}
 	for i, row := range invitation.Ends {

@@ -1,6 +1,6 @@
 package invitation
 
-// Presence is whether a user is online: whether it has a device connected now (docs/spec.md §1).
+// Presence says whether a user is online, which means that the user has a connected device now (docs/spec.md §1).
 type Presence uint8
 
 // The values of Presence.

@@ -1,11 +1,11 @@
 package invitation
 
-// Cause is the rule by which a login, a token or a request was refused, for programs. It is finer than an [End] or a
-// [CallError], which determine what a client does next. [Causes] lists those of this package; nodes of other versions,
-// and a deployment's own hook, may return others.
+// Cause is the rule by which a login, a token or a request was rejected, in a form that programs can compare. It is
+// finer than an [End] or a [CallError], which determine what a client does next. [Causes] lists the causes that this
+// package defines. Nodes of other versions, and a deployment's own hook, may return others.
 type Cause string
 
-// Refusal is the cause of a refused login or request. It is an error, so that errors.As finds it in errors of package
+// Refusal is the cause of a rejected login or request. It is an error, so that errors.As finds it in errors of package
 // client:
 //
 //	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok && refusal.Cause == invitation.TokenExpired { … }
@@ -36,7 +36,7 @@ func (r *Refusal) Error() string {
 	return string(r.Cause) + ": " + text
 }
 
-// The causes of a refused login or token.
+// The causes of a rejected login or token.
 const (
 	TokenMissing     Cause = "TOKEN_MISSING"
 	TokenMalformed   Cause = "TOKEN_MALFORMED"
@@ -61,7 +61,7 @@ const (
 	RenewalRate      Cause = "RENEWAL_RATE"
 )
 
-// The causes of a refused request.
+// The causes of a rejected request.
 const (
 	SendKey        Cause = "SEND_KEY"
 	CalleeID       Cause = "CALLEE_ID"
@@ -78,7 +78,7 @@ const (
 	ClientLimit    Cause = "CLIENT_LIMIT"
 )
 
-// The causes of a refused message.
+// The causes of a rejected message.
 const (
 	MessageText     Cause = "MESSAGE_TEXT"
 	MessagePeer     Cause = "MESSAGE_PEER"
@@ -87,7 +87,7 @@ const (
 	PeerMessagesOff Cause = "PEER_MESSAGES_OFF"
 )
 
-// The causes of refused logins and requests.
+// The causes of rejected logins and requests.
 const (
 	NodeBusy       Cause = "NODE_BUSY"
 	HookUndecided  Cause = "HOOK_UNDECIDED"

@@ -11,8 +11,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the scenario files' transcripts anew")
 
-// TestScenarios plays every file of testdata/scenarios and compares the transcript. After a change
-// that is meant, `go test ./invitation -run Scenarios -rewrite` writes the files; read the diff.
+// TestScenarios plays every file of testdata/scenarios and compares the transcript. After an intended change, `go test
+// ./invitation -run Scenarios -rewrite` writes the files; read the diff.
 func TestScenarios(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join("testdata", "scenarios", "*.txt"))
 	if err != nil || len(files) < 30 {
@@ -48,7 +48,7 @@ func playFile(t *testing.T, file string) {
 	}
 }
 
-// difference shows two transcripts, what they share once.
+// difference shows two transcripts, and prints the lines that they share only once.
 func difference(want, got []string) string {
 	var b strings.Builder
 	for len(want) > 0 || len(got) > 0 {

@@ -117,7 +117,7 @@ func (w *world) request(command string, args []string) {
 	}
 }
 
-// die loses the node of a user, whose devices come back.
+// die simulates the loss of a user's node. The user's devices reconnect.
 func (w *world) die(user invitation.User) {
 	w.Kill(user)
 	for _, p := range w.phones {
@@ -127,7 +127,7 @@ func (w *world) die(user invitation.User) {
 	}
 }
 
-// abort has an invitation panic: its caller's connection is ended, and the device comes back.
+// abort makes an invitation panic. Its caller's connection is closed, and the device reconnects.
 func (w *world) abort(id invitation.ID) {
 	w.Drop(id)
 	if p := w.callers[id]; p.Conn != 0 {
@@ -210,7 +210,7 @@ func duration(w *world, s string) time.Duration {
 	return d
 }
 
-// text makes what a callee responds: words, or `bytes=n` of them.
+// text builds a callee's response from words, or from `bytes=n`.
 func text(words []string) string {
 	if len(words) == 1 {
 		if n, err := strconv.Atoi(strings.TrimPrefix(words[0], "bytes=")); err == nil {
@@ -220,7 +220,7 @@ func text(words []string) string {
 	return strings.Join(words, " ")
 }
 
-// fields splits at spaces, but for those between double quotes, which it removes.
+// fields splits at spaces, except between double quotes, and removes the quotes.
 func fields(line string) []string {
 	quoted := false
 	list := strings.FieldsFunc(line, func(r rune) bool {
@@ -292,7 +292,7 @@ func (w *world) play(commands []string) []string {
 	return w.lines[from:]
 }
 
-// checkAgreement has the judge compare the two sides of an invitation. No script has an excuse.
+// checkAgreement makes the judge compare the two sides of an invitation. No script has an excuse.
 func (w *world) checkAgreement(id invitation.ID) {
 	for _, caller := range w.sent[id] {
 		if v := judge.CheckAgreement(caller, w.shown[id], judge.Excuse{}); v != nil {

@@ -36,10 +36,10 @@ func (s *ShardSet) Remove(other *ShardSet) {
 	}
 }
 
-// Empty reports whether there are none.
+// Empty reports whether the set has no shards.
 func (s *ShardSet) Empty() bool { return *s == ShardSet{} }
 
-// Len returns how many there are.
+// Len returns the number of shards in the set.
 func (s *ShardSet) Len() int {
 	n := 0
 	for _, word := range s {

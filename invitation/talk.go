@@ -2,8 +2,8 @@ package invitation
 
 import "time"
 
-// The messages between a device and its node about calls. A call begins with an invitation, and goes on after that was
-// accepted: docs/calls.md.
+// This file has the messages between a device and its node about calls. A call begins with an invitation, and continues
+// after the invitation was accepted. See docs/calls.md.
 
 const (
 	// MaxMessage is the largest [MessageSize] of a text that devices send each other.
@@ -27,22 +27,22 @@ type Talk struct {
 	Error   *MessageError // to a device
 }
 
-// Leg is a device's part in the call that belongs to an invitation. The device sends all of it after each change and
-// after each [Welcome], until a [LegView] is settled. A field that was set never changes, except the
-// duration in Leg.Talk.
+// Leg is a device's part in the call that belongs to an invitation. The device sends the whole Leg after each change
+// and after each [Welcome], until a [LegView] is settled. A field that was set never changes, except the duration in
+// Leg.Talk.
 type Leg struct {
 	ID    ID
 	LegID uint32 // not 0; chosen at random, so that a restarted app has another leg for the same invitation
 	Side  Side   // this device's
 	Peer  User
 	// PeerDevice is, for the caller, the device whose accept it has confirmed, and is set together with Answered. For the
-	// callee it is the device that a LegView has listed. "": not known yet.
+	// callee it is the device that a LegView has listed. It is "" while the device is not known.
 	PeerDevice Device
 	PeerSeen   bool          // a LegView has listed PeerDevice
 	Answered   bool          // the invitation has ended as accepted on this device
 	Busy       bool          // new invitations to this user are refused until the leg ends
 	Talk       time.Duration // with Answered: the time since then, or until the end
-	End        *CallEnd      // the device's own end, or the end from a LegView; nil: the call goes on
+	End        *CallEnd      // the device's own end, or the end from a LegView; nil: the call continues
 }
 
 // CallEndReason is why a call has ended.
@@ -67,15 +67,16 @@ type CallEnd struct {
 	Reason CallEndReason
 	By     Side          // who has hung up, has logged out or was lost; 0: the back end has hung up
 	Text   string        // for the app on the other side
-	Talk   time.Duration // from the accept to the end, without a last absence of a device
+	Talk   time.Duration // from the accept to the end, not counting a final disconnection of a device
 }
 
-// LegView is what the node knows of the other side of a leg. It is state, and may come any number of times.
+// LegView is what the node knows of the other side of a leg. It describes a state, so it may arrive any number of
+// times.
 type LegView struct {
 	ID    ID
 	LegID uint32    // of this device's leg
 	Peers []PeerLeg // a caller has one for each device that rings, until it names one
-	// Unsupported is set if the other side uses invitations only. The call goes on until this device ends it.
+	// Unsupported is set if the other side uses invitations only. The call continues until this device ends it.
 	Unsupported bool
 	End         *CallEnd // the device's own end is here once the other side's node knows it; nil: the call goes on
 	Settled     bool     // both devices know the end: forget the leg
@@ -91,7 +92,7 @@ type PeerLeg struct {
 // CallMessage carries a text between two legs, or acknowledges texts. Nodes may drop it.
 type CallMessage struct {
 	ID        ID
-	PeerLegID uint32 // the receiver's in a message of a device, the sender's in a message to a device
+	PeerLegID uint32 // the receiver's leg in a message from a device, the sender's in one to a device
 	Seq       uint32 // the number of Text between these two legs, from 1; 0: the message only acknowledges
 	Ack       uint32 // the sender has received all texts of the other leg up to this number
 	Text      string
@@ -99,7 +100,7 @@ type CallMessage struct {
 
 // PeerMessage carries a text to the connected devices of a user, without a call. Nodes may drop it.
 type PeerMessage struct {
-	Peer   User   // the receiver in a message of a device, the sender in a message to a device
+	Peer   User   // the receiver in a message from a device, the sender in a message to a device
 	Stream uint32 // not 0; chosen at random by each run of the sending app
 	Seq    uint32 // not 0; higher with each new message of the stream
 	Text   string
@@ -123,8 +124,9 @@ type MessageError struct {
 	Refusal    *Refusal      // the exact cause; nil: none beyond Error
 }
 
-// MessageSize returns the size of a text for [MaxMessage]: its bytes, where a control character that JSON has to write
-// as \u00XX counts as 6. So the frame of a text has at most twice this size in each encoding.
+// MessageSize returns the size of a text for [MaxMessage]. The size is the number of bytes, except that a control
+// character that JSON has to write as \u00XX counts as 6. So the frame of a text has at most twice this size in each
+// encoding.
 func MessageSize(text string) int {
 	size := len(text)
 	for i := range len(text) {

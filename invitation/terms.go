@@ -25,11 +25,12 @@ func Earliest(a, b Time) Time {
 	return a
 }
 
-// minRemaining is the remaining time after a deadline: 0 would mean that the remaining time is unknown.
+// minRemaining is the remaining time after a deadline has passed. It is not 0, because 0 would mean that the remaining
+// time is unknown.
 const minRemaining = time.Microsecond
 
-// Left returns the time until end for a message, at least a microsecond: 0 would mean that it is unknown, and less
-// cannot be encoded.
+// Left returns the time until end, for use in a message. The result is at least a microsecond, because 0 would mean
+// that the time is unknown, and a shorter time cannot be encoded.
 func Left(end, now Time) time.Duration { return max(minRemaining, end.Sub(now)) }
 
 // Timers are the time limits of one invitation (docs/spec.md §6). In a request a zero field stands
@@ -42,7 +43,7 @@ type Timers struct {
 	Linger       time.Duration // outcome → both sides have acknowledged it; default 5 min
 }
 
-// DefaultTimers are the contract's.
+// DefaultTimers are the contract's default timers.
 var DefaultTimers = Timers{
 	NoResponse:   30 * time.Second,
 	Expire:       60 * time.Second,
@@ -94,7 +95,7 @@ type Terms struct {
 	ChannelID string // at most MaxChannel bytes of UTF-8; carried, never interpreted
 	Timers    Timers
 	Group     string // the caller's name for a call to several users; "": none
-	Important bool   // from the back end: it rings although the callee is busy
+	Important bool   // set by the back end: it rings even if the callee is busy
 }
 
 // Check returns InvalidArgument for invalid terms, else OK. It does not check the caller, its device and the id, which
@@ -106,13 +107,13 @@ func (t *Terms) Check() CallError {
 	return OK
 }
 
-// Repeats reports whether a send with the same key repeats an earlier one: it has the same callee, content and channel.
-// Timers are not compared: those of the first send apply.
+// Repeats reports whether a send with the same key repeats an earlier send, which means that it has the same callee,
+// content and channel. Timers are not compared, because the timers of the first send apply.
 func (t *Terms) Repeats(first *Terms) bool {
 	return t == first || t.Callee == first.Callee && t.Content == first.Content && t.ChannelID == first.ChannelID
 }
 
-// Refusal returns the rule that [Terms.Check] found broken; nil: none.
+// Refusal returns the rule that [Terms.Check] found broken, or nil.
 func (t *Terms) Refusal() *Refusal {
 	switch {
 	case !t.Callee.Valid():
@@ -135,8 +136,8 @@ func ValidText(s string, limit int) bool {
 	return len(s) <= limit && strings.IndexByte(s, 0) < 0 && utf8.ValidString(s)
 }
 
-// TextRefusal returns the one rule of [ValidText] that a text breaks; nil: none. kind is [ContentText], [ChannelText]
-// or [ResponseText].
+// TextRefusal returns the one rule of [ValidText] that a text breaks, or nil. kind is [ContentText], [ChannelText] or
+// [ResponseText].
 func TextRefusal(kind Cause, text string) *Refusal {
 	name, limit, tooLong := "the response", MaxResponse, " has more than 8,192 bytes"
 	switch kind {

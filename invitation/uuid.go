@@ -17,9 +17,9 @@ var uuidGroups = [...]struct{ text, bytes [2]int }{
 	{[2]int{24, 36}, [2]int{10, 16}},
 }
 
-// CallUUID returns a UUID for systems that name a call by one, such as CallKit. It is [ID.UUID] with the version (4)
-// and the variant of RFC 9562, so validators accept it. These replace six bits of the id, so it cannot be converted
-// back: keep the id, too.
+// CallUUID returns a UUID for systems that name a call by a UUID, such as CallKit. It is [ID.UUID] with the version (4)
+// and the variant of RFC 9562, so validators accept it. These fields replace six bits of the id, so the UUID cannot be
+// converted back. Keep the id, too.
 func (id ID) CallUUID() string {
 	id[6] = id[6]&0x0f | 0x40
 	id[8] = id[8]&0x3f | 0x80

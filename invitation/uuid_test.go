@@ -17,7 +17,7 @@ var goldenUUIDs = map[string]string{
 	"1vvvvvvvvvvvvvvvvvvvvvvvvs": "0fffffff-ffff-ffff-ffff-ffffffffffff",
 }
 
-// TestUUID: an id is one UUID, and that is the id again, in the upper case of Apple's systems too.
+// TestUUID: an id converts to a UUID and back, also from the upper case that Apple's systems use.
 func TestUUID(t *testing.T) {
 	for text, want := range goldenUUIDs {
 		id, err := invitation.ParseID(text)

@@ -2,7 +2,7 @@ package invitation
 
 import "time"
 
-// Stage is how far an invitation is, as the server sees it.
+// Stage says how far an invitation has progressed, as the server sees it.
 type Stage uint8
 
 // The stages, in order. An invitation only moves forward.
@@ -22,7 +22,7 @@ func (s Stage) String() string {
 	return name([]string{"OFFERING", "RINGING", "ACCEPTING", "CONFIRMED", "ENDED"}, int(s))
 }
 
-// Outcome is the kind of ending. [View.Local] and [View.Remote] return the states of the two sides.
+// Outcome says how an invitation ended. [View.Local] and [View.Remote] return the states of the two sides.
 type Outcome uint8
 
 // The outcomes (the rows of the table in docs/spec.md §5).
@@ -34,7 +34,7 @@ const (
 	Undelivered Outcome = 4 // not acknowledged in time
 	Unanswered  Outcome = 5 // acknowledged, then neither canceled, accepted nor refused in time
 	Unconfirmed Outcome = 6 // accepted, but the caller's device did not confirm in time
-	Lost        Outcome = 7 // confirmed, but the callee's device stayed away longer than the grace
+	Lost        Outcome = 7 // confirmed, but the callee's device was disconnected beyond the grace
 	Forgotten   Outcome = 8 // the server has lost the outcome
 )
 
@@ -56,9 +56,9 @@ type View struct {
 	Chosen   Device  // the callee's device whose accept or refuse has won, from Accepting on
 	Response string  // the response of that device
 	Outcome  Outcome // when Ended
-	Reason   Reason  // when Ended, the finer cause
+	Reason   Reason  // when Ended, the finer explanation of the outcome
 	Verdict  bool    // when Ended: a callee's device has said "accepted", or none can any more
-	Settled  bool    // when Ended: both sides have acknowledged, so devices may forget their words
+	Settled  bool    // when Ended: both sides have acknowledged, so devices may forget their reports
 	Permit   uint64  // Deprecated: not set.
 	Heard    uint64  // Deprecated: not set.
 	Deadline Time    // when the current stage expires
@@ -131,7 +131,7 @@ func (v *View) Remote(device Device) (RemoteState, RemoteError, Reason) {
 }
 
 // Notice is the state of an invitation for one device. A device may receive it any number of times, and answers it with
-// a [Word] where one is due.
+// a [Word] when a report is due.
 type Notice struct {
 	ID        ID
 	Side      Side
@@ -145,7 +145,7 @@ type Notice struct {
 	Reason    Reason
 	Confirm   Device // caller: the callee's device whose accept the caller's device is asked to confirm; "": none
 	Verdict   bool   // caller: the outcome is final, so a device that has confirmed an accept may end the invitation
-	Settled   bool   // both sides have acknowledged the end; the device may forget its word
+	Settled   bool   // both sides have acknowledged the outcome; the device may forget its report
 
 	CalleeOffline bool // caller, SENT_TO_REMOTE: no device of the callee is connected
 

@@ -158,7 +158,7 @@ func TestLiveStages(t *testing.T) {
 	}
 }
 
-// TestNotices checks what is beside the state in a notice.
+// TestNotices checks the fields of a notice other than the state.
 func TestNotices(t *testing.T) {
 	terms := &invitation.Terms{
 		ID: invitation.ID{1}, Caller: "alice", Device: "pad", Callee: "bob", Content: "text", ChannelID: "room",

@@ -43,7 +43,7 @@ type delivery struct {
 	arrive    func()
 }
 
-// A filter does something to messages: "hold", "lose" or "double". Once: to the first one only.
+// A filter does something to messages: "hold", "lose" or "double". With once, it applies only to the first message.
 type filter struct {
 	action, who, what string
 	once              bool
@@ -69,8 +69,8 @@ func (w *world) start() {
 	})
 }
 
-// nameOf returns the names of a message between nodes for filters: a message of a home has the name of its user and of
-// the event, a message of an invitation or the directory that of its receiver.
+// nameOf returns the names of a message between nodes for filters. A message from a home has the name of its user and
+// of the event. A message from an invitation or the directory has the name of its receiver.
 func nameOf(m *facts.Message) (who, what string) {
 	switch {
 	case m.Sync == nil:
@@ -245,7 +245,7 @@ func (w *world) id(name string) invitation.ID {
 	return invitation.ID{}
 }
 
-// unused returns an error if the script has a filter that nothing has come to.
+// unused returns an error if the script has a filter that matched no message.
 func (w *world) unused() error {
 	for _, f := range w.filters {
 		if !f.caught {

@@ -1,12 +1,12 @@
 // Package device has the state machines of a client: [Local] is an invitation on the device that sent it, [Remote] the
 // same invitation on one device of the callee. The Go SDK runs them, and so do the explorer and the simulator.
 //
-// The host's duties, for either machine:
+// The host of either machine has these duties:
 //
 //  1. Pass every notice about the invitation to Notice, in the order of the connection.
 //  2. Send Output.Request with a new request id, and repeat it with the same request id until it is answered,
 //     also after reconnects. Pass an answer with an error to Rejected.
-//  3. Send Output.Word. Words need not be repeated: the server asks again.
+//  3. Send Output.Word. Reports need not be repeated, because the server asks again.
 //  4. Some seconds after a resume, query the live invitations without a notice, and call Forget for those that
 //     the server answers with an error.
 //  5. Keep the machine of an ended invitation until Settled, or for the linger at most, and send the Word of
@@ -22,7 +22,7 @@ import "github.com/ringfleet/ringfleet/invitation"
 // Event is an event for the application (docs/spec.md §4).
 type Event uint8
 
-// The events. Those from Accepted on end the lifecycle.
+// The events. Accepted and the later events end the lifecycle.
 const (
 	NoEvent        Event = iota
 	Received             // callee: RemoteInvitationReceived

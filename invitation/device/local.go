@@ -13,9 +13,9 @@ type LocalInput uint8
 const (
 	LocalSend   LocalInput = iota // the application sends
 	LocalCancel                   // the application cancels
-	// a notice, or the answer to the send, reports progress: sent, or received by the peer
+	// LocalProgress means that a notice, or the answer to the send, reports the state "sent" or "received by the peer".
 	LocalProgress
-	LocalConfirmRequested // a notice requests to confirm an accept
+	LocalConfirmRequested // a notice asks the device to confirm an accept
 	LocalEnded            // a notice reports the end
 	LocalRejected         // the send or the cancel was answered with an error
 	LocalForget           // the linger is over, or the server does not know the invitation
@@ -51,7 +51,7 @@ func (l *Local) State() invitation.LocalState { return l.state }
 // Code returns the code of a FAILURE.
 func (l *Local) Code() invitation.LocalError { return l.code }
 
-// Reason returns the finer cause of an ending.
+// Reason returns the finer explanation of the outcome.
 func (l *Local) Reason() invitation.Reason { return l.reason }
 
 // Response returns the callee's response; "" before it has answered.
@@ -60,13 +60,13 @@ func (l *Local) Response() string { return l.response }
 // ID returns the invitation's id; zero before the server has answered the send.
 func (l *Local) ID() invitation.ID { return l.id }
 
-// Settled reports whether both sides have acknowledged the end: the machine may be dropped.
+// Settled reports whether both sides have acknowledged the outcome, so that the machine may be dropped.
 func (l *Local) Settled() bool { return l.settled }
 
 // Confirmed returns the callee's device whose accept was confirmed, "" for none.
 func (l *Local) Confirmed() invitation.Device { return l.confirmed }
 
-// Word returns the last word, which is sent again on a resume.
+// Word returns the last report, which is sent again on a resume.
 func (l *Local) Word() invitation.Word {
 	w := invitation.Word{ID: l.id, Side: invitation.Caller}
 	switch {
@@ -78,8 +78,8 @@ func (l *Local) Word() invitation.Word {
 	return w
 }
 
-// Report returns the device's report on a resume, and on a [invitation.Retell]: its word, or that the invitation was
-// sent and has not ended. remaining is the last known time until its state expires.
+// Report returns the device's report on a resume, and on a [invitation.Retell]. It is the result of Word, or says that
+// the invitation was sent and has not ended. remaining is the last known time until its state expires.
 func (l *Local) Report(remaining time.Duration) invitation.Word {
 	w := l.Word()
 	if w.Kind == invitation.NoWord && l.state != invitation.LocalIdle {
@@ -88,8 +88,8 @@ func (l *Local) Report(remaining time.Duration) invitation.Word {
 	return w
 }
 
-// Resumed returns the state for a repeated send, for a server that has lost the invitation; nil if it has ended. For
-// remaining see [Local.Report].
+// Resumed returns the state to include when the send is repeated for a server that has lost the invitation. It returns
+// nil if the invitation has ended. For remaining see [Local.Report].
 func (l *Local) Resumed(remaining time.Duration) *invitation.Resumed {
 	switch {
 	case l.state.Terminal():
@@ -100,15 +100,15 @@ func (l *Local) Resumed(remaining time.Duration) *invitation.Resumed {
 	return &invitation.Resumed{Local: l.state, Remaining: remaining, Confirmed: l.confirmed}
 }
 
-// Send is the application's send. AlreadySent and AlreadyEnd are the errors.
+// Send handles the application's send. The errors are AlreadySent and AlreadyEnd.
 func (l *Local) Send() (Output, invitation.CallError) { return l.step(LocalSend, nil, invitation.OK) }
 
-// Cancel is the application's cancel. NotStarted and AlreadyEnd are the errors.
+// Cancel handles the application's cancel. The errors are NotStarted and AlreadyEnd.
 func (l *Local) Cancel() (Output, invitation.CallError) {
 	return l.step(LocalCancel, nil, invitation.OK)
 }
 
-// Notice handles a notice of the server, or the one in the answer to the send.
+// Notice handles a notice from the server, including the notice in the answer to the send.
 func (l *Local) Notice(n *invitation.Notice) Output {
 	in := LocalProgress
 	switch {
@@ -137,8 +137,8 @@ func (l *Local) Forget() Output {
 	return out
 }
 
-// NotLoggedIn ends an invitation in IDLE as NOT_LOGGED_IN: it was sent without a session. In any
-// other state it does nothing.
+// NotLoggedIn ends an invitation in IDLE as NOT_LOGGED_IN, because it was sent without a session. In any other state it
+// does nothing.
 func (l *Local) NotLoggedIn() Output {
 	if l.state != invitation.LocalIdle {
 		return Output{}
@@ -285,8 +285,8 @@ var localEvents = [invitation.LocalStates]Event{
 	invitation.LocalFailure:          Failed,
 }
 
-// localSendRejected handles an error of the send: the invitation was not sent, so it can be sent again. ALREADY_END
-// means that it was sent before, and that its outcome is lost.
+// localSendRejected handles a rejected send. The invitation was not sent, so it can be sent again. ALREADY_END means
+// that it was sent before, and that its outcome is lost.
 func localSendRejected(l *Local, _ *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	if err == invitation.AlreadyEnd {
 		return l.fail(invitation.LocalExpire, invitation.OutcomeForgotten), invitation.OK
@@ -295,8 +295,8 @@ func localSendRejected(l *Local, _ *invitation.Notice, err invitation.CallError)
 	return Output{}, invitation.OK
 }
 
-// localCancelRejected handles an error of the cancel. After ALREADY_END a notice with the end follows; after NOT_FOUND
-// none does.
+// localCancelRejected handles a rejected cancel. After ALREADY_END a notice with the outcome follows. After NOT_FOUND
+// no notice follows.
 func localCancelRejected(l *Local, _ *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	if err == invitation.NotFound {
 		return l.fail(invitation.LocalExpire, invitation.OutcomeForgotten), invitation.OK
@@ -327,7 +327,7 @@ func (l *Local) fail(code invitation.LocalError, reason invitation.Reason) Outpu
 	return Output{Event: Failed}
 }
 
-// LocalTable returns the verdicts of the table.
+// LocalTable returns how a [Local] handles each input in each state.
 func LocalTable() Table {
 	t := newTable(invitation.LocalStates, LocalInputs,
 		func(s int) string { return invitation.LocalState(s).String() },
@@ -340,7 +340,7 @@ func LocalTable() Table {
 	return t
 }
 
-// LocalEdges returns the moves of the table.
+// LocalEdges returns the possible transitions of a [Local].
 func LocalEdges() []Edge {
 	var edges []Edge
 	for from, row := range localTable {

@@ -112,8 +112,9 @@ func checkLocal(before Local, s localStep) (Local, error) {
 	return after, nil
 }
 
-// TestLocalExhaustively applies every input to every reachable state of the machine. As each step keeps the promises,
-// each sequence does: at most one terminal event, none after it, confirmed or canceled.
+// TestLocalExhaustively applies every input to every reachable state of the machine. Because each step keeps the
+// promises, each sequence does too. There is at most one terminal event, no event follows it, and the device never both
+// confirms and cancels.
 func TestLocalExhaustively(t *testing.T) {
 	seen := map[Local]bool{{}: true}
 	cells := map[[2]uint8]bool{}
@@ -202,7 +203,7 @@ func send(t *testing.T, l *Local) {
 	}
 }
 
-// TestLocalCancelOvertakesTheAnswer: a cancel before the id is known is made when it is.
+// TestLocalCancelOvertakesTheAnswer: a cancel that comes before the id is known is sent once the id is known.
 func TestLocalCancelOvertakesTheAnswer(t *testing.T) {
 	var l Local
 	send(t, &l)

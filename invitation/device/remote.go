@@ -16,7 +16,7 @@ const (
 	RemoteOffered                           // a notice offers the invitation
 	RemoteAcceptRecorded                    // a notice reports that this device's accept is recorded
 	RemoteCommitted                         // a notice reports "accepted": the caller's device has confirmed
-	RemoteEnded                             // a notice reports another end
+	RemoteEnded                             // a notice reports another outcome
 	RemoteRejected                          // the accept or the refuse was answered with an error
 	RemoteForget                            // the linger is over, or the server does not know the invitation
 )
@@ -31,8 +31,9 @@ func (i RemoteInput) String() string {
 	}[i]
 }
 
-// Remote is an invitation on one device of the callee, and keeps that device's word: "accepted" (after a commit, if it
-// has asked to accept) or "failed", never both. The zero value is an unknown invitation, in IDLE.
+// Remote is an invitation on one device of the callee. It keeps that device's verdict, which is either "accepted"
+// (after a commit, if it has asked to accept) or "failed", never both. The zero value is an unknown invitation, in
+// IDLE.
 type Remote struct {
 	id       invitation.ID
 	state    invitation.RemoteState
@@ -48,19 +49,20 @@ func (r *Remote) State() invitation.RemoteState { return r.state }
 // Code returns the code of a FAILURE.
 func (r *Remote) Code() invitation.RemoteError { return r.code }
 
-// Reason returns the finer cause of an ending.
+// Reason returns the finer explanation of the outcome.
 func (r *Remote) Reason() invitation.Reason { return r.reason }
 
 // ID returns the invitation's id.
 func (r *Remote) ID() invitation.ID { return r.id }
 
-// Settled reports whether both sides have acknowledged the end: the machine may be dropped.
+// Settled reports whether both sides have acknowledged the outcome, so that the machine may be dropped.
 func (r *Remote) Settled() bool { return r.settled }
 
-// Shown reports whether the application has the invitation. If not, the machine may be dropped after its word was sent.
+// Shown reports whether the application has the invitation. If not, the machine may be dropped after its report was
+// sent.
 func (r *Remote) Shown() bool { return r.state != invitation.RemoteIdle }
 
-// Word returns the last word, which is sent again on a resume.
+// Word returns the last report, which is sent again on a resume.
 func (r *Remote) Word() invitation.Word {
 	w := invitation.Word{ID: r.id, Side: invitation.Callee}
 	switch {
@@ -72,8 +74,9 @@ func (r *Remote) Word() invitation.Word {
 	return w
 }
 
-// Report returns the device's report on a resume, on a [invitation.Retell], and on a Welcome that requests it: its
-// word, or that it has accepted, with the response. remaining is the last known time until its state expires.
+// Report returns the device's report on a resume, on a [invitation.Retell], and on a Welcome that requests it. It is
+// the result of Word, or says that the device has accepted and includes the response. remaining is the last known time
+// until its state expires.
 func (r *Remote) Report(remaining time.Duration, response string) invitation.Word {
 	w := r.Word()
 	switch {
@@ -85,17 +88,17 @@ func (r *Remote) Report(remaining time.Duration, response string) invitation.Wor
 	return w
 }
 
-// Accept is the application's accept. AlreadyAccept and AlreadyEnd are the errors.
+// Accept handles the application's accept. The errors are AlreadyAccept and AlreadyEnd.
 func (r *Remote) Accept() (Output, invitation.CallError) {
 	return r.step(RemoteAccept, nil, invitation.OK)
 }
 
-// Refuse is the application's refuse. AlreadyAccept and AlreadyEnd are the errors.
+// Refuse handles the application's refusal. The errors are AlreadyAccept and AlreadyEnd.
 func (r *Remote) Refuse() (Output, invitation.CallError) {
 	return r.step(RemoteRefuse, nil, invitation.OK)
 }
 
-// Notice handles a notice of the server.
+// Notice handles a notice from the server.
 func (r *Remote) Notice(n *invitation.Notice) Output {
 	in := RemoteEnded
 	switch n.Remote {
@@ -214,8 +217,9 @@ func remoteOffered(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Out
 	return Output{Event: Received, Word: r.Word()}, invitation.OK
 }
 
-// remoteNeverShown answers for an invitation that this process has never shown: it has ended before, or an earlier
-// process with the same device id has accepted it. The word of that process is lost, so this one reports a failure.
+// remoteNeverShown answers for an invitation that this process has never shown. Either the invitation has already
+// ended, or an earlier process with the same device id has accepted it. The report of that process is lost, so this
+// process reports a failure.
 func remoteNeverShown(r *Remote, n *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	r.settled = n.Settled
 	if r.settled {
@@ -238,7 +242,7 @@ func remoteAccept(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Outp
 	return Output{Request: invitation.Accept}, invitation.OK
 }
 
-// remoteRefuse requests to refuse. The state changes when the server reports that the refuse has won.
+// remoteRefuse sends the request to refuse. The state changes when the server reports that the refusal has won.
 func remoteRefuse(r *Remote, _ *invitation.Notice, _ invitation.CallError) (Output, invitation.CallError) {
 	if r.refusing {
 		return Output{}, invitation.AlreadyEnd
@@ -260,8 +264,8 @@ var remoteEvents = [invitation.RemoteStates]Event{
 	invitation.RemoteFailure:  Failed,
 }
 
-// remoteRejected handles an error of the accept or the refuse. After ALREADY_END a notice with the end follows; after
-// NOT_FOUND none does.
+// remoteRejected handles a rejected accept or refusal. After ALREADY_END a notice with the outcome follows. After
+// NOT_FOUND no notice follows.
 func remoteRejected(r *Remote, _ *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	if err == invitation.NotFound {
 		return r.fail(), invitation.OK
@@ -292,7 +296,7 @@ func (r *Remote) fail() Output {
 	return Output{Event: Failed}
 }
 
-// RemoteTable returns the verdicts of the table.
+// RemoteTable returns how a [Remote] handles each input in each state.
 func RemoteTable() Table {
 	t := newTable(invitation.RemoteStates, RemoteInputs,
 		func(s int) string { return invitation.RemoteState(s).String() },
@@ -305,7 +309,7 @@ func RemoteTable() Table {
 	return t
 }
 
-// RemoteEdges returns the moves of the table.
+// RemoteEdges returns the possible transitions of a [Remote].
 func RemoteEdges() []Edge {
 	var edges []Edge
 	for from, row := range remoteTable {

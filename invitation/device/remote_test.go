@@ -212,7 +212,8 @@ func TestEventNames(t *testing.T) {
 	}
 }
 
-// TestEdges: every edge of the diagrams is of a cell that moves, and every state but IDLE is reached.
+// TestEdges: every edge of the diagrams belongs to a cell that changes the state, and every state except IDLE is
+// reached.
 func TestEdges(t *testing.T) {
 	for name, edges := range map[string][]Edge{"local": LocalEdges(), "remote": RemoteEdges()} {
 		reached := map[string]bool{}

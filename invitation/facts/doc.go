@@ -1,5 +1,5 @@
-// Package facts has the facts that nodes keep about an invitation, the merging of two copies, and the state that
-// follows from them.
+// Package facts has the facts that nodes keep about an invitation, the merging of two copies, and the state that is
+// derived from them.
 //
 // Each fact has one writer, who writes it once. So copies may be sent, lost, duplicated and reordered: [Facts.Merge]
 // gives the same result in every order (a state-based CRDT). Only [Facts.State] derives stage and outcome from the

@@ -12,7 +12,8 @@ type Facts struct {
 	Invite *invitation.Terms // nil: unknown. Immutable
 
 	Caller Place // where the caller's device is connected
-	// the recipient whose accept the caller's device has confirmed; it never confirms another one
+	// Confirmed is the recipient whose accept the caller's device has confirmed. That device never confirms another
+	// recipient.
 	Confirmed invitation.Device
 	Cancel    invitation.Reason     // why the caller's device, or its home after a logout, canceled
 	CallerEnd invitation.LocalState // the terminal state that the caller's device has reported
@@ -34,16 +35,17 @@ type Recipient struct {
 	Reply    invitation.Request     // Accept or Refuse; NoRequest: none yet
 	End      invitation.RemoteState // the terminal state that the device has reported; RemoteIdle: none yet
 
-	Skipped bool // the home of the device did not show it the invitation, and will not
+	Skipped bool // the device's home did not show the invitation to it, and will not
 	Full    bool // with Skipped: the user's limit of incoming invitations was reached
-	// HomeReason is why the device's home has ended the invitation by itself, because the caller's node was silent; with
-	// Skipped, why the invitation had already ended. CalleeBusy: the user wants no calls. The device is told the end at
-	// once, before the invitation has decided, so nothing that the device itself says belongs here.
+	// HomeReason is the reason with which the device's home has ended the invitation by itself, because the caller's node
+	// was silent. With Skipped, it is the reason why the invitation had already ended. CalleeBusy means that the user
+	// takes no calls. The home sends this outcome to the device at once, before the invitation actor has decided. So
+	// nothing that the device itself reports may be stored here.
 	HomeReason invitation.Reason
 }
 
 // Decision is the part of the outcome that no device reports. Only the invitation writes it. While nodes cannot reach
-// each other the invitation can exist twice; then the decision for the caller's later connection counts.
+// each other the invitation can exist twice. The decision for the caller's later connection then wins.
 type Decision struct {
 	Number   uint64            // the number of the caller's connection
 	Answerer invitation.Device // the recipient whose accept or refuse has won
@@ -60,7 +62,8 @@ func (f *Facts) Recipient(name invitation.Device) Recipient {
 	return Recipient{Name: name}
 }
 
-// Find is Recipient without a copy; nil: there are no facts. The result never changes, and must not be changed.
+// Find is like Recipient, but returns a pointer instead of a copy, or nil if there are no facts about the device. The
+// result never changes, and the caller must not change it.
 func (f *Facts) Find(name invitation.Device) *Recipient {
 	for i := range f.Recipients {
 		if f.Recipients[i].Name == name {
@@ -86,8 +89,9 @@ func (f *Facts) Set(r Recipient) {
 	}
 }
 
-// Trim removes the recipients over a limit of at least 3, and returns their names: disconnected ones first, and the
-// earliest logins first. It keeps own, the answerer and the confirmed one.
+// Trim removes the recipients above limit, which must be at least 3, and returns their names. It removes disconnected
+// recipients first, and then the recipients with the earliest logins. It keeps own, the answerer and the confirmed
+// recipient.
 func (f *Facts) Trim(limit int, own invitation.Device) (removed []invitation.Device) {
 	for len(f.Recipients) > limit {
 		others := f.with(func(r Recipient) bool {
@@ -102,13 +106,13 @@ func (f *Facts) Trim(limit int, own invitation.Device) (removed []invitation.Dev
 }
 
 // Reply returns the facts of a message to the invitation from a sender that keeps no copy. The message may reach the
-// caller's next home, which does not have the invitation: so it repeats which login has sent that, and whether it was
-// canceled.
+// caller's next home, which does not have the invitation. So the message repeats which login has sent the invitation,
+// and whether it was canceled.
 func (f *Facts) Reply(recipients []Recipient) Facts {
 	return Facts{Caller: f.Caller, Cancel: f.Cancel, Recipients: recipients}
 }
 
-// For returns the facts without those about other recipients.
+// For returns the facts without the facts about other recipients.
 func (f *Facts) For(name invitation.Device) Facts {
 	return f.with(func(r Recipient) bool { return r.Name == name })
 }

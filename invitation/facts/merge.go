@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Merge adds the facts of another copy, and reports whether any were new. The order of merging does not matter: of two
-// values of a field the higher one stays, by an order of that field.
+// Merge adds the facts of another copy, and reports whether any were new. The order of merging does not matter, because
+// each field has an order of its values and the higher value wins.
 func (f *Facts) Merge(o *Facts) bool {
 	before := *f
 	if f.Invite == nil {
@@ -60,7 +60,7 @@ func (r Recipient) merge(o Recipient) Recipient {
 	return r
 }
 
-// acceptedOr returns "accepted" if first is that, otherwise other.
+// acceptedOr returns first if it is "accepted", and otherwise other.
 func acceptedOr(first, other invitation.RemoteState) invitation.RemoteState {
 	if first == invitation.RemoteAccepted {
 		return first
@@ -68,8 +68,8 @@ func acceptedOr(first, other invitation.RemoteState) invitation.RemoteState {
 	return other
 }
 
-// compare orders decisions: those with a result first, then by the number of the caller's connection, then by rank. The
-// other fields make the order total.
+// compare orders decisions first by whether they have a result, then by the number of the caller's connection, then by
+// rank. The other fields make the order total.
 func (d Decision) compare(o Decision) int {
 	return cmp.Or(
 		compareBool(d.rank() > 0, o.rank() > 0), cmp.Compare(d.Number, o.Number), cmp.Compare(d.rank(), o.rank()),

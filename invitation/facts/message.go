@@ -42,15 +42,15 @@ type Register struct {
 	Round       uint64 // returned in the answer; 0: the home was removed and expects no answer
 	ConnectedAt Time   // when the connection was opened
 	LoginAt     Time   // 0: unknown to this home
-	FindCallers bool   // callers of the user are to send their invitations to this home
+	FindCallers bool   // the user's callers must send their invitations to this home
 	Busy        Busy
-	RaisedFrom  uint64 // the login that Place had before it was raised; 0: it was not
+	RaisedFrom  uint64 // the login number of Place before it was raised; 0: not raised
 	// ReleaseBusy says that the device has ended its Busy explicitly. The Busy of each other device of the user then ends
 	// when that device is disconnected.
 	ReleaseBusy bool
 }
 
-// Busy is until when a device's user wants no calls. The zero value: the user takes calls.
+// Busy says until when a device's user takes no calls. The zero value means that the user takes calls.
 type Busy struct {
 	Until    Time
 	Response string // sent to the callers
@@ -64,30 +64,33 @@ func (b Busy) OrNil() *Busy {
 	return new(b)
 }
 
-// Refuses reports whether the invitation is refused: no device has shown it yet, and it is not important. b may be nil.
+// Refuses reports whether the invitation is refused. That is the case while the user is busy, unless a device has
+// already shown the invitation or it is important. b may be nil.
 func (b *Busy) Refuses(now Time, f *Facts) bool {
 	return b != nil && now < b.Until && !f.Invite.Important && f.State().Stage == invitation.Offering
 }
 
-// Registered is a message of the directory to a home about its device.
+// Registered is a message from the directory to a home about its device.
 type Registered struct {
-	Number  uint64 // the number of the home's place that this is about
-	Place   Place  // the device's current place; with End, the place of the device whose login ended this one
+	Number  uint64 // the epoch of the home's location that this message is about
+	Place   Place  // the device's location; with End, the location of the device whose login ended this one
 	Round   uint64 // the round of the Register that this answers; 0: not an answer
 	LoginAt Time   // 0: unknown
-	// Raise requests a number above that of Place: the home's connection, or with End its login, is the later one.
+	// Raise asks the home to take an epoch above Place.Number, because the home's connection is the later one. With End,
+	// it is the home's login that is later.
 	Raise bool
 	End   invitation.End // the login has ended: EndRemoteLogin or EndTooMany
-	// RaisedFrom is the login that Place had before it was raised; 0: it was not, or Place is another device's. A
-	// device that has missed the Welcome with the raised number resumes with that login, and is still the same program.
+	// RaisedFrom is the login number of Place before it was raised. It is 0 if the login was not raised, or if Place is
+	// another device's. A device that has missed the Welcome with the raised number resumes with that login, and is still
+	// the same program.
 	RaisedFrom uint64
 	Callers    []invitation.ID // invitations that wait for the user. The home asks again for those that do not arrive
-	// NoCallers is set if the directory is sure that no invitation to the user is under way. Older nodes never set it.
+	// NoCallers is set if the directory is sure that no invitation to the user is in progress. Older nodes never set it.
 	NoCallers bool
 }
 
-// Sync carries the sender's facts about an invitation: between it and the homes of its recipients, and between it and
-// their directory.
+// Sync carries the sender's facts about an invitation. The invitation actor exchanges it with the callee's homes and
+// with the directory.
 type Sync struct {
 	ID    invitation.ID
 	Side  invitation.Side // the receiver's. Caller: the invitation; Callee: a recipient's home, or the directory
@@ -95,13 +98,13 @@ type Sync struct {
 
 	WantReply     bool // the receiver must answer, even without news
 	Ring          bool // from the invitation: devices may show it
-	Settled       bool // from the invitation: all devices have reported their end; forget it
+	Settled       bool // from the invitation: all devices have reported the outcome, so forget it
 	CalleeOffline bool // from the directory: no device of the callee is connected
 	CalleeFull    bool // from the directory, with CalleeOffline: the callee's limit of incoming invitations is reached
 }
 
-// Shift converts the message to a clock that is ahead of the sender's by d. The clocks of two nodes are unrelated: the
-// encoded message contains durations.
+// Shift converts the message to a clock that is ahead of the sender's by d. The clocks of two nodes are unrelated, so
+// the encoded message contains durations.
 func (m *Message) Shift(d time.Duration) *Message {
 	shifted := *m
 	shift := func(t *Time) {
@@ -132,11 +135,11 @@ func (m *Message) Shift(d time.Duration) *Message {
 	return &shifted
 }
 
-// Members are the members that a node reaches, including itself, ascending.
+// Members are the members that a node reaches, including itself, in ascending order.
 type Members []Member
 
-// Has reports whether a member is reached.
+// Has reports whether the node reaches a member.
 func (m Members) Has(o Member) bool { return slices.Contains(m, o) }
 
-// Reach reports whether a device is connected at a place, as far as the node knows.
+// Reach reports whether a device is connected at a location, as far as the node knows.
 func (m Members) Reach(p Place) bool { return !p.Lost && m.Has(p.Node) }

@@ -27,7 +27,7 @@ func (d Device) Compare(o Device) int {
 }
 
 // Member is one run of a node's process: a restarted node is another member. The zero value is none. The name is
-// interned, as every place contains a member and members are compared often.
+// interned, because every Place contains a member and members are compared often.
 type Member struct{ shared unique.Handle[member] }
 
 type member struct {
@@ -71,9 +71,10 @@ func (m Member) Compare(o Member) int {
 // connectionBits is the number of low bits of [Place.Number] that count the connections of a login.
 const connectionBits = 20
 
-// Place is where a device is connected. Of two places of a device the higher one is current.
+// Place is a device's location: the node of its home, and the epoch of its connection. Of two locations of a device,
+// the higher one is current.
 type Place struct {
-	Number uint64 // the login, then the connection; see [LoginNumber]
+	Number uint64 // the epoch: the login, then the connection; see [LoginNumber]
 	Node   Member
 	Lost   bool // the connection has ended
 	Empty  bool // with Lost: the home on Node has no invitations
@@ -83,10 +84,10 @@ type Place struct {
 // in milliseconds, unless the directory corrects that.
 func LoginNumber(login uint64) uint64 { return login << connectionBits }
 
-// Login returns the login of a place; 0: none.
+// Login returns the login number of a location, or 0 if there is none.
 func (p Place) Login() uint64 { return p.Number >> connectionBits }
 
-// Compare defines a total order, so that all nodes agree which place is current.
+// Compare defines a total order, so that all nodes agree which location is current.
 func (p Place) Compare(o Place) int {
 	if p.Number != o.Number {
 		return cmp.Compare(p.Number, o.Number)

@@ -7,13 +7,13 @@ type State struct {
 	Stage    invitation.Stage
 	Answerer invitation.Device  // the recipient whose accept or refuse has won; none before Accepting
 	Outcome  invitation.Outcome // when Ended
-	Reason   invitation.Reason  // when Ended, the finer cause
+	Reason   invitation.Reason  // when Ended, the finer explanation of the outcome
 	Final    bool               // when Ended: a recipient has reported "accepted", or none can any more
 	Deadline Time               // when the stage expires; 0: it does not
 }
 
-// State returns the state of the invitation. The first case that applies counts. A confirm outranks every decision:
-// after it the caller's device accepts only the end that the confirmed recipient reports.
+// State returns the state of the invitation. The first case that applies wins. A confirm outranks every decision,
+// because after a confirm the caller's device accepts only the outcome that the confirmed recipient reports.
 func (f *Facts) State() State {
 	d := &f.Decision
 	if f.Confirmed != "" {
@@ -45,7 +45,8 @@ func (f *Facts) State() State {
 	return State{Stage: invitation.Offering, Deadline: f.Deadlines[invitation.Offering]}
 }
 
-// View returns the state as events and the API have it. It has the states of both sides (docs/spec.md §3 and §5).
+// View returns the state in the form that events and the API use. It has the states of both sides (docs/spec.md §3 and
+// §5).
 func (s *State) View() invitation.View {
 	return invitation.View{Stage: s.Stage, Chosen: s.Answerer, Outcome: s.Outcome, Reason: s.Reason, Deadline: s.Deadline}
 }

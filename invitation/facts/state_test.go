@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestState is the table of docs/adr/0015-homes.md, line by line. In each line all that the later ones are about is
-// known, too: the first line that applies counts.
+// TestState checks the table of docs/adr/0015-homes.md, line by line. Each case also has the facts of all later lines,
+// to show that the first line that applies wins.
 func TestState(t *testing.T) {
 	accepts := Recipient{Name: phone, Seen: true, Reply: invitation.Accept}
 	ends := func(s invitation.RemoteState) Recipient {
@@ -107,7 +107,7 @@ func TestState(t *testing.T) {
 	}
 }
 
-// TestRecipientNotice: what concerns one device only does not change the invitation.
+// TestRecipientNotice: facts that concern only one device do not change the invitation.
 func TestRecipientNotice(t *testing.T) {
 	ringing := Facts{Invite: someInvite, Deadlines: [timedStages]Time{30, 60, 0}}
 	expired := ringing

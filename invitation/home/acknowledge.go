@@ -6,7 +6,7 @@ import "github.com/ringfleet/ringfleet/invitation"
 // it. The effect is the same as for the first report "seen": the stage Ringing begins. After that, and after the
 // deadline of the offer, Acknowledge changes nothing, so it may be repeated.
 //
-// The device does not become a recipient. It is offered the invitation when it connects, like any other device.
+// The device does not become a recipient. It gets an offer when it connects, like any other device.
 func (v *Invitation) Acknowledge(s *Step) {
 	f := &v.facts
 	switch {

@@ -50,7 +50,7 @@ func (c *incoming) refuseIfBusy(now Time) {
 	}
 }
 
-// notifyRefused informs the device of a call that was refused while its user was busy. Clients of earlier versions
+// notifyRefused informs the device about a call that was refused while its user was busy. Clients of earlier versions
 // ignore the notice, like every notice of a settled invitation that they have not shown.
 func (c *incoming) notifyRefused(s *Step) {
 	name := c.home.device.Name

@@ -7,9 +7,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The messages between an invitation and the caller's device.
+// This file has the messages between an invitation and the caller's device.
 
-// report handles a report of the device.
+// report handles a report from the device.
 func (v *Invitation) report(w *invitation.Word) {
 	switch w.Kind {
 	case invitation.WordConfirmed:
@@ -20,7 +20,8 @@ func (v *Invitation) report(w *invitation.Word) {
 	}
 }
 
-// request handles a request of the device's user. senders is set if the home has not counted a send for the send rate.
+// request handles a request of the device's user. senders is set if the home has not counted a send toward the send
+// rate.
 func (v *Invitation) request(s *Step, call *invitation.Call, senders *Senders) {
 	switch call.Request {
 	case invitation.Send:
@@ -156,7 +157,7 @@ func (v *Invitation) notice(now Time) invitation.Notice {
 	return n
 }
 
-// show sends the device the current state, and the answers to its requests.
+// show sends the current state and the answers to its requests to the device.
 func (v *Invitation) show(s *Step) {
 	conn := v.connection()
 	if conn == 0 {
@@ -182,8 +183,8 @@ func (v *Invitation) show(s *Step) {
 // maxAnswerDelay is how long the answer to a send waits for the directory and the recipients.
 const maxAnswerDelay = 300 * time.Millisecond
 
-// canAnswerSend reports whether the send can be answered: the callee's side has replied, or is slow. Until then the
-// send can be rejected because the callee has too many invitations.
+// canAnswerSend reports whether the send can be answered, which is when the callee's side has replied or has taken too
+// long. Until then the send can be rejected because the callee has too many invitations.
 func (v *Invitation) canAnswerSend(now Time) bool {
 	return now >= v.begun.Add(maxAnswerDelay) || !v.calleeSilent()
 }

@@ -16,7 +16,7 @@ type Session struct {
 	Number      uint64 // of its place
 	LoggedOut   bool
 	Left        bool // the device is connected to another node, and the home is done
-	Replaced    bool // with Left: that is another login
+	Replaced    bool // with Left: the device has a different login there
 }
 
 // Session returns the login of the device.
@@ -44,8 +44,8 @@ type calls struct {
 	busyUntil Time // 0: no call makes the user busy
 }
 
-// SetCalls tells the home whether the device has calls, and until when they make its user busy; 0: they do not. A home
-// with calls is not Done while its device is away, and is not moved.
+// SetCalls tells the home whether the device has calls, and until when they make its user busy. A busyUntil of 0 means
+// that they do not. A home with calls is not Done while its device is disconnected, and is not moved.
 //
 // accepting is set while the device has accepted a call that is not answered yet. The home then refuses new
 // invitations, but does not tell the directory. The caller's node may not know yet that the accepted invitation rings,
@@ -64,7 +64,7 @@ func (h *Home) SetCalls(s *Step, hasCalls, accepting bool, busyUntil Time) {
 
 func (h *Home) hasCalls() bool { return h.readLazy().calls.any }
 
-// currentBusy returns until when the user wants no calls, because the device has said so or is in a call.
+// currentBusy returns until when the user takes no calls, because the device has said so or is in a call.
 func (h *Home) currentBusy(now Time) facts.Busy {
 	l := h.readLazy()
 	switch {

@@ -9,26 +9,26 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// claims are statements of the caller's device about the callee's side that this side has not supported yet. An honest
-// device makes them after it has changed nodes, but any device can invent them. So they are kept apart from the facts:
-// neither the callee's devices nor the back end learn of them.
+// claims are statements of the caller's device about the callee's side that the callee's side has not corroborated yet.
+// An honest device makes them after it has changed nodes, but any device can invent them. So they are kept apart from
+// the facts, and neither the callee's devices nor the back end learn of them.
 type claims struct {
-	// confirmed is the device whose accept the caller's device says it has confirmed. It becomes a fact when that
-	// device is known to have accepted. Until then the invitation asks the callee's side, for the grace at most.
+	// confirmed is the device whose accept the caller's device says it has confirmed. It becomes a fact when that device
+	// is known to have accepted. Until then the invitation asks the callee's side, for at most the grace.
 	confirmed invitation.Device
 	asked     bool // the invitation has begun to ask about confirmed
 
 	// rang is set while only the caller's device says that a phone has shown the invitation.
 	rang bool
 
-	// senders is set while the send has not counted for the user's send rate. The caller's device says that another
-	// node has counted it, which is believed when a phone reports that it shows the invitation. Otherwise the
-	// invitation waits for a turn like a new one, and meanwhile it makes no phone ring and sends no events.
+	// senders is set while the send has not counted toward the user's send rate. The caller's device says that another
+	// node has counted it. The invitation believes that once a phone reports that it rings. Until then the invitation
+	// waits for the rate limit like a new invitation, and meanwhile it makes no phone ring and sends no events.
 	senders  *Senders
 	chargeAt Time // when to ask senders again
 }
 
-// minChargeWait is the shortest time between two attempts of an invitation to count for the send rate.
+// minChargeWait is the shortest time between two attempts of an invitation to count toward the send rate.
 const minChargeWait = 500 * time.Millisecond
 
 // noClaims is what readClaims returns for an invitation without claims. It is never written.
@@ -92,7 +92,7 @@ func (v *Invitation) checkClaims(s *Step) {
 	}
 }
 
-// charge tries to count the send for the send rate, if an attempt is due, and reports whether it has.
+// charge tries to count the send toward the send rate, if an attempt is due, and reports whether it has.
 func (v *Invitation) charge(now Time) bool {
 	c := v.claims
 	if now < c.chargeAt {
@@ -103,7 +103,7 @@ func (v *Invitation) charge(now Time) bool {
 	return ok
 }
 
-// checkConfirm makes a claimed confirm a fact, begins to ask about it, or gives it up after the grace.
+// checkConfirm turns a claimed confirm into a fact, begins to ask about it, or gives it up after the grace.
 func (v *Invitation) checkConfirm(s *Step) {
 	c, f := v.claims, &v.facts
 	switch {
@@ -112,7 +112,7 @@ func (v *Invitation) checkConfirm(s *Step) {
 	case f.Confirmed != "" || v.hasAccepted(c.confirmed):
 		v.facts.Merge(&facts.Facts{Confirmed: cmp.Or(f.Confirmed, c.confirmed)})
 		c.confirmed = ""
-	case !v.awaitsAccept(): // the device has reported another end, or the invitation has given up
+	case !v.awaitsAccept(): // the device has reported another outcome, or the invitation has given up
 	case !c.asked:
 		c.asked = true
 		v.callee.unconfirmed = true
@@ -134,7 +134,7 @@ func (v *Invitation) checkConfirm(s *Step) {
 	}
 }
 
-// forgotten is the decision for an invitation of which only the caller's device says that it was accepted.
+// forgotten is the decision for an invitation that only the caller's device claims was accepted.
 var forgotten = facts.Decision{Outcome: invitation.Forgotten, Reason: invitation.OutcomeForgotten}
 
 // awaitsAccept reports whether the invitation waits for the device that the caller's device claims to have confirmed.
@@ -143,7 +143,7 @@ func (v *Invitation) awaitsAccept() bool {
 	return name != "" && !v.facts.Decision.GaveUp && v.facts.Recipient(name).End == invitation.RemoteIdle
 }
 
-// uncounted reports whether the send has yet to count for the user's send rate.
+// uncounted reports whether the send has not yet been counted toward the user's send rate.
 func (v *Invitation) uncounted() bool { return v.readClaims().senders != nil }
 
 // supportedFacts returns the facts for the callee's side. If only the caller's device says that a phone rings, the
@@ -166,8 +166,8 @@ func (v *Invitation) supportedState() facts.State {
 	return f.State()
 }
 
-// boundDeadlines corrects the deadlines in a message of the callee's side, which may come from the reports of devices:
-// if the invitation was sent here, no stage began before that send.
+// boundDeadlines corrects the deadlines in a message from the callee's side, because they may come from the reports of
+// devices. If the invitation was sent here, no stage began before that send.
 func (v *Invitation) boundDeadlines(theirs *facts.Facts) {
 	if !v.sentHere {
 		return

@@ -10,10 +10,11 @@ import (
 
 // decide makes the decision that is due, and reports whether it made one. The first of these causes wins:
 //
-//  1. the recipients' reports: one has reported the end "refused", or all that have seen the invitation have ended;
+//  1. the recipients' reports: one recipient has reported the outcome "refused", or all that have seen the invitation
+//     have reported an outcome;
 //  2. the caller canceled;
 //  3. a recipient accepts or refuses;
-//  4. the stage expires, or the caller's device has been away for the grace.
+//  4. the stage expires, or the caller's device has been disconnected for the grace.
 //
 // After a confirm only the confirmed device can end the invitation, unless it reports nothing for the grace.
 func (v *Invitation) decide(s *Step) bool {
@@ -52,12 +53,13 @@ func (v *Invitation) decide(s *Step) bool {
 	return true
 }
 
-// holdTime is how long after a suspension of the process an invitation waits to learn that its caller's device, whose
-// connection has ended, is connected to another node. The node may have to join the cluster again first.
+// holdTime is how long an invitation waits after a pause of the process if the connection of its caller's device has
+// ended. During that time it may learn that the device is connected to another node. This node may have to join the
+// cluster again first.
 const holdTime = 10 * time.Second
 
-// holdUntil returns until when the invitation must not end, unless its caller cancels. While the process was suspended
-// the caller's device may have connected to another node, which has then reported the true outcome.
+// holdUntil returns the time until which the invitation must not end, unless its caller cancels. While the process was
+// suspended the caller's device may have connected to another node, which has then reported the true outcome.
 func (v *Invitation) holdUntil(s *Step) (until Time) {
 	switch resumed := s.View.ResumedAt; {
 	case resumed != 0 && v.facts.Caller.Lost:
@@ -95,7 +97,7 @@ func (v *Invitation) cause() (facts.Decision, bool) {
 	case f.CallerEnd != invitation.LocalIdle: // the device has ended the invitation by itself
 		return canceled(invitation.CallerGone), true
 	case v.readClaims().confirmed != "":
-		// The claimed device has reported another end, and the caller's device will confirm no other device.
+		// The claimed device has reported another outcome, and the caller's device will confirm no other device.
 		return forgotten, true
 	case v.full():
 		return facts.Decision{Outcome: invitation.Undelivered, Reason: invitation.NoResponse}, true
@@ -109,12 +111,12 @@ func (v *Invitation) cause() (facts.Decision, bool) {
 	return v.refused(refuses)
 }
 
-// accepts reports whether a device has accepted, and has reported no other end since.
+// accepts reports whether a device has accepted, and has reported no other outcome since.
 func accepts(r facts.Recipient) bool {
 	return r.Reply == invitation.Accept && (r.End == invitation.RemoteIdle || r.End == invitation.RemoteAccepted)
 }
 
-// refuses reports whether a device has refused and has reported no other end since, or whether its user is busy.
+// refuses reports whether a device has refused and has reported no other outcome since, or whether its user is busy.
 func refuses(r facts.Recipient) bool {
 	refused := r.Reply == invitation.Refuse && (r.End == invitation.RemoteIdle || r.End == invitation.RemoteRefused)
 	return refused || r.HomeReason == invitation.CalleeBusy
@@ -134,8 +136,8 @@ func (v *Invitation) refused(has func(facts.Recipient) bool) (facts.Decision, bo
 	return d, true
 }
 
-// reportedEnd returns the outcome that recipients have reported: from an earlier copy of this invitation, or because
-// their homes have ended it while the caller's side was silent.
+// reportedEnd returns the outcome that recipients have reported. Either it comes from an earlier copy of this
+// invitation, or their homes ended the invitation while the caller's side was silent.
 func (v *Invitation) reportedEnd() (facts.Decision, bool) {
 	if d, told := v.refused(func(r facts.Recipient) bool { return r.End == invitation.RemoteRefused }); told {
 		return d, true
@@ -156,7 +158,7 @@ func (v *Invitation) reportedEnd() (facts.Decision, bool) {
 			return facts.Decision{}, false
 		case !hasEnd && r.Seen && !r.Skipped: // the device still shows the invitation
 			return facts.Decision{}, false
-		case !hasEnd && !skippedAfterEnd: // the device knows nothing about an end
+		case !hasEnd && !skippedAfterEnd: // the device knows of no outcome
 			continue
 		case r.HomeReason != invitation.NoReason:
 			why = min(why, r.HomeReason)
@@ -172,17 +174,17 @@ func (v *Invitation) reportedEnd() (facts.Decision, bool) {
 	return facts.Decision{Outcome: facts.OutcomeOf(why), Reason: why}, ended
 }
 
-// unfounded reports whether a device reports an end that the caller has not caused as far as this invitation knows.
-// Either the device lies, or the caller's device has gone on at another node, which decides.
+// unfounded reports whether a device reports an outcome that, as far as this invitation knows, the caller has not
+// caused. Either the device lies, or the caller's device has continued at another node, and that node decides.
 //
-// A home that remembers the end of an earlier call with this id sends it without Seen.
+// A home that remembers the outcome of an earlier call with this id sends it without Seen.
 func (v *Invitation) unfounded(r *facts.Recipient) bool {
 	canceled := r.End == invitation.RemoteCanceled && r.HomeReason == invitation.NoReason
 	return r.Seen && (r.End == invitation.RemoteAccepted || canceled && v.sentHere)
 }
 
-// full reports whether the callee has as many incoming invitations as a user may have: the homes of all connected
-// devices say so or, if no device is connected, the directory does.
+// full reports whether the callee has as many incoming invitations as a user may have. That is the case if the homes of
+// all connected devices say so or, with no device connected, if the directory says so.
 func (v *Invitation) full() bool {
 	full := v.callee.full
 	for i := range v.facts.Recipients {
@@ -198,8 +200,8 @@ func (v *Invitation) full() bool {
 	return full
 }
 
-// updateWait updates since when the report of the confirmed device is awaited. The time starts again when that device
-// connects, disconnects or logs out.
+// updateWait updates the start time of the wait for the confirmed device's report. The wait starts again when that
+// device connects, disconnects or logs out.
 func (v *Invitation) updateWait(s *Step) {
 	if v.state.Stage != invitation.Confirmed {
 		v.wait = wait{}

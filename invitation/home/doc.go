@@ -4,8 +4,8 @@
 //
 //	device ⇄ Home ⇄ Invitation ⇄ the recipients' homes ⇄ their devices
 //
-// A Home owns its device's connection and place, and a copy of each invitation to its user. An Invitation owns the
-// facts and all timers of the contract; it makes the decisions that no device reports. If the caller's node is lost or
+// A Home owns its device's connection and location, and a copy of each invitation to its user. An Invitation owns the
+// facts and all timers of the contract, and makes the decisions that no device reports. If the caller's node is lost or
 // silent, the Home ends the invitation for its device. Neither accesses the other's memory.
 //
 // Both machines work in the same way. An input only records facts. Then one function, Invitation.update or
@@ -17,11 +17,11 @@
 //
 //	request    what a user asks for: send, cancel, accept, refuse or query ([invitation.Call])
 //	report     what a device says by itself: seen, confirmed or done ([invitation.Word])
-//	notice     the state of an invitation, as it is sent to one device ([invitation.Notice])
+//	notice     a view: the state of an invitation, as it is sent to one device ([invitation.Notice])
 //	recipient  a device of the callee
-//	place      the node of a device, with a number that orders the device's logins and connections ([facts.Place])
-//	grace      how long others wait for a device that is away
-//	linger     how long an ended invitation is kept for a device that has not reported its end
+//	place      a location: the node of a device, with the epoch that orders its logins and connections ([facts.Place])
+//	grace      how long others wait for a device that is disconnected
+//	linger     how long an ended invitation is kept for a device that has not reported its outcome
 //
 // # An accepted call
 //
@@ -45,8 +45,8 @@
 //     is settled, and closes. Each home keeps a tombstone, so that a late message cannot start the call again.
 //
 // Bob receives "accepted" only after the confirm, because Alice's cancel may be in flight while the invitation handles
-// his accept. No node can know that; only Alice's device can. It confirms or cancels, never both (device.Local), so
-// after the confirm no cancel can follow, even if nodes are lost. Likewise, Alice gets "accepted" only after the
+// his accept. Only Alice's device can know whether she has canceled. It confirms or cancels, never both (device.Local),
+// so after the confirm no cancel can follow, even if nodes are lost. Likewise, Alice gets "accepted" only after the
 // report of Bob's device, because that device may have failed before the confirm arrived.
 //
 // No single check makes Bob wait. Invitation.confirm records the fact Confirmed, and [facts.Facts.State] returns the
@@ -61,13 +61,13 @@
 //  1. Bob's home sees that the node is gone (incoming.expire). It repeats its facts, and [View.Redirect] sends them to
 //     the directory, which forwards them to Alice's next home.
 //  2. Alice's device connects to another node, and its login reports the invitation. [Home.Connect] gives the device a
-//     higher place, and Home.report creates an Invitation without terms. Invitation.awaitInvite asks the device to
-//     repeat its send.
+//     location with a higher epoch, and Home.report creates an Invitation without terms. Invitation.awaitInvite asks
+//     the device to repeat its send.
 //  3. Invitation.resume restores the deadline from that send. The device's report about Bob is only a claim until
 //     one of Bob's homes supports it (claims.go). The invitation asks the directory and Bob's homes for their facts,
 //     and decides nothing meanwhile, because Bob may have replied already.
-//  4. incoming.receive merges the caller's higher place, and incoming.inform answers. Invitation.finishAsking ends the
-//     question, and the call continues like any other.
+//  4. incoming.receive merges the caller's newer location, and incoming.inform answers. Invitation.finishAsking ends
+//     the wait for these answers, and the call continues like any other.
 //
 // If Alice does not come back, incoming.expire ends the invitation for Bob's device after the grace, or at the deadline
 // of its stage if that is earlier.
@@ -78,8 +78,8 @@
 //
 //  1. Create a [Home] for the first connection of a device, and an [Invitation] for a [ToInvitation] with Create, if it
 //     does not exist.
-//  2. Give each machine its inputs one at a time, with a [Step], and carry out the effects of the step in order. What
-//     one machine sends to another on the same node may be delayed, but arrives exactly once and in order.
+//  2. Give each machine its inputs one at a time, with a [Step], and carry out the effects of the step in order. A
+//     message from one machine to another on the same node may be delayed, but arrives exactly once and in order.
 //  3. Call Update when Deadline is due, and on all machines when the [View] has changed.
 //  4. Drop a machine once it is Done.
 //  5. Call [View.Redirect] for each message before it is sent, and pass each received message to the machine that
@@ -87,5 +87,5 @@
 //     [Home.Undelivered].
 //  6. After the process was suspended, close connections whose login was waiting, set Quiet for [QuietAfterPause], and
 //     call the directory's MembersChanged.
-//  7. Disconnect devices so that they connect to other nodes while the node sees less than half of the members.
+//  7. While the node sees less than half of the members, disconnect devices so that they connect to other nodes.
 package home

@@ -6,10 +6,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// exchange is what a device was sent about one invitation on its current connection, and the device's unanswered
-// requests there. It is reset for a new connection, because the device then repeats its unanswered requests.
+// exchange records what was sent to a device about one invitation on its current connection, and which of the device's
+// requests on that connection are unanswered. It is reset for a new connection, because the device then repeats its
+// unanswered requests.
 type exchange struct {
-	last digest // of the last notice; the zero value: the device was sent none
+	last digest // the digest of the last notice; the zero value: no notice was sent
 
 	// requests are answered later, with the ids in requestIDs. A free slot is NoRequest. Three slots are enough, because
 	// each side has only three kinds of request.
@@ -50,7 +51,7 @@ func digestOf(n *invitation.Notice) digest {
 	}
 }
 
-// notified reports whether the device was sent a notice on this connection.
+// notified reports whether a notice was sent to the device on this connection.
 func (e *exchange) notified() bool { return e.last.valid }
 
 // addPending adds a request that is answered later.

@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// An app that a push has started knows the id of its call, and may accept, refuse or query it right behind the Login.
+// An app that a push has started knows the id of its call, and may accept, refuse or query it right after the Login.
 // The home learns of the call only after it has registered and the caller's side has sent an offer. NOT_FOUND would end
 // the call on the device, so the home holds such a request until the call arrives or can no longer arrive.
 
@@ -40,7 +40,7 @@ func (h *Home) expectOffers(now Time, m *facts.Registered) {
 	}
 }
 
-// arrivalEnd returns until when an invitation that was sent before the device connected may arrive.
+// arrivalEnd returns the time until which an invitation that was sent before the device connected may arrive.
 func (h *Home) arrivalEnd(id invitation.ID) Time {
 	latest := h.since.Add(h.config.Timers.Grace)
 	if h.offersUntil == 0 || slices.Contains(h.readLazy().awaitedCalls, id) {

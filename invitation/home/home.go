@@ -17,19 +17,19 @@ type Home struct {
 	senders *Senders        // shared by the homes of the node
 	device  facts.Device
 
-	conn uint64 // the last connection, even if that has ended
-	// place is the device's location: this node, and a number that grows with each login and connection. All nodes use
-	// the number to tell the device's latest home from earlier ones. place.Lost is set while the device is disconnected.
+	conn uint64 // the last connection, even if it has ended
+	// place is the device's location: this node, and an epoch that grows with each login and connection. All nodes use the
+	// epoch to tell the device's latest home from earlier homes. place.Lost is set while the device is disconnected.
 	place       facts.Place
 	since       Time // when the device connected or disconnected
 	connectedAt Time // when the connection was opened
 	loginAt     Time // 0: the device logged in at another home, and the directory has not returned the time yet
-	// offersUntil is until when calls that have waited for this connection may arrive. Requests about unknown invitations
-	// are held until then; see held.go. It is 0 until the directory has answered.
+	// offersUntil is the time until which calls that have waited for this connection may arrive. Requests about unknown
+	// invitations are held until then; see held.go. It is 0 until the directory has answered.
 	offersUntil Time
 
-	// logout is why the login has ended; 0: the device is logged in. The connection stays open after a logout until the
-	// device has sent the reports that others wait for; see endConnection.
+	// logout is the reason why the login has ended, or 0 while the device is logged in. The connection stays open after a
+	// logout until the device has sent the reports that others wait for; see endConnection.
 	logout   invitation.End
 	left     bool // the device is connected to another node, and the home is done
 	replaced bool // with left: another program is connected there
@@ -38,7 +38,7 @@ type Home struct {
 	hasClosed     bool // one of incoming is closed
 	queued        bool // one of incoming is not shown yet, because the device has too many to answer
 	awaitsInvites bool // one of incoming may have been reported by the device only
-	newPlace      bool // the outgoing invitations have not been sent the current place
+	newPlace      bool // the current location has not been sent to the outgoing invitations yet
 
 	registration registration
 
@@ -49,7 +49,7 @@ type Home struct {
 	view       *View
 	outgoing   []outgoing  // the invitations that the device has sent, by id
 	live       int32       // how many of outgoing have not ended; part of senders
-	unanswered int32       // how many of incoming, by weight, the device was shown and has not answered
+	unanswered int32       // the weighted number of incoming that were offered to the device and are unanswered
 	tombstones *tombstones // nil: none
 	lazy       *lazyState  // nil: all zero
 }
@@ -59,7 +59,7 @@ type outgoing struct {
 	id        invitation.ID
 	live      bool // see [ToHome.Live]
 	awaitsEnd bool // see [ToHome.AwaitsEnd]
-	// reportedOnly is set if the record was made for a report of an end. The device did not need a send for it, so it
+	// reportedOnly is set if the record was made for a report of an outcome. The device did not need a send for it, so it
 	// counts towards the records of the home until the invitation is removed.
 	reportedOnly bool
 }
@@ -67,11 +67,11 @@ type outgoing struct {
 const (
 	// reportTime is how long a device may take after its login to report all its invitations.
 	reportTime = 5 * time.Second
-	// replacedWait is the reconnect delay of a program whose device name another program uses, too. Without it the two
-	// would replace each other many times a second.
+	// replacedWait is the reconnect delay of a program when another program uses the same device name. Without the delay
+	// the two would replace each other many times a second.
 	replacedWait = 20 * time.Second
-	// maxStampAhead is how far ahead of this node's clock the login number of a device may be. A forged one would replace
-	// all later logins.
+	// maxStampAhead is how far ahead of this node's clock the login number of a device may be. Without this limit, a
+	// forged number would replace all later logins.
 	maxStampAhead = 24 * time.Hour
 	// maxMissedWelcomes bounds how many connection numbers a login may skip.
 	maxMissedWelcomes = 1000
@@ -130,7 +130,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 	if newLogin {
 		h.cancelAll(s, invitation.LocalFailure)
 	}
-	// The reports come before placeChanged, which assumes that the device was not shown what it has not reported.
+	// The reports come before placeChanged, which assumes that the device knows only the invitations that it has reported.
 	for i := range login.Words {
 		h.report(s, &invitation.Up{Word: &login.Words[i]})
 	}
@@ -147,14 +147,14 @@ func (h *Home) lastLogin(login *invitation.Login) uint64 {
 	return last
 }
 
-// nextNumber returns the number of the place for a new connection, which is above the current number. A resumed login
-// counts on from its last connection, and a new login takes its number from the wall clock.
+// nextNumber returns the epoch for a new connection, which is above the current epoch. A resumed login continues
+// counting from its last connection, and a new login takes its number from the wall clock.
 func (h *Home) nextNumber(wallClock uint64, login *invitation.Login) uint64 {
 	current := h.place.Login()
 	// Nodes may have given numbers to the connections whose Welcome the device has missed.
 	number := login.Stamp + 1 + uint64(min(login.MissedWelcomes, maxMissedWelcomes))
 	if h.connection() != 0 && h.lastLogin(login) < current {
-		// This is another program, or its last node's clock was behind. It replaces the open connection all the same.
+		// This is another program, or its last node's clock was behind. It still replaces the open connection.
 		number = facts.LoginNumber(current + 1)
 	}
 	forged := number > facts.LoginNumber(wallClock+uint64(maxStampAhead/time.Millisecond))
@@ -164,7 +164,7 @@ func (h *Home) nextNumber(wallClock uint64, login *invitation.Login) uint64 {
 	return max(number, h.place.Number+1)
 }
 
-// endReplaced ends a connection after the same device, or another program with its name, has connected.
+// endReplaced closes a connection after the same device, or another program with its name, has connected.
 func endReplaced(s *Step, conn uint64, sameLogin bool) {
 	e := invitation.Ending{End: invitation.EndReplaced}
 	if !sameLogin {
@@ -186,7 +186,7 @@ func (h *Home) setLost(now Time) {
 	h.since = now
 }
 
-// markLost is setLost, and informs the directory and the invitations.
+// markLost calls setLost, and informs the directory and the invitations.
 func (h *Home) markLost(s *Step) {
 	h.setLost(s.Now)
 	h.endMove()
@@ -197,7 +197,7 @@ const (
 	// moveAfter is how long a device stays connected before it may be sent to another node. It is longer than the
 	// 10 s after which the SDKs reset their backoff.
 	moveAfter = 30 * time.Second
-	// moveWait is the largest reconnect delay of such a device, moveTime how long it may take to connect.
+	// moveWait is the largest reconnect delay of such a device, and moveTime is how long it may take to connect.
 	moveWait = 100 * time.Millisecond
 	moveTime = time.Second
 )
@@ -227,7 +227,7 @@ func (h *Home) endMove() {
 // Connected reports whether the device is connected here.
 func (h *Home) Connected() bool { return !h.place.Lost }
 
-// placeChanged sends the new place to the directory and to all invitations.
+// placeChanged sends the new location to the directory and to all invitations.
 func (h *Home) placeChanged(s *Step) {
 	h.registration.start(s.Now)
 	h.view = nil
@@ -236,14 +236,14 @@ func (h *Home) placeChanged(s *Step) {
 }
 
 // cancelAll cancels the invitations that the device has sent, because its login has ended. end is recorded as the last
-// report of a device that cannot send one; LocalIdle: the device still reports.
+// report of a device that cannot send one. LocalIdle means that the device will still report.
 func (h *Home) cancelAll(s *Step, end invitation.LocalState) {
 	for _, o := range h.outgoing {
 		h.toInvitation(s, &ToInvitation{ID: o.id, Facts: &facts.Facts{Cancel: invitation.CallerLoggedOut, CallerEnd: end}})
 	}
 }
 
-// logOut ends the login. The connection stays until the device has sent the reports that others wait for.
+// logOut ends the login. The connection stays open until the device has sent the reports that others wait for.
 func (h *Home) logOut(s *Step, why invitation.End) {
 	if h.logout != 0 {
 		return
@@ -254,7 +254,7 @@ func (h *Home) logOut(s *Step, why invitation.End) {
 	h.cancelAll(s, invitation.LocalIdle)
 }
 
-// endConnection ends the connection after a logout.
+// endConnection closes the connection after a logout.
 func (h *Home) endConnection(s *Step) {
 	if h.logout == 0 || h.place.Lost {
 		return
@@ -278,8 +278,8 @@ func (h *Home) needsDevice(now Time) bool {
 		len(h.readLazy().held) > 0
 }
 
-// leave ends the home because the device is connected to another node. The device keeps the invitations of its login;
-// those that an earlier login has sent are canceled.
+// leave shuts the home down because the device is connected to another node. The device keeps the invitations of its
+// current login. Invitations that an earlier login has sent are canceled.
 func (h *Home) leave(s *Step, sameLogin bool) {
 	if !h.place.Lost {
 		endReplaced(s, h.conn, sameLogin)
@@ -298,7 +298,7 @@ func (h *Home) leave(s *Step, sameLogin bool) {
 	h.endMove()
 }
 
-// leaveOutgoing removes the outgoing invitations from this node: the device reports them to its next home.
+// leaveOutgoing removes the outgoing invitations from this node. The device reports them to its next home.
 func (h *Home) leaveOutgoing(s *Step) {
 	for _, o := range h.outgoing {
 		h.toInvitation(s, &ToInvitation{ID: o.id, Left: true})
@@ -307,13 +307,13 @@ func (h *Home) leaveOutgoing(s *Step) {
 }
 
 // RemoveOutgoing forgets the invitations that the device has sent. The host calls it for a home that it drops before
-// Done, because they count for the user's limits.
+// Done, because they count toward the user's limits.
 func (h *Home) RemoveOutgoing() {
 	h.addLive(-h.live)
 	h.outgoing = nil
 }
 
-// addLive counts live outgoing invitations for the user's limits.
+// addLive counts live outgoing invitations toward the user's limits.
 func (h *Home) addLive(n int32) {
 	h.live += n
 	h.senders.addLive(h.device.User, int(n))
@@ -381,7 +381,7 @@ func (h *Home) dropClosed() {
 	})
 }
 
-// showQueued shows the device the queued invitations, the oldest first.
+// showQueued offers the queued invitations to the device, the oldest first.
 func (h *Home) showQueued(s *Step) {
 	h.queued = false
 	var waiting []*incoming
@@ -401,7 +401,7 @@ func (h *Home) showQueued(s *Step) {
 	}
 }
 
-// updateInvitations sends the device's place to its outgoing invitations if it has changed.
+// updateInvitations sends the device's location to its outgoing invitations if it has changed.
 func (h *Home) updateInvitations(s *Step) {
 	if !h.newPlace {
 		return
@@ -451,13 +451,13 @@ func (h *Home) Done(now Time) bool {
 // idle reports whether the device has neither invitations nor calls.
 func (h *Home) idle() bool { return h.Invitations() == 0 && !h.hasCalls() }
 
-// lingers reports whether the device is away, and no outgoing invitation or call needs its home any longer.
+// lingers reports whether the device is disconnected, and no outgoing invitation or call needs its home any longer.
 func (h *Home) lingers() bool { return h.place.Lost && len(h.outgoing) == 0 && !h.hasCalls() }
 
-// agent reports whether this home serves a request of the API: it is not in the directory and gets no calls.
+// agent reports whether this home serves a request of the API. Such a home is not in the directory and gets no calls.
 func (h *Home) agent() bool { return h.device.Name == invitation.Agent }
 
-// Conn returns the device's last connection, even if that has ended.
+// Conn returns the device's last connection, even if it has ended.
 func (h *Home) Conn() uint64 { return h.conn }
 
 // connection returns the device's connection, 0 if it has none.

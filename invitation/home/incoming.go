@@ -14,8 +14,8 @@ type incoming struct {
 	id   invitation.ID
 	// facts.Invite is nil while only the device has reported the invitation. The home then searches for the caller.
 	facts facts.Facts
-	// state follows from facts. update derives it once for each input. Code that changes more than HomeReason after that
-	// must call deriveState.
+	// state is derived from facts. update computes it once for each input. Code that changes more than HomeReason after
+	// that must call deriveState.
 	state    facts.State
 	exchange exchange // with the home's device
 	retry    retry    // of the messages to the invitation
@@ -28,7 +28,7 @@ type incoming struct {
 	heldUntil  Time
 	due        Time  // when to call update; 0: never
 	unanswered int32 // this copy's part of Home.unanswered
-	settled    bool  // all devices have reported their end
+	settled    bool  // all devices have reported the outcome
 	closed     bool  // Home.finish replaces the copy with a tombstone
 	// acceptKnown is set once the invitation has shown that it knows this device's report "accepted". A copy that closes
 	// without it reports the outcome to the back end itself; see reportAccepted.
@@ -36,23 +36,23 @@ type incoming struct {
 	unreported  bool // the device may have the invitation, and was asked for its report; see checkReported
 
 	// offeredAt is the send time of the newest offer that may ring the device. Facts alone never start a device ringing,
-	// because they may be old: the call may have ended while the device was away. See mayStartRinging.
+	// because they may be old: the call may have ended while the device was disconnected. See mayStartRinging.
 	offeredAt Time
 
-	// reported is what the invitation was last told about this device, and reportedTo is the number of the caller's place
-	// at that time. The home sends a message when either has changed, because an invitation at a new place has lost the
-	// earlier reports. reported is nil if nothing was sent.
+	// reported is what the invitation was last told about this device, and reportedTo is the epoch of the caller's
+	// location at that time. The home sends a message when either has changed, because an invitation at a new location has
+	// lost the earlier reports. reported is nil if nothing was sent.
 	reported   *facts.Recipient
 	reportedTo uint64
 }
 
 const (
 	// expiryMargin is how much later than the invitation a home ends it for its device, so that the home acts only if the
-	// caller's side is silent. After a reconnect of the device others have as long to report the outcome.
+	// caller's side is silent. After the device reconnects, the other parties have the same time to report the outcome.
 	expiryMargin = 5 * time.Second
-	// maxOfferAge is the largest age of an offer that makes a phone ring. Older ones come from a suspended process.
+	// maxOfferAge is the largest age of an offer that makes a phone ring. Older offers come from a suspended process.
 	maxOfferAge = 3 * time.Second
-	// maxFirstOfferAge is how long before the copy was created an offer may have been sent. The call of an older one may
+	// maxFirstOfferAge is how long before the copy was created an offer may have been sent. The call of an older offer may
 	// have ended meanwhile, so the home asks for another offer.
 	maxFirstOfferAge = 500 * time.Millisecond
 )
@@ -79,8 +79,8 @@ func (c *incoming) notice(now Time) invitation.Notice {
 	return c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
 }
 
-// reconnect resets the copy for a new connection: the device reports its state, because the home may have missed the
-// end while the device was connected to another node.
+// reconnect resets the copy for a new connection. The device reports its state, because the home may have missed the
+// outcome while the device was connected to another node.
 func (c *incoming) reconnect() {
 	c.exchange = exchange{}
 	c.retry = retry{}
@@ -89,7 +89,7 @@ func (c *incoming) reconnect() {
 	c.facts.Set(facts.Recipient{Name: c.home.device.Name, Place: c.home.place})
 }
 
-// skip records that the device's login has ended: it sends no more reports.
+// skip records that the device's login has ended, so the device sends no more reports.
 func (c *incoming) skip() {
 	r := c.recipient()
 	switch {
@@ -103,13 +103,13 @@ func (c *incoming) skip() {
 	c.facts.Set(r)
 }
 
-// failAccept records that the program which accepted is gone, and was not sent the confirmation.
+// failAccept records that the program which accepted is gone and did not get the commit.
 func failAccept(r *facts.Recipient) {
 	r.End = invitation.RemoteFailure
 	r.HomeReason = invitation.AcceptNotConfirmed
 }
 
-// receive handles a message of the invitation, or of an earlier copy of it.
+// receive handles a message from the invitation, or from an earlier copy of it.
 func (c *incoming) receive(s *Step, m *facts.Message) {
 	f, own, sync := &c.facts, c.recipient(), m.Sync
 	if sync.Facts.Confirmed == own.Name && sync.Facts.Recipient(own.Name).End == invitation.RemoteAccepted {
@@ -141,8 +141,8 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 	c.update(s, m)
 }
 
-// update completes the handling of each input: it does all that follows from the facts. in is the message that has
-// changed them, or nil.
+// update completes the handling of each input. It takes every action that the facts call for. in is the message that
+// has changed the facts, or nil.
 func (c *incoming) update(s *Step, in *facts.Message) {
 	switch {
 	case c.closed:
@@ -173,8 +173,8 @@ func (c *incoming) update(s *Step, in *facts.Message) {
 // awaitsInvite reports whether only the device has reported the invitation, and the caller's side has not sent it yet.
 func (c *incoming) awaitsInvite() bool { return c.facts.Invite == nil && !c.closed }
 
-// completeFacts adds the facts that the home itself knows: the device's place, and the deadlines of the stages that the
-// device has begun.
+// completeFacts adds the facts that the home itself knows: the device's location, and the deadlines of the stages that
+// the device has begun.
 func (c *incoming) completeFacts(now Time) {
 	f, r := &c.facts, c.recipient()
 	r.Place = c.home.place
@@ -205,8 +205,8 @@ func limitDeadline(at *Time, begun bool, latest Time) {
 	}
 }
 
-// lingerEnd returns until when an ended invitation is kept. The caller chooses the linger, but cannot cut off the
-// device's report of "accepted" with it.
+// lingerEnd returns the time until which an ended invitation is kept. The caller chooses the linger, but cannot make it
+// so short that the device's report of "accepted" is lost.
 func (c *incoming) lingerEnd() Time {
 	linger := c.facts.Invite.Timers.Linger
 	if c.exchange.last.remote == invitation.RemoteAccepted && c.recipient().End == invitation.RemoteIdle {
@@ -223,8 +223,9 @@ func (c *incoming) hasEnded() bool {
 		c.exchange.last.remote.Terminal()
 }
 
-// reportAccepted reports the outcome if the invitation was accepted and the caller's side may not know that: its node
-// was lost, or its device has left after the confirm and has not brought the invitation to its next node.
+// reportAccepted reports the outcome if the invitation was accepted and the caller's side may not know that. This
+// happens if the caller's node was lost, or if the caller's device left after the confirm and did not bring the
+// invitation to its next node.
 func (c *incoming) reportAccepted(s *Step) {
 	if !c.acceptKnown && c.facts.Confirmed == c.home.device.Name && c.state.Outcome == invitation.Accepted {
 		s.Out = append(s.Out, Effect{Expired: new(c.view())})
@@ -308,8 +309,8 @@ func (c *incoming) deadline() Time {
 	return invitation.Earliest(c.retry.at, at)
 }
 
-// inform sends the invitation the news of the device, and repeats what was not answered. in is the message that caused
-// it, or nil.
+// inform sends the device's new facts to the invitation, and repeats what was not answered. in is the message that
+// caused it, or nil.
 func (c *incoming) inform(s *Step, in *facts.Message) {
 	f, h := &c.facts, c.home
 	ringing := c.remoteState() == invitation.RemoteInvitationReceived
@@ -329,7 +330,7 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 		c.reported = f.Find(r.Name)
 		c.reportedTo = f.Caller.Number
 		sync := facts.Sync{ID: c.id, Side: invitation.Caller, Facts: *f, WantReply: repeat || firstRequest}
-		// The invitation knows the terms, unless it was recreated. Then it needs them with the end.
+		// The invitation knows the terms, unless it was recreated. Then it needs them together with the outcome.
 		if !callerMoved && !asked && r.End == invitation.RemoteIdle {
 			sync.Facts.Invite = nil
 		}
@@ -341,11 +342,11 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 	}
 }
 
-// unseen reports whether the device has neither reported the invitation nor been sent it on this connection.
+// unseen reports whether the device has not reported the invitation and has not received it on this connection.
 func (c *incoming) unseen() bool { return !c.exchange.notified() && !c.recipient().Seen }
 
-// skipUnseen records that the device will not be shown the invitation, because it has stopped ringing before the device
-// saw it. The invitation then waits for no report of this device.
+// skipUnseen records that the invitation will not be shown to the device, because it stopped ringing before the device
+// saw it. The invitation then waits for no report from this device.
 func (c *incoming) skipUnseen(s *Step) {
 	r := c.recipient()
 	r.Skipped = true
@@ -389,9 +390,9 @@ func (c *incoming) connectedAfterAccept() bool {
 	return end != 0 && end.Add(-c.facts.Invite.Timers.AcceptWindow) < c.home.connectedAt
 }
 
-// pollDue reports whether to ask the invitation for its state while the device shows it: rarely, and often in the last
-// seconds before the home would end it. An invitation on this node is asked only in those seconds, because its
-// messages are never lost.
+// pollDue reports whether to ask the invitation for its state while the device shows it. The home normally asks rarely.
+// It asks often in the last seconds before it would end the invitation itself. An invitation on this node is asked only
+// in those seconds, because its messages are never lost.
 func (c *incoming) pollDue(s *Step) bool {
 	now := s.Now
 	end, _ := c.expiry()
@@ -410,8 +411,8 @@ func (c *incoming) pollDue(s *Step) bool {
 	return due
 }
 
-// awaitsEnd reports whether the device must stay connected after a logout: it was sent "accepted", and the caller's
-// side has not received its report yet.
+// awaitsEnd reports whether the device must stay connected after a logout. That is the case if "accepted" was sent to
+// the device and the caller's side has not received the device's report yet.
 func (c *incoming) awaitsEnd() bool {
 	end := c.recipient().End
 	notReported := end == invitation.RemoteIdle && c.exchange.last.remote == invitation.RemoteAccepted

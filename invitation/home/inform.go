@@ -8,8 +8,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The messages of an invitation to the homes of its recipients. A home gets a message when there is news for it, and
-// again while it has not answered. Repetitions also go to the directory, because a device may have changed nodes.
+// This file has the messages from an invitation to the homes of its recipients. A home gets a message when there is
+// news for it, and again while it has not answered. Repetitions also go to the directory, because a device may have
+// changed nodes.
 
 // topic is the subject of a message to a recipient's home.
 type topic uint8
@@ -24,9 +25,9 @@ const (
 	aboutSettled
 )
 
-// sentTopic is the last message that a home was sent.
+// sentTopic is the last message that was sent to a home.
 type sentTopic struct {
-	number   uint64 // the number of the device's place
+	number   uint64 // the epoch of the device's location
 	topic    topic
 	answered bool // the home has sent its facts
 }
@@ -67,13 +68,13 @@ func (v *Invitation) awaited(s *Step, t topic, r *facts.Recipient) bool {
 	}
 }
 
-// silent reports whether a reachable home of a recipient has not answered the question for its facts.
+// silent reports whether a reachable home of a recipient has not answered the request for its facts.
 func (v *Invitation) silent(s *Step, r *facts.Recipient) bool {
 	return !r.Place.Empty && !v.informed.get(r.Name).answered && s.View.Members.Has(r.Place.Node)
 }
 
-// finishAsking ends the question for facts when the directory has returned the homes and each of them has answered, or
-// at askUntil.
+// finishAsking stops asking for facts when the directory has returned the homes and each of them has answered, or at
+// askUntil.
 func (v *Invitation) finishAsking(s *Step) {
 	if v.awaitsAccept() {
 		return
@@ -100,7 +101,7 @@ func (v *Invitation) mayRing(s *Step) bool {
 	return !v.facts.Caller.Lost && !s.View.Quiet && !v.uncounted() && !v.resumedTooLate(s.Now)
 }
 
-// resumedTooLate reports whether the invitation was resumed with its time over. A device reports that as one
+// resumedTooLate reports whether the invitation was resumed with no time left. A device reports that as one
 // millisecond, which is long enough for an offer to reach a home on the same node.
 func (v *Invitation) resumedTooLate(now Time) bool {
 	if v.sentHere {
@@ -109,7 +110,7 @@ func (v *Invitation) resumedTooLate(now Time) bool {
 	return v.state.Stage <= invitation.Ringing && v.state.Deadline <= now.Add(time.Millisecond)
 }
 
-// allReported reports whether every device has reported its end, so that the invitation can be removed everywhere.
+// allReported reports whether every device has reported its outcome, so that the invitation can be removed everywhere.
 func (v *Invitation) allReported(s *Step) bool {
 	f := &v.facts
 	if f.CallerEnd == invitation.LocalIdle || v.state.Stage != invitation.Ended {
@@ -126,8 +127,8 @@ func (v *Invitation) allReported(s *Step) bool {
 	return !slices.ContainsFunc(f.Recipients, func(r facts.Recipient) bool { return v.awaited(s, aboutEnd, &r) })
 }
 
-// inform sends the callee's side what is new, and repeats what was not answered. in is the message that caused it, or
-// nil.
+// inform sends the new facts to the callee's side, and repeats what was not answered. in is the message that caused it,
+// or nil.
 func (v *Invitation) inform(s *Step, in *facts.Message) {
 	mayRing := v.mayRing(s)
 	offers := v.state.Stage <= invitation.Ringing && !v.asking()
@@ -182,8 +183,8 @@ func (v *Invitation) informHome(s *Step, r *facts.Recipient, t topic, sync *fact
 	s.sendSync(v.address(s), to, &theirs)
 }
 
-// informDirectory sends sync to the callee's part of the directory: the first offer, each repetition, and the end of an
-// invitation that the directory counts for the callee's limit.
+// informDirectory sends sync to the callee's part of the directory: the first offer, each repetition, and the outcome
+// of an invitation that the directory counts toward the callee's limit.
 func (v *Invitation) informDirectory(s *Step, sync *facts.Sync, repeat bool) {
 	c := &v.callee
 	directory := s.directory(v.facts.Invite.Callee)
@@ -196,8 +197,9 @@ func (v *Invitation) informDirectory(s *Step, sync *facts.Sync, repeat bool) {
 	c.directory = directory.Node
 }
 
-// followDirectory starts again with the directory if another member owns the callee's part of it. It also does if an
-// offline callee is being called and the node is quiet: the node may have missed that the callee has connected.
+// followDirectory starts again with the directory if another member owns the callee's part of it. It also starts again
+// if an offline callee is being called while ringing is suspended (View.Quiet), because the node may have missed that
+// the callee has connected.
 func (v *Invitation) followDirectory(s *Step, offers bool) {
 	c := &v.callee
 	moved := c.directory != (facts.Member{}) && c.directory != s.View.Owner(v.facts.Invite.Callee)

@@ -7,8 +7,8 @@ type Device struct {
 	Conn      uint64
 	Connected bool
 	LoggedOut bool              // the connection stays open for the last reports
-	Since     Time              // connected, or away, since
-	Incoming  []invitation.View // by id; without those that only the device has reported
+	Since     Time              // when the device connected or disconnected
+	Incoming  []invitation.View // by id; without invitations that only the device has reported
 	Outgoing  []invitation.ID   // ascending
 }
 

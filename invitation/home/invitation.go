@@ -17,31 +17,31 @@ type Invitation struct {
 	id     invitation.ID
 	caller callerDevice
 
-	// facts is all that this node knows about the invitation. facts.Caller is always the place of the home on this node,
-	// whatever messages say.
+	// facts is all that this node knows about the invitation. facts.Caller is always the location of the home on this
+	// node, whatever messages say.
 	facts facts.Facts
-	// state follows from facts. update derives it once for each input, and again after a decision, so that the rest of
+	// state is derived from facts. update computes it once for each input, and again after a decision, so that the rest of
 	// the step and the host can read it. Code that changes the facts after that must call deriveState.
 	state facts.State
 
 	begun   Time // when the send arrived here; before that, when the invitation was created
 	endedAt Time // when the stage Ended was first seen; 0: not yet
-	settled bool // all devices have reported their end
+	settled bool // all devices have reported the outcome
 	closed  bool // the host can drop the invitation
 
 	// left is set if the caller's device is connected to another node. The device recreates a live invitation there, so
-	// this copy closes at once. An ended invitation stays until the recipients know the end.
+	// this copy closes at once. An ended invitation stays until the recipients know the outcome.
 	left bool
 	// awaitedAway is set if the confirmed device is disconnected or has logged out; see updateWait.
 	awaitedAway bool
-	// endedFirst is set if the caller's device had already reported its end when the callee's side brought the terms.
+	// endedFirst is set if the caller's device had already reported its outcome when the callee's side brought the terms.
 	// Another node has decided the outcome then, and this one can only guess it; see [Summary.Guessed].
 	endedFirst bool
 	// rangByPush is set if Acknowledge has begun the stage Ringing, so there may be no recipient that shows the
 	// invitation. A recreated invitation never sets it, because it cannot know that.
 	rangByPush bool
 
-	sentStatus homeStatus // what the caller's home was sent last
+	sentStatus homeStatus // the status that was last sent to the caller's home
 	// sentHere is set if this node received the original send. Otherwise the invitation was recreated after a change of
 	// nodes, and the callee's side may know facts that are missing here.
 	sentHere bool
@@ -55,8 +55,8 @@ type Invitation struct {
 
 	// heldUntil is set while a decision is due but must wait, because the process was paused; see holdUntil.
 	heldUntil Time
-	// askUntil is set while the invitation asks the recipients' homes for their facts, and is the deadline of that
-	// question. It asks after it was recreated, and after a claimed confirm. Meanwhile it makes no decision and makes no
+	// askUntil is set while the invitation asks the recipients' homes for their facts, and is the deadline for their
+	// answers. It asks after it was recreated, and after a claimed confirm. Meanwhile it makes no decision and makes no
 	// phone ring, because the call may have been answered already. finishAsking resets it to 0.
 	askUntil Time
 
@@ -66,7 +66,7 @@ type Invitation struct {
 	retry    retry // of the messages to the callee's side, or of the Retell while the send is missing
 }
 
-// callerDevice is a [Caller] without the place, which is one of the facts.
+// callerDevice is a [Caller] without the location, which is one of the facts.
 type callerDevice struct {
 	Device facts.Device
 	Conn   uint64
@@ -75,7 +75,7 @@ type callerDevice struct {
 
 // wait is the wait for the report of the confirmed device. The zero value is none.
 type wait struct {
-	number uint64 // the number of the device's place
+	number uint64 // the epoch of the device's location
 	since  Time   // the grace runs from here
 }
 
@@ -86,15 +86,15 @@ type callee struct {
 	// invitation may not know all devices of the callee. It has nothing to do with the confirm of an accept.
 	unconfirmed bool
 	offline     bool // no device of the callee is connected
-	counted     bool // the callee was offline once, so the directory counts the invitation for the user's limit
-	released    bool // the directory was informed of the end, and counts the invitation no longer
+	counted     bool // the callee was offline once, so the invitation counts toward the callee's limit
+	released    bool // the directory was told the outcome, and no longer counts the invitation
 	full        bool // the callee has as many incoming invitations as a user may have
 }
 
 const (
 	// askTime is how long a recreated invitation waits for the recipients' homes.
 	askTime = 5 * time.Second
-	// leastAskTime is how long it waits at least if the deadline of a call that has not rung has passed.
+	// leastAskTime is the minimum wait, which applies if a call has not rung and its deadline has passed.
 	leastAskTime = time.Second
 )
 
@@ -103,7 +103,7 @@ func NewInvitation(now Time, id invitation.ID, config *session.Config) *Invitati
 	return &Invitation{config: config, id: id, begun: now, sentStatus: firstStatus}
 }
 
-// FromHome handles a message of the caller's home.
+// FromHome handles a message from the caller's home.
 func (v *Invitation) FromHome(s *Step, m *ToInvitation) {
 	contested := v.caller.Device != (facts.Device{}) && v.caller.Device != m.Caller.Device
 	if contested && !v.changeOwner(s, m) {
@@ -151,7 +151,7 @@ func (v *Invitation) changeOwner(s *Step, m *ToInvitation) bool {
 	return false
 }
 
-// Receive handles a message of a recipient's home or of the directory.
+// Receive handles a message from a recipient's home or from the directory.
 func (v *Invitation) Receive(s *Step, m *facts.Message) {
 	if m.To.Device != v.caller.Device { // another device has named this id
 		return
@@ -188,7 +188,8 @@ func (v *Invitation) merge(theirs facts.Facts) {
 	}
 }
 
-// maxRecipients limits the recipients in the facts. It is more than the directory has, connected and disconnected.
+// maxRecipients limits the recipients in the facts. The limit is above the number of devices that the directory keeps
+// for a user, connected or not.
 func maxRecipients(config *session.Config) int { return 4 * config.MaxDevices }
 
 // receiveDirectory notes what the directory says about the callee.
@@ -219,8 +220,8 @@ func (v *Invitation) receiveHome(m *facts.Message) {
 // Update does what is due. Call it at Deadline, and when the members have changed.
 func (v *Invitation) Update(s *Step) { v.update(s, nil) }
 
-// update completes the handling of each input: it does all that follows from the facts. in is the message that has
-// changed them, or nil.
+// update completes the handling of each input. It takes every action that the facts call for. in is the message that
+// has changed the facts, or nil.
 func (v *Invitation) update(s *Step, in *facts.Message) {
 	switch {
 	case v.facts.Invite == nil:
@@ -262,7 +263,7 @@ func (v *Invitation) noteProgress(s *Step) {
 
 // canClose reports whether no device needs this invitation any longer.
 func (v *Invitation) canClose(now Time) bool {
-	handedOver := v.left && v.retry.at == 0 // all recipients know the end; the caller's device reports to its next home
+	handedOver := v.left && v.retry.at == 0 // all recipients know the outcome; the caller reports to its next home
 	lingerOver := v.endedAt != 0 && v.endedAt.Add(v.facts.Invite.Timers.Linger) <= now
 	return v.settled || handedOver || lingerOver
 }
@@ -273,7 +274,7 @@ func (v *Invitation) asking() bool { return v.askUntil != 0 }
 // homeStatus is the state of the invitation that its home keeps.
 type homeStatus struct{ live, awaitsEnd, done, rejected bool }
 
-// firstStatus is what a home assumes until it is sent a state.
+// firstStatus is what a home assumes until it receives a status.
 var firstStatus = homeStatus{live: true, awaitsEnd: true}
 
 // reasonsByCallerEnd is the reason for the callee's devices if only the caller's terminal state is known. The caller's
@@ -285,10 +286,10 @@ var reasonsByCallerEnd = map[invitation.LocalState]invitation.Reason{
 	invitation.LocalFailure:          invitation.Expired,
 }
 
-// updateHome sends the home the state if it has changed.
+// updateHome sends the status to the home if it has changed.
 func (v *Invitation) updateHome(s *Step) {
 	awaitsEnd := v.facts.CallerEnd == invitation.LocalIdle
-	onlyEndKnown := !awaitsEnd && v.facts.Invite == nil // the device has reported the end, and never the send
+	onlyEndKnown := !awaitsEnd && v.facts.Invite == nil // the device has reported the outcome, but never the send
 	ended := v.endedAt != 0 || onlyEndKnown
 	n := homeStatus{live: !ended || v.uncounted(), awaitsEnd: awaitsEnd, done: v.closed, rejected: v.rejected}
 	if v.left { // the home has dropped it, and assumes firstStatus if the device reconnects there
@@ -343,7 +344,7 @@ func (v *Invitation) reached(s *Step) bool {
 	return slices.ContainsFunc(v.facts.Recipients, func(r facts.Recipient) bool { return s.View.Members.Reach(r.Place) })
 }
 
-// Conn returns the last connection of the caller's device, even if that has ended.
+// Conn returns the last connection of the caller's device, even if it has ended.
 func (v *Invitation) Conn() uint64 { return v.caller.Conn }
 
 // State returns the stage and outcome.

@@ -7,11 +7,11 @@ import (
 
 // lazyState is the state that most homes do not have. A node has millions of homes, so it is allocated on demand.
 type lazyState struct {
-	raised     uint64     // the login number of the place before the directory raised it; 0: not raised
+	raised     uint64     // the login number before the directory raised it; 0: not raised
 	logoutAt   Time       // of the last logout
 	movesUntil Time       // the device was sent to another node, and counts as connected until then; 0: not moving
 	busy       facts.Busy // the zero value: the user takes calls
-	// reportsUntil is until when the reports may follow that did not fit into the Login; 0: the Login was complete.
+	// reportsUntil is the deadline for the reports that did not fit into the Login. It is 0 if the Login was complete.
 	reportsUntil Time
 	awaitedCalls []invitation.ID // invitations to the user that the directory has listed and that have not arrived
 	held         []heldRequest   // the oldest first

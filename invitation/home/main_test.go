@@ -6,5 +6,5 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/rapidtest"
 )
 
-// TestMain has many sequences drawn: they cost microseconds each.
+// TestMain draws many sequences, because each costs only microseconds.
 func TestMain(m *testing.M) { rapidtest.Main(m, 1000) }

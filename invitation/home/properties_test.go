@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// These tests give the machines anything that can come, in any order: what a truthful device or node would never send,
-// too. Whether calls come out right is tested in internal/verify/sim.
+// These tests give the machines arbitrary input in any order, including input that an honest device or node would never
+// send. Whether calls come out right is tested in internal/verify/sim.
 
 var (
 	here      = facts.NewMember("here", 1)
@@ -85,8 +85,8 @@ func drawCall(t *rapid.T, id invitation.ID, key string) *invitation.Call {
 	return c
 }
 
-// pass lets time pass to the deadline of a machine or thereabouts, and has it do what is due. It fails if there is no
-// end of that.
+// pass advances the clock to about a machine's deadline, and lets the machine do what is due. It fails if the machine
+// never finishes.
 func pass(t *rapid.T, now *Time, deadline func() Time, update func()) {
 	late := rapid.SampledFrom([]time.Duration{0, 0, time.Millisecond, time.Second, time.Minute, -time.Millisecond}).Draw(t,
 		"late")
@@ -99,8 +99,8 @@ func pass(t *rapid.T, now *Time, deadline func() Time, update func()) {
 	}
 }
 
-// TestHomeProperties: whatever comes, a home keeps no more than its bounds allow, shows its device no invitation that
-// has ended or that was offered before the device connected, and is over a while after the device has left.
+// TestHomeProperties: whatever the input, a home keeps no more than its bounds allow, offers its device no invitation
+// that has ended or that was offered before the device connected, and is done a while after the device has left.
 func TestHomeProperties(t *testing.T) {
 	config := session.Config{
 		MaxOutgoing: 1, MaxIncoming: 1, MaxPerCaller: 1, Remember: 2, SendRate: 100, SendBurst: 100,
@@ -241,8 +241,8 @@ func drawSync(t *rapid.T, id invitation.ID, now Time) *facts.Message {
 	}
 }
 
-// TestInvitationProperties: whatever comes, an invitation does not go back, is "accepted" only if the caller's device
-// has confirmed, and ends by itself.
+// TestInvitationProperties: whatever the input, an invitation never returns to an earlier stage, is "accepted" only if
+// the caller's device has confirmed, and ends by itself.
 func TestInvitationProperties(t *testing.T) {
 	config := session.Config{}.WithDefaults()
 	id := invitation.NewID(alice.User, alice.Name, "key")

@@ -7,7 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// FromInvitation handles a message of an invitation that the device has sent.
+// FromInvitation handles a message from an invitation that the device has sent.
 func (h *Home) FromInvitation(s *Step, m *ToHome) {
 	i, known := h.findOutgoing(m.ID)
 	if !known {
@@ -24,7 +24,7 @@ func (h *Home) FromInvitation(s *Step, m *ToHome) {
 	h.finish(s)
 }
 
-// setLive notes whether an outgoing invitation counts for the user's limits.
+// setLive notes whether an outgoing invitation counts toward the user's limits.
 func (h *Home) setLive(i int, live bool) {
 	switch o := &h.outgoing[i]; {
 	case live && !o.live:
@@ -136,7 +136,7 @@ func (h *Home) full(id invitation.ID, caller invitation.User) bool {
 func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	sync := m.Sync
 	end, remembered := h.tombstones.find(sync.ID)
-	// A device may report its own call as if it were the callee. That tombstone says nothing about the caller's end.
+	// A device may report its own call as if it were the callee. That tombstone says nothing about the caller's outcome.
 	ofIncoming := end.end != invitation.RemoteIdle || end.skipped
 	over := remembered && !ofIncoming
 	if !over {
@@ -149,7 +149,7 @@ func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	case !over && h.awaitsReports(s.Now):
 		h.askReport(s, sync.ID, invitation.Caller)
 	case !over && (h.place.Lost || s.Now < h.since.Add(reportTime)): // the device may still report it
-	case fromDirectory(m): // a recipient has connected that may have missed the end
+	case fromDirectory(m): // a recipient that may have missed the outcome has connected
 		for _, r := range sync.Facts.Recipients {
 			if s.View.Members.Reach(r.Place) {
 				to := facts.Address{Node: r.Place.Node, Device: facts.Device{User: m.From.Device.User, Name: r.Name}}
@@ -161,8 +161,8 @@ func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	}
 }
 
-// canceledElsewhere returns why an invitation of the device that this home has never had was canceled; NoReason:
-// unknown.
+// canceledElsewhere returns the reason why an invitation was canceled that the device has sent but this home has never
+// had. It returns NoReason if the reason is unknown.
 func (h *Home) canceledElsewhere(f *facts.Facts) invitation.Reason {
 	if login := f.Caller.Login(); f.Cancel == invitation.NoReason && login != 0 && login < h.place.Login() {
 		return invitation.CallerGone // an earlier login has sent it

@@ -7,9 +7,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The messages between a recipient's home and its device.
+// This file has the messages between a recipient's home and its device.
 
-// report handles a report of the device.
+// report handles a report from the device.
 func (c *incoming) report(s *Step, w *invitation.Word) {
 	c.clearUnanswered()
 	f, r := &c.facts, c.recipient()
@@ -83,7 +83,7 @@ func (c *incoming) answerWithNotice(s *Step, call *invitation.Call, err invitati
 	answerNow(s, c.home.conn, call, a)
 }
 
-// show sends the device the current state, and the answers to its requests.
+// show sends the current state and the answers to its requests to the device.
 //
 // The state comes from the facts, never from the device's own request. An accept therefore leads to ACCEPTED only when
 // the fact Confirmed has arrived from the invitation. Before that the caller's device may still cancel, and the callee
@@ -114,8 +114,8 @@ func (c *incoming) show(s *Step) {
 	c.exchange.show(s, conn, &n)
 }
 
-// mayStartRinging reports whether the device may be shown an invitation that is new to it. That takes a recent offer
-// that was sent after the device connected, because the call of an older offer may have ended.
+// mayStartRinging reports whether an invitation that is new to the device may start ringing there. That takes a recent
+// offer that was sent after the device connected, because the call of an older offer may have ended.
 func (c *incoming) mayStartRinging(now Time) bool {
 	h := c.home
 	freshOffer := c.offeredAt >= h.since && now.Sub(c.offeredAt) < maxOfferAge
@@ -144,13 +144,13 @@ func (c *incoming) answerPending(s *Step, conn uint64, n invitation.Notice) {
 	})
 }
 
-// The limits on unanswered invitations that a device is shown at once, so that its connection can carry them.
+// The limits on the unanswered invitations that are offered to a device at once, so that its connection can carry them.
 const (
 	maxUnanswered = 200
 	contentUnit   = 512 // bytes of content that count as another invitation
 )
 
-// mustQueue reports whether the device has to answer other invitations before it is shown another one.
+// mustQueue reports whether the device has to answer other invitations before it gets another offer.
 func (c *incoming) mustQueue() bool { return c.home.unanswered >= maxUnanswered }
 
 // clearUnanswered stops counting this invitation toward maxUnanswered.
@@ -199,13 +199,13 @@ func endReason(state facts.State, d invitation.Device) invitation.Reason {
 	return why
 }
 
-// reportedDeadline returns when the device's state ends, by its own report; 0: unknown.
+// reportedDeadline returns when the device's state times out, according to the device's own report; 0: unknown.
 func (c *incoming) reportedDeadline() Time {
 	return cmp.Or(c.facts.Deadlines[invitation.Accepting], c.facts.Deadlines[invitation.Ringing])
 }
 
-// callerSearchEnd returns until when the caller is searched for: for the grace, and not long past the deadline that the
-// device has reported.
+// callerSearchEnd returns when the search for the caller stops. The search lasts for the grace, but not long past the
+// deadline that the device has reported.
 func (c *incoming) callerSearchEnd() Time {
 	until := c.begun.Add(c.home.config.Timers.Grace)
 	if end := c.reportedDeadline(); end != 0 && c.recipient().End == invitation.RemoteIdle {
@@ -239,7 +239,7 @@ func (c *incoming) close(s *Step, n invitation.Notice) {
 	})
 	s.toDevice(conn, &invitation.Down{Notice: &n})
 	if r := c.recipient(); r.End == invitation.RemoteIdle {
-		// The tombstone keeps the end, in case the caller connects again.
+		// The tombstone keeps the outcome, in case the caller connects again.
 		r.End = n.Remote
 		r.HomeReason = n.Reason
 		c.facts.Set(r)

@@ -12,13 +12,13 @@ import (
 // devices for that long.
 const registrationInterval = 10 * time.Minute
 
-// recheckAfter is when a home with outgoing invitations registers once more after a change of members or a suspension.
+// recheckAfter is how long after a change of members or a pause a home with outgoing invitations registers once more.
 // The directory cannot inform a home whose node it does not list yet, so the home may have missed that its device has
 // connected elsewhere.
 const recheckAfter = 3 * time.Second
 
-// registration keeps the directory informed of a home's place. Each event after which the directory may disagree starts
-// a new round. The directory's answer names the round, so that answers to earlier rounds are ignored.
+// registration keeps the directory informed of a home's location. Each event after which the directory may disagree
+// starts a new round. The directory's answer names the round, so that answers to earlier rounds are ignored.
 type registration struct {
 	round     uint32
 	confirmed uint32       // the latest round that the directory has answered
@@ -27,7 +27,7 @@ type registration struct {
 	// the directory to make these callers send their invitations here.
 	findCallers bool
 	callArrived bool // an invitation has arrived since the last Register, so the backoff starts again
-	verifying   bool // the node is quiet, and a round was started to verify the place
+	verifying   bool // ringing is suspended, and a round was started to verify the location
 	recheck     bool // another round follows when this one is confirmed; see recheckAfter
 	releaseBusy bool // see facts.Register; set until the directory has confirmed the current round
 	retry       retry
@@ -41,7 +41,7 @@ func (r *registration) start(now Time) {
 
 func (r *registration) done() bool { return r.confirmed == r.round }
 
-// register sends the home's place to the directory when that is due.
+// register sends the home's location to the directory when that is due.
 func (h *Home) register(s *Step) {
 	r := &h.registration
 	callers := h.awaitsCallers()
@@ -146,15 +146,15 @@ func (h *Home) confirmRound(now Time, m *facts.Registered) {
 	}
 }
 
-// unregister informs the directory that a place has no home on this node.
+// unregister tells the directory that the device's location has no home on this node.
 func unregister(s *Step, d facts.Device, number uint64) {
 	s.send(facts.Address{Node: s.View.Self, Device: d}, s.directory(d.User), s.Pool.NewRegister(&facts.Register{
 		Place: facts.Place{Number: number, Node: s.View.Self, Lost: true, Empty: true},
 	}))
 }
 
-// raise raises the number of this place or login above that of an earlier one. It was too low because the wall clock of
-// this node is behind, or because the device has not received its last number.
+// raise increases the epoch of this connection or login above the epoch of an earlier one. The epoch was too low
+// because this node's wall clock is behind, or because the device has not received its last epoch.
 func (h *Home) raise(s *Step, m *facts.Registered) {
 	sameLogin := h.place.Login() == m.Place.Login()
 	loginsTie := m.End != 0 && sameLogin // another device's login has the same number, so a higher connection is no use
@@ -175,8 +175,8 @@ func (h *Home) raise(s *Step, m *facts.Registered) {
 	h.placeChanged(s)
 }
 
-// sameProgram reports whether another place of the device belongs to the same login as this one, though one of the two,
-// or both, may have been raised.
+// sameProgram reports whether another location of the device belongs to the same login as this location. Either login
+// number, or both, may have been raised.
 func (h *Home) sameProgram(m *facts.Registered) bool {
 	own := []uint64{h.place.Login(), h.readLazy().raised}
 	return slices.Contains(own, m.Place.Login()) || m.RaisedFrom != 0 && slices.Contains(own, m.RaisedFrom)

@@ -6,11 +6,12 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// lingerFactor is how many invitations a home keeps, ended ones included, as a multiple of the limit of live ones.
+// lingerFactor is how many invitations a home keeps, including ended ones, as a multiple of the limit of live
+// invitations.
 const lingerFactor = 4
 
-// canAddIncoming reports whether the home can keep another incoming invitation. At the limit it first removes those
-// whose end the device has reported.
+// canAddIncoming reports whether the home can keep another incoming invitation. At the limit it first removes the
+// invitations whose outcome the device has reported.
 func (h *Home) canAddIncoming() bool {
 	limit := lingerFactor * h.config.MaxIncoming
 	if len(h.incoming) >= limit {
@@ -41,7 +42,7 @@ func (h *Home) canAddOutgoing() bool {
 	return len(h.outgoing) < limit && h.senders.live(h.device.User) < h.config.MaxDevices*h.config.MaxOutgoing
 }
 
-// FromDevice handles a message of the device on a connection.
+// FromDevice handles a message from the device on a connection.
 func (h *Home) FromDevice(s *Step, conn uint64, up *invitation.Up) {
 	if conn != h.conn || h.place.Lost {
 		return
@@ -59,7 +60,7 @@ func (h *Home) FromDevice(s *Step, conn uint64, up *invitation.Up) {
 	h.finish(s)
 }
 
-// report handles a report of the device about an invitation. An invitation that is unknown here was known to a lost
+// report handles a report from the device about an invitation. An invitation that is unknown here was known to a lost
 // home, or to an earlier home of the device.
 func (h *Home) report(s *Step, up *invitation.Up) {
 	w := up.Word
@@ -153,8 +154,8 @@ func (h *Home) validSend(call *invitation.Call) bool {
 	return terms.Check() == invitation.OK && invitation.ValidKey(call.Key) && validGroup
 }
 
-// checkSend returns the error with which a send is rejected by the contract's limits. counted is false if the
-// invitation has to count the send for the send rate: it may have been counted before, so it is not rejected for the
+// checkSend returns the error for a send that exceeds the contract's limits. counted is false if the invitation itself
+// must count the send toward the send rate. Such a send may have been counted before, so it is not rejected for the
 // rate.
 func (h *Home) checkSend(now Time, call *invitation.Call) (counted bool, a invitation.Answer) {
 	if !h.validSend(call) {
@@ -179,8 +180,8 @@ func (h *Home) checkSend(now Time, call *invitation.Call) (counted bool, a invit
 	return true, invitation.Answer{}
 }
 
-// forward passes a message of the device to the invitation, which is created if it does not exist. counted is set for a
-// send that has counted for the send rate.
+// forward passes a message from the device to the invitation, which is created if it does not exist. counted is set for
+// a send that has been counted toward the send rate.
 func (h *Home) forward(s *Step, id invitation.ID, up *invitation.Up, counted bool) {
 	i, known := h.findOutgoing(id)
 	if !known {

@@ -6,7 +6,7 @@ import "time"
 const (
 	retryFirst   = 300 * time.Millisecond // doubles with each try
 	retryLast    = 2 * time.Second
-	retryPhone   = time.Second            // while only phones are awaited, which can take some hundred milliseconds
+	retryPhone   = time.Second            // while only phones are awaited, which can take a few hundred milliseconds
 	retryReply   = 700 * time.Millisecond // for an accept or refuse: the device repeats its request after a second
 	retryRinging = 10 * time.Second       // while a phone rings, or the callee is offline, in case a message was lost
 	retrySettled = 30 * time.Second       // for messages that only free memory

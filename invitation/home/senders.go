@@ -8,16 +8,16 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// Senders counts what each user sends from one node, on all devices together. All homes of a node share it; nil has no
-// limits.
+// Senders counts what each user sends from one node, on all devices together. All homes of a node share it. A nil
+// *Senders has no limits.
 type Senders struct {
 	// Overloaded reports whether the node rejects new sends because it has too much work. Then a repeated send makes no
-	// phone ring either. Set it before the first home is created; nil: never.
+	// phone ring either. Set it before the first home is created. If it is nil, the node is never overloaded.
 	Overloaded func() bool
 
 	lock    Locker
 	users   map[invitation.User]sender
-	sweepAt int // at this number of users, allow removes the entries that equal the zero value again
+	sweepAt int // the number of users at which allow next removes the unused entries
 }
 
 type sender struct {
@@ -74,8 +74,7 @@ func (s *Senders) addLive(u invitation.User, n int) {
 // overloaded reports whether the node rejects new sends.
 func (s *Senders) overloaded() bool { return s != nil && s.Overloaded != nil && s.Overloaded() }
 
-// allowResumed is allow for a send that the gateway could not reject during an overload, because the device has
-// repeated it.
+// allowResumed is like allow, but for a repeated send, which the gateway does not reject during an overload.
 func (s *Senders) allowResumed(
 	u invitation.User, groupName string, now Time, config *session.Config,
 ) (wait time.Duration, ok bool) {

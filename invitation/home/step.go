@@ -13,7 +13,7 @@ type Time = invitation.Time
 // MaxPause is how long a process may be suspended before its homes must verify where their devices are connected.
 const MaxPause = 500 * time.Millisecond
 
-// QuietAfterPause is how long a node stays quiet after a longer suspension.
+// QuietAfterPause is how long a node suspends ringing after a pause that is longer than [MaxPause].
 const QuietAfterPause = 500 * time.Millisecond
 
 // View is the state of the node and of the cluster, as all machines of the node see it. It is immutable.
@@ -22,8 +22,8 @@ type View struct {
 	Members facts.Members
 	// Owner returns the member that owns a user's part of the directory. It is pure.
 	Owner func(invitation.User) facts.Member
-	// Quiet makes the node start no phone ringing: it sees less than half of the members, or its process was suspended for
-	// more than [MaxPause] and homes are verifying where their devices are.
+	// Quiet suspends ringing, so the node starts no phone ringing. It is set while the node sees less than half of the
+	// members. It is also set after a pause of more than [MaxPause], while homes verify where their devices are.
 	Quiet bool
 	// CutOff is set while the node sees less than half of the members, and sends its devices to other nodes.
 	CutOff bool
@@ -32,7 +32,7 @@ type View struct {
 }
 
 // Redirect sends a message for a home on an unreachable node to the directory instead. The host calls it for each
-// message before it sends it, including those of the directory.
+// message before it sends it, including the messages of the directory.
 func (v *View) Redirect(m *facts.Message) {
 	syncToHome := m.Sync != nil && m.Route == facts.Direct && m.To.Device.Name != ""
 	if syncToHome && !v.Members.Has(m.To.Node) {
@@ -73,7 +73,7 @@ type Step struct {
 	Out  []Effect
 }
 
-// Effect is one action of the host. One field is set, and with ToDevice the connection.
+// Effect is one action of the host. Exactly one field is set, except that ToDevice comes with Conn.
 type Effect struct {
 	Message *facts.Message // send it to its node, possibly this one
 
@@ -86,7 +86,7 @@ type Effect struct {
 	ToInvitation *ToInvitation
 	ToHome       *ToHome
 
-	// Expired is an outcome that perhaps only a callee's home knows: the home has ended the invitation because the
+	// Expired is an outcome that perhaps only a callee's home knows. Either the home has ended the invitation because the
 	// caller's node is lost, or the invitation was accepted and the caller's side has not acknowledged that.
 	Expired *invitation.View
 }
@@ -99,33 +99,35 @@ type Caller struct {
 	Since  Time // when the device connected or disconnected
 }
 
-// ToInvitation is a message of a home to an invitation of its device.
+// ToInvitation is a message from a home to an invitation of its device.
 type ToInvitation struct {
 	ID         invitation.ID
 	Create     bool // create the invitation if it does not exist
 	Caller     Caller
 	Facts      *facts.Facts   // what the home reports for the device; nil: nothing
 	FromDevice *invitation.Up // nil: nothing
-	// Left is set if the device is connected to another node. It recreates the invitation there, unless that has ended.
+	// Left is set if the device is connected to another node. The device recreates the invitation there, unless the
+	// invitation has ended.
 	Left bool
 
 	senders *Senders // set with a send that the home has not counted for the send rate
 }
 
-// ToHome is a message of an invitation to its caller's home.
+// ToHome is a message from an invitation to its caller's home.
 type ToHome struct {
 	Device facts.Device
 	ID     invitation.ID
-	Live   bool // it counts for the user's limit
-	// AwaitsEnd is set until the device has reported its end: after a logout it stays connected until then.
+	Live   bool // it counts toward the user's limit
+	// AwaitsEnd is set until the device has reported its outcome. After a logout the device stays connected until then.
 	AwaitsEnd bool
 	Done      bool // the invitation was removed
 	Rejected  bool // with Done: the send was rejected
-	// Reason is set with Done: what a device of the callee gets if it reports later. NoReason: OUTCOME_FORGOTTEN.
+	// Reason is set with Done. It is the reason that a device of the callee gets if it reports later. NoReason stands for
+	// OUTCOME_FORGOTTEN.
 	Reason invitation.Reason
 }
 
-// toDevice sends to a connection; 0 drops it.
+// toDevice sends a message to a connection. If conn is 0, the message is dropped.
 func (s *Step) toDevice(conn uint64, d *invitation.Down) {
 	if conn == 0 {
 		return

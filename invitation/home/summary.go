@@ -14,18 +14,19 @@ type Summary struct {
 	First  bool            // the device sent it to this home first
 	Asking bool            // it was recreated, and waits for the facts of the callee's side
 	Final  bool            // the outcome can no longer change
-	// Guessed is set if the outcome only follows from reports of an end that another node has decided. That node has
-	// sent the true outcome to the back end, and this one must not replace it.
+	// Guessed is set if the outcome is only inferred from reports of an outcome that another node has decided. That node
+	// has sent the true outcome to the back end, and this node must not replace it.
 	Guessed       bool
 	CalleeOffline bool // no device of the callee is connected
 	CalleeSilent  bool // neither the directory nor a home of the callee has answered
 	CallerOffline bool // the caller's device is not connected
 
-	// When it was sent, first shown and accepted. 0: it was not, or the time was lost with a node.
+	// These are the times at which the invitation was sent, first rang and was accepted. A time is 0 if that did not
+	// happen, or if the time was lost with a node.
 	Sent, Rang, Accepted Time
 }
 
-// setTimes derives the times from the deadlines: a stage began its duration before its deadline.
+// setTimes derives the times from the deadlines. A stage began at its deadline minus its duration.
 func (s *Summary) setTimes(v *Invitation) {
 	f, t := &v.facts, &v.facts.Invite.Timers
 	began := func(stage invitation.Stage, lasts time.Duration) Time {
@@ -45,8 +46,8 @@ func (s *Summary) setTimes(v *Invitation) {
 	}
 }
 
-// calleeOffline reports whether the callee has no device connected, by the last reports of the directory and of the
-// homes.
+// calleeOffline reports whether the callee has no device connected, according to the last reports of the directory and
+// of the homes.
 func (v *Invitation) calleeOffline() bool {
 	away := !slices.ContainsFunc(v.facts.Recipients, func(r facts.Recipient) bool { return !r.Place.Lost })
 	return v.callee.offline || away && len(v.facts.Recipients) > 0
@@ -56,7 +57,7 @@ func (v *Invitation) calleeOffline() bool {
 func (v *Invitation) calleeSilent() bool { return len(v.facts.Recipients) == 0 && !v.callee.offline }
 
 // final reports whether the invitation has ended and its outcome can no longer change. An accept that the caller's
-// device may have confirmed can still be reported, until that device or the one that accepted has reported its end.
+// device may have confirmed can still be reported, until that device or the accepting device has reported its outcome.
 func (v *Invitation) final(s *facts.State) bool {
 	if s.Stage != invitation.Ended || v.asking() {
 		return s.Outcome == invitation.Accepted
@@ -70,8 +71,8 @@ func (v *Invitation) final(s *facts.State) bool {
 }
 
 // acceptedElsewhere reports whether to believe a device of the callee that says "accepted" although no confirm has
-// arrived here. It is believed if the caller's device is away, because that device may have confirmed at another node.
-// It is also believed if the callee's home remembers an earlier call with this id.
+// arrived here. It is believed if the caller's device is disconnected, because that device may have confirmed at
+// another node. It is also believed if the callee's home remembers an earlier call with this id.
 func (v *Invitation) acceptedElsewhere() bool {
 	f := &v.facts
 	away := (f.Caller.Lost || v.left) && f.CallerEnd == invitation.LocalIdle

@@ -11,16 +11,16 @@ type tombstones struct {
 
 type tombstone struct {
 	id  invitation.ID
-	end invitation.RemoteState // the end that a callee's device has reported; RemoteIdle: none, or a caller's invitation
-	// reason is why the home has ended it or has not shown it; for a caller's invitation, see [ToHome.Reason]. NoReason:
-	// none.
+	end invitation.RemoteState // the outcome that a callee's device reported; RemoteIdle: none, or outgoing
+	// reason is the reason why the home has ended the invitation or has not shown it, or NoReason. For a caller's
+	// invitation, see [ToHome.Reason].
 	reason invitation.Reason
 
 	skipped bool // the home has not shown it; the device may have seen it at another home
 }
 
-// notice returns the end for a device that may have missed it: as the home has ended the invitation, or else
-// "forgotten".
+// notice returns the outcome for a device that may have missed it. That is the outcome with which the home ended the
+// invitation, or else "forgotten".
 func (e tombstone) notice(side invitation.Side) invitation.Notice {
 	n := invitation.ForgottenNotice(e.id, side)
 	if side == invitation.Callee && e.reason != invitation.NoReason {

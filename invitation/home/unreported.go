@@ -31,8 +31,8 @@ func (h *Home) askReport(s *Step, id invitation.ID, side invitation.Side) {
 	s.toDevice(h.connection(), &invitation.Down{Retell: &invitation.Retell{ID: id, Side: side}})
 }
 
-// postpone answers a request about an invitation that the device has not reported yet. The device reports, and repeats
-// the request.
+// postpone answers a request about an invitation that the device has not reported yet. The device then sends its report
+// and repeats the request.
 func (h *Home) postpone(s *Step, call *invitation.Call) {
 	if call.Request != invitation.Cancel {
 		h.askReport(s, call.ID, invitation.Callee)

@@ -12,21 +12,22 @@ type Policy uint8
 
 // The policies.
 const (
-	Single Policy = 0 // the newer login ends the older device with REMOTE_LOGIN
+	Single Policy = 0 // a new login disconnects the older device with REMOTE_LOGIN
 	Multi  Policy = 1 // all devices ring, the first accept wins
 )
 
 // Config has the limits and the policy. Zero fields stand for the defaults.
 //
-// Each node counts what a user's devices there send, all together. So a user with devices on several nodes can have as
-// many on each.
+// Each node counts the sends of all of a user's devices on that node together. So a user with devices on several nodes
+// gets the full limits on each node.
 type Config struct {
 	Policy      Policy
 	Timers      invitation.Timers // for invitations that set none
 	MaxDevices  int               // devices of a user (policy multi), default 8
 	MaxOutgoing int               // live outgoing invitations of a user on one node, default 128
 	MaxIncoming int               // live incoming invitations of a user, default 64
-	// live incoming invitations from one caller, so that no stranger uses up the limit; default 8
+	// MaxPerCaller limits the live incoming invitations from one caller, so that no stranger uses up MaxIncoming. The
+	// default is 8.
 	MaxPerCaller int
 	SendRate     float64 // sends per second of a user on one node, sustained; default 10
 	SendBurst    int     // sends of a user on one node at once, default 20
