@@ -30,8 +30,8 @@ type replicator interface {
 	Replicate(table replica.Endpoint[*Undelivered], toPeers func(string, copyBatch)) (send func(string, copyBatch))
 }
 
-// copies are the copies of this node's undelivered outcomes on other nodes, and the copies that it keeps for them. It
-// implements replica.Endpoint.
+// copies are the copies of this node's undelivered outcomes on other nodes, and the copies that it keeps for other
+// nodes. It implements replica.Endpoint.
 type copies struct {
 	config *Config
 	// own has this node's outcomes, by copyID. Its tombstones have the name of the backup appended to the id, so
@@ -39,7 +39,7 @@ type copies struct {
 	own *replica.Table[*ownCopy]
 	// kept has the outcomes of other nodes, by copyID and the name of that node.
 	kept    *replica.Table[*keptCopy]
-	locks   [64]sync.Mutex // each is held while the entries of some invitations in own are read and then changed
+	locks   [64]sync.Mutex // each guards the read-and-update of some invitations' entries in own
 	dropped atomic.Uint64
 	closed  atomic.Bool
 
@@ -66,9 +66,9 @@ func isCopied(e *invitation.Event) bool {
 	return e.Kind == invitation.EventEnded || e.Kind == invitation.EventCallEnded
 }
 
-// copyID returns the id under which the tables have an outcome. An invitation and its call can both have one that is
-// undelivered, so the call's has the invitation's id with another last byte. A device can make up a one-sided end, which
-// therefore must not replace the true one.
+// copyID returns the id under which the tables have an outcome. An invitation and its call can both have an undelivered
+// outcome, so the call's id is the invitation's id with a different last byte. A one-sided call end gets an id of its
+// own, because a device can forge it and it must not replace the real one.
 func copyID(e *invitation.Event) invitation.ID {
 	id := e.ID
 	switch {
@@ -146,8 +146,9 @@ func (s *Stream) Early(e *invitation.Event) {
 	s.copies.replicate(&queued{event: e, since: time.Now()}, true)
 }
 
-// replicate sends a copy of an outcome to another node. A weaker outcome never replaces a stronger one: if the stronger
-// one is queued already, replicate returns false, and if it is an early one, it takes the place of the event in q.
+// replicate sends a copy of an outcome to another node. A weaker outcome never replaces a stronger one. If the stronger
+// outcome is already queued, replicate returns false. If the stronger outcome is an early one, it replaces the event in
+// q.
 func (c *copies) replicate(q *queued, early bool) bool {
 	if c.config.Peers == nil {
 		return true
@@ -182,7 +183,7 @@ func (c *copies) ownEntry(o *ownCopy) replica.Entry[*ownCopy] {
 	return replica.Entry[*ownCopy]{Key: keyOf(copyID(o.event), ""), Value: o, Expires: o.since.Add(c.config.MaxAge)}
 }
 
-// release has a node drop its copy of an outcome.
+// release tells a node to drop its copy of an outcome.
 func (c *copies) release(id invitation.ID, node string) {
 	if node != "" {
 		c.own.Put(replica.Entry[*ownCopy]{Key: keyOf(id, node), Deleted: true, Keep: time.Now().Add(c.config.MaxAge)})
@@ -231,8 +232,8 @@ func (c *copies) backupOf(e *invitation.Event) string {
 	return c.config.Peers.Backup(e)
 }
 
-// moveCopies sends new copies of the outcomes whose backup is lost, or is no longer the one that Peers chooses. With
-// all unset it looks only at the outcomes that the lost node has.
+// moveCopies sends new copies of the outcomes whose backup is lost, or is no longer the one that Peers chooses. If all
+// is false, it looks only at the outcomes whose copies are on the lost node.
 func (c *copies) moveCopies(lost string, all bool) {
 	for _, e := range c.own.Select(func(e *replica.Entry[*ownCopy]) bool { return all || e.Value.node == lost }) {
 		node := c.config.Peers.Backup(e.Value.event)

@@ -167,7 +167,7 @@ func TestLostOneAfterTheOther(t *testing.T) {
 	})
 }
 
-// TestEndsOfOneCallHaveTheirOwnCopies: neither the end of a call nor one that a device has made up replaces another
+// TestEndsOfOneCallHaveTheirOwnCopies: neither the end of a call nor an end that a device has made up replaces another
 // undelivered event of the same invitation.
 func TestEndsOfOneCallHaveTheirOwnCopies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

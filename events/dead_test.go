@@ -28,7 +28,7 @@ func deadForFiveMinutes(t *testing.T, dead error) {
 	const perSecond, bound = 300, 100_000
 	before := heap()
 	s := stream(t, events.Config{Sinks: []events.SinkConfig{{Name: "dead", Sink: blackHole{dead}}}})
-	var full uint64 // what is taken once the queue is
+	var full uint64 // the memory in use once the queue is full
 	for second := 1; second <= 5*60; second++ {
 		for call := (second - 1) * perSecond; call < second*perSecond; call++ {
 			emitLife(s, call)

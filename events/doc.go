@@ -1,6 +1,6 @@
-// Package events sends a back end an event for each step of an invitation: a CloudEvent, delivered by a webhook that is
-// signed as Standard Webhooks specifies, or by any other [Sink]. docs/events.md describes the events for receivers, and
-// docs/adr/0013-events.md the design.
+// Package events sends an event to a back end for each step of an invitation. An event is a CloudEvent, and is
+// delivered by a webhook that is signed as Standard Webhooks specifies, or by any other [Sink]. docs/events.md
+// describes the events for receivers, and docs/adr/0013-events.md the design.
 //
 // # Usage
 //
@@ -13,11 +13,11 @@
 //
 // # Guarantees
 //
-// Each event is delivered to each sink at least once, unless it is dropped, which is counted: the oldest events are
-// dropped when more than Config.Queue wait for the sink, and those that are older than Config.MaxAge. The next event of
-// an invitation is not sent before the previous one was acknowledged or dropped; events of different invitations are
-// sent concurrently. The id of an event is derived from the invitation, so it is the same if another node sends the
-// event again.
+// Each event is delivered to each sink at least once, unless it is dropped. Drops are counted. The oldest events are
+// dropped when more than Config.Queue events wait for the sink, and so are events older than Config.MaxAge. The next
+// event of an invitation is not sent before the previous one was acknowledged or dropped; events of different
+// invitations are sent concurrently. The id of an event is derived from the invitation, so it is the same if another
+// node sends the event again.
 //
 // The queue is in memory. In a cluster another node keeps a copy of the last event of each invitation until it was
 // delivered, and delivers it if this node is lost (see [Peers]). Earlier events are lost with their node.
@@ -25,6 +25,6 @@
 // # Concurrency and failure
 //
 // All methods of [Stream] are safe for concurrent use. [Stream.Emit] only appends to a bounded list, which a goroutine
-// distributes to the sinks every few ms. Each sink has its own queue and goroutines, a bounded number, so that a slow
+// distributes to the sinks every few ms. Each sink has its own queue and a bounded number of goroutines, so that a slow
 // sink does not delay the others.
 package events

@@ -44,7 +44,7 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 	default:
 		expires := encodable(m.Time.Add(e.Remaining))
 		d.RemainingMs, d.ExpiresAt = e.Remaining.Milliseconds(), &expires
-		// A call that has ended at once, for example because the callee is busy, must wake no phone.
+		// A call that has ended at once, for example because the callee is busy, must not wake a phone.
 		wakes := e.Kind == invitation.EventCalleeOffline || e.Kind == invitation.EventSent && c.LinkSent && e.Remaining > 0
 		if c.Links != nil && wakes {
 			d.ValidURL, d.DeclineURL = c.Links.URL(e.ID, expires), c.Links.DeclineURL(e.ID, expires)

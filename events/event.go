@@ -24,7 +24,7 @@ type Message struct {
 // Data describes the invitation of an event. Fields that end in Ms are in milliseconds.
 type Data struct {
 	Invitation   string `json:"invitation"`
-	UUID         string `json:"uuid"`      // invitation.ID.UUID; validators reject most values
+	UUID         string `json:"uuid"`      // invitation.ID.UUID; UUID validators reject most of its values
 	CallUUID     string `json:"call_uuid"` // invitation.ID.CallUUID, for CallKit; "" from nodes of commit 8a54bfb
 	Caller       string `json:"caller"`
 	CallerDevice string `json:"caller_device"`
@@ -35,38 +35,42 @@ type Data struct {
 	Content      string `json:"content,omitempty"`  // with Config.Content only
 	Response     string `json:"response,omitempty"` // likewise
 
-	// Sent, callee_offline, ringing, caller_offline: when the state times out.
+	// RemainingMs is the time until the state times out. It is set in sent, callee_offline, ringing and caller_offline
+	// events.
 	RemainingMs int64      `json:"remaining_ms,omitempty"`
 	ExpiresAt   *time.Time `json:"expires_at,omitempty"`
-	// Callee_offline, and sent where users may have several devices: a GET returns, without authentication, whether the
-	// invitation still waits for an answer. See [Links].
+	// ValidURL is set in callee_offline events, and in sent events if users may have several devices. A GET returns
+	// whether the invitation still waits for an answer, without authentication. See [Links].
 	ValidURL string `json:"valid_url,omitempty"`
-	// With ValidURL: a POST refuses the invitation, without authentication.
+	// DeclineURL is set together with ValidURL. A POST refuses the invitation, without authentication.
 	DeclineURL string `json:"decline_url,omitempty"`
-	// With ValidURL: a POST reports that a device shows the call, which counts as the callee's acknowledgement.
+	// RingingURL is set together with ValidURL. A POST reports that a device shows the call, which counts as the callee's
+	// acknowledgement.
 	RingingURL string `json:"ringing_url,omitempty"`
 
-	// Close: the state that the callee's other devices receive, CANCELED or FAILURE, and its reason.
-	// Ended: the outcome for the caller. Callee_offline, caller_offline: only Reason, why the device does not answer.
-	// The names are those of docs/codes.md.
+	// In a close event, these fields have the state that the callee's other devices receive, CANCELED or FAILURE, and its
+	// reason. In an ended event they have the caller's outcome. In callee_offline and caller_offline events only Reason is
+	// set, and says why the device does not answer. docs/codes.md lists the names.
 	Outcome string `json:"outcome,omitempty"`
 	State   string `json:"state,omitempty"`
 	Code    string `json:"code,omitempty"`
 	Reason  string `json:"reason,omitempty"`
 
-	// Ended: from the send to the first ack; from there to the answer or, without one, to the end; from the send to the
-	// end. Missing for steps that did not happen. All are missing if the node that received the send was lost.
+	// An ended event has three durations: from the send to the first acknowledgement, from then to the answer (or to the
+	// outcome if nobody answered), and from the send to the outcome. A duration is missing if its step did not happen. All
+	// three are missing if the node that received the send was lost.
 	SetUpMs    *int64 `json:"setup_ms,omitempty"`
 	RingMs     *int64 `json:"ring_ms,omitempty"`
 	DurationMs *int64 `json:"duration_ms,omitempty"`
 
-	// Call_ended, whose Reason is HUNG_UP, LOGGED_OUT or LOST: the time from the accept to the end; who has ended the call,
-	// which is "caller", "callee" or "backend"; and the text of the hang-up, with Config.Content only.
+	// A call_ended event has the Reason HUNG_UP, LOGGED_OUT or LOST. These fields have the time from the accept to the
+	// end, who ended the call ("caller", "callee" or "backend"), and the text of the hang-up. The text is included only
+	// with Config.Content.
 	TalkMs  *int64 `json:"talk_ms,omitempty"`
 	EndedBy string `json:"ended_by,omitempty"`
 	Text    string `json:"text,omitempty"`
-	// Call_ended: only one device has said that the call was answered. The other one uses invitations only or was lost
-	// with its node, or the call was made up.
+	// OneSided is set in a call_ended event if only one device has reported that the call was answered. Either the other
+	// device uses only invitations, it was lost with its node, or the first device made the call up.
 	OneSided bool `json:"one_sided,omitempty"`
 
 	// Callees has the outcome for each callee of a group_ended event, and is nil for other events. The fields above
@@ -99,6 +103,7 @@ type Encoded struct {
 	Subject string // the invitation's id
 	Body    []byte // a CloudEvent 1.0 in the JSON format
 	// Revision is a hash of the outcome in ended, group_ended and call_ended events, "" in others. Such an event may be
-	// sent again with the same ID and a corrected outcome, and then has another Revision. The last one is right.
+	// sent again with the same ID and a corrected outcome, and then has another Revision. The last event is the correct
+	// one.
 	Revision string
 }

@@ -47,7 +47,7 @@ func TestAnswersWithoutEnd(t *testing.T) {
 	for name, c := range map[string]struct {
 		begin, again string
 		taken        bool
-		most         int64 // bytes that it gets rid of: what is read, and what the two sockets hold
+		most         int64 // bytes that the server can send: those read, plus the two socket buffers
 	}{
 		"headers": {"HTTP/1.1 204 No Content\r\n", "X-More: " + strings.Repeat("x", 1_000) + "\r\n", false, 8 << 20},
 		"hints":   {"", "HTTP/1.1 103 Early Hints\r\nLink: " + strings.Repeat("x", 1_000) + "\r\n\r\n", false, 8 << 20},

@@ -61,7 +61,7 @@ func (s *Stream) Collect(ch chan<- prometheus.Metric) {
 	counter(copiesDroppedDesc, s.copies.dropped.Load())
 }
 
-// Copies returns how many outcomes of other nodes this node has copies of.
+// Copies returns the number of outcomes that this node keeps as copies for other nodes.
 func (s *Stream) Copies() int { return s.copies.kept.Len() }
 
 // SinkStatus is the state of a sink.

@@ -7,15 +7,15 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Rest removes the undelivered events, and returns them by the node that should deliver them when this one shuts down.
-// It omits ended and call_ended, because other nodes have copies of them. It also omits group_ended, because the API
-// has that result.
+// Rest removes the undelivered events, and returns them grouped by the node that should deliver them when this node
+// shuts down. It omits ended and call_ended, because other nodes have copies of them. It also omits group_ended,
+// because the API has that result.
 func (s *Stream) Rest() map[string][]*Undelivered {
 	rest := map[string][]*Undelivered{}
 	s.removeEvents(func(e *invitation.Event) bool {
 		return !isCopied(e) && e.Kind != invitation.EventGroupEnded
 	}, func(e *Undelivered) {
-		node := s.copies.backupOf(&e.Event) // it has the copy of the last event, which must follow
+		node := s.copies.backupOf(&e.Event) // that node has the copy of the last event, which must come after this one
 		rest[node] = append(rest[node], e)
 	})
 	return rest

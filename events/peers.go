@@ -9,14 +9,14 @@ import (
 )
 
 // Peers are the other nodes of a cluster. For each outcome one of them keeps a copy until it was delivered. The methods
-// send messages, which may be lost, as the stream retries. They must not block.
+// send messages. Losing a message does no harm, because the stream retries. The methods must not block.
 type Peers interface {
 	// Backup returns the node that should keep the copy of an invitation's outcome, "" if there is no other node.
 	Backup(e *invitation.Event) string
 	// Copy sends a copy to a node, which calls [Stream.Keep]. Actors call it.
 	Copy(node string, e *Undelivered)
-	// Held acknowledges copies to the node that has sent them, which calls [Stream.Held]. Delivered has a node drop
-	// copies, by [Stream.Delivered]. Both have at most MaxIDs.
+	// Held acknowledges copies to the node that has sent them, which calls [Stream.Held]. Delivered tells a node to drop
+	// copies, and that node calls [Stream.Delivered]. Both take at most MaxIDs ids.
 	Held(node string, ids []invitation.ID)
 	Delivered(node string, ids []invitation.ID)
 }
@@ -25,7 +25,7 @@ type Peers interface {
 type Undelivered struct {
 	invitation.Event
 	Age   time.Duration // since it was first queued
-	Sinks []string      // that have yet to receive it; nil: all
+	Sinks []string      // the sinks that have not received it yet; nil: all
 }
 
 // MaxIDs is the largest number of ids in one call of [Peers].
@@ -35,7 +35,7 @@ const MaxIDs = 4_096
 // need no acknowledgement.
 const heldDelay = 200 * time.Millisecond
 
-// sendToPeers sends entries by the methods of [Peers], which know no versions.
+// sendToPeers sends entries through the methods of [Peers], which do not carry versions.
 func (c *copies) sendToPeers(node string, entries []replica.Entry[*Undelivered]) {
 	var delivered []invitation.ID
 	var acks []replica.Ack

@@ -21,7 +21,7 @@ type entry struct {
 	chain      *chain
 	prev, next *entry // in the order in which they were queued
 	inFlight   bool   // a delivery is under way
-	moved      bool   // another node has taken over the event while it is in flight: no retry here
+	moved      bool   // another node took the event over while it was in flight, so it is not retried here
 }
 
 // chain is the queued events of one invitation for a sink, in order. Only the first may be in flight.
@@ -29,7 +29,7 @@ type chain struct {
 	id       invitation.ID
 	entries  []*entry
 	attempts int       // failed deliveries of the first event
-	single   bool      // deliver the first event by itself, as the receiver has rejected it with others
+	single   bool      // deliver the first event alone, because the receiver rejected it in a batch
 	at       time.Time // while in queue.waiting: when to retry the first event
 	index    int       // in queue.waiting; -1: not there
 	ready    bool      // it is in queue.ready
@@ -78,8 +78,8 @@ func (q *queue) add(e *queued, now time.Time) {
 	q.expire(now)
 }
 
-// insert inserts an entry in the order of the events' times: one from another node may be older than those that are
-// queued.
+// insert inserts an entry in the order of the events' times, because an event from another node may be older than the
+// queued events.
 func (c *chain) insert(n *entry) {
 	i := len(c.entries)
 	for i > 0 && n.event.At < c.entries[i-1].event.At && !c.entries[i-1].inFlight {
@@ -152,7 +152,7 @@ func (q *queue) remove(e *entry) {
 	}
 }
 
-// minEmpty is the number of empty chains from which compact removes them.
+// minEmpty is the number of empty chains at which compact removes them.
 const minEmpty = 1_024
 
 // compact removes the empty chains from ready when they are the majority. nextBatch removes them as well, but does not
@@ -249,7 +249,7 @@ func (q *queue) export(match func(*invitation.Event) bool, add func(*queued)) {
 	}
 }
 
-// nextTime returns when nextBatch will return events; the zero time: only after the next add.
+// nextTime returns when nextBatch will return events. The zero time means that it will return none before the next add.
 func (q *queue) nextTime(now time.Time) time.Time {
 	switch {
 	case len(q.ready) > 0:

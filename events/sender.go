@@ -31,7 +31,7 @@ func (c dropCause) String() string { return [causes]string{"full", "age", "burst
 type sender struct {
 	config SinkConfig
 	stream *Stream
-	kinds  uint16 // of events that the sink receives, a bit each
+	kinds  uint16 // a bit for each kind of event that the sink receives
 	log    *slog.Logger
 	wake   chan struct{} // has room for one
 
@@ -40,14 +40,14 @@ type sender struct {
 	finished         []*queued // delivered or dropped; unlock passes them to Stream.finish
 	inFlight         int
 	failures         int       // failed deliveries since the last success
-	pausedUntil      time.Time // no delivery starts before
-	fullBatchesUntil time.Time // only full batches are delivered before
+	pausedUntil      time.Time // no delivery starts before this time
+	fullBatchesUntil time.Time // before this time only full batches are delivered
 	disabled         bool
 	counts           counts
 	burst            burst
 }
 
-// counts are what has happened to the events of a sink.
+// counts has the statistics of a sink's events.
 type counts struct {
 	delivered, retried uint64
 	dropped            [causes]uint64
@@ -74,8 +74,8 @@ func newSender(s *Stream, config SinkConfig) *sender {
 	return n
 }
 
-// wants reports whether the sink receives an event. One that closes a notification for a sent event is only for sinks
-// that receive those.
+// wants reports whether the sink receives an event. An event that closes the notification of a sent event goes only to
+// sinks that receive sent events.
 func (n *sender) wants(e *invitation.Event) bool {
 	return n.gets(e.Kind) && (!e.SentOnly || n.gets(invitation.EventSent))
 }
@@ -163,10 +163,10 @@ func (n *sender) run(ctx context.Context) {
 	}
 }
 
-// maxInFlight returns how many deliveries may be under way. Each failure halves the number.
+// maxInFlight returns how many deliveries may be in progress. Each failure halves the number.
 func (n *sender) maxInFlight() int { return max(n.config.Parallel>>min(n.failures, 16), 1) }
 
-// next returns when run has to continue, unless it is woken before; the zero time: never.
+// next returns when run must continue, unless it is woken earlier. The zero time means never.
 func (n *sender) next(now time.Time) time.Time {
 	var at time.Time
 	if !n.disabled && n.inFlight < n.maxInFlight() { // else enable, or the end of a delivery, wakes it
@@ -284,7 +284,7 @@ func (n *sender) enable() bool {
 	return was
 }
 
-// forget drops all events except outcomes, as other nodes have taken over the invitations. An outcome is right
+// forget drops all events except outcomes, because other nodes have taken over the invitations. An outcome is right
 // whichever node delivers it.
 func (n *sender) forget() {
 	n.mu.Lock()

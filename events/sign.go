@@ -21,7 +21,7 @@ const (
 	HeaderSignature = "webhook-signature"
 )
 
-// The least and greatest length of a secret in bytes, by Standard Webhooks.
+// The minimum and maximum length of a secret in bytes, according to Standard Webhooks.
 const (
 	minSecret = 24
 	maxSecret = 64

@@ -14,22 +14,23 @@ type Sink interface {
 	// Deliver delivers events of different invitations, and returns nil when the receiver has acknowledged all of them. It
 	// must return when ctx is done. Up to SinkConfig.Parallel goroutines call it at once. It may keep the bodies.
 	//
-	// After an error the stream retries all events of the batch: a [RetryError] sets when; after [ErrRejected] each event
-	// is retried by itself. [ErrGone] disables the sink. A panic is logged, and counts as an error.
+	// After an error the stream retries all events of the batch. A [RetryError] sets the time of the retry. After
+	// [ErrRejected] each event is retried by itself. [ErrGone] disables the sink. A panic is logged, and counts as an
+	// error.
 	Deliver(ctx context.Context, batch []Encoded) error
 }
 
-// eventSink is a Sink in the node's process, the history, which takes the events without their encoding. It must not
-// change them.
+// eventSink is a Sink in the node's process, such as the history, that takes the events without their encoding. It must
+// not change them.
 type eventSink interface {
 	DeliverEvents(ctx context.Context, batch []*invitation.Event) error
 }
 
 // Errors of [Sink.Deliver] with a special meaning.
 var (
-	// ErrGone: the receiver wants no more events. The sink is disabled until [Stream.Enable].
+	// ErrGone means that the receiver wants no more events. The sink is disabled until [Stream.Enable].
 	ErrGone = errors.New("events: the receiver is gone")
-	// ErrRejected: the receiver rejects one of the events, or the whole request.
+	// ErrRejected means that the receiver rejects one of the events, or the whole request.
 	ErrRejected = errors.New("events: rejected by the receiver")
 )
 
@@ -60,7 +61,7 @@ type SinkConfig struct {
 	// Timeout is the greatest duration of a delivery. The default is 10 s.
 	Timeout time.Duration
 	// First is the time until the first retry of a failed delivery. It doubles with each retry, up to Longest, and is
-	// randomized between a half and all of it. The defaults are 500 ms and 30 s.
+	// randomized between 50% and 100% of that time. The defaults are 500 ms and 30 s.
 	First, Longest time.Duration
 }
 

@@ -17,7 +17,7 @@ type Config struct {
 	Sinks []SinkConfig
 	// Source is the source of all events, the same for all nodes of a deployment. The default is "/ringfleet".
 	Source string
-	// Content adds the content of the invitation and the response to it, which users have written, to the events.
+	// Content adds the invitation's content and response to the events. Both are texts that users have written.
 	Content bool
 	// Queue is the greatest number of undelivered events for a sink. The default is 100,000.
 	Queue int
@@ -30,7 +30,7 @@ type Config struct {
 	LinkSent bool
 	// Peers are the other nodes of the cluster. The default is none. Package ringfleet sets it.
 	Peers Peers
-	// Logger gets dropped events and failed deliveries. The default discards.
+	// Logger gets dropped events and failed deliveries. By default nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -70,7 +70,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Check returns what is wrong with the configuration, all reasons joined; nil if nothing is. [New] calls it.
+// Check returns the errors of the configuration, joined, or nil if there are none. [New] calls it.
 func (c Config) Check() error {
 	errs := []error{c.Links.check()}
 	if c.Queue < 0 || c.MaxAge < 0 {
@@ -218,7 +218,7 @@ func (s *Stream) Enable(name string) bool {
 	return false
 }
 
-// Drain waits until all events were delivered or dropped. If ctx is done before, the error has the number of those
+// Drain waits until all events were delivered or dropped. If ctx is done first, the error says how many events are
 // left.
 func (s *Stream) Drain(ctx context.Context) error {
 	for {
@@ -249,7 +249,7 @@ func (s *Stream) Close() {
 }
 
 // ForgetInvitation drops the undelivered events of an invitation, except its outcome, after another node has taken it
-// over: that one sends the events that are still true.
+// over. That node sends the events that are still true.
 func (s *Stream) ForgetInvitation(id invitation.ID) {
 	s.distribute()
 	for _, n := range s.senders {

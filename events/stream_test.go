@@ -161,7 +161,7 @@ func TestDropsAreExact(t *testing.T) {
 			t.Errorf("with 3,500 events, 1,000 of which may wait, the status is %+v", status)
 		}
 		time.Sleep(8 * time.Minute)
-		status = s.Status()[0] // those of the last 120 s are left
+		status = s.Status()[0] // the events of the last 120 s are left
 		if sum := status.Queued + int(status.Dropped["age"]); sum != 1_000 || status.Queued < 590 || status.Queued > 601 {
 			t.Errorf("8 minutes later the status is %+v", status)
 		}

@@ -24,10 +24,10 @@ const (
 type WebhookConfig struct {
 	// URL receives the events. Required.
 	URL string
-	// Secrets sign the requests. There is one or, while it is being replaced, two, the newer one first: then requests have
-	// a signature with each. Required.
+	// Secrets sign the requests. Normally there is one secret. During a rotation there are two, the newer one first, and
+	// requests are signed with both. Required.
 	Secrets []Secret
-	// Single sends each event as an object. The default is a list of events. It needs a SinkConfig.Batch of 1.
+	// Single sends each event as an object. The default is a list of events. Single needs a SinkConfig.Batch of 1.
 	Single bool
 	// PlainJSON sends the same body with the Content-Type application/json, which web frameworks parse by default. The
 	// default is [ContentBatch] or [ContentEvent], which libraries for CloudEvents need.
@@ -139,8 +139,8 @@ func (w *Webhook) body(batch []Encoded) ([]byte, string) {
 	return append(data, ']'), ContentBatch
 }
 
-// batchID returns the id of a request: that of its event or, for several, a hash of their ids, so that a retry has the
-// same id.
+// batchID returns the id of a request. It is the id of its only event, or a hash of the ids of its events, so that a
+// retry has the same id.
 func batchID(batch []Encoded) string {
 	if len(batch) == 1 {
 		return batch[0].ID

@@ -19,7 +19,7 @@ import (
 // Config configures a [Backend].
 type Config struct {
 	URL     string          // receives the requests; required
-	Secrets []events.Secret // sign the requests: one or, while it is being replaced, two, the newer one first; required
+	Secrets []events.Secret // sign the requests; required. During a rotation there are two, the newer one first
 
 	Remember int          // cached answers; default 100,000
 	Client   *http.Client // makes the requests; the default keeps connections open and follows no redirects
@@ -38,7 +38,7 @@ type Backend struct {
 	answers answers
 }
 
-// New returns a Backend. The error says what is wrong with the configuration.
+// New returns a Backend. The error says which settings are invalid.
 func New(config Config) (*Backend, error) {
 	if err := hook.CheckURL(config.URL); err != nil {
 		return nil, fmt.Errorf("permission: the %w", err)

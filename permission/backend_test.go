@@ -71,8 +71,8 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestRealBackEnds: every 2xx counts, and a no is a no in any form and with any status. Only an error that is not a
-// refusal can be overruled by gateway.Config.AllowUndecided.
+// TestRealBackEnds: every 2xx status can allow a call, and a denial is honored in any form and with any status. Only an
+// error that is not a refusal can be overruled by gateway.Config.AllowUndecided.
 func TestRealBackEnds(t *testing.T) {
 	const yes, no, undecided = "yes", "no", "undecided"
 	for _, c := range []struct {

@@ -27,8 +27,9 @@ func (a answer) verdict() (bool, error) {
 	return a.allow, nil
 }
 
-// read reads and parses a response. A yes must be well-formed and have a 2xx status. A no counts with any status and
-// even in a damaged body, because an error would let the call ring under gateway.Config.AllowUndecided.
+// read reads and parses a response. A response that allows the call must be well-formed and have a 2xx status. A
+// response that denies it is honored with any status and even with a damaged body, because an error would let the call
+// ring under gateway.Config.AllowUndecided.
 func read(response *http.Response) (answer, error) {
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer+1))
 	tooLong := len(text) > maxAnswer
@@ -39,8 +40,8 @@ func read(response *http.Response) (answer, error) {
 	case b.no:
 		return refusal, nil
 	case status == http.StatusForbidden:
-		// The status may be that of a firewall, and the node logs no refusals. So the caller is told where this one is
-		// from. The body's message is not passed on, because it was not written for callers.
+		// The status may come from a firewall, and the node does not log rejections. So the message tells the caller where
+		// this rejection came from. The body's message is not passed on, because it was not written for callers.
 		return answer{message: "the back end that decides who may call whom answered 403"}, nil
 	case err != nil:
 		return answer{}, plain(err)
@@ -85,7 +86,7 @@ func scan(text []byte) (b body) {
 	return b
 }
 
-// isNo reports whether a JSON value is false, or what databases and scripting languages write for it.
+// isNo reports whether a JSON value is false, or a value that databases and scripting languages write for false.
 func isNo(value any) bool {
 	switch v := value.(type) {
 	case bool:

@@ -7,7 +7,7 @@ import (
 	"regexp"
 )
 
-// Config configures push notifications. All nodes of a cluster need the same.
+// Config configures push notifications. All nodes of a cluster need the same settings.
 type Config struct {
 	// Apps are the apps that devices may register for. Without any, the node sends no pushes.
 	Apps []App

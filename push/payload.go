@@ -31,13 +31,13 @@ type Payload struct {
 	// ExpiresAt is when the app stops ringing by itself, in the format of RFC 3339. Providers discard a ring then.
 	ExpiresAt time.Time `json:"expires_at,omitzero"`
 
-	// Content is the invitation's content, whole or not at all. ContentOmitted means that the invitation has content
+	// Content is the invitation's content, which is never truncated. ContentOmitted means that the invitation has content
 	// which the push lacks.
 	Content        string `json:"content,omitempty"`
 	ContentOmitted bool   `json:"content_omitted,omitempty,string"`
 
 	// The signed links need no login. A GET of ValidURL returns whether the invitation still waits. A POST to RingingURL
-	// reports that the device shows the call, one to DeclineURL refuses it, and one to UnregisterURL removes the
+	// reports that the device shows the call, a POST to DeclineURL refuses it, and a POST to UnregisterURL removes the
 	// registration.
 	ValidURL      string `json:"valid_url,omitempty"`
 	RingingURL    string `json:"ringing_url,omitempty"`

@@ -45,7 +45,7 @@ type Registration struct {
 	SkipUntil time.Time
 }
 
-// ID returns a name for the registration that is no secret: 32 hexadecimal digits of a hash of App and Token.
+// ID returns a name for the registration that is not secret: 32 hexadecimal digits of a hash of App and Token.
 func (r Registration) ID() string {
 	sum := sha256.Sum256([]byte("ringfleet.push.v1\n" + r.App + "\n" + r.Token))
 	return hex.EncodeToString(sum[:16])

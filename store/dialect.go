@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Dialect is a kind of database. Both have the same tables, and run the same statements on them.
+// Dialect is a kind of database. Both dialects have the same tables, and run the same statements on them.
 type Dialect uint8
 
 // The dialects.
@@ -59,7 +59,7 @@ const lockClass = 0x72696e00
 
 var (
 	migrationLock = lock{class: lockClass}
-	// A transaction that records an erasure holds erasureLock alone. Transactions that look for erasures share it.
+	// A transaction that records an erasure holds erasureLock exclusively. Transactions that look for erasures share it.
 	erasureLock       = lock{class: lockClass + 1}
 	sharedErasureLock = lock{class: lockClass + 1, shared: true}
 )
@@ -112,14 +112,15 @@ func sqlState(err error) string {
 	return ""
 }
 
-// isConflict reports whether another transaction was in the way: SQLite's lock timed out, or there was a deadlock.
+// isConflict reports whether another transaction caused the error: SQLite's lock timed out, or there was a deadlock.
 func isConflict(err error) bool { return sqliteCode(err) == sqliteBusy || sqlState(err) == "40P01" }
 
 func isCorruptFile(err error) bool {
 	return sqliteCode(err) == sqliteCorrupt || sqliteCode(err) == sqliteNotADB
 }
 
-// isDamage reports whether the error of a correct statement shows that the database is not what its migrations say.
+// isDamage reports whether the error of a correct statement shows that the database does not match its recorded
+// migrations.
 func isDamage(err error) bool {
 	switch sqlState(err) {
 	case "42P01", "42703", "42P07", "XX001", "XX002": // no such table or column, the table exists, corrupt data or index

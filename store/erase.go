@@ -15,8 +15,8 @@ import (
 const (
 	// deleteBatch is how many rows one transaction deletes, so that other writers wait only briefly.
 	deleteBatch = 1_000
-	// maxDelay is how long the store remembers that a user was erased, or has turned do-not-disturb off. A write that
-	// was queued for longer can undo that.
+	// maxDelay is how long the store remembers that a user was erased, or has turned do-not-disturb off. A write that was
+	// queued for longer can bring the old data back.
 	maxDelay = 24 * time.Hour
 )
 
@@ -28,7 +28,7 @@ type Erased struct {
 
 // EraseUser removes a user's registrations, do-not-disturb and records. The records are then missing from the other
 // users' history, too. Events and changes from before now that are still on their way will be ignored. After an error
-// a part may have been removed: call it again.
+// the removal may be incomplete, so call EraseUser again.
 //
 // Running nodes keep the do-not-disturb in memory; the API's EraseUser also turns that off.
 func (s *Store) EraseUser(ctx context.Context, user invitation.User, now time.Time) (erased Erased, err error) {

@@ -32,8 +32,9 @@ type Record struct {
 	Ring       time.Duration // 0 if it did not ring, and if Sent is zero
 	Ended      time.Time     // when the invitation had its outcome
 
-	// Call is how the call ended that followed the accept, without its text. It is nil until then, and if neither app
-	// uses calls. A call that only one device has reported appears only if the invitation was accepted.
+	// Call says how the call after the accept ended, without the hang-up's text. It is nil until the call has ended, and
+	// also if neither app uses calls. A call that only one device has reported appears only if the invitation was
+	// accepted.
 	Call *invitation.CallEnd
 	// CallEnded is when that call ended.
 	CallEnded time.Time
@@ -54,7 +55,7 @@ type Query struct {
 	User invitation.User
 	// Side selects the calls in which User has this side.
 	Side invitation.Side
-	// Unanswered selects the records with [Record.Unanswered]. With a User, that is their callee.
+	// Unanswered selects the records with [Record.Unanswered]. If User is set, that user must be the callee.
 	Unanswered bool
 	// MissedBy selects the calls to User that this device did not answer.
 	MissedBy invitation.Device
@@ -209,7 +210,7 @@ func addOutcome(ctx context.Context, tx *sql.Tx, e *invitation.Event) error {
 }
 
 // addCall stores the end of a call. A later event corrects an earlier one, but one device cannot overrule what both
-// have reported.
+// devices have reported.
 func addCall(ctx context.Context, tx *sql.Tx, e *invitation.Event) error {
 	_, err := tx.ExecContext(ctx, `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
 			call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms)

@@ -79,7 +79,7 @@ func testKilledWriter(t *testing.T, d database) {
 	checkRegistered(t, d.open(t), acknowledged)
 }
 
-// The store also has to find its way back to the server by itself.
+// The store also has to reconnect to the server by itself.
 func testKilledServer(t *testing.T, d database) {
 	s := d.open(t)
 	var acknowledged []string

@@ -3,8 +3,8 @@ package store
 // A migration is one step of the stored format. Its number is its position in the list, from 1 on.
 //
 // A released migration never changes. A new one only adds tables, indexes, and columns with defaults, because nodes of
-// earlier versions go on using the database. If that is impossible, it sets minReader to its own number, and those
-// nodes refuse the database. Each migration comes with a sample database in testdata.
+// earlier versions keep using the database. If that is impossible, it sets minReader to its own number, and those nodes
+// reject the database. Each migration comes with a sample database in testdata.
 type migration struct {
 	// minReader is how many migrations a node must know to use the database after this one.
 	minReader  int
@@ -79,7 +79,8 @@ var migrations = []migration{{
 		`CREATE INDEX ringfleet_history_callee ON ringfleet_history (callee, ended_at, invitation)`,
 		`CREATE INDEX ringfleet_history_time ON ringfleet_history (ended_at, invitation)`,
 
-		// An erasure keeps writes that were queued before it from bringing a user back. It has the user's SHA-256.
+		// An erasure keeps writes that were queued before it from bringing a user back. It stores the SHA-256 hash of the
+		// user id.
 		`CREATE TABLE ringfleet_erasures (
 			user_hash {key} NOT NULL PRIMARY KEY,
 			erased_at BIGINT NOT NULL

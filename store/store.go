@@ -9,11 +9,12 @@ import (
 	"time"
 )
 
-// Errors for a database that the store refuses. The store does not write to it, and inspects it again after 30 s.
+// Errors for a database that the store rejects. The store does not write to it, and inspects it again after 30 s.
 var (
-	// ErrDamaged: the file is no database, fails its integrity check, or lacks a table or column.
+	// ErrDamaged means that the file is not a database, fails its integrity check, or lacks a table or column.
 	ErrDamaged = errors.New("the database is damaged, and was left untouched: restore it from a backup, or use a new one")
-	// ErrNewer: a later version of ringfleet has changed the database in a way that this version must not ignore.
+	// ErrNewer means that a later version of ringfleet has changed the database in a way that this version must not
+	// ignore.
 	ErrNewer = errors.New("the database needs a newer version of ringfleet, and was left untouched")
 )
 
@@ -167,7 +168,7 @@ func (s *Store) fail(err error) {
 	s.last = p
 }
 
-// reset has the next operation prepare the database.
+// reset makes the next operation prepare the database.
 func (s *Store) reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -203,7 +204,7 @@ func (s *Store) write(ctx context.Context, op operation, change func(*sql.Tx) er
 	return s.do(ctx, op, func() error { return s.transact(ctx, change) })
 }
 
-// transact runs change in a transaction, and again if that has conflicted with another transaction.
+// transact runs change in a transaction, and retries if the transaction conflicts with another transaction.
 func (s *Store) transact(ctx context.Context, change func(*sql.Tx) error) (err error) {
 	if err := s.writers.acquire(ctx); err != nil {
 		return err

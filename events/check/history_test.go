@@ -62,7 +62,7 @@ func (d *database) owner(t *testing.T) (uid, gid int) {
 
 func startDatabase(t *testing.T) *database {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "pg") // short, as the name of a socket has to be
+	dir, err := os.MkdirTemp("", "pg") // short, because the path of a socket must be short
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func startDatabase(t *testing.T) *database {
 	}
 }
 
-// run runs a statement with the value of $1, and returns its rows, the columns apart by |.
+// run runs a statement with the value of $1, and returns its rows, with the columns separated by |.
 func (d *database) run(t *testing.T, statement string, args ...string) (string, error) {
 	t.Helper()
 	if len(args) > 0 {

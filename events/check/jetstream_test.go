@@ -48,7 +48,7 @@ func broker(t *testing.T, dir string, port int) *server.Server {
 	return s
 }
 
-// TestJetStream publishes lives of invitations to a real server, which is stopped and started again meanwhile.
+// TestJetStream publishes the events of invitations to a real server, which is stopped and started again meanwhile.
 func TestJetStream(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -100,7 +100,7 @@ func TestJetStream(t *testing.T) {
 	nats.WaitForShutdown()
 	emit(200, 300)
 	again := broker(t, dir, port)
-	emit(0, 10) // as another node would that took over
+	emit(0, 10) // like another node that has taken over
 	if err := stream.Drain(ctx); err != nil {
 		t.Fatal(err)
 	}

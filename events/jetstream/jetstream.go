@@ -22,7 +22,7 @@ import (
 
 // Config configures a [Sink].
 type Config struct {
-	// URL is that of the broker, or several separated by commas. Required.
+	// URL is the broker's URL, or several URLs separated by commas. Required.
 	URL string
 	// Subject is the prefix of the subjects; the kind of the event follows, as in "ringfleet.events.ended". The default is
 	// "ringfleet.events".
@@ -31,7 +31,7 @@ type Config struct {
 	AckTimeout time.Duration
 	// Options are further options of the client, for TLS and credentials.
 	Options []nats.Option
-	// Logger gets lost connections and reconnects. The default discards.
+	// Logger gets lost connections and reconnects. By default nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -111,7 +111,8 @@ func (s *Sink) Deliver(ctx context.Context, batch []events.Encoded) error {
 	return nil
 }
 
-// messageID returns the Nats-Msg-Id. It is the same for a repeated event, but not for one with a corrected outcome.
+// messageID returns the Nats-Msg-Id. It is the same for a repeated event, but differs for an event with a corrected
+// outcome.
 func messageID(e events.Encoded) string {
 	if e.Revision == "" {
 		return e.ID

@@ -18,7 +18,7 @@ import (
 const (
 	maxConnections = 8
 	connectTimeout = 5 * time.Second
-	// maxLifetime makes connections follow a name that has moved to another server.
+	// maxLifetime limits the age of connections, so that they follow a host name that now points to another server.
 	maxLifetime = 30 * time.Minute
 )
 
