@@ -203,7 +203,7 @@ type device struct {
 
 var callID = invitation.NewID("alice", "phone", "key")
 
-// online connects a device. Its leg is that of a call from alice to bob, or to this user.
+// online connects a device. Its leg belongs to a call from alice to bob, or to this user.
 func (c *cluster) online(user invitation.User, name invitation.Device, node int) *device {
 	d := &device{Device: facts.Device{User: user, Name: name}, cluster: c}
 	c.devices = append(c.devices, d)

@@ -15,19 +15,20 @@ const (
 	ownExtraGrace = 15 * time.Second
 )
 
-// abandoned reports whether the leg is to be dropped without an end, because its device has stayed away. A device that
-// returns while the invitation rings opens the leg again. The devices of a node that is cut off were sent to others.
+// abandoned reports whether the leg must be dropped without an end, because its device has stayed disconnected. A
+// device that returns while the invitation rings opens the leg again. The devices of a node that is cut off were sent
+// to other nodes.
 func (l *leg) abandoned(s *Step) bool {
 	return l.end == nil && (!l.answered || s.View.CutOff) && l.deviceLost(s)
 }
 
-// deviceLost reports whether the home's own device has stayed away for too long.
+// deviceLost reports whether the home's own device has been disconnected for too long.
 func (l *leg) deviceLost(s *Step) bool {
 	return l.awayAt != 0 && l.reached(s.Now, l.awayAt.Add(s.Config.Grace+ownExtraGrace))
 }
 
-// decide ends a leg whose other side has ended, or one of whose devices is gone. Before the answer it ends none: the
-// invitation has its own timers, and its outcome makes the device end the leg.
+// decide ends a leg whose other side has ended, or one of whose devices is gone. Before the answer it ends no leg,
+// because the invitation has its own timers and its outcome makes the device end the leg.
 func (l *leg) decide(s *Step) {
 	p := &l.peers[0]
 	if l.end != nil || l.peerDevice == "" && !l.answered {

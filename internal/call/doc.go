@@ -4,10 +4,10 @@
 //
 //	device ⇄ Home ⇄ the other side's Home ⇄ its device
 //
-// A leg is one device's part in a call. The device owns it and reports it to its [Home], again after each reconnect,
-// so nothing is handed over when a node is lost. Two legs are paired if they have the same invitation and name each
+// A leg is one device's part in a call. The device owns it and reports it to its [Home], again after each reconnect, so
+// nothing is handed over when a node is lost. Two legs are paired if they have the same invitation and name each
 // other's users. Their homes then tell each other each change with a [Sync], until it is acknowledged. Homes pass
-// messages between paired legs and keep nothing of them: the devices number, acknowledge and repeat them.
+// messages between paired legs and do not store them. The devices number, acknowledge and repeat the messages.
 //
 // # One call
 //
@@ -16,10 +16,10 @@
 //  2. Bob's home has the invitation, so it knows that Alice may call Bob. Its Sync says so, and the legs are paired
 //     (leg.receive). Each device gets a view that lists the other leg (leg.show), and can send messages.
 //  3. Both devices report that the call was answered. The homes keep their users busy (Home.finish).
-//  4. Alice hangs up. Her home sends the end to Bob's, which emits the event (leg.emitIfDue) and shows the end to his
-//     device. When that has reported the end, too, both homes forget their legs (leg.settled).
+//  4. Alice hangs up. Her home sends the end to Bob's home, which emits the event (leg.emitIfDue) and shows the end to
+//     his device. When that device has reported the end, too, both homes forget their legs (leg.settled).
 //
-// If Bob's device stays away for the grace instead, Alice's home ends the call as lost (leg.decide).
+// If Bob's device stays disconnected for the grace instead, Alice's home ends the call as lost (leg.decide).
 //
 // # The host's duties
 //

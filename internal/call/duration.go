@@ -7,16 +7,16 @@ import (
 )
 
 // A home measures a call from the moment when its device reports the answer. A home to which the device connects later
-// has only the device's word, until the other side's home tells it more.
+// has only the device's report, until the other side's home tells it more.
 
 const (
 	// maxReportedTalk bounds the time of a call that a device reports to a home that has not measured it.
 	maxReportedTalk = 24 * time.Hour
-	// talkTolerance is by how much the durations that two homes have for one call may differ.
+	// talkTolerance is the largest allowed difference between the durations that two homes have for one call.
 	talkTolerance = 5 * time.Second
 )
 
-// talk returns the time from the answer until now, or until one of the devices went away.
+// talk returns the time from the answer until now, or until one of the devices disconnected.
 func (l *leg) talk(now Time) time.Duration {
 	if !l.answered {
 		return 0
@@ -45,7 +45,8 @@ func (l *leg) mergeBegin(now Time, in *Sync) {
 	}
 }
 
-// mergeTalk gives the device the duration of the event, if the call has ended at both homes and the other one emits it.
+// mergeTalk makes the device's duration match the event's, if the call has ended at both homes and the other home emits
+// the event.
 func (l *leg) mergeTalk(p *peer) {
 	otherEmits := p.end != nil && p.answered && (p.emitted || l.side == invitation.Callee)
 	if l.end != nil && !l.emitted && otherEmits && (p.end.Talk-l.end.Talk).Abs() <= talkTolerance {

@@ -24,7 +24,7 @@ type Envelope struct {
 
 // Version orders the states of a leg: by the device's connection, then by the changes that the home has made.
 type Version struct {
-	Number uint64 // of the place where the device has last reported the leg
+	Number uint64 // the epoch of the connection on which the device last reported the leg
 	Round  uint32
 }
 
@@ -41,7 +41,7 @@ type Sync struct {
 	Gone bool
 
 	Answered bool
-	Talk     time.Duration // with Answered: since when
+	Talk     time.Duration // with Answered: the time since the answer
 	Measured bool          // a home has measured Talk; otherwise a device has reported it
 	Away     bool          // the sender's device is not connected
 	AwayFor  time.Duration
@@ -77,7 +77,7 @@ func lookup(view *home.View, e Envelope) *Envelope {
 	return &e
 }
 
-// Forward is the directory's part: it returns the envelopes that follow from one with the route Lookup. places and
+// Forward is the directory's part: it returns the envelopes to send for an envelope with the route Lookup. places and
 // presence are what the directory has about the user e.To.
 func Forward(view *home.View, places []facts.Recipient, presence invitation.Presence, e *Envelope) []*Envelope {
 	if e.Peer != nil && presence == invitation.PresenceOffline && view.Owner(e.To.Device.User) == view.Self {
@@ -96,8 +96,8 @@ func Forward(view *home.View, places []facts.Recipient, presence invitation.Pres
 	return out
 }
 
-// WithoutHome returns what to send for an envelope to a device that has no home on this node; nil: nothing. The device
-// may be connected to another node.
+// WithoutHome returns what to send for an envelope to a device that has no home on this node, or nil. The device may be
+// connected to another node.
 func WithoutHome(view *home.View, e *Envelope) *Envelope {
 	if e.Route != facts.Direct {
 		return nil

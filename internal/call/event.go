@@ -8,7 +8,8 @@ import (
 )
 
 // The event of an end is emitted by the home that receives the end, because that home knows whether its own side has
-// ended the call, too. No home forgets a leg before it has emitted the event, or has been told that the other one has.
+// ended the call, too. No home forgets a leg before it has emitted the event, or has been told that the other home has
+// emitted it.
 
 // eventDelay is how long the home where a call has ended waits for the other side's home to emit the event.
 const eventDelay = 2 * time.Second

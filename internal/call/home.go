@@ -11,10 +11,10 @@ import (
 
 const (
 	// settleTime is how long a home ends no call after its device has connected, or after the node was cut off or
-	// suspended. What it knows about the other side may be outdated until then.
+	// suspended. What the home knows about the other side may be outdated until then.
 	settleTime = 5 * time.Second
-	// busyTime is how long the directory keeps a user busy for a call, so also how long after the loss of the home. The
-	// home renews it after half of that.
+	// busyTime is how long the directory keeps a user busy for a call. So it is also how long the user stays busy after
+	// the home is lost. The home renews the state after half of that time.
 	busyTime = time.Minute
 )
 
@@ -40,8 +40,8 @@ type Counts struct {
 // New returns the calls of a device that has none.
 func New(s *Step) *Home { return &Home{session: s.Home.Session(), view: s.View} }
 
-// FromDevice handles a message of the device on a connection. The gateway has checked its text, and the permission for
-// a peer message.
+// FromDevice handles a message from the device on a connection. The gateway has checked its text, and the permission
+// for a peer message.
 func (h *Home) FromDevice(s *Step, conn uint64, t *invitation.Talk) {
 	h.follow(s)
 	switch {
@@ -84,7 +84,7 @@ func (h *Home) Checked(s *Step, c *Check, permitted bool) {
 	h.finish(s)
 }
 
-// HangUp ends a call for the back end, and reports whether the device was in that call.
+// HangUp ends a call on behalf of the back end, and reports whether the device was in that call.
 func (h *Home) HangUp(s *Step, id invitation.ID, text string) bool {
 	h.follow(s)
 	l := h.find(id)
@@ -253,7 +253,7 @@ func (h *Home) Deadline() Time {
 	return invitation.Earliest(invitation.Earliest(h.due, h.renewBusyAt()), h.inbox.until)
 }
 
-// Done reports whether the host can drop h. It is dropped together with the device's home, too.
+// Done reports whether the host can drop h. The host also drops h whenever it drops the device's home.
 func (h *Home) Done() bool { return len(h.legs) == 0 && h.inbox.until == 0 }
 
 // Counts returns the numbers of legs. O(1).

@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// checkAgain is when a home repeats the effect Check that had no result.
+// checkAgain is the time after which a home repeats a Check effect that had no result.
 const checkAgain = 6 * time.Second
 
 // leg is a home's record of its device's part in a call.
@@ -26,8 +26,9 @@ type leg struct {
 	peers    []peer
 	peerSeen bool // peerDevice has had a leg, here or at an earlier home of the device
 
-	// Legs pair only if the caller may invite the callee, or two devices could make up a call to get around that rule.
-	// A callee's home knows it from the invitation, and tells the caller's. If both homes are new, they ask the host.
+	// Legs pair only if the caller may invite the callee. Otherwise two devices could make up a call to get around that
+	// rule. A callee's home knows the permission from the invitation, and tells the caller's home. If both homes are new,
+	// they ask the host.
 	permitted, denied bool
 	checkedAt         Time // when the host was last asked; 0: never
 
@@ -36,8 +37,8 @@ type leg struct {
 	measured   bool // a home has seen the answer, so answeredAt does not depend on a device's report
 	busy       bool
 	reportedAt Time // when the device first reported the leg on its current connection
-	// awayAt is when the device disconnected. It stays set until the device reports the leg again, because a program
-	// may resume a login without its calls. 0: the leg was reported on the current connection.
+	// awayAt is when the device disconnected. It stays set until the device reports the leg again, because a program may
+	// resume a login without its calls. It is 0 if the leg was reported on the current connection.
 	awayAt Time
 
 	end        *invitation.CallEnd // nil: the call goes on
@@ -137,14 +138,15 @@ func (l *leg) reportEnd(now Time, r *invitation.Leg) {
 	if l.end != nil {
 		return
 	}
-	// The home has measured the call up to an absence. The device knows when it has hung up meanwhile.
+	// The home has measured the call only until a disconnect. The device knows at what time it hung up while it was
+	// disconnected.
 	end := invitation.CallEnd{Reason: r.End.Reason, By: l.side}
 	if l.answered {
 		end.Talk = min(max(r.Talk, l.talk(now)), now.Sub(l.answeredAt))
 	}
 	if r.End.By != l.side || end.Reason > invitation.CallNotAccepted {
-		// The device repeats what an earlier home has told it. If the other side does not know that end, it is not told
-		// that it has hung up, or that the back end has: a device could make that up.
+		// The device repeats what an earlier home has told it. If the other side does not know that end, the call ends as
+		// lost. Otherwise a device could falsely claim that the other side or the back end has hung up.
 		end.Reason = invitation.CallLost
 		l.end, l.origin = &end, endedBefore
 		return
@@ -252,8 +254,7 @@ func (l *leg) askPermission(s *Step) {
 	}
 }
 
-// advance draws the conclusions from the leg's state, sends what is due, and sets l.due. It reports whether the leg is
-// over.
+// advance acts on the leg's state, sends what is due, and sets l.due. It reports whether the leg is over.
 func (l *leg) advance(s *Step) (over bool) {
 	l.due = 0
 	if l.superseded || l.abandoned(s) {
@@ -289,7 +290,7 @@ func (l *leg) reached(now, at Time) bool {
 
 func (l *leg) wakeAt(at Time) { l.due = invitation.Earliest(l.due, at) }
 
-// show sends the device a view if it has news.
+// show sends a view to the device if something has changed.
 func (l *leg) show(s *Step, settled bool) {
 	for i := range l.peers {
 		p := &l.peers[i]

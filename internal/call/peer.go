@@ -44,14 +44,14 @@ const (
 	shownAway
 )
 
-// newPeer returns the entry for a leg that is yet to be found.
+// newPeer returns the entry for a leg that has not been found yet.
 func newPeer(now Time, device invitation.Device) peer {
 	return peer{device: device, askedAt: now, sendNow: true}
 }
 
 func (p *peer) heard() bool { return p.legID != 0 }
 
-// missingSince returns since when the device is not known to be connected; 0: it is connected.
+// missingSince returns the time since which the device is not known to be connected, or 0 if it is connected.
 func (p *peer) missingSince(now Time) Time {
 	since := invitation.Earliest(p.awayAt, p.nodeLostAt)
 	if p.askedAt != 0 && now >= p.askedAt.Add(silentAfter) {

@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// sendText passes a message of the device to a leg that is paired with its own.
+// sendText passes a message from the device to a leg that is paired with its own.
 func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
 	h.inbox.answered()
 	l := h.find(m.ID)
@@ -33,7 +33,7 @@ func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
 	s.send(e)
 }
 
-// receiveText passes a message of a paired leg to the device.
+// receiveText passes a message from a paired leg to the device.
 func (h *Home) receiveText(s *Step, e *Envelope) {
 	t := e.Text
 	l := h.find(t.ID)
@@ -58,7 +58,7 @@ func (l *leg) paired(legID uint32) *peer {
 	return nil
 }
 
-// sendPeerText passes a message of the device to the directory, which forwards it to the user's devices.
+// sendPeerText passes a message from the device to the directory, which forwards it to the user's devices.
 func (h *Home) sendPeerText(s *Step, m *invitation.PeerMessage) {
 	s.send(lookup(s.View, Envelope{
 		From: h.address(s), To: facts.Address{Device: facts.Device{User: m.Peer}},
@@ -93,8 +93,9 @@ func (h *Home) receiveReceipt(s *Step, e *Envelope) {
 }
 
 const (
-	// maxUnanswered is how many frames, by [invitation.MessageFrames], a device is sent while it answers none. A flood
-	// would otherwise fill the socket of a device that has paused, and the gateway would end its connection.
+	// maxUnanswered is how many frames are sent to a device while it answers none, counted with
+	// [invitation.MessageFrames]. A flood would otherwise fill the socket of a device that has paused, and the gateway
+	// would close its connection.
 	maxUnanswered = 128
 	// trickle is how often such a device still gets a message, because the gateway may have dropped the earlier ones.
 	trickle = time.Second
@@ -102,10 +103,10 @@ const (
 	inboxTime = 15 * time.Second
 )
 
-// inbox counts the messages that a device was sent and has not answered.
+// inbox counts the messages that were sent to a device and that it has not answered.
 type inbox struct {
 	// Peer messages are counted separately. An app that does not listen to them never answers them, so a flood of them
-	// would otherwise keep the messages of its calls out.
+	// would otherwise block the messages of its calls.
 	calls, peers unanswered
 	until        Time       // 0: the inbox is empty
 	deliveries   []delivery // peer messages without a receipt, the oldest first
@@ -121,7 +122,7 @@ type delivery struct {
 	stream, seq uint32
 }
 
-// admit reports whether the device is sent a text now, and counts it in u.
+// admit reports whether a text may be sent to the device now, and counts it in u.
 func (b *inbox) admit(u *unanswered, now Time, text string) bool {
 	if u.frames >= maxUnanswered && now < u.lastAt.Add(trickle) {
 		return false
@@ -131,7 +132,7 @@ func (b *inbox) admit(u *unanswered, now Time, text string) bool {
 	return true
 }
 
-// answered notes that the device reads what it is sent.
+// answered notes that the device is reading its messages.
 func (b *inbox) answered() { b.calls.frames, b.peers.frames = 0, 0 }
 
 func (b *inbox) expect(d delivery) {

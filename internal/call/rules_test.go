@@ -258,7 +258,7 @@ func TestRestartedAppHasAnotherLeg(t *testing.T) {
 	}
 }
 
-// Views are never dropped, so a flood of them would end the connection of a caller that reads slowly.
+// Views are never dropped, so a flood of them would close the connection of a caller that reads slowly.
 func TestNewLegNeedsNewConnection(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.ringing()

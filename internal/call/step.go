@@ -49,14 +49,14 @@ type Ended struct {
 	ID             invitation.ID
 	Caller, Callee facts.Device // the name of the other side's device is "" if it is not known
 	End            invitation.CallEnd
-	// OneSided is set if the other side's device has not said that the call was answered: it uses invitations only, it
-	// was lost together with its node, or this device has made the call up.
+	// OneSided is set if the other side's device has not said that the call was answered. Either that device uses
+	// invitations only, it was lost together with its node, or this device has made the call up.
 	OneSided bool
 }
 
 func (s *Step) send(e *Envelope) { s.Effects = append(s.Effects, Effect{Envelope: e}) }
 
-// toDevice sends to a connection; 0 drops it.
+// toDevice sends a message to a connection. If conn is 0, the message is dropped.
 func (s *Step) toDevice(conn uint64, t *invitation.Talk) {
 	if conn != 0 {
 		s.Out = append(s.Out, home.Effect{Conn: conn, ToDevice: &invitation.Down{Talk: t}})

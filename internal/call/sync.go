@@ -11,10 +11,10 @@ import (
 // The intervals at which a home asks the other side's home.
 const (
 	retryFirst = 300 * time.Millisecond // for a change that is not acknowledged; doubles with each try
-	retryLast  = 4 * time.Second        // the same at most, while the call depends on an answer
+	retryLast  = 4 * time.Second        // the longest such interval, while the call depends on an answer
 	askMissing = 10 * time.Second       // while the other device is missing: it may have a new home, without the leg
-	// askIdle is for all other cases: the other home may be gone although its node is not. The callee's home waits
-	// silentAfter longer, so that usually only the caller's asks.
+	// askIdle is for all other cases, because the other home may be gone although its node is not. The callee's home waits
+	// silentAfter longer, so that usually only the caller's home asks.
 	askIdle = 30 * time.Second
 )
 
@@ -46,7 +46,8 @@ func (l *leg) receive(s *Step, e *Envelope) bool {
 	return true
 }
 
-// peerFor returns the entry for a leg of the other side, which it adds if needed. nil: the leg does not pair with it.
+// peerFor returns the entry for a leg of the other side, which it adds if needed. It returns nil if this leg does not
+// pair with that leg.
 func (l *leg) peerFor(s *Step, device invitation.Device, in *Sync) *peer {
 	taken := func(p peer) bool { return p.legID == in.LegID && p.device != device } // messages name a leg by its id
 	if !l.permitted || slices.ContainsFunc(l.peers, taken) {
@@ -86,7 +87,7 @@ func (l *leg) merge(now Time, p *peer, e *Envelope) {
 		l.superseded = true
 		return
 	}
-	// Messages to the earlier place were lost. A view makes the device repeat them at once.
+	// Messages to the earlier location were lost. A view makes the device repeat them at once.
 	l.viewDue = l.viewDue || p.heard() && in.Version.Number != p.version.Number && l.end == nil
 	p.merge(now, e.From.Node, in)
 	l.peerSeen = l.peerSeen || l.peerDevice != ""

@@ -3,8 +3,8 @@
 //
 // A [Table] is a map from keys to values, and each node has its own instance of it. [Config.Holders] names the nodes
 // that must have an entry. The table sends each change to these nodes in batches, and retries until they acknowledge
-// it. After a change of members, [Table.Rebalance] sends the entries to their new holders. A node drops an entry that
-// it does not hold soon after the holders have acknowledged it.
+// it. After a change of members, [Table.Rebalance] sends the entries to their new holders. A node that is not a holder
+// of an entry drops the entry soon after the holders have acknowledged it.
 //
 // # Versions
 //
@@ -15,8 +15,8 @@
 //
 // # Bounds
 //
-// A table has at most [Config.Max] entries, and each entry expires. The entries that wait to be sent are among them,
-// so a holder that does not answer costs no further memory than one list element for each entry. At most 512 KiB are
+// A table has at most [Config.Max] entries, and each entry expires. That includes the entries that wait to be sent, so
+// a holder that does not answer costs no further memory than one list element for each entry. At most 512 KiB are
 // unacknowledged for each holder, not counting the entries of [Table.PutNow].
 //
 // # Use

@@ -2,7 +2,7 @@ package replica
 
 import "context"
 
-// Sender is what the connection to the other nodes needs of a [Table] that sends entries.
+// Sender has the methods that the connection to other nodes needs from a [Table] that sends entries.
 type Sender interface {
 	Acknowledge(node string, acks []Ack)
 	Rebalance(lost []string)

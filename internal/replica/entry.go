@@ -71,7 +71,7 @@ type record[V any] struct {
 	changed time.Time      // when this node received this version
 	copied  bool           // another node has this version
 	shared  bool           // another node may have a version of this key
-	waiter  chan struct{}  // closed when Table.Await has to look again; nil: nobody waits
+	waiter  chan struct{}  // closed when Table.Await must check again; nil: nobody waits
 
 	due   time.Time // when the value expires or the record is removed
 	index int       // in its heap

@@ -266,7 +266,7 @@ func (t *Table[V]) Await(ctx context.Context, key string) error {
 }
 
 // Flush sends the waiting entries at once, and waits until they are acknowledged. It does not wait for later changes of
-// the table, nor for the nodes for which awaited returns false. If ctx is done before, it returns the number of entries
+// the table, nor for the nodes for which awaited returns false. If ctx is done first, it returns the number of entries
 // that are left.
 func (t *Table[V]) Flush(ctx context.Context, awaited func(node string) bool) (left int) {
 	t.mu.Lock()

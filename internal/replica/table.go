@@ -21,9 +21,10 @@ type Config[V any] struct {
 	// Send sends entries to a node, which passes them to [Table.Receive] and answers with [Table.Acknowledge]. It must
 	// not block. It may lose entries, because the table retries.
 	Send func(node string, entries []Entry[V])
-	// Interval is the least time between two batches to one node, unless a backlog waits.
+	// Interval is the minimum time between two batches to one node, unless a backlog waits.
 	Interval time.Duration
-	// Window returns how many entries a node may have unacknowledged; 0 or nil: only the limit in bytes applies.
+	// Window returns how many entries a node may have unacknowledged. If Window is nil or returns 0, only the limit in
+	// bytes applies.
 	Window func(node string) int
 	// Size returns the approximate size of a value in bytes. It may be nil if values are small.
 	Size func(V) int
@@ -40,8 +41,8 @@ type Config[V any] struct {
 }
 
 const (
-	// settleTime is how long a node keeps an entry that it does not hold, after the holders have acknowledged it. Its
-	// view of the members may be out of date, and then it has to send the entry to other holders.
+	// settleTime is how long a node keeps an entry of which it is not a holder, after the holders have acknowledged it.
+	// Its view of the members may be out of date, and then it has to send the entry to other holders.
 	settleTime = 10 * time.Second
 	// recentTime is how long the node that wrote an entry may take to reach all holders and then to be found lost.
 	recentTime = 15 * time.Second
@@ -110,7 +111,8 @@ func (t *Table[V]) PutNow(e Entry[V]) bool {
 	return r != nil
 }
 
-// Replace is [Table.Put] if the table still has the entry in e.Version. Otherwise it changes nothing and returns false.
+// Replace is [Table.Put] if the table still has version e.Version of the entry. Otherwise it changes nothing and
+// returns false.
 func (t *Table[V]) Replace(e Entry[V]) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -162,7 +164,8 @@ func (t *Table[V]) Receive(from string, entries []Entry[V]) {
 }
 
 // Import merges an entry that does not come from a table, for example from a member of an older build. If the entry
-// wins, the table sends it to the holders for which has returns false. Version 0 only fills a gap.
+// wins, the table sends it to the holders for which the function has returns false. An entry with version 0 is stored
+// only if the table has no entry for its key.
 func (t *Table[V]) Import(e Entry[V], has func(node string) bool) {
 	now := time.Now()
 	t.mu.Lock()
@@ -290,7 +293,7 @@ func (t *Table[V]) remove(r *record[V], cause Cause) {
 	r.wake()
 }
 
-// Get returns the entry of a key; false: there is no valid value.
+// Get returns the entry of a key, and reports whether it has a valid value.
 func (t *Table[V]) Get(key string) (Entry[V], bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// This file has the rules for requests of the API that two nodes need: the node that checks a request of a back end,
-// and the node that handles it.
+// This file has the rules for API requests that both of two nodes need: the node that checks a back end's request, and
+// the node that handles it.
 
 // MaxPage is the largest size of a page.
 const MaxPage = 100
@@ -30,7 +30,7 @@ func Terms(r *apipb.SendInvitationRequest) (invitation.Terms, invitation.CallErr
 	return terms, terms.Check()
 }
 
-// InvitationID parses the invitation_id of a request. The error is one of the API.
+// InvitationID parses the invitation_id of a request. The error is an API error.
 func InvitationID(r interface{ GetInvitationId() string }) (invitation.ID, error) {
 	id, err := invitation.ParseID(r.GetInvitationId())
 	if err != nil {

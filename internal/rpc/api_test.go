@@ -7,7 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// TestTerms: the id depends only on caller and key, and invalid terms are refused.
+// TestTerms: the id depends only on caller and key, and invalid terms are rejected.
 func TestTerms(t *testing.T) {
 	request := func(change func(*apipb.SendInvitationRequest)) *apipb.SendInvitationRequest {
 		r := &apipb.SendInvitationRequest{Caller: "alice", Callee: "bob", Key: "k", Content: "c"}

@@ -16,7 +16,7 @@ type handler struct {
 	response func() proto.Message
 	do       func(ctx context.Context, request proto.Message) (proto.Message, error)
 
-	resend      time.Duration // after which a request without a response is sent again; 0: never
+	resend      time.Duration // the time after which an unanswered request is sent again; 0: never
 	recoverable bool
 }
 
@@ -79,7 +79,7 @@ func (n *Nodes) doHere(ctx context.Context, method string, request proto.Message
 	return h.do(ctx, request)
 }
 
-// serve handles an encoded request of another node, and returns the encoded response.
+// serve handles an encoded request from another node, and returns the encoded response.
 func (n *Nodes) serve(ctx context.Context, method string, body []byte) ([]byte, error) {
 	h, ok := n.handlers[method]
 	if !ok {

@@ -33,10 +33,10 @@ type Peers interface {
 	SendToOwner(shard invitation.Shard, kind cluster.Kind, payload any) error
 }
 
-// Config is what [New] needs. All of it is required.
+// Config has the arguments of [New]. All fields are required.
 type Config struct {
 	Self   string // this node's name
-	Boot   uint64 // the number of its start, where the numbers of its requests begin
+	Boot   uint64 // the node's boot number, from which its request ids start
 	Peers  Peers
 	Grace  time.Duration // how long a device may take to connect elsewhere when its node was lost
 	Logger *slog.Logger
@@ -154,8 +154,8 @@ func (n *Nodes) reply(node string, r *ask.Response) error {
 	return err
 }
 
-// whileOwned calls do and returns its error, or another one if this node did not own the shard all the time, or does
-// not know all of its invitations yet.
+// whileOwned calls do and returns its error. It returns a different error if this node did not own the shard for the
+// whole time, or does not know all of the shard's invitations yet.
 func (n *Nodes) whileOwned(shard invitation.Shard, method string, do func() error) error {
 	if err := n.checkOwned(shard); err != nil {
 		return err

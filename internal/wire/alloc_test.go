@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
-// TestEncodeDownAllocates nothing for the frames of a call.
+// TestEncodeDownAllocates checks that encoding the frames of a call allocates nothing.
 func TestEncodeDownAllocates(t *testing.T) {
 	for _, name := range []string{"server_local_asked", "server_remote_received", "server_answer_ok"} {
 		frame := serverSamples[name]

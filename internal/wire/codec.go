@@ -16,7 +16,7 @@ import (
 const ProtocolVersion = 1
 
 // Negotiate returns the highest version that is supported both by this package and by a peer with versions lowest to
-// highest. Without one the error is [invitation.EndBadVersion].
+// highest. If there is no such version, the error is [invitation.EndBadVersion].
 func Negotiate(lowest, highest uint32) (uint32, error) {
 	if lowest > ProtocolVersion || highest < ProtocolVersion {
 		return 0, invitation.EndBadVersion
@@ -98,7 +98,7 @@ var (
 	marshalJSON     = protojson.MarshalOptions{}
 )
 
-// unmarshal decodes data into m. Unknown fields are dropped: they are of a newer peer.
+// unmarshal decodes data into m. Unknown fields are dropped, because they come from a newer peer.
 func (c Codec) unmarshal(data []byte, m proto.Message) error {
 	if c == JSON {
 		if clientjson.Unmarshal(data, m) {

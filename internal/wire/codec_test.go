@@ -90,7 +90,7 @@ func TestNumbers(t *testing.T) {
 	}
 }
 
-// TestDurations travel in whole milliseconds, rounded up, and never become nothing or an absurdity.
+// TestDurations checks that durations are encoded in whole milliseconds, rounded up, and never become 0 or overflow.
 func TestDurations(t *testing.T) {
 	for _, c := range []struct{ in, want time.Duration }{
 		{0, 0},
@@ -133,7 +133,7 @@ func TestServerTime(t *testing.T) {
 	}
 }
 
-// TestEndingText falls back to the table of ends, which a Go client has too.
+// TestEndingText checks that the text falls back to the table of close codes, which a Go client also has.
 func TestEndingText(t *testing.T) {
 	for _, row := range invitation.Ends {
 		frame := wire.ServerFrame{Down: invitation.Down{Ending: &invitation.Ending{End: row.End}}}

@@ -9,15 +9,13 @@
 //
 // # Errors
 //
-// The error for a malformed frame wraps [ErrBadFrame] and has the reason; the
-// connection ends with [invitation.EndBadFrame]. A request whose values break a rule of the contract
-// (too long, a bad user id, a timer out of bounds) is a valid frame: its values are decoded
-// unchanged, and the session answers with a call error. So is one with a text that is not UTF-8 or, in JSON, not a
-// text: it is replaced by U+0000, which is invalid in a request. A malformed invitation id in a
-// request becomes the zero ID, so that the answer is NOT_FOUND. A malformed user
-// or device in a login is decoded unchanged, too: it ends the connection with
-// [invitation.EndBadLogin]. A malformed report is a bad
-// frame.
+// The error for a malformed frame wraps [ErrBadFrame] and has the reason. The connection is then closed with
+// [invitation.EndBadFrame]. A request whose values break a rule of the contract (too long, a bad user id, a timer out
+// of bounds) is a valid frame. Its values are decoded unchanged, and the session answers with a call error. A request
+// is also a valid frame if it has a text that is not UTF-8 or, in JSON, not a string. That text is replaced by U+0000,
+// which is invalid in a request. A malformed invitation id in a request becomes the zero ID, so that the answer is
+// NOT_FOUND. A malformed user or device in a login is decoded unchanged too, and the connection is closed with
+// [invitation.EndBadLogin]. A malformed report is a bad frame.
 //
 // # Generated code
 //

@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// EncodeDown appends one frame of a node to buf. It allocates only to grow buf. An error is a bug of the caller: an
+// EncodeDown appends one frame from a node to buf. It allocates only to grow buf. An error is a bug of the caller: an
 // empty frame, or a text that a session must not accept.
 func EncodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 	s := scratches.Get().(*scratch)
@@ -104,7 +104,7 @@ func endingMessage(end *invitation.Ending) *clientpb.Ending {
 	return m
 }
 
-// endText is the text of an end without a refusal.
+// endText is the text of a close code that has no Refusal.
 func endText(end invitation.End) string {
 	row := end.Row()
 	return row.Name + ": " + row.When + "; " + row.Do
@@ -133,8 +133,8 @@ func refusal(cause, message string) *invitation.Refusal {
 	return r
 }
 
-// DecodeDown decodes one frame of a node. Its error wraps [ErrBadFrame], or is [ErrUnknownFrame] for a frame to be
-// ignored. A decoded answer lacks the kind of request; the caller knows it by the request id.
+// DecodeDown decodes one frame from a node. Its error wraps [ErrBadFrame], or is [ErrUnknownFrame] for a frame to be
+// ignored. A decoded answer lacks the kind of request, because the caller knows it by the request id.
 func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 	var f clientpb.ServerFrame
 	if err := codec.unmarshal(data, &f); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// ClientFrame is one frame of a device. One of its fields is set.
+// ClientFrame is one frame from a device. One of its fields is set.
 type ClientFrame struct {
 	Login *Login
 	Up    invitation.Up
@@ -43,7 +43,7 @@ type Login struct {
 	Heartbeat  bool // the device wants Heartbeat frames
 }
 
-// ServerFrame is one frame of a node. Either a field of Down is set, or one of the fields from Pong on.
+// ServerFrame is one frame from a node. Either a field of Down is set, or one of the fields from Pong onward.
 type ServerFrame struct {
 	Down invitation.Down
 
@@ -71,10 +71,10 @@ type Presence struct {
 	Users      map[invitation.User]invitation.Presence
 }
 
-// TokenState is the remaining time of the connection's token, and the answer to a new one.
+// TokenState is the remaining time of the connection's token, and also the answer to a new token.
 type TokenState struct {
 	Remaining  time.Duration // 0: it does not expire
-	Refused    string        // why the new one was rejected, as text; "": it was not
+	Refused    string        // why the new token was rejected, as text; "": it was not
 	RetryAfter time.Duration // when to send it again; 0: never
 	Cause      invitation.Cause
 }
@@ -84,28 +84,30 @@ type Info struct {
 	Version      uint32            // the version of the protocol on this connection
 	User         invitation.User   // the user of the token
 	PingInterval time.Duration     // the node sends a ping, or a pong, at least this often
-	IdleTimeout  time.Duration     // and ends it after this long without a frame or pong
+	IdleTimeout  time.Duration     // the node disconnects after this long without a frame or pong
 	MaxFrame     uint32            // the largest frame that the node accepts, in bytes
 	Timers       invitation.Timers // the deployment's
 	Node         string            // the node's name, for support
 
-	// TokenRemaining is the time until the token expires; 0: it does not, or the node accepts no new one.
+	// TokenRemaining is the time until the token expires. It is 0 if the token does not expire, or if the node accepts no
+	// new token.
 	TokenRemaining time.Duration
-	// MaxPresence is how many users a presence query may name; 0: the node does not answer such queries.
+	// MaxPresence is how many users a presence query may name. It is 0 if the node does not answer such queries.
 	MaxPresence uint32
-	// Heartbeat: the node sends a Heartbeat at least each PingInterval.
+	// Heartbeat means that the node sends a Heartbeat at least each PingInterval.
 	Heartbeat bool
-	// Busy: the node knows the frame Busy, with which a device refuses calls for a time.
+	// Busy means that the node knows the frame Busy, with which a device refuses calls for a time.
 	Busy bool
-	// MaxMissed is how many missed calls the node reports at once; 0: it does not answer queries for them.
+	// MaxMissed is how many missed calls the node reports at once. It is 0 if the node does not answer queries for them.
 	MaxMissed uint32
-	// History: the node answers a [HistoryQuery].
+	// History means that the node answers a [HistoryQuery].
 	History bool
-	// DoNotDisturb: the node knows the request [DoNotDisturb].
+	// DoNotDisturb means that the node knows the request [DoNotDisturb].
 	DoNotDisturb bool
-	// MaxMessage is the largest [invitation.MessageSize] of a text for another device; 0: the node carries none.
+	// MaxMessage is the largest [invitation.MessageSize] of a text for another device. It is 0 if the node relays no
+	// texts.
 	MaxMessage uint32
-	// PushApps are the apps that a device may register for; none: the node does not know [PushRequest].
+	// PushApps are the apps that a device may register for. The list is empty if the node does not know [PushRequest].
 	PushApps []PushApp
 }
 

@@ -49,7 +49,7 @@ func FuzzDecodeDownJSON(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) { checkDown(t, wire.JSON, data) })
 }
 
-// checkUp wants either a typed error or a frame that means the same after another trip.
+// checkUp expects either a typed error, or a frame that means the same after it is encoded and decoded again.
 func checkUp(t *testing.T, codec wire.Codec, data []byte) {
 	frame, err := wire.DecodeUp(codec, data)
 	if err != nil {

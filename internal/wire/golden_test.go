@@ -44,8 +44,8 @@ func golden(t testing.TB, name string, codec wire.Codec, sample func() ([]byte, 
 	return data
 }
 
-// TestGolden decodes what was written once and encodes it again: what clients in the field say keeps
-// its meaning, and what they are told keeps its form.
+// TestGolden decodes the golden files and encodes them again. Frames from deployed clients must keep their meaning, and
+// frames to them must keep their form.
 func TestGolden(t *testing.T) {
 	for _, codec := range codecs {
 		for name, want := range clientSamples {
@@ -101,8 +101,7 @@ func sameForm(t *testing.T, codec wire.Codec, data []byte, encode func() ([]byte
 	}
 }
 
-// TestGoldenIsComplete asks for a sample of each kind of frame and word, and for a sample behind each
-// file.
+// TestGoldenIsComplete requires a sample of each kind of frame and report, and a sample for each golden file.
 func TestGoldenIsComplete(t *testing.T) {
 	files, err := os.ReadDir(goldenDir)
 	if err != nil {

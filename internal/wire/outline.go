@@ -21,7 +21,7 @@ type Outline struct {
 	text    int // where in kept the current text begins, behind its quote
 	skips   bool
 	escaped bool
-	lists   int // that have begun and not ended
+	lists   int // the number of lists that have begun and not ended
 }
 
 // NewOutline returns the Outline of an empty frame.
@@ -30,7 +30,7 @@ func NewOutline(codec Codec) Outline { return Outline{codec: codec} }
 // Len returns how many bytes are kept.
 func (o *Outline) Len() int { return len(o.kept) }
 
-// Lost reports whether the frame cannot have a request anymore, whatever follows.
+// Lost reports whether the frame can no longer yield a request, whatever follows.
 func (o *Outline) Lost() bool {
 	return o.lost || o.codec == Binary && len(o.kept) == maxOutlineHead && o.binary() == nil
 }
@@ -49,7 +49,7 @@ func (o *Outline) Add(part []byte) {
 	}
 }
 
-// add handles a byte of JSON. It skips lists, as no request id is in one.
+// add handles a byte of JSON. It skips lists, because a request id is never in a list.
 func (o *Outline) add(b byte) {
 	wasText, wasList := o.inText, o.lists > 0
 	switch {
@@ -67,7 +67,7 @@ func (o *Outline) add(b byte) {
 	switch {
 	case wasList && o.lists > 0:
 		return
-	case !wasText || !o.inText: // a quote, or what is no text
+	case !wasText || !o.inText: // a quote, or a byte outside a text
 		o.text, o.skips = len(o.kept)+1, false
 	case !o.skips && len(o.kept)-o.text >= maxOutlineText:
 		o.kept, o.skips = o.kept[:o.text], true

@@ -17,7 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// TestBadFrames lists what is not of the protocol. The connection ends with BAD_FRAME.
+// TestBadFrames lists frames that violate the protocol. The connection is closed with BAD_FRAME.
 func TestBadFrames(t *testing.T) {
 	id := sampleID.String()
 	word := `{"word":{"invitationId":"` + id + `",`
@@ -90,8 +90,7 @@ func checkReason(t *testing.T, err error) {
 	}
 }
 
-// TestGoodFramesOfBadValues lists requests that the session answers with an error: the values arrive
-// as they came.
+// TestGoodFramesOfBadValues lists requests that the session answers with an error. Their values are decoded unchanged.
 func TestGoodFramesOfBadValues(t *testing.T) {
 	long := strings.Repeat("é", invitation.MaxContent)
 	for name, data := range map[string]string{
@@ -122,8 +121,8 @@ func TestGoodFramesOfBadValues(t *testing.T) {
 	}
 }
 
-// TestResumedInNoState keeps a state that is none from being taken for another: it becomes one that the
-// gateway refuses.
+// TestResumedInNoState checks that an invalid state is not mistaken for a valid state. It is decoded as a state that
+// the gateway rejects.
 func TestResumedInNoState(t *testing.T) {
 	for _, state := range []string{"7", "257", "-255"} {
 		data := `{"send":{"requestId":9,"callee":"bob","key":"k","resumed":{"state":` + state + `,"remainingMs":5}}}`
@@ -136,7 +135,8 @@ func TestResumedInNoState(t *testing.T) {
 	}
 }
 
-// TestAcceptingToAnOlderNode is a "seen": of a field that it does not know an older node knows the rest.
+// TestAcceptingToAnOlderNode checks that an older node reads the report as "seen", because it ignores the unknown field
+// and understands the rest.
 func TestAcceptingToAnOlderNode(t *testing.T) {
 	data, err := wire.EncodeUp(nil, wire.Binary, wordSample(acceptingWord))
 	if err != nil {
@@ -148,7 +148,7 @@ func TestAcceptingToAnOlderNode(t *testing.T) {
 	}
 }
 
-// TestMalformedIDInACall gets the zero ID, which names no invitation.
+// TestMalformedIDInACall checks that a malformed id becomes the zero ID, which names no invitation.
 func TestMalformedIDInACall(t *testing.T) {
 	for _, request := range []string{"cancel", "accept", "refuse", "query"} {
 		for _, id := range []string{"", "x", strings.Repeat("z", 26), strings.ToUpper(sampleID.String())} {
@@ -161,8 +161,8 @@ func TestMalformedIDInACall(t *testing.T) {
 	}
 }
 
-// TestTextsThatAreNone gives protobuf frames that it refuses for what a user typed. The rest of each arrives, so that
-// the request can be answered; the text is one that every rule refuses.
+// TestTextsThatAreNone uses frames that protobuf rejects because of text that a user typed. The rest of each frame is
+// decoded, so that the request can be answered. The text is replaced by one that every rule rejects.
 func TestTextsThatAreNone(t *testing.T) {
 	const broken, none = "ab\xffcd", "\x00\x00\x00\x00\x00"
 	field := func(b []byte, number protowire.Number, text string) []byte {
@@ -253,7 +253,7 @@ func TestTextsThatAreNone(t *testing.T) {
 			wire.JSON, `{"cancel":{"requestId":77,"invitationId":5}}`, about(invitation.Cancel, invitation.ID{}, ""),
 		},
 
-		// What a device repeats of a request that was, or will be, refused.
+		// A device repeats the text of a request that was, or will be, rejected.
 		"word of an accept": {wire.JSON, word + `"\ud83d"}}}}`, seen},
 		"word, a number":    {wire.JSON, word + `1}}}}`, seen},
 		"word, too long":    {wire.JSON, word + `"` + strings.Repeat("r", invitation.MaxResponse+1) + `"}}}}`, seen},
@@ -294,8 +294,8 @@ func TestOutline(t *testing.T) {
 	for name, tt := range map[string]struct {
 		codec wire.Codec
 		data  string
-		found string // what is found of a request
-		lost  bool   // that there is none shows before the end
+		found string // the request that is found, if any
+		lost  bool   // the lack of a request is detected before the frame ends
 	}{
 		"send": {wire.Binary, binary(callSample(call)), "send", false},
 		"refuse": {
@@ -361,7 +361,7 @@ func TestOutline(t *testing.T) {
 	}
 }
 
-// TestLoginOfANewerDevice skips words of a kind that only a newer version has.
+// TestLoginOfANewerDevice skips reports of a kind that only a newer version has.
 func TestLoginOfANewerDevice(t *testing.T) {
 	data := `{"login":{"minVersion":1,"maxVersion":9,"words":[{"invitationId":"` + sampleID.String() +
 		`","sung":{}},{"invitationId":"` + sampleID.String() + `","seen":{}}]}}`
@@ -371,7 +371,7 @@ func TestLoginOfANewerDevice(t *testing.T) {
 	}
 }
 
-// TestBadServerFrames lists what a client refuses of a node.
+// TestBadServerFrames lists the frames from a node that a client rejects.
 func TestBadServerFrames(t *testing.T) {
 	id := `"invitationId":"` + sampleID.String() + `"`
 	for name, data := range map[string]string{
@@ -403,8 +403,8 @@ func TestBadServerFrames(t *testing.T) {
 	}
 }
 
-// TestUnknownServerFrame is ignored by a client; numbers of codes and reasons that it cannot name it
-// keeps.
+// TestUnknownServerFrame checks that a client ignores an unknown frame, and keeps the numbers of codes and reasons that
+// it cannot name.
 func TestUnknownServerFrame(t *testing.T) {
 	for codec, data := range map[wire.Codec]string{wire.Binary: "\xa2\x06\x00", wire.JSON: `{"weather":{"rain":true}}`} {
 		if _, err := wire.DecodeDown(codec, []byte(data)); !errors.Is(err, wire.ErrUnknownFrame) {
@@ -418,7 +418,7 @@ func TestUnknownServerFrame(t *testing.T) {
 	}
 }
 
-// TestEncodeRefuses lists the mistakes of a program.
+// TestEncodeRefuses lists the programming errors that the encoder rejects.
 func TestEncodeRefuses(t *testing.T) {
 	word := func(w invitation.Word) wire.ClientFrame { return wordSample(w) }
 	for name, frame := range map[string]wire.ClientFrame{

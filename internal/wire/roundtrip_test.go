@@ -146,7 +146,7 @@ func noticeGen(t *rapid.T) *invitation.Notice {
 	return n
 }
 
-// refusalGen gives no cause without a message: that is completed.
+// refusalGen generates a refusal with a message, because a missing message would be filled in.
 func refusalGen(t *rapid.T) *invitation.Refusal {
 	if rapid.Bool().Draw(t, "no refusal") {
 		return nil

@@ -7,9 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The frames behind the golden files, by file name: one or more of each kind. Add samples and run
-// the tests with -write-golden; a file that exists is never written again, as it stands for what
-// clients in the field send and expect.
+// The frames behind the golden files, by file name: one or more of each kind. Add samples and run the tests with
+// -write-golden; an existing file is never written again, because it represents what deployed clients send and expect.
 
 var (
 	sampleID   = invitation.NewID("alice", "phone", "key-1")

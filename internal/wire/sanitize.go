@@ -14,10 +14,11 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// sanitize returns a frame that protobuf has rejected with U+0000 in place of each invalid text: an unpaired surrogate,
-// bytes that are not UTF-8 or, in JSON, a value of another type. Apps may pass on what a user typed without a check.
-// U+0000 is invalid in a request (see [invitation.ValidText]), so the request gets an error, and the connection stays.
-// sanitize returns nil if there is no such text: then the frame is malformed for another reason.
+// sanitize repairs a frame that protobuf has rejected, by replacing each invalid text with U+0000. An invalid text is
+// an unpaired surrogate, bytes that are not UTF-8 or, in JSON, a value of another type. Apps may pass on what a user
+// typed without a check. U+0000 is invalid in a request (see [invitation.ValidText]), so the request gets an error, and
+// the connection stays open. sanitize returns nil if there is no such text, because the frame is then malformed for
+// another reason.
 func sanitize(codec Codec, data []byte) []byte {
 	frame := (*clientpb.ClientFrame)(nil).ProtoReflect().Descriptor()
 	if codec == JSON {
@@ -63,7 +64,7 @@ func sanitizeBinary(message protoreflect.MessageDescriptor, data []byte) (found 
 // maxSanitized is how many fields of a JSON message are checked. No valid message has as many.
 const maxSanitized = 64
 
-// noText is U+0000 in JSON, noTimers are timers out of bounds.
+// noText is U+0000 in JSON, and noTimers are timers that are out of bounds.
 var (
 	noText   = json.RawMessage(`"\u0000"`)
 	noTimers = json.RawMessage(`{"expireMs":1}`)
@@ -71,7 +72,7 @@ var (
 
 // sanitizeJSON returns the message with its invalid texts replaced, and whether there were any. Fields that this
 // version does not know are dropped, because they may have such a text, too. Timers that are not numbers of
-// milliseconds are replaced by ones out of bounds.
+// milliseconds are replaced by timers that are out of bounds.
 func sanitizeJSON(message protoreflect.MessageDescriptor, data json.RawMessage) (clean json.RawMessage, found bool) {
 	var values map[string]json.RawMessage
 	if json.Unmarshal(data, &values) != nil || len(values) > maxSanitized {
@@ -107,8 +108,8 @@ func sanitizeJSON(message protoreflect.MessageDescriptor, data json.RawMessage) 
 	return clean, found
 }
 
-// mayHaveNoText reports whether value may have an invalid text: bytes that are not UTF-8, or an escaped surrogate.
-// Valid pairs count, too: the frame was rejected, so dropping one more field does no harm.
+// mayHaveNoText reports whether value may have an invalid text: bytes that are not UTF-8, or an escaped surrogate. It
+// also returns true for valid surrogate pairs. The frame was already rejected, so dropping one more field does no harm.
 func mayHaveNoText(value json.RawMessage) bool {
 	return !utf8.Valid(value) || bytes.Contains(value, []byte(`\ud`)) || bytes.Contains(value, []byte(`\uD`))
 }

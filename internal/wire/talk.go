@@ -10,7 +10,7 @@ import (
 
 // The frames of calls and messages.
 
-// talkUp decodes a frame of a device about a call or with a message. Texts and users are unchecked.
+// talkUp decodes a frame from a device about a call or with a message. Texts and users are unchecked.
 func talkUp(f *clientpb.ClientFrame) (ClientFrame, error) {
 	var t invitation.Talk
 	var err error
@@ -30,7 +30,7 @@ func talkUp(f *clientpb.ClientFrame) (ClientFrame, error) {
 	return ClientFrame{Up: invitation.Up{Talk: &t}}, nil
 }
 
-// talkDown decodes a frame of a node about a call or with a message.
+// talkDown decodes a frame from a node about a call or with a message.
 func talkDown(f *clientpb.ServerFrame) (ServerFrame, error) {
 	var t invitation.Talk
 	var err error

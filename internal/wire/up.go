@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// DecodeUp decodes one frame of a device. Its error wraps [ErrBadFrame].
+// DecodeUp decodes one frame from a device. Its error wraps [ErrBadFrame].
 func DecodeUp(codec Codec, data []byte) (ClientFrame, error) {
 	if codec == Binary {
 		if frame, ok := decodeFast(data); ok {
@@ -174,7 +174,7 @@ func loginFrame(m *clientpb.Login) (ClientFrame, error) {
 	}
 	for _, w := range m.GetWords() {
 		if w.GetWord() == nil {
-			continue // of a version that is yet to be negotiated down
+			continue // from a newer version; the version is not negotiated yet
 		}
 		var word invitation.Word
 		if err := parseWord(w, &word); err != nil {
@@ -247,7 +247,7 @@ func checkRemaining(w *invitation.Word) error {
 	return nil
 }
 
-// EncodeUp appends one frame of a device to buf. The error for a text that is not UTF-8 wraps
+// EncodeUp appends one frame from a device to buf. The error for a text that is not UTF-8 wraps
 // [invitation.InvalidArgument]; any other error is a bug of the caller.
 func EncodeUp(buf []byte, codec Codec, f ClientFrame) ([]byte, error) {
 	var m clientpb.ClientFrame
@@ -377,8 +377,8 @@ func resumedMessage(r *invitation.Resumed) *clientpb.Resumed {
 	}
 }
 
-// requestTimers returns nil for the deployment's timers. A negative timer becomes 1 ms, which is out of bounds, too; 0
-// would mean the deployment's.
+// requestTimers returns nil for the deployment's timers. A negative timer becomes 1 ms, which is out of bounds, too. 0
+// would select the deployment's timer.
 func requestTimers(t invitation.Timers) *clientpb.Timers {
 	if t == (invitation.Timers{}) {
 		return nil

@@ -9,7 +9,7 @@ import (
 
 // Device has the legs and messages of one run of an app. Create it with [New].
 type Device struct {
-	legs []*Leg // those that are open and not forgotten, by invitation id
+	legs []*Leg // the legs that are open and not forgotten, by invitation id
 	due  Time   // no leg needs a Tick before this time; 0: never
 
 	online      bool          // the device is connected to a node that knows calls
@@ -49,14 +49,14 @@ func (d *Device) Disconnected(s *Step) {
 	}
 }
 
-// SessionEnded ends and forgets all legs. The host has ended their invitations before. The node tells the other sides.
+// SessionEnded ends and forgets all legs. The host has already ended their invitations. The node tells the other sides.
 func (d *Device) SessionEnded(s *Step) {
 	d.online, d.offlineAt = false, 0
 	d.eachLeg(s, func(l *Leg) { l.sessionEnded(s) })
 	d.mail.sessionEnded(s)
 }
 
-// Receive handles a frame of the node. The host drops a PeerMessage that its app does not want or has no room for.
+// Receive handles a frame from the node. The host drops a PeerMessage that its app does not want or has no room for.
 func (d *Device) Receive(s *Step, t *invitation.Talk) {
 	switch {
 	case t.View != nil:
@@ -122,8 +122,8 @@ func (d *Device) Tick(s *Step) {
 // Deadline returns when to call Tick; 0: never.
 func (d *Device) Deadline() Time { return invitation.Earliest(d.due, d.mail.deadline()) }
 
-// HangingUp reports whether the node may still count the users of a call that the app has hung up as busy. That lasts
-// for 1 s at most, and an event Ended follows.
+// HangingUp reports whether the node may still regard two users as busy after the app has hung up their call. That
+// lasts for 1 s at most, and an event Ended follows.
 func (d *Device) HangingUp() bool { return d.hangingUp > 0 }
 
 // MaxMessage returns the largest [invitation.MessageSize] of a text.

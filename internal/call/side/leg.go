@@ -41,7 +41,7 @@ const (
 
 // Leg is the device's part in the call that belongs to one invitation. Create it with [Device.NewLeg].
 type Leg struct {
-	// Owner is for the host, which finds its own state for the leg of an event by it.
+	// Owner is for the host, which uses it to find its own state for the leg of an event.
 	Owner any
 
 	device     *Device
@@ -68,8 +68,8 @@ type Leg struct {
 	texts texts
 }
 
-// NewLeg returns the leg for an invitation. legID is a random number other than 0. The device keeps the leg from Open
-// on, but a caller can send texts before.
+// NewLeg returns the leg for an invitation. legID is a random number other than 0. The device tracks the leg only after
+// Open, but a caller can send texts before that.
 func (d *Device) NewLeg(legID uint32, side invitation.Side, peer invitation.User) *Leg {
 	return &Leg{device: d, legID: legID, side: side, peer: peer}
 }
@@ -126,7 +126,7 @@ func (l *Leg) NotAccepted(s *Step) {
 }
 
 // HangUp ends the leg for the app, with a text of at most [invitation.MaxEndText] bytes for the other side. While the
-// invitation has not ended, the hang-up is kept for the case that it ends as accepted.
+// invitation has not ended, the hang-up is kept in case the invitation ends as accepted.
 func (l *Leg) HangUp(s *Step, text string) {
 	if l.end != nil {
 		return
@@ -230,7 +230,7 @@ func (l *Leg) tick(s *Step) {
 	}
 }
 
-// stageEndsAt returns when the stage ends by itself; 0: never.
+// stageEndsAt returns when the stage times out; 0: never.
 func (l *Leg) stageEndsAt() Time {
 	switch d := l.device; {
 	case l.stage == talking && l.reported && d.offlineAt != 0:

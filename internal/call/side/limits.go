@@ -3,7 +3,7 @@ package side
 import "time"
 
 const (
-	// MaxBacklog bounds the texts of a leg that wait for the other side, and those that wait for the app.
+	// MaxBacklog bounds the texts of a leg that wait for the other side, and the texts that wait for the app.
 	MaxBacklog = 512
 	// MaxBacklogBytes bounds the size of these texts.
 	MaxBacklogBytes = 256 << 10

@@ -10,7 +10,7 @@ import (
 const (
 	// giveUpAfter is how long a text without a call is repeated.
 	giveUpAfter = 10 * time.Second
-	// maxSenders is the least number of senders whose last numbers a device remembers, to drop their repeats.
+	// maxSenders is the minimum number of senders whose last numbers a device remembers, to drop their repeats.
 	maxSenders = 4096
 )
 
@@ -79,7 +79,7 @@ func (d *Device) SendToUser(s *Step, to invitation.User, text string) (uint32, R
 	return m.seq, Rejection{}
 }
 
-// startNext sends the first text to a user, unless it is under way.
+// startNext sends the first text to a user, unless that text is already in flight.
 func (m *mail) startNext(s *Step, to invitation.User) {
 	i := slices.IndexFunc(m.letters, func(l letter) bool { return l.to == to })
 	if i >= 0 && m.letters[i].giveUpAt == 0 {

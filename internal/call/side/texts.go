@@ -18,8 +18,9 @@ const (
 type texts struct {
 	log     []string // the texts after the first dropped ones
 	dropped uint32
-	// replayed is how many texts a caller had sent at the answer. It keeps them until a later text is acknowledged,
-	// because the app that has accepted may have been restarted while it rang, and then needs them from the first.
+	// replayed is how many texts a caller had sent when the call was answered. It keeps them until a later text is
+	// acknowledged, because the app that has accepted may have been restarted while it rang, and then needs them all
+	// again.
 	replayed uint32
 	acked    uint32 // see Leg.Acknowledged
 	unread   Backlog
@@ -45,14 +46,16 @@ func (l *Leg) Sent() uint32 { return l.texts.dropped + uint32(len(l.texts.log)) 
 // number of any device of the other side. Afterwards only the device in the call counts, so the number may fall.
 func (l *Leg) Acknowledged() uint32 { return l.texts.acked }
 
-// CopyTexts gives a leg that is not open the texts of a caller's leg that rings. The app's call goes on with it when
-// two calls cross.
+// CopyTexts copies the texts of a caller's ringing leg to a leg that is not open yet. The app's call continues with the
+// new leg when two calls cross.
 func (l *Leg) CopyTexts(from *Leg) { l.texts.log = slices.Clone(from.texts.log) }
 
-// Read notes that the app has taken a text of an event Received. While too many are unread, none is acknowledged.
+// Read notes that the app has taken a text of an event Received. While too many are unread, no further text is
+// acknowledged.
 func (l *Leg) Read(text string) { l.texts.unread.Remove(text) }
 
-// backlog returns the texts that wait for the other side. While it rings, all wait for a device that may yet appear.
+// backlog returns the texts that wait for the other side. While the invitation rings, all texts wait, because another
+// device may still appear.
 func (l *Leg) backlog() (b Backlog) {
 	t := &l.texts
 	waiting := t.log
@@ -107,7 +110,7 @@ func (l *Leg) repeat(s *Step) {
 	}
 }
 
-// receivePeers applies the legs that a view lists, and repeats the unacknowledged texts to those that are connected.
+// receivePeers applies the legs that a view lists, and repeats the unacknowledged texts to the legs that are connected.
 func (l *Leg) receivePeers(s *Step, peers []invitation.PeerLeg) {
 	t := &l.texts
 	for i := range t.streams {
@@ -194,7 +197,8 @@ func (l *Leg) countAcks(s *Step) {
 	}
 }
 
-// recount sets acked. A leg that is no longer listed counts only if none is, because a restarted app has replaced it.
+// recount sets acked. A leg that is no longer listed was replaced by a restarted app, so it is ignored unless no leg is
+// listed at all.
 func (t *texts) recount() {
 	anyListed := slices.ContainsFunc(t.streams, func(o stream) bool { return o.listed })
 	t.acked = 0
@@ -206,7 +210,7 @@ func (t *texts) recount() {
 }
 
 // receiveError handles a text that the node has rejected. The text stays in its stream, because a gap would block all
-// later ones.
+// later texts.
 func (l *Leg) receiveError(s *Step, e *invitation.MessageError) {
 	first := false
 	for i := range l.texts.streams {

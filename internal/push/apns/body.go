@@ -14,7 +14,7 @@ var (
 	}}
 )
 
-// body has Apple's dictionary beside the payload's fields.
+// body has Apple's dictionary next to the payload's fields.
 type body struct {
 	APS aps `json:"aps"`
 	push.Payload

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// renewAfter lies between Apple's two limits: a JWT lasts 60 minutes, and may change once in 20.
+	// renewAfter lies between Apple's two limits. A JWT is valid for 60 minutes, and may be replaced at most once in 20
+	// minutes.
 	renewAfter = 40 * time.Minute
 	// discardEvery limits early renewals. With a wrong clock Apple calls every JWT expired, and a new one does not help.
 	discardEvery = time.Minute

@@ -178,7 +178,7 @@ func readKey(folder, setting, name string) ([]byte, error) {
 }
 
 // readRoots returns the system's certificate authorities together with those in a file. A private push server then
-// works beside the push services of the browsers.
+// works alongside the push services of the browsers.
 func readRoots(folder, name string) (*x509.CertPool, error) {
 	data, err := readKey(folder, "ca-file", name)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 const (
 	scope = "https://www.googleapis.com/auth/firebase.messaging"
 
-	// failurePause is how long a failed request for an access token also answers the following pushes.
+	// failurePause is how long further pushes fail at once after a request for an access token has failed.
 	failurePause = time.Second
 	// discardEvery limits early renewals, because a new token does not help if Google rejects every token.
 	discardEvery = time.Minute

@@ -52,7 +52,7 @@ func verdict(r provider.Response, token string, sent time.Time) provider.Verdict
 		// The token belongs to an iPhone or a browser, for which Firebase lacks a key. Other tokens work.
 		v.Action = provider.Skip
 	case r.Status == http.StatusNotFound:
-		// Without UNREGISTERED it is the project that was not found, so the token must stay.
+		// Without UNREGISTERED the error means that the project was not found, so the token must be kept.
 		v.Action, v.Setting = provider.Misconfigured, "project"
 	case v.Action == provider.Misconfigured:
 		v.Setting = "key-file, project"

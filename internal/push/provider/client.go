@@ -95,7 +95,7 @@ func (c *Client) post(ctx context.Context, url string, header http.Header, body 
 	}
 	defer response.Body.Close()
 	result.Status, result.Header = response.StatusCode, response.Header
-	// The status stands even if the body breaks off. Repeating an accepted push would ring twice.
+	// The status is valid even if the body is truncated. Repeating an accepted push would ring twice.
 	result.Body, _ = io.ReadAll(io.LimitReader(response.Body, maxResponse))
 	return result, nil
 }

@@ -1,7 +1,7 @@
 // Package provider defines what a node needs of a push service, and has the code that the services' clients share.
 // Package apps opens the provider of an app.
 //
-// A provider does at once whatever needs no waiting: it renews credentials, tries the other environment of APNs, and
+// A provider handles everything that needs no waiting. It renews credentials, tries the other environment of APNs, and
 // repeats a request on a new connection or without content. Queues, waiting and the store belong to its caller.
 package provider
 
@@ -52,7 +52,7 @@ const (
 	Misconfigured
 	// Retry means that the push may succeed later. See [Verdict.After].
 	Retry
-	// Dropped means that the push cannot succeed, and that nothing follows for the registration.
+	// Dropped means that the push cannot succeed, and that the registration needs no change.
 	Dropped
 )
 
@@ -86,7 +86,7 @@ type Verdict struct {
 	Setting string
 	// DeadSince is set for Dead.
 	DeadSince time.Time
-	// After is the least time for which the pushes in Scope must wait, for Retry. If it is 0, the provider was not
+	// After is the minimum time for which the pushes in Scope must wait, for Retry. If it is 0, the provider was not
 	// reached, and the sender chooses a backoff.
 	After time.Duration
 	Scope Scope

@@ -32,8 +32,8 @@ func Unreached(err error) Verdict {
 	return v
 }
 
-// ByStatus returns the verdict that the status alone implies, which a provider then refines. Throttled is the scope of
-// status 429. The reason is the name of the status.
+// ByStatus returns the verdict that the status alone implies, which a provider then refines. The argument throttled is
+// the scope of status 429. The reason is the name of the status.
 func ByStatus(r Response, throttled Scope) Verdict {
 	v := Verdict{Action: Dropped, Status: r.Status}
 	if r.OK() {
@@ -66,7 +66,7 @@ func retryAfter(header string) time.Duration {
 	return min(max(wait, time.Second), maxWait)
 }
 
-// Detail shortens a foreign text for [Verdict.Detail], and replaces all but printable ASCII characters.
+// Detail shortens a text from a provider for [Verdict.Detail], and replaces all but printable ASCII characters.
 func Detail(text string) string {
 	text = strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {

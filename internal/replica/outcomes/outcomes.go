@@ -1,5 +1,5 @@
 // Package outcomes stores the outcomes of invitations in memory, for missed calls and for the API, until their linger
-// is over. The nodes that have the caller and the callee in their parts of the directory have the outcome.
+// is over. An outcome is stored on the nodes that own the caller's and the callee's parts of the directory.
 package outcomes
 
 import (
@@ -47,7 +47,7 @@ func (o *Outcome) For(side invitation.Side) Outcome {
 	return one
 }
 
-// MissedBy reports whether the outcome is that of an incoming call which the device has not answered.
+// MissedBy reports whether the outcome belongs to an incoming call which the device has not answered.
 func (o *Outcome) MissedBy(device invitation.Device) bool {
 	return o.Side == invitation.Callee && (o.CalleeDevice != device || o.Reason == invitation.CalleeBusy)
 }
@@ -92,8 +92,8 @@ func Compare(a, b invitation.Outcome) int {
 	return cmp.Compare(strength(a), strength(b))
 }
 
-// order implements replica.Config.Order. Of two equally strong outcomes, the invitation's own wins over that of a
-// callee's home, which does not know when the invitation was sent. After that the earlier outcome wins.
+// order implements replica.Config.Order. Of two equally strong outcomes, the invitation's own outcome wins over the
+// outcome from a callee's home, which does not know when the invitation was sent. After that the earlier outcome wins.
 func order(a, b *Outcome) int {
 	return cmp.Or(Compare(a.Outcome, b.Outcome), cmp.Compare(min(a.Sent, 1), min(b.Sent, 1)),
 		cmp.Compare(b.Ended, a.Ended))
@@ -107,13 +107,13 @@ func micro(t time.Time) int64 {
 	return t.UnixMicro()
 }
 
-// Point is a place in the list of a user's outcomes.
+// Point is a position in the list of a user's outcomes.
 type Point struct {
 	Ended int64 // Unix milliseconds
 	ID    invitation.ID
 }
 
-// PointOf returns the place of an outcome.
+// PointOf returns the position of an outcome.
 func PointOf(o *Outcome) Point { return Point{o.Ended / 1_000, o.ID} }
 
 func (p Point) compare(other Point) int {

@@ -17,7 +17,8 @@ const (
 )
 
 const (
-	// batchInterval is the least time between two messages to a node, so that the outcomes of many calls share one.
+	// batchInterval is the minimum time between two messages to a node, so that the outcomes of many calls share one
+	// message.
 	batchInterval = time.Second / 4
 	// outcomeBytes is the size of an encoded outcome without its names.
 	outcomeBytes = 96
@@ -25,9 +26,9 @@ const (
 
 // Config configures a [Store].
 type Config struct {
-	Linger    time.Duration    // how long an outcome is stored; the default is that of invitation.DefaultTimers
-	Max       int              // of all outcomes; over it the oldest are removed; the default is 100,000
-	PerUser   int              // of the outcomes in the list of a user, likewise; the default is 1,000
+	Linger    time.Duration    // how long an outcome is stored; the default is invitation.DefaultTimers.Linger
+	Max       int              // the limit for all outcomes; above it the oldest are removed; default 100,000
+	PerUser   int              // the same limit for the outcomes of one user; default 1,000
 	WallClock func() time.Time // the default is time.Now
 	// NewTable makes the table that has the outcomes, for the caller's side, by invitation id. It adds what is needed
 	// to reach other nodes. The default is a table on this node only.
@@ -41,7 +42,7 @@ type Store struct {
 
 	mu     sync.Mutex                     // taken after the lock of the table
 	byUser map[invitation.User][]*Outcome // the outcomes in the table, under both of their users
-	// ids of removed outcomes of invitations from the API, the younger and the older half
+	// forgotten has the ids of removed outcomes of invitations from the API, in a younger and an older half.
 	forgotten [2]map[invitation.ID]struct{}
 }
 
@@ -129,7 +130,7 @@ func (s *Store) Forgotten(id invitation.ID) bool {
 	return last || before
 }
 
-// Find returns the outcome of an invitation for its caller; false: the store does not have it.
+// Find returns the outcome of an invitation for its caller, and reports whether the store has it.
 func (s *Store) Find(id invitation.ID) (Outcome, bool) {
 	if e, ok := s.table.Get(string(id[:])); ok {
 		return *e.Value, true

@@ -1,4 +1,4 @@
-// Package apierror creates the errors of the API: each has a gRPC code, a text for people, and an apipb.ErrorDetail
+// Package apierror creates the errors of the API. Each has a gRPC code, a text for people, and an apipb.ErrorDetail
 // with the contract's code and when to retry. Nodes pass them on unchanged.
 package apierror
 
@@ -51,8 +51,8 @@ func CallAfter(code invitation.CallError, after time.Duration, format string, ar
 	}, fmt.Sprintf(format, args...))
 }
 
-// Refused returns the error for a request that was refused with a code and, if it is known, a reason. what names the
-// request in the text.
+// Refused returns the error for a request that was rejected with a code and, if it is known, a reason. The argument
+// what names the request in the text.
 func Refused(code invitation.CallError, after time.Duration, why *invitation.Refusal, what string) *connect.Error {
 	detail := &apipb.ErrorDetail{
 		Code: clientpb.InvitationApiCallError(code), Retryable: code.Row().Retryable, RetryAfterMs: milliseconds(after),
@@ -79,7 +79,8 @@ func Ended(i *apipb.Invitation) *connect.Error {
 	return Call(invitation.AlreadyEnd, "it has ended: %s", outcome)
 }
 
-// movedText is the text of [Moved]. Nodes recognize the error by it, also that of older nodes, so it must not change.
+// movedText is the text of [Moved]. Nodes recognize the error by this text, also when it comes from an older node, so
+// the text must not change.
 const movedText = "another node has just taken over from this one: try again"
 
 // Moved returns the error for a request about a user who is moving between two nodes. The node that a back end has
@@ -117,7 +118,7 @@ func detailed(code connect.Code, detail *apipb.ErrorDetail, text string) *connec
 	return err
 }
 
-// Detail returns the detail of an error; false: it has none.
+// Detail returns the detail of an error, and reports whether there is one.
 func Detail(err error) (*apipb.ErrorDetail, bool) {
 	e, ok := errors.AsType[*connect.Error](err)
 	if !ok {
@@ -133,7 +134,7 @@ func Detail(err error) (*apipb.ErrorDetail, bool) {
 	return nil, false
 }
 
-// Typed converts any error to one of the API. All responses pass through it.
+// Typed converts any error to an API error. All responses pass through it.
 func Typed(err error) error {
 	switch e, ok := errors.AsType[*connect.Error](err); {
 	case err == nil:

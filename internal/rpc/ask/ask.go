@@ -48,13 +48,13 @@ type Error struct {
 // Error implements error.
 func (e *Error) Error() string { return e.Message }
 
-// The errors of [Asker.Ask] beside an [*Error].
+// The errors of [Asker.Ask] other than an [*Error].
 var (
-	// ErrNoAnswer: the response did not come in time. The request may have been served, or may still be.
+	// ErrNoAnswer means that the response did not come in time. The request may have been served, or may still be served.
 	ErrNoAnswer = errors.New("ask: no answer from the other node: it may be dying; try again")
-	// ErrNotSent: the request did not leave this node.
+	// ErrNotSent means that the request did not leave this node.
 	ErrNotSent = errors.New("ask: the other node cannot be reached: try again")
-	// ErrTooMany: too many requests wait for answers.
+	// ErrTooMany means that too many requests wait for answers.
 	ErrTooMany = errors.New("ask: too many requests wait for answers: try again later")
 )
 
@@ -78,7 +78,7 @@ type Config struct {
 	MaxServing int
 	// MaxTime limits how long a request of another node is served; the default is 30 s.
 	MaxTime time.Duration
-	// Logger gets panics of handlers; the default discards them.
+	// Logger gets panics of handlers. By default nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -113,17 +113,17 @@ func New(config Config) *Asker {
 	return a
 }
 
-// Close cancels the requests that are being served, and those that wait for a response.
+// Close cancels the requests that are being served, and the requests that wait for a response.
 func (a *Asker) Close() { a.cancel() }
 
-// Ask sends a request with send and waits for its response until ctx is done, which should have a deadline. The error
-// is an [*Error], or wraps one of the errors of this package.
+// Ask sends a request with send and waits for its response until ctx is done. ctx should have a deadline. The error is
+// an [*Error], or wraps one of the errors of this package.
 func (a *Asker) Ask(ctx context.Context, send func(*Request) error, method string, body []byte) ([]byte, error) {
 	return a.AskRepeatedly(ctx, 0, send, method, body)
 }
 
-// AskRepeatedly is [Asker.Ask] for requests that may be served twice: after each interval without a response it calls
-// send again, which may choose another node. 0: it does not repeat.
+// AskRepeatedly is [Asker.Ask] for requests that may be served twice. After each interval without a response it calls
+// send again, which may choose another node. With an interval of 0 it does not repeat.
 func (a *Asker) AskRepeatedly(
 	ctx context.Context, interval time.Duration, send func(*Request) error, method string, body []byte,
 ) ([]byte, error) {
@@ -183,7 +183,7 @@ func (a *Asker) removeWaiting(id uint64) {
 	delete(a.waiting, id)
 }
 
-// HandleResponse handles a response of another node.
+// HandleResponse handles a response from another node.
 func (a *Asker) HandleResponse(r *Response) {
 	a.mu.Lock()
 	answer := a.waiting[r.ID]
@@ -194,7 +194,7 @@ func (a *Asker) HandleResponse(r *Response) {
 	}
 }
 
-// HandleRequest serves a request of another node on its own goroutine, and sends the response. An [*Error] is sent as
+// HandleRequest serves a request from another node on its own goroutine, and sends the response. An [*Error] is sent as
 // it is, any other error as internal.
 func (a *Asker) HandleRequest(r *Request, serve Handler) {
 	a.mu.Lock()

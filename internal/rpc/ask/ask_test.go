@@ -137,7 +137,7 @@ func TestAskIsServedNoLongerThanItIsWaitedFor(t *testing.T) {
 	})
 }
 
-// TestAskRepeatedly: a lost request is repeated, and its first response counts.
+// TestAskRepeatedly: a lost request is repeated, and its first response is used.
 func TestAskRepeatedly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var served atomic.Int32

@@ -1,6 +1,5 @@
-// Package ask sends requests from one node to another, over the routes of package cluster,
-// and waits for the response. It serves people and back ends. Messages between actors need no
-// response, and do not use it.
+// Package ask sends requests from one node to another, over the routes of package cluster, and waits for the response.
+// It is for requests of operators and back ends. Messages between actors need no response, and do not use it.
 //
 //	asker := ask.New(ask.Config{Self: "a", Reply: reply})
 //	body, err := asker.Ask(ctx, send, "GetUser", request)
@@ -10,12 +9,12 @@
 //
 // # Guarantees
 //
-// A request of Ask is served at most once, and answered at most once. It is not repeated: without a response,
-// as a message was lost or a node has died, Ask returns [ErrNoAnswer], and the caller tries again if the request may
-// be served twice. AskRepeatedly does that by itself; its first response counts. A deadline is sent as the time that
-// remains.
+// A request of Ask is served at most once, and answered at most once. It is not repeated. If no response arrives
+// because a message was lost or a node has died, Ask returns [ErrNoAnswer]. The caller may then try again if the
+// request can safely be served twice. AskRepeatedly does that by itself, and uses the first response. A deadline is
+// sent as the time that remains.
 //
 // Ask, HandleRequest and what they call are safe for concurrent use. HandleRequest never blocks. The requests that wait
-// for a response, and those served at once for other nodes, are limited; above the limit a request is rejected with
-// [Unavailable].
+// for a response, and the requests that are served at once for other nodes, are limited. Above the limit a request is
+// rejected with [Unavailable].
 package ask

@@ -50,7 +50,8 @@ type decoder struct {
 
 var decoders = sync.Pool{New: func() any { return new(decoder) }}
 
-// allowDuplicates turns off a slow check. The method once finds duplicates instead, also under two names of a field.
+// allowDuplicates turns off a slow check. Instead, the method decoder.once finds duplicates, even if they use the two
+// different names of a field.
 var allowDuplicates = jsontext.AllowDuplicateNames(true)
 
 func (d *decoder) reset(data []byte) {

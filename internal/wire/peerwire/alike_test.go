@@ -24,7 +24,7 @@ type failer interface {
 	Fatalf(format string, args ...any)
 }
 
-// writesAlike returns what a message is encoded as.
+// writesAlike returns the encoding of a message.
 func writesAlike(t failer, m *facts.Message) []byte {
 	t.Helper()
 	got, err := codecAt(now).Append(nil, peerwire.KindHome, m)

@@ -28,7 +28,7 @@ const (
 // ErrMalformed is wrapped by the errors of messages that no version can have sent.
 var ErrMalformed = errors.New("peerwire: malformed message")
 
-// malformed returns an error that wraps ErrMalformed. The error is logged, so its arguments must not contain bytes of
+// malformed returns an error that wraps ErrMalformed. The error is logged, so its arguments must not contain bytes from
 // the peer.
 func malformed(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrMalformed, fmt.Sprintf(format, args...))
@@ -39,7 +39,7 @@ func unknown(what string) error { return fmt.Errorf("peerwire: %w: %s", cluster.
 
 // Codec implements [cluster.Codec] for the messages between nodes.
 type Codec struct {
-	// Now returns the time of the node's clock, the same as that of its actors. Required.
+	// Now returns the time of the node's clock, which must be the clock that its actors use. Required.
 	Now func() invitation.Time
 	// Pool makes the decoded messages between homes. It may be nil.
 	Pool *facts.Pool
@@ -142,7 +142,7 @@ func (c Codec) parse(kind cluster.Kind, data []byte) (any, error) {
 	return nil, unknown("kind of envelope")
 }
 
-// DecodeAged is [Codec.Decode] for a message that was written so long ago. It implements [cluster.AgedDecoder].
+// DecodeAged is [Codec.Decode] for a message that was delayed by age. It implements [cluster.AgedDecoder].
 func (c Codec) DecodeAged(kind cluster.Kind, data []byte, age time.Duration) (any, error) {
 	written := c.Now().Add(-age)
 	payload, err := Codec{Now: func() invitation.Time { return written }, Pool: c.Pool}.Decode(kind, data)
@@ -162,8 +162,8 @@ func (c Codec) DecodeAged(kind cluster.Kind, data []byte, age time.Duration) (an
 	return payload, nil
 }
 
-// maxDuration is the largest encoded duration, so that adding it to a time cannot overflow. Longer ones, like the time
-// since a device connected, are reduced to it.
+// maxDuration is the largest encoded duration, so that adding it to a time cannot overflow. Longer durations, like the
+// time since a device connected, are reduced to it.
 const maxDuration = 1_000 * time.Hour
 
 func microseconds(d time.Duration) int64 { return int64(d / time.Microsecond) }
@@ -174,7 +174,7 @@ func duration(us int64) time.Duration {
 }
 
 // remaining returns the time until a deadline in µs, nil for never. It is rounded down, so that decoding and encoding
-// again gives the same.
+// again gives the same value.
 func remaining(deadline, now invitation.Time) *int64 {
 	if deadline == 0 {
 		return nil

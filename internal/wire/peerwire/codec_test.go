@@ -19,8 +19,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// TestTimes: the receiver's clock has another origin, and what remains, or has passed, is the same on it, less what the
-// message was held back for.
+// TestTimes: the receiver's clock has another origin. Remaining and elapsed times are the same on that clock, apart
+// from the time for which the message was delayed.
 func TestTimes(t *testing.T) {
 	const theirs, age, long = invitation.Time(10_000 * time.Hour), 3 * time.Second, 1_000 * time.Hour
 	for _, c := range []struct{ ours, want invitation.Time }{
@@ -43,7 +43,7 @@ func TestTimes(t *testing.T) {
 		if err != nil || got.(*facts.Message).Register.ConnectedAt != c.want {
 			t.Errorf("%d, held back, arrives as %+v, %v; want %d", c.ours, got, err, c.want)
 		}
-		// On a clock that has just begun what has passed is not what never was.
+		// On a clock that has just started, a time in the past must not be decoded as "never".
 		got, err = codecAt(1).Decode(peerwire.KindHome, data)
 		if err != nil || (got.(*facts.Message).Register.ConnectedAt == 0) != (c.ours == 0) {
 			t.Errorf("%d arrives at the origin as %+v, %v", c.ours, got, err)
@@ -51,7 +51,7 @@ func TestTimes(t *testing.T) {
 	}
 }
 
-// TestHeldBack: in what else travels, time goes by while it is held back, too.
+// TestHeldBack: the times in other messages are also adjusted for the delay of the message.
 func TestHeldBack(t *testing.T) {
 	const age = 3 * time.Second
 	for name, c := range map[string]struct {
@@ -72,7 +72,7 @@ func TestHeldBack(t *testing.T) {
 	}
 }
 
-// TestNotForPeers are mistakes of the program.
+// TestNotForPeers checks the errors for payloads that a program must not send to peers.
 func TestNotForPeers(t *testing.T) {
 	for name, s := range map[string]sample{
 		"nothing":        {peerwire.KindHome, &facts.Message{From: aliceHome, To: bobEntry}},
@@ -150,7 +150,7 @@ func TestMalformed(t *testing.T) {
 	}
 }
 
-// TestOutcomesRefuse: of a list of outcomes those are left out that only a newer version can have written.
+// TestOutcomesRefuse: outcomes that only a newer version can have written are left out of a list.
 func TestOutcomesRefuse(t *testing.T) {
 	ok := func() *peerpb.RememberedOutcome {
 		return &peerpb.RememberedOutcome{InvitationId: sampleID[:], Side: 1, Caller: "alice", Callee: "bob"}
@@ -252,7 +252,7 @@ func BenchmarkCodec(b *testing.B) {
 	}
 }
 
-// FuzzBodies is FuzzDecode for what nodes ask each other: no input causes a panic or an untyped error.
+// FuzzBodies is FuzzDecode for the requests between nodes: no input causes a panic or an untyped error.
 func FuzzBodies(f *testing.F) {
 	all := bodies()
 	for _, b := range all {

@@ -14,7 +14,7 @@ const (
 	maxSinks    = 64
 )
 
-// Events is a message between two nodes about replicas of events. Exactly one field is set, beside From.
+// Events is a message between two nodes about replicas of events. Exactly one field is set, in addition to From.
 type Events struct {
 	From      string // the sending node
 	Copy      *events.Undelivered

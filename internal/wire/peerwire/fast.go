@@ -9,10 +9,10 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// The messages that every call causes, those between homes and those about replicas, take the fast path: the code that
-// vtprotobuf generates. That code does not check that strings are UTF-8, so this file does. All other messages, and
-// every message that the fast path rejects, are left to the protobuf library. A new kind of message therefore needs no
-// change here.
+// Every call causes messages between homes and messages about replicas. These take the fast path, which is the code
+// that vtprotobuf generates. That code does not check that strings are UTF-8, so this file does. All other messages,
+// and every message that the fast path rejects, are left to the protobuf library. A new kind of message therefore needs
+// no change here.
 
 // appendFast is Append on the fast path. If ok is false, the caller must use the library.
 func (c Codec) appendFast(buf []byte, kind cluster.Kind, payload any) (out []byte, ok bool) {

@@ -24,7 +24,7 @@ var writeGolden = flag.Bool("write-golden", false, "write the golden files of sa
 
 var goldenDir = filepath.Join("..", "..", "..", "messages", "testdata", "peer")
 
-// golden returns what a node wrote once. If there is no such file, write makes it.
+// golden returns the content of a golden file. If there is no such file, write makes it.
 func golden(t testing.TB, name string, write func() ([]byte, error)) []byte {
 	t.Helper()
 	file := filepath.Join(goldenDir, name+".binpb")
@@ -65,7 +65,8 @@ func (s sample) proto() proto.Message {
 	}
 }
 
-// TestGolden decodes what a node wrote once and encodes it again: nodes of two versions understand each other.
+// TestGolden decodes the golden files and encodes them again, to check that nodes of two versions understand each
+// other.
 func TestGolden(t *testing.T) {
 	for name, want := range samples {
 		data := want.golden(t, name)
@@ -127,7 +128,7 @@ var rungOutcomes = []outcomes.Outcome{
 	},
 }
 
-// body is what a question or an answer between nodes consists of.
+// body is the body of a request or a response between nodes.
 type body struct {
 	message proto.Message // of payload
 	payload any
@@ -171,7 +172,7 @@ func (b *body) golden(t *testing.T, name string) (data []byte, m proto.Message) 
 	return data, m
 }
 
-// TestGoldenBodies is TestGolden for what nodes ask each other.
+// TestGoldenBodies is TestGolden for the requests between nodes.
 func TestGoldenBodies(t *testing.T) {
 	for name, want := range bodies() {
 		_, m := want.golden(t, name)
@@ -184,7 +185,7 @@ func TestGoldenBodies(t *testing.T) {
 	}
 }
 
-// TestGoldenIsComplete asks for a golden file that sets each field, and for a sample behind each file.
+// TestGoldenIsComplete requires a golden file that sets each field, and a sample for each file.
 func TestGoldenIsComplete(t *testing.T) {
 	seen, names := map[protoreflect.FullName]bool{}, map[string]bool{}
 	for name, s := range samples {

@@ -17,8 +17,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// fill sets what is not set in a value, each field to something that is not its zero value, so that a field
-// that does not travel shows.
+// fill sets each unset field of a value to something other than its zero value, so that a field that is not encoded is
+// noticed.
 func fill(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -105,7 +105,7 @@ func TestHomeMessages(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %v %s", name, err, difference("Message", reflect.ValueOf(got), reflect.ValueOf(want)))
 		}
-		// The receiver's clock is an hour ahead, and the message was under way for a second.
+		// The receiver's clock is an hour ahead, and the message was in transit for a second.
 		got, err = codecAt(now.Add(time.Hour)).DecodeAged(peerwire.KindHome, data, time.Second)
 		if shifted := want.Shift(time.Hour - time.Second); err != nil || !reflect.DeepEqual(got, shifted) {
 			t.Errorf("%s, an hour later: %v %s", name, err,

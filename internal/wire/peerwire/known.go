@@ -29,7 +29,7 @@ type KnownInvitation struct {
 	Sent, Reached invitation.Time // when it was sent and its stage was reached; 0: unknown
 }
 
-// Add adds the result of another node. If both have an invitation, the later stage stays.
+// Add adds the result of another node. If both have an invitation, the later stage wins.
 func (k *Known) Add(other *Known) {
 	k.Devices = append(k.Devices, other.Devices...)
 	for _, o := range other.Invitations {

@@ -34,7 +34,7 @@ func known() *peerwire.Known {
 	}
 }
 
-// TestKnown: another node reads what one knows, on a clock of its own.
+// TestKnown: another node decodes a Known, using its own clock.
 func TestKnown(t *testing.T) {
 	want := known()
 	message := peerwire.KnownMessage(want, now)
@@ -54,7 +54,7 @@ func TestKnown(t *testing.T) {
 	}
 }
 
-// TestKnownAdd: of what several nodes know of an invitation, the furthest counts.
+// TestKnownAdd: if several nodes know an invitation, the latest stage wins.
 func TestKnownAdd(t *testing.T) {
 	all, ringing := new(peerwire.Known), known()
 	ringing.Devices = nil

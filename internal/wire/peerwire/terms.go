@@ -5,7 +5,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// termsMessage returns nil for nil.
+// termsMessage converts terms for the wire. It returns nil for nil.
 func termsMessage(t *invitation.Terms) *peerpb.Terms { return new(termsScratch).set(t) }
 
 // set returns nil for nil.
@@ -29,7 +29,7 @@ func (s *termsScratch) set(t *invitation.Terms) *peerpb.Terms {
 	return &s.terms
 }
 
-// terms returns nil for nil.
+// terms is the inverse of termsMessage. It returns nil for nil.
 func terms(p *peerpb.Terms) (*invitation.Terms, error) {
 	if p == nil {
 		return nil, nil //nolint:nilnil // terms are optional
@@ -51,7 +51,7 @@ func terms(p *peerpb.Terms) (*invitation.Terms, error) {
 	}, nil
 }
 
-// setTimers returns nil for the zero value: the deployment's timers.
+// setTimers returns nil for the zero value, which stands for the deployment's timers.
 func (s *termsScratch) setTimers(t invitation.Timers) *peerpb.Timers {
 	if t == (invitation.Timers{}) {
 		return nil
