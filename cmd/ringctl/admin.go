@@ -9,14 +9,14 @@ import (
 	"strings"
 )
 
-// defaultAdmin is the default admin address of a node on this machine.
+// defaultAdmin is the default operator address of a node on this machine.
 const defaultAdmin = "http://127.0.0.1:9090"
 
 // maxAnswer limits how much of a node's response is shown.
 const maxAnswer = 4 << 10
 
-// acceptMembers tells one node that the members it sees are all there are. The request goes to the admin address, as a
-// node without a quorum does not serve the API.
+// acceptMembers tells one node that the members it sees are the whole cluster. The request goes to the operator
+// address, because a node without a quorum does not serve the API.
 func acceptMembers(ctx context.Context, o *apiOptions, token string, out io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -38,7 +38,7 @@ const (
 	defaultAPI     = "http://127.0.0.1:9190"
 	requestTimeout = 15 * time.Second
 	pageSize       = 100
-	maxPages       = 20 // limit of a list
+	maxPages       = 20 // the most pages that are read of one list
 )
 
 // apiOptions are the flags of the API's commands.
@@ -48,7 +48,7 @@ type apiOptions struct {
 	output    string
 	token     string
 	from      string
-	to        values // several: a team
+	to        values // several callees make a team
 	open      bool
 	key       string
 	content   string
@@ -110,8 +110,8 @@ func parseAPI(args []string) (*apiOptions, []string, error) {
 	}
 }
 
-// isDashedID reports whether an argument that begins with - is an id, like -100123: it is, where the command in words
-// takes one.
+// isDashedID reports whether an argument that begins with - is an id, such as -100123. That is the case if the command
+// in words expects an id at this position.
 func isDashedID(words []string, text string) bool {
 	if len(words) == 0 || strings.HasPrefix(text, "--") {
 		return false
@@ -373,7 +373,8 @@ func (o *apiOptions) sendGroup() *apipb.SendGroupRequest {
 	}
 }
 
-// timersMessage returns the timers of the flags, nil for the deployment's.
+// timersMessage returns the timers that the flags set. It returns nil if they set none, so that the deployment's
+// defaults apply.
 func (o *apiOptions) timersMessage() *clientpb.Timers {
 	if o.timers == [3]time.Duration{} {
 		return nil
@@ -384,7 +385,7 @@ func (o *apiOptions) timersMessage() *clientpb.Timers {
 	}
 }
 
-// show prints a response as JSON or with table.
+// show prints a response as JSON, or by calling table.
 func show[T any, M interface {
 	*T
 	proto.Message
@@ -409,7 +410,7 @@ func (c *apiClient) json(m proto.Message) error {
 	return nil
 }
 
-// asJSON returns the JSON of a message, compacted: protojson adds blanks at random.
+// asJSON returns the JSON of a message. It compacts the JSON because protojson adds spaces at random.
 func asJSON(m proto.Message) (json.RawMessage, error) {
 	text, err := protojson.MarshalOptions{EmitUnpopulated: true}.Marshal(m)
 	if err != nil {
@@ -508,7 +509,7 @@ func allPages(next func(token string) ([]*apipb.UserInvitation, string, error)) 
 	return all, nil
 }
 
-// end ends a user's session, or one device.
+// end logs out all devices of a user, or one device.
 func (c *apiClient) end(ctx context.Context, words []string) error {
 	if len(words) == 2 {
 		r, err := c.users.EndDevice(ctx, connect.NewRequest(&apipb.EndDeviceRequest{User: words[0], Device: words[1]}))

@@ -54,7 +54,7 @@ func runDemo(ctx context.Context, o *options, out io.Writer) error {
 		rings <- r
 		switch r.Content() {
 		case contentAccept:
-			_ = r.Accept(ctx, "with pleasure") // the trace shows an error
+			_ = r.Accept(ctx, "with pleasure") // an error is printed by the trace
 		case contentRefuse:
 			_ = r.Refuse(ctx, "in a meeting")
 		}

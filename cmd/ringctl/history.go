@@ -20,7 +20,7 @@ const historySize = 20
 type storedHistory struct {
 	records []*apipb.HistoryRecord
 	more    bool
-	err     error // why a node with a history could not read it
+	err     error // set if the node keeps a history but could not read it
 }
 
 // storedHistory reads a user's history. It is empty if the node keeps none, or is of an earlier version.

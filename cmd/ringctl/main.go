@@ -1,7 +1,7 @@
-// Command ringctl is a phone for a terminal: it logs in as a user, calls, accepts, refuses and
-// cancels, and prints the state changes of both sides. `ringctl demo` rings from one user to another against
-// a running node and prints the handshake of both sides. Its other commands speak to the API for back ends and
-// operators (docs/api.md): they look up, send and cancel on behalf of users, end sessions, and drain nodes.
+// Command ringctl is a phone for a terminal: it logs in as a user, calls, accepts, refuses and cancels, and prints the
+// state changes of both sides. `ringctl demo` rings from one user to another against a running node and prints the
+// handshake of both sides. Its other commands call the API for back ends and operators (docs/api.md): they look up,
+// send and cancel on behalf of users, end sessions, and drain nodes.
 package main
 
 import (
@@ -112,8 +112,8 @@ func (v *values) Set(s string) error {
 }
 
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	// The output has texts of users and of back ends. These writers make all of it safe for a terminal, but they keep line
-	// ends: use printable.Text or %q for such a text, so that it cannot add a line.
+	// The output contains text from users and back ends. These writers make it safe for a terminal, but they keep line
+	// ends. Format such text with printable.Text or %q, so that it cannot add a line.
 	stdout, stderr = printable.Writer(stdout), printable.Writer(stderr)
 	if isAPICommand(args) {
 		return runAPI(ctx, args, stdout, stderr)

@@ -218,7 +218,8 @@ func (h *handset) team(rest string) error {
 	return g.Send(h.ctx)
 }
 
-// pick returns the invitation whose number rest begins with, or else the newest live one, and the remaining text.
+// pick returns the invitation whose number is the first word of rest, and the remaining text. Without a number it picks
+// the newest live invitation.
 func pick[T any](h *handset, rest string, live func(T) bool) (T, string, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

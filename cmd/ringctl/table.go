@@ -101,7 +101,7 @@ func (c *apiClient) user(u *apipb.User, live, outcomes []*apipb.UserInvitation) 
 		fmt.Fprintf(c.out, "\nnode %s makes a call on behalf of the user\n", node)
 	}
 	c.list("LIVE", slices.DeleteFunc(live, func(i *apipb.UserInvitation) bool {
-		return i.GetInvitation().GetStage() == apipb.Stage_STAGE_ENDED // only waits for a device's report
+		return i.GetInvitation().GetStage() == apipb.Stage_STAGE_ENDED // it is only kept until a device reports
 	}))
 	c.list("OUTCOME", outcomes)
 }

@@ -50,7 +50,8 @@ func (t *trace) observer(user invitation.User) func(client.Observation) {
 	}
 }
 
-// withAnswerState returns o with the state after the answer to a send; the client reports the state before it.
+// withAnswerState returns o with the state that follows the answer to a send. The client reports the state from before
+// the answer.
 func withAnswerState(o client.Observation) client.Observation {
 	if o.Step == client.StepAnswered && o.Request == invitation.Send && o.Err == nil &&
 		o.LocalState == invitation.LocalIdle {
@@ -102,7 +103,7 @@ func (t *trace) describe(o client.Observation) string {
 	return ""
 }
 
-// state returns the state of the invitation, "" if it is the last one printed.
+// state returns the state of the invitation, or "" if that state was the last one printed.
 func (t *trace) state(o client.Observation) string {
 	var call any
 	var text string
