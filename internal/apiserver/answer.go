@@ -35,7 +35,7 @@ func (s answers) RefuseInvitation(
 	return connect.NewResponse(&apipb.RefuseInvitationResponse{Invitation: found}), nil
 }
 
-// answer accepts or refuses an invitation for its callee, and returns it after its end.
+// answer accepts or refuses an invitation for its callee, and returns the invitation once it has an outcome.
 func (s answers) answer(ctx context.Context, text, response string, accept bool) (*apipb.Invitation, error) {
 	id, err := parseIDField(text)
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// answerAnywhere accepts or refuses an invitation for its callee, and returns it after its end. do calls a method on
-// the owner of a shard. If the invitation has ended otherwise, or a device of the callee has accepted it, the error is
-// ALREADY_END.
+// answerAnywhere accepts or refuses an invitation for its callee, and returns the invitation once it has an outcome. do
+// calls a method on the owner of a shard. The error is ALREADY_END if the invitation has a different outcome, or if a
+// device of the callee has accepted it.
 func answerAnywhere(
 	ctx context.Context, do func(context.Context, invitation.Shard, string, proto.Message) (proto.Message, error),
 	id invitation.ID, response string, accept bool,

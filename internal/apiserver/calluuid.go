@@ -13,7 +13,7 @@ import (
 )
 
 // addCallUUIDs sets call_uuid in all invitations of a response. The node that received the request does this, because
-// the node that has the invitation may be of an older version, which lacks the field.
+// the node that has the invitation may run an older version that lacks the field.
 func addCallUUIDs(response any) {
 	switch m := response.(type) {
 	case *apipb.Invitation:
@@ -36,10 +36,11 @@ func addCallUUIDs(response any) {
 	}
 }
 
-// warningHeader is the response header that names a probable mistake in a request that did not fail because of it.
+// warningHeader is the response header that names a probable mistake in a request, if the mistake did not make the
+// request fail.
 const warningHeader = "Ringfleet-Warning"
 
-// callUUIDHint explains why an invitation was not found by a text for which looksLikeCallUUID is true.
+// callUUIDHint explains why no invitation was found for an id that satisfies looksLikeCallUUID.
 const callUUIDHint = "this looks like a call_uuid, which cannot be converted back to an id: pass the invitation's id"
 
 // looksLikeCallUUID reports whether text has the version and the variant of a call_uuid. One uuid in 64 has them, too,

@@ -12,9 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// codec encodes and decodes messages. It turns a malformed body into a message with the field unread, so that the guard
-// counts and logs the request, and answers with an error of the API. It removes unknown fields (see markIgnored), and
-// an empty JSON body is an empty message.
+// codec encodes and decodes messages. It turns a malformed body into a message that has the field number unread, so
+// that the guard still counts and logs the request and answers with an API error. It removes unknown fields (see
+// markIgnored). An empty JSON body decodes to an empty message.
 type codec struct {
 	name string
 	json bool
@@ -70,17 +70,18 @@ func (c codec) decode(data []byte, m proto.Message) (ignored []string, err error
 	return unknownJSONFields(data, m.ProtoReflect().Descriptor(), ""), nil
 }
 
-// unread is a field number that no message uses. In a message for a malformed body the field has the place of the
-// error.
+// unread is a field number that no message uses. In the message for a malformed body, this field holds the position of
+// the error.
 const unread protowire.Number = 536_870_911
 
-// The places in protobuf's errors about JSON. The rest of their text is not used, as it may quote the body.
+// These patterns find the position in protobuf's errors about JSON. The rest of the error text is not used, because it
+// may quote the body.
 var (
 	jsonPlace = regexp.MustCompile(`\(line (\d+):(\d+)\)`)
 	jsonField = regexp.MustCompile(`field "?(\w+)`)
 )
 
-// placeOf returns the place in the body that an error is about, if the error has it.
+// placeOf returns the position in the body that an error refers to, if the error names one.
 func placeOf(err error) string {
 	if strings.HasSuffix(err.Error(), io.ErrUnexpectedEOF.Error()) { // protobuf does not wrap it
 		return `: it ends too early, or has half of a character, as \ud83d`
@@ -96,7 +97,7 @@ func placeOf(err error) string {
 	return text
 }
 
-// readable returns the error for a message of a malformed body. Its text does not quote the body.
+// readable returns an error if the message was decoded from a malformed body. The error does not quote the body.
 func readable(message any) error {
 	m, ok := message.(proto.Message)
 	if ok && len(m.ProtoReflect().GetUnknown()) > 0 { // only unread is left after takeIgnored
@@ -110,7 +111,7 @@ func readable(message any) error {
 // IsBinary reports whether the messages need base64 in a URL.
 func (c codec) IsBinary() bool { return !c.json }
 
-// MarshalStable is Marshal, as no cache compares messages.
+// MarshalStable is the same as Marshal, because no cache compares messages.
 func (c codec) MarshalStable(message any) ([]byte, error) { return c.Marshal(message) }
 
 var _ connect.Codec = codec{}

@@ -33,7 +33,7 @@ func (l *Links) withCORS(method string, next http.HandlerFunc) http.HandlerFunc 
 	}
 }
 
-// HandlePost adds the handler of a further kind of signed link, to which pages may post. The handler checks the method
+// HandlePost adds the handler for another kind of signed link, to which pages may post. The handler checks the method
 // and the signature.
 func (l *Links) HandlePost(mux *http.ServeMux, path string, handler http.HandlerFunc) {
 	mux.HandleFunc(path, l.withCORS(http.MethodPost, handler))

@@ -69,7 +69,7 @@ func ExplainHandler(backend Backend) http.Handler {
 
 const (
 	maxReports = 10
-	// partTimeout bounds the wait for each part of an explanation, and explainTimeout that for all of them.
+	// partTimeout bounds the wait for each part of an explanation, and explainTimeout bounds the total wait.
 	partTimeout    = 1500 * time.Millisecond
 	explainTimeout = 8 * time.Second
 )
@@ -81,7 +81,8 @@ type inquiry struct {
 	missing []string
 }
 
-// ask returns one part. It returns nil if that fails, if there is none, or if the node does not have the feature.
+// ask returns one part of the explanation. It returns nil if the request fails, if the part does not exist, or if the
+// node lacks the feature.
 func ask[Out any](ctx context.Context, q *inquiry, what string, to Target, method string, r proto.Message) *Out {
 	ctx, cancel := context.WithTimeout(ctx, partTimeout)
 	defer cancel()
@@ -153,8 +154,8 @@ func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainReques
 	return out, nil
 }
 
-// callsTo returns the latest invitations to a user, or only the named one. An invitation may be live, among the outcomes
-// and in the history. The outcomes have the most details, so they come first.
+// callsTo returns the latest invitations to a user, or only the named one. The same invitation may be found among the
+// live invitations, among the outcomes and in the history. The outcomes have the most details, so they take precedence.
 func (q *inquiry) callsTo(
 	ctx context.Context, owner Target, user string, named *apipb.Invitation, pushes []*apipb.PushRecord,
 ) []*apipb.Invitation {
@@ -181,7 +182,7 @@ func (q *inquiry) callsTo(
 	for _, i := range live.GetInvitations() {
 		add(i.GetInvitation())
 	}
-	// No home of an offline user has a live invitation, but the latest push names it.
+	// If the user is offline, no home has the live invitation, but the latest push names it.
 	for _, p := range slices.Backward(pushes) {
 		id := p.GetInvitationId()
 		to, err := targetOfInvitation(&id)

@@ -58,7 +58,7 @@ var scopes = map[string]string{
 	"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo": ScopeRead,
 }
 
-// anonymous is the caller's name without tokens.
+// anonymous is the caller's name if the API has no tokens.
 const anonymous = "anonymous"
 
 // guard authenticates, limits, counts and logs every request. It implements connect.Interceptor.
@@ -178,7 +178,7 @@ func (g guard) end(
 	ctx context.Context, spec connect.Spec, peer connect.Peer, name string, about subject, began time.Time, err error,
 ) error {
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = apierror.New(connect.CodeDeadlineExceeded, "the deadline of the request is over") // that of the client
+		err = apierror.New(connect.CodeDeadlineExceeded, "the deadline of the request is over") // the client's deadline
 	}
 	err = apierror.Typed(err)
 	took := time.Since(began)
@@ -196,7 +196,7 @@ type subject struct {
 	ignored string // the unknown fields
 }
 
-// logRecord is what the log has of a request that is over.
+// logRecord is the data that is logged for a finished request.
 type logRecord struct {
 	subject
 	tokenName, procedure, from string
@@ -204,7 +204,7 @@ type logRecord struct {
 	err                        error
 }
 
-// log logs a request. These records are never sampled, as they are the audit log.
+// log logs a request. These records are never sampled, because they are the audit log.
 func (s *Server) log(ctx context.Context, l logRecord) {
 	level := slog.LevelInfo
 	if l.err != nil && connect.CodeOf(l.err) == connect.CodeInternal {
@@ -301,10 +301,10 @@ func newLimits(perSecond float64) *limits {
 	return &limits{rate: perSecond, buckets: map[string]*rate.Limiter{}, streams: map[string]int{}}
 }
 
-// maxBuckets bounds the names, as those of removed tokens stay.
+// maxBuckets bounds the number of names, because the buckets of removed tokens are not deleted.
 const maxBuckets = 1_024
 
-// reserve counts a request, and returns how long the caller has to wait; 0: not at all.
+// reserve counts a request, and returns how long the caller must wait, or 0 if it need not wait.
 func (l *limits) reserve(name string) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -17,7 +17,8 @@ import (
 // The API ignores unknown fields, so that a newer client works with an older node. But a misspelled field is unknown,
 // too, and changes what the request does. So the response and the log name them.
 
-// ignoredField is a field number that no message uses. The codec passes the names to the guard in it.
+// ignoredField is a field number that no message uses. The codec uses this field to pass the names of ignored fields to
+// the guard.
 const ignoredField = unread - 1
 
 // Bounds of the list of ignored fields, which a client controls.
@@ -113,7 +114,7 @@ func warnOfIgnored(header http.Header, names string) {
 // warningStream is a stream that names the ignored fields of its requests.
 type warningStream struct {
 	connect.StreamingHandlerConn
-	ignored string // of the first request, because later ones may come after the response header
+	ignored string // from the first request only, because later requests may arrive after the response header
 	started bool
 }
 

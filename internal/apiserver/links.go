@@ -23,11 +23,11 @@ import (
 const (
 	statusTimeout     = 2 * time.Second
 	declineTimeout    = 5 * time.Second
-	maxStatusRequests = 1_024 // at once
+	maxStatusRequests = 1_024 // concurrent requests
 )
 
-// ErrStatusUnknown is returned by [Links.InvitationStatus] if the node that has the invitation is unreachable, or has
-// just taken over from a lost node, and if 1,024 requests are pending. Retry.
+// ErrStatusUnknown is returned by [Links.InvitationStatus] if the node that has the invitation is unreachable or has
+// just taken over from a lost node, or if 1,024 requests are pending. The caller should retry.
 var ErrStatusUnknown = errors.New("ringfleet: the status of the invitation is temporarily unknown")
 
 // retryInterval is the time between two attempts of [Links.InvitationStatus].
@@ -38,13 +38,13 @@ const retryInterval = 300 * time.Millisecond
 type Links struct {
 	// Do calls a method on the node that owns a shard. Required.
 	Do func(ctx context.Context, shard invitation.Shard, method string, request proto.Message) (proto.Message, error)
-	// Signed checks the links. nil: there are no links.
+	// Signed checks the links. If it is nil, there are no links.
 	Signed    *events.Links
 	WallClock func() time.Time // required
 	// AllowsOrigin reports whether the page that has sent a request may read the response. Required.
 	AllowsOrigin func(*http.Request) bool
 
-	pending atomic.Int32 // questions
+	pending atomic.Int32 // status requests in progress
 }
 
 // Register adds the handlers for signed links.
@@ -56,8 +56,8 @@ func (l *Links) Register(mux *http.ServeMux) {
 	mux.HandleFunc(events.RingingPath, l.withCORS(http.MethodPost, l.serveRinging))
 }
 
-// InvitationStatus returns the status of an invitation. It retries until ctx is done, which should have a deadline. The
-// error is [ErrStatusUnknown], joined with the error of ctx.
+// InvitationStatus returns the status of an invitation. It retries until ctx is done, so ctx should have a deadline.
+// The error is [ErrStatusUnknown], joined with the error of ctx.
 func (l *Links) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
 	defer l.pending.Add(-1)
 	if l.pending.Add(1) > maxStatusRequests {
@@ -75,7 +75,7 @@ func (l *Links) InvitationStatus(ctx context.Context, id invitation.ID) (events.
 		select {
 		case <-ctx.Done():
 			return events.Validity{}, errors.Join(ErrStatusUnknown, ctx.Err())
-		case <-time.After(retryInterval): // the nodes are recovering it
+		case <-time.After(retryInterval): // the nodes are recovering the invitation
 		}
 	}
 }
@@ -107,8 +107,8 @@ func (l *Links) serveLink(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// checkLink returns the invitation of a signed link. check is for its kind. If the link is invalid, checkLink answers
-// the request.
+// checkLink returns the invitation of a signed link. check verifies this kind of link. If the link is invalid,
+// checkLink answers the request.
 func (l *Links) checkLink(
 	w http.ResponseWriter, r *http.Request, check func(*http.Request, time.Time) (invitation.ID, error),
 ) (id invitation.ID, ok bool) {
@@ -122,8 +122,8 @@ func (l *Links) checkLink(
 	return id, err == nil
 }
 
-// serveDecline refuses the invitation of a signed link. The request's body is the response for the caller. The answer
-// is the status after that, because the invitation may have been answered before.
+// serveDecline refuses the invitation of a signed link. The request's body is the response for the caller. It answers
+// with the resulting status, because the invitation may have been answered before.
 func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost { // link previews must not decline calls
 		w.Header().Set("Allow", http.MethodPost)
@@ -152,8 +152,8 @@ func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 	l.ServeStatus(w, r, id)
 }
 
-// serveRinging acknowledges the invitation of a signed link, and answers with the status after that. The status is
-// still SENT if an older member has the invitation or owns its shard.
+// serveRinging acknowledges the invitation of a signed link, and answers with the resulting status. The status is still
+// SENT if an older member has the invitation or owns its shard.
 func (l *Links) serveRinging(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
@@ -200,5 +200,5 @@ func (l *Links) ServeStatus(w http.ResponseWriter, r *http.Request, id invitatio
 func writeValidity(w http.ResponseWriter, v events.Validity) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	_ = json.NewEncoder(w).Encode(v) // the client has gone
+	_ = json.NewEncoder(w).Encode(v) // an error means that the client has gone
 }

@@ -26,7 +26,7 @@ func newMetrics() *metrics {
 	}
 }
 
-// observe counts a request. Procedures are those of the schema, so labels are bounded.
+// observe counts a request. Only the schema's procedures occur, so the number of labels is bounded.
 func (m *metrics) observe(procedure, code string, took time.Duration) {
 	m.requests.WithLabelValues(procedure, code).Inc()
 	m.took.WithLabelValues(procedure).Observe(took.Seconds())

@@ -26,29 +26,29 @@ const (
 	ScopeAdmin = "admin" // end sessions and devices, drain nodes
 )
 
-// Scopes are all of them, for a file of tokens.
+// Scopes lists all scopes, for reading a token file.
 var Scopes = []string{ScopeRead, ScopeCall, ScopeAdmin}
 
-// Target is the node that handles a request: that with the name Node or, if it is "", the owner of a shard.
+// Target is the node that handles a request: the node named Node or, if Node is "", the owner of Shard.
 type Target struct {
 	Node  string
 	Shard invitation.Shard
-	Here  bool // the node that has received the request, whatever the other fields say
+	Here  bool // the node that received the request; overrides the other fields
 }
 
-// Backend handles the requests: a node, and through it the cluster.
+// Backend handles the requests. It is a node, which forwards requests within the cluster.
 type Backend interface {
-	// Do calls a method on the target, and returns the response. An error should be one of package apierror; any other
+	// Do calls a method on the target, and returns the response. Errors should come from package apierror. Any other error
 	// becomes INTERNAL.
 	Do(ctx context.Context, to Target, method string, request proto.Message) (proto.Message, error)
-	// Cluster returns the cluster as this node sees it, and a channel that is closed with its next change, or when the
+	// Cluster returns the cluster as this node sees it, and a channel that is closed when the cluster next changes or the
 	// node stops serving.
 	Cluster() (*apipb.Cluster, <-chan struct{})
-	// Stopped is closed when streams have to end.
+	// Stopped is closed when streams must be closed.
 	Stopped() <-chan struct{}
 }
 
-// The defaults of [Config], and limits without a setting.
+// The defaults of [Config], and limits that cannot be configured.
 const (
 	DefaultRate    = 100
 	DefaultTimeout = 10 * time.Second
@@ -63,11 +63,12 @@ type Config struct {
 	Backend Backend
 	// Ready returns an error while the node does not serve, for health checks. The default always returns nil.
 	Ready func() error
-	// Tokens authenticates the callers. nil: anybody may call every procedure, which is only for development on loopback.
+	// Tokens authenticates the callers. If it is nil, anybody may call every procedure, which is only suitable for
+	// development on loopback.
 	Tokens *tokenfile.Tokens
 	// Rate is the limit of requests per second for each token, with a burst of twice as many. The default is 100.
 	Rate float64
-	// Timeout is for requests without a deadline of their own. The default is 10 s.
+	// Timeout applies to requests without a deadline of their own. The default is 10 s.
 	Timeout time.Duration
 	// Logger gets a record of each request, at level info. The default discards.
 	Logger *slog.Logger
@@ -132,7 +133,7 @@ func (s *Server) Handler() http.Handler {
 	return limitWriteTime(s.typeErrors(mux))
 }
 
-// writeTime is how long a client may take to read a response, or the next one of a stream.
+// writeTime is how long a client may take to read a response, or the next message of a stream.
 const writeTime = 30 * time.Second
 
 // controllerKey is the context key of the request's http.ResponseController.

@@ -18,11 +18,11 @@ import (
 
 const (
 	healthService = "/" + grpchealth.HealthV1ServiceName + "/"
-	// prober is the caller's name of health checks, which need no token.
+	// prober is the caller name that is used for health checks, which need no token.
 	prober = "health check"
 	// healthEvery is how often the health is checked for a watcher.
 	healthEvery = time.Second
-	// stopDelay is the time from the stop of the backend to the end of streams, in which watchers receive NOT_SERVING.
+	// stopDelay is how long streams stay open after the backend has stopped, so that watchers receive NOT_SERVING.
 	stopDelay = 200 * time.Millisecond
 )
 

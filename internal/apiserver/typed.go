@@ -14,9 +14,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// typeErrors gives every error response over HTTP with JSON the form of the API's errors. The library and the mux
-// refuse some requests before the guard sees them, such as those with a wrong method or that are too large.
-// typeGRPCErrors does the same for gRPC and gRPC-Web. Streams over HTTP need no change.
+// typeErrors converts every error response of HTTP with JSON to the API's error format. This is needed because the
+// library and the mux reject some requests before the guard sees them, for example requests that are too large or use
+// the wrong method. typeGRPCErrors does the same for gRPC and gRPC-Web. Streams over HTTP need no change.
 func (s *Server) typeErrors(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		kind := r.Header.Get("Content-Type")
@@ -53,7 +53,7 @@ func (s *Server) logRefusal(r *http.Request, err *connect.Error, took time.Durat
 // refusal is a ResponseWriter that holds back an error response, so that it can be replaced.
 type refusal struct {
 	http.ResponseWriter
-	status int // of the error; 0: the response is not an error, and was written
+	status int // the status of the error, or 0 if the response is no error and was passed on
 	body   bytes.Buffer
 }
 
@@ -69,7 +69,7 @@ func (h *refusal) WriteHeader(status int) {
 	h.status = status
 }
 
-// Write implements http.ResponseWriter. The held back responses are short, as they are the server's own.
+// Write implements http.ResponseWriter. The buffered responses are short, because the server itself produces them.
 func (h *refusal) Write(p []byte) (int, error) {
 	if h.status == 0 {
 		return h.ResponseWriter.Write(p)
@@ -77,8 +77,8 @@ func (h *refusal) Write(p []byte) (int, error) {
 	return h.body.Write(p)
 }
 
-// write writes the error response. If that did not have the form of the API's errors, write returns the error that has
-// replaced it, else nil.
+// write writes the error response. If the response was not in the API's error format, write replaces it and returns the
+// replacement. Otherwise it returns nil.
 func (h *refusal) write(r *http.Request) *connect.Error {
 	var answer struct {
 		Code    connect.Code      `json:"code"`
@@ -110,8 +110,8 @@ type withStatus struct {
 // WriteHeader implements http.ResponseWriter.
 func (w withStatus) WriteHeader(int) { w.ResponseWriter.WriteHeader(w.status) }
 
-// errorFor returns the HTTP status and the API's error for a refusal with this status and, if code is not 0, this code
-// and message.
+// errorFor returns the HTTP status and the API error for a request that was rejected with status. If code is not 0,
+// code and message also describe the rejection.
 func errorFor(status int, code connect.Code, message string) (int, *connect.Error) {
 	switch {
 	case status == http.StatusNotFound && code == 0:
@@ -121,7 +121,7 @@ func errorFor(status int, code connect.Code, message string) (int, *connect.Erro
 	case status == http.StatusUnsupportedMediaType:
 		return status, apierror.Call(invitation.InvalidArgument,
 			"want a body of application/json or application/proto, of a GET none, and of a stream application/connect+json")
-	case code == connect.CodeResourceExhausted: // the library has it only for large requests
+	case code == connect.CodeResourceExhausted: // the library uses this code only for large requests
 		return http.StatusRequestEntityTooLarge, apierror.New(code, "the body is larger than %d bytes", MaxRequest)
 	case code == connect.CodeUnknown: // the library could not parse the request
 		return http.StatusBadRequest, apierror.Call(invitation.InvalidArgument, "%s", message)

@@ -10,15 +10,16 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// The fields of gRPC with the result of a request: trailers or, in a gRPC-Web response without a body, headers.
+// The gRPC fields that carry the result of a request. They are trailers, except in a gRPC-Web response without a body,
+// where they are headers.
 const (
 	grpcStatus  = "Grpc-Status"
 	grpcMessage = "Grpc-Message"
 	grpcDetails = "Grpc-Status-Details-Bin"
 )
 
-// typeGRPCErrors gives gRPC and gRPC-Web errors of the library, which the guard does not see, the same code, text and
-// details as typeErrors.
+// typeGRPCErrors handles the gRPC and gRPC-Web errors that the library produces without the guard. It gives them the
+// same code, text and details as typeErrors does.
 func (s *Server) typeGRPCErrors(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
 	held := &grpcRefusal{ResponseWriter: w}
@@ -32,7 +33,7 @@ func (s *Server) typeGRPCErrors(next http.Handler, w http.ResponseWriter, r *htt
 // grpcRefusal is a ResponseWriter that adds details to an error without them.
 type grpcRefusal struct {
 	http.ResponseWriter
-	made *connect.Error // the error with details; nil: there was nothing to add
+	made *connect.Error // the error with details, or nil if there was nothing to add
 }
 
 // Unwrap is for http.ResponseController.

@@ -34,10 +34,10 @@ type Violation struct {
 // Error returns the promise and what broke it.
 func (v *Violation) Error() string { return string(v.Promise) + ": " + v.What }
 
-// Excuse has the circumstances in which docs/spec.md §7 promises less for an invitation.
+// Excuse describes the circumstances in which docs/spec.md §7 promises less for an invitation.
 type Excuse struct {
-	Partitioned bool // a failure separated the sides while the outcome was decided: the ends may differ
-	VerdictLate bool // the callee's device was away longer than the grace while its accept was undecided
+	Partitioned bool // a failure separated the sides while the outcome was decided: the outcomes may differ
+	VerdictLate bool // the callee's device was disconnected longer than the grace while its accept was undecided
 }
 
 // CheckAgreement checks P1 between the caller's device and the callee's, at any time. It returns nil if they agree so
@@ -70,8 +70,8 @@ func CheckAgreement(caller *Record, callees []*Record, excuse Excuse) *Violation
 	return nil
 }
 
-// sameKind checks that the ends on both sides are of the same kind, where an outcome has one kind (docs/spec.md §5, the
-// table of outcomes).
+// sameKind checks that both sides got the same kind of terminal event, for the outcomes that have only one kind
+// (docs/spec.md §5, the table of outcomes).
 func sameKind(caller, callee *Record, excuse Excuse) *Violation {
 	if !callee.Ended() || callee.End == caller.End {
 		return nil

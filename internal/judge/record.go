@@ -11,8 +11,8 @@ import (
 type Event struct {
 	Side   invitation.Side
 	Event  device.Event
-	State  uint8 // the state with the event, a LocalState or a RemoteState by Side
-	Code   uint8 // a LocalError or a RemoteError by Side
+	State  uint8 // the state at the event: a LocalState or a RemoteState, depending on Side
+	Code   uint8 // a LocalError or a RemoteError, depending on Side
 	Reason invitation.Reason
 }
 
@@ -40,7 +40,7 @@ func (e Event) String() string {
 // It is comparable.
 type Record struct {
 	Side     invitation.Side
-	Involved bool // the device sent it or was shown it, so it must get one terminal event
+	Involved bool // the device sent or was shown the invitation, so it must get one terminal event
 	Received bool // caller: ReceivedByPeer has fired
 	End      device.Event
 	Code     uint8
@@ -53,10 +53,10 @@ func (p *Record) Sent() { p.Side, p.Involved = invitation.Caller, true }
 // Ended reports whether the device got its terminal event.
 func (p *Record) Ended() bool { return p.End != device.NoEvent }
 
-// Open reports whether the device still has to get its terminal event.
+// Open reports whether the device is still waiting for its terminal event.
 func (p *Record) Open() bool { return p.Involved && !p.Ended() }
 
-// Observe checks that e may follow the events before it (P3), and records it. It returns nil if it may.
+// Observe checks that e may follow the events before it (P3), and records it. It returns nil if the order is valid.
 func (p *Record) Observe(e Event) *Violation {
 	switch {
 	case p.Ended():

@@ -40,8 +40,7 @@ func (n *Node) newHomes() *homes.Host {
 	return host
 }
 
-// self returns this node as a member. A restarted node is another member, except in a cluster whose members never
-// change.
+// self returns this node as a member. A restarted node is a new member, except in a cluster whose members never change.
 func (n *Node) self() facts.Member {
 	if n.config.Cluster != nil && n.config.Cluster.Fixed() {
 		return facts.NewMember(n.config.Name, 0)
@@ -121,7 +120,7 @@ func (n network) Device(conn uint64, down *invitation.Down) {
 	n.node.gateway.Deliver(conn, *down) // if the connection is gone, Detach was or will be called
 }
 
-// receive handles a message of another node.
+// receive handles a message from another node.
 func (n *Node) receive(e cluster.Envelope) error {
 	switch p := e.Payload.(type) {
 	case *facts.Message:

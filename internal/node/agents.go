@@ -26,10 +26,10 @@ func (c agentCluster) Replicate(config replica.Config[*apihandlers.Record]) *rep
 	}, config)
 }
 
-// holders returns the caller's owner and the node that would take over from it. A third holder would be wrong: its
-// acknowledgement does not show that the next owner has the record.
+// holders returns the caller's owner and the node that would take over from it. A third holder would be wrong, because
+// its acknowledgement does not show that the next owner has the record.
 func (c agentCluster) holders(e *replica.Entry[*apihandlers.Record]) []string {
-	if e.Value == nil { // it had expired when it was sent
+	if e.Value == nil { // the record had already expired when it was sent
 		return nil
 	}
 	ranked := c.node.replicas.Ranked(invitation.ShardOf(e.Value.Caller()))

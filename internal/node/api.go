@@ -77,7 +77,7 @@ func (n *Node) apiTLS() (*tls.Config, error) {
 	return cert.ServerConfig(), nil
 }
 
-// requireLocalHost refuses requests for other hosts. An API without tokens needs this against DNS rebinding: otherwise
+// requireLocalHost rejects requests for other hosts. An API without tokens needs this against DNS rebinding: otherwise
 // a web page could use it.
 func requireLocalHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	balanceEvery   = time.Second      // the interval that package balance is made for
-	sendCountEvery = 10 * time.Second // between two messages to the others with the number of connections
-	// maxMoveTries is the greatest number of devices to try in a second. Those with a call are not moved.
+	balanceEvery   = time.Second      // the interval that package balance is designed for
+	sendCountEvery = 10 * time.Second // how often the connection count is sent to the other nodes
+	// maxMoveTries is the maximum number of devices to try per second. Devices that have a call are not moved.
 	maxMoveTries = 2_500
 )
 
@@ -29,14 +29,14 @@ type balancer struct {
 	peers   *peers.Peers
 	ready   func() error
 	logger  *slog.Logger
-	enabled bool // if not, it only sends the others its number of connections
+	enabled bool // if false, it only sends its connection count to the other nodes
 
 	moved atomic.Uint64
 
 	mu     sync.Mutex
 	decide balance.Balancer
 
-	next func() (facts.Device, bool) // iterates over the devices; nil: start again
+	next func() (facts.Device, bool) // iterates over the devices; nil restarts the iteration
 	stop func()
 }
 
@@ -65,7 +65,7 @@ func (b *balancer) run(ctx context.Context) {
 	}
 }
 
-// excess returns how many devices to move now. others are the numbers of connections of the other members, if known.
+// excess returns how many devices to move now. others holds the connection counts of the other members, if known.
 func (b *balancer) excess(others []int, known bool) int {
 	if !known || len(others) == 0 {
 		return 0
@@ -80,8 +80,8 @@ func (b *balancer) excess(others []int, known bool) int {
 	return b.decide.Next(time.Now(), own, float64(sum)/float64(len(others)+1))
 }
 
-// move sends up to n devices to other nodes. It goes on where the last call has stopped, and may try every device,
-// because at a peak only few of them are between two calls.
+// move sends up to n devices to other nodes. It continues where its previous run stopped. It may try every device,
+// because at peak load only a few devices have no call.
 func (b *balancer) move(n int) {
 	ctx, cancel := context.WithTimeout(context.Background(), balanceEvery)
 	defer cancel()
@@ -94,7 +94,7 @@ func (b *balancer) move(n int) {
 	}
 }
 
-// device returns the next device; false once after the last one.
+// device returns the next device. After the last device it returns false once, and then starts over.
 func (b *balancer) device() (d facts.Device, ok bool) {
 	if b.next == nil {
 		b.next, b.stop = iter.Pull(b.homes.Devices())

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// legsPerInvitation is how many legs a device may have for each invitation that its user may have: calls outlast their
-// invitations.
+// legsPerInvitation is how many legs a device may have for each invitation that its user may have. It is more than one
+// because calls outlast their invitations.
 const legsPerInvitation = 4
 
 // callOptions connects the calls of this node's devices to its other parts; see docs/adr/0018-calls.md.
@@ -26,7 +26,7 @@ func (n *Node) callOptions() *homes.CallOptions {
 	}
 }
 
-// sendCall sends an envelope to another node, if that knows calls. The homes and devices repeat what is lost.
+// sendCall sends an envelope to another node, if that node supports calls. The homes and devices resend lost messages.
 func (n *Node) sendCall(e *call.Envelope) {
 	if node := e.To.Node.Name(); n.peers.Supports(node, cluster.FeatureCalls) {
 		_ = n.peers.Send(node, peerwire.KindCall, e)
@@ -35,7 +35,7 @@ func (n *Node) sendCall(e *call.Envelope) {
 	}
 }
 
-// callEnded is called with the end of a call that was answered.
+// callEnded is called when an answered call has ended.
 func (n *Node) callEnded(e *call.Ended) {
 	n.metrics.calls.Ended(e.End)
 	n.events.CallEnded(e)

@@ -30,7 +30,7 @@ type Config struct {
 	Admin         Admin
 	API           *API           // nil: none
 	Cluster       *peers.Cluster // nil: the node is alone
-	Balance       bool           // send devices to other nodes while this one has more than its share
+	Balance       bool           // move devices to other nodes while this node has more than its share
 
 	Gateway gateway.Config
 	Session session.Config
@@ -46,7 +46,7 @@ type Config struct {
 	MaxHomes, MaxInvitations int
 	MaxOutcomes              int // 0: the default; negative: the node stores none
 
-	Metrics   prometheus.Registerer // a further registry for the node's metrics; nil: none
+	Metrics   prometheus.Registerer // an additional registry for the node's metrics, or nil
 	Logger    *slog.Logger
 	WallClock func() time.Time
 	// Ended, if set, is called when an invitation has ended. It must not block.
@@ -68,7 +68,7 @@ type API struct {
 	Address    string // "": none, unless there is a Listener
 	Listener   net.Listener
 	TokensFile string       // "": no tokens are needed, and only this machine may use it
-	Cert       *certs.Files // nil: as TLS says
+	Cert       *certs.Files // if nil, the field TLS applies
 	TLS        *tls.Config  // nil: no TLS
 	Rate       float64
 }

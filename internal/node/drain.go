@@ -18,8 +18,8 @@ var ErrLastNode = errors.New("ringfleet: no other node serves, so this one canno
 // drainTimeout bounds how long a drain that the API has started may take.
 const drainTimeout = 5 * time.Minute
 
-// Drain moves the node's shards and devices to other nodes. After that the node is not ready, and idle until Shutdown.
-// The error is [peers.ErrNotClustered], [ErrLastNode], or the error of ctx.
+// Drain moves the node's shards and devices to other nodes. After that the node is not ready, and stays idle until
+// Shutdown. The error is [peers.ErrNotClustered], [ErrLastNode], or the error of ctx.
 func (n *Node) Drain(ctx context.Context) error {
 	if err := n.checkDrain(); err != nil {
 		return err
@@ -38,7 +38,7 @@ func (n *Node) checkDrain() error {
 	switch {
 	case !n.peers.Changeable():
 		return peers.ErrNotClustered
-	case n.peers.AnotherServes() || n.drained.Load(): // or it is being done
+	case n.peers.AnotherServes() || n.drained.Load(): // or a drain has already begun
 		return nil
 	}
 	return ErrLastNode
@@ -70,7 +70,7 @@ func (n *Node) beginDrain() error {
 	return nil
 }
 
-// reconnectTimeout is the longest time that a node waits at its shutdown until its devices have reconnected elsewhere.
+// reconnectTimeout is the longest time that a node waits during shutdown for its devices to reconnect elsewhere.
 const (
 	reconnectTimeout = 3 * time.Second
 	reconnectPoll    = 20 * time.Millisecond // how often it checks
@@ -98,7 +98,7 @@ func (n *Node) awaitReconnects(ctx context.Context) {
 
 // setCutOff implements peers.Config.CutOff.
 func (n *Node) setCutOff(off bool) {
-	defer n.handlers.MembersChanged() // an operator can end the state without a change of members
+	defer n.handlers.MembersChanged() // an operator can lift the cut-off without a change of members
 	switch {
 	case off:
 		n.busy.CutOff()

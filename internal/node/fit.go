@@ -6,7 +6,8 @@ import (
 )
 
 // framesPerCall is how many frames about one invitation a device may have to send or receive in a burst, for example
-// after it has reconnected: the question for its report, the repeated request, queries, and the views of the handshake.
+// after it has reconnected. These frames are the request for its report, the repeated request, queries, and the views
+// of the handshake.
 const framesPerCall = 8
 
 // fitGateway raises the limits of a connection, so that one device can have as many calls as a user may have. It

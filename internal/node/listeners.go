@@ -147,7 +147,7 @@ func (n *Node) AdminHandler() http.Handler {
 	}.Handler()
 }
 
-// explainHandler is the handler of /explain on the admin address. It shows who has called whom, so without tokens it
+// explainHandler is the handler of /explain on the operator address. It shows who has called whom, so without tokens it
 // serves only requests for this machine.
 func (n *Node) explainHandler() http.Handler {
 	handler := apiserver.ExplainHandler(apiBackend{n})
@@ -157,7 +157,7 @@ func (n *Node) explainHandler() http.Handler {
 	return handler
 }
 
-// eventsHandler is the handler of /events/ on the admin address:
+// eventsHandler is the handler of /events/ on the operator address:
 //
 //	GET  /events/valid/{id}        whether an invitation still waits for an answer
 //	POST /events/enable?sink=NAME  enable a sink whose receiver was gone

@@ -35,7 +35,7 @@ func (n *Node) Metrics() prometheus.Gatherer { return n.metrics.all() }
 
 func (m *metrics) all() prometheus.Gatherer { return prometheus.Gatherers{m.registry, m.process} }
 
-// registerWith registers the node's metrics, without those of the process, in a registry of the embedding program, if
+// registerWith registers the node's metrics, except the process metrics, in a registry of the embedding program, if
 // there is one.
 func (m *metrics) registerWith(registerer prometheus.Registerer) error {
 	if registerer == nil {

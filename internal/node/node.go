@@ -13,7 +13,7 @@
 //	pushes         push notifications, and the registrations of devices
 //	storage        the database, with the history of calls that outlasts the nodes
 //
-// Package ringfleet is how programs use it.
+// Programs use this package through package ringfleet.
 package node
 
 import (
@@ -55,7 +55,7 @@ type Node struct {
 	config    Config
 	listeners listeners
 	metrics   metrics
-	tokens    *tokenfile.Tokens // for the admin address; nil: none are needed
+	tokens    *tokenfile.Tokens // for the operator address; nil if no tokens are needed
 
 	system   *engine.System // runs the actors
 	homes    *homes.Host
@@ -78,7 +78,7 @@ type Node struct {
 
 	failed    signal
 	stopping  signal
-	done      signal             // either of them
+	done      signal             // set when the node has failed or is stopping
 	halt      context.CancelFunc // stops the balancer
 	drained   atomic.Bool
 	isolating sync.Mutex // held by isolate
@@ -86,7 +86,7 @@ type Node struct {
 	stopped   error
 }
 
-// Why a node is not ready. The other reasons are those of package peers.
+// Reasons why a node is not ready. Package peers defines the other reasons.
 var (
 	ErrStopping = errors.New("ringfleet: the node is shutting down")
 	ErrDrained  = errors.New("ringfleet: the node was drained; restart it to serve again")
@@ -255,8 +255,8 @@ func (n *Node) Dial(ctx context.Context, login invitation.Login, receiver client
 	return link, nil
 }
 
-// Ready returns nil while the node serves, else the reason why it does not. If the authenticator has a method Ready()
-// error, that must return nil as well.
+// Ready returns nil while the node serves, and otherwise the reason why it does not. If the authenticator has a method
+// Ready() error, that method must return nil as well.
 func (n *Node) Ready() error {
 	switch {
 	case n.stopping.get() != nil:
@@ -279,16 +279,16 @@ func (n *Node) Peers() *peers.Peers { return n.peers }
 // Events returns the stream of events; nil: there is none.
 func (n *Node) Events() *events.Stream { return n.events.Stream() }
 
-// Failed is closed when the node cannot go on. Failure returns the reason.
+// Failed is closed when the node cannot continue. Failure returns the reason.
 func (n *Node) Failed() <-chan struct{} { return n.failed.done }
 
-// Failure returns the reason why the node cannot go on; nil while it can.
+// Failure returns the reason why the node cannot continue, or nil if it has not failed.
 func (n *Node) Failure() error { return n.failed.get() }
 
 // Done is closed when the node has failed, and when Shutdown begins. Err returns the reason.
 func (n *Node) Done() <-chan struct{} { return n.done.done }
 
-// Err returns the reason why Done is closed, nil before.
+// Err returns the reason why Done was closed, or nil while Done is open.
 func (n *Node) Err() error { return n.done.get() }
 
 func (n *Node) fail(err error) {
@@ -308,7 +308,7 @@ func (n *Node) Reload() error {
 	return errors.Join(append(errs, n.listeners.reload())...)
 }
 
-// Shutdown stops the node in order. When ctx is done it skips the remaining waits and returns an error. Further calls
+// Shutdown stops the node gracefully. When ctx is done it skips the remaining waits and returns an error. Further calls
 // return the same error.
 func (n *Node) Shutdown(ctx context.Context) error {
 	n.stop.Do(func() {
@@ -338,23 +338,24 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	return n.stopped
 }
 
-// leaveShards moves this node's shards to other nodes. It takes at most half of the time until the deadline of ctx, as
-// the devices need the rest.
+// leaveShards moves this node's shards to other nodes. It takes at most half of the time until the deadline of ctx,
+// because the devices need the rest.
 func (n *Node) leaveShards(ctx context.Context) error {
 	ctx, cancel := half(ctx)
 	defer cancel()
 	return n.peers.Drain(ctx)
 }
 
-// handOver waits until other nodes have the entries of this node's tables, likewise for half of the time.
+// handOver waits until other nodes have the entries of this node's tables. It takes at most half of the time until the
+// deadline of ctx.
 func (n *Node) handOver(ctx context.Context) {
 	ctx, cancel := half(ctx)
 	defer cancel()
 	n.replicas.Leave(ctx)
 }
 
-// closeHandlers waits for the calls that this node makes on behalf of users, likewise for half of the time. A node that
-// is alone cancels them at once.
+// closeHandlers waits for the calls that this node makes on behalf of users, for at most half of the time until the
+// deadline of ctx. A node that is alone cancels them at once.
 func (n *Node) closeHandlers(ctx context.Context) {
 	patience, cancel := half(ctx)
 	defer cancel()
@@ -399,7 +400,8 @@ func (e *signal) get() error {
 	}
 }
 
-// warnings is a log handler that drops records below level warn. Those of protoactor are of no use to an operator.
+// warnings is a log handler that drops records below level warn. It is used for protoactor, whose lower levels are of
+// no use to an operator.
 type warnings struct{ slog.Handler }
 
 // Enabled implements slog.Handler.

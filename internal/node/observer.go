@@ -18,9 +18,9 @@ type observer struct {
 	node *Node
 }
 
-// announcesLocations reports whether the node tells the owners of its invitations' shards that it has them. That costs
-// a little for each call, so a node does it only if back ends can ask for invitations. Fixed members always do, because
-// they cannot tell each other which of them does.
+// announcesLocations reports whether the node tells the owner of each invitation's shard that the invitation is here.
+// That adds a small cost to each call, so a node does it only if back ends can query invitations. Fixed members always
+// announce locations, because they cannot tell each other which members do.
 func (n *Node) announcesLocations() bool {
 	c := &n.config
 	return c.Cluster != nil && (c.API != nil || c.Events.Links != nil || c.Cluster.Fixed())
@@ -99,7 +99,7 @@ func (o observer) StageReached(s homes.Stage) {
 	}
 }
 
-// expired records an outcome that perhaps only a callee's home knows.
+// expired records an outcome that may be known only to a callee's home.
 func (n *Node) expired(v *invitation.View) {
 	if n.outcomes != nil {
 		n.outcomes.Add(outcomes.Of(v.Terms.Caller, v, time.Time{}, n.config.WallClock()))

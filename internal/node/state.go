@@ -19,12 +19,12 @@ import (
 
 // State is the state of a node. It is not a consistent snapshot.
 type State struct {
-	Ready        error // the reason why the node is not ready; nil: it is
+	Ready        error // why the node is not ready, or nil if it is ready
 	Homes        int
 	Devices      int              // connected and logged in
 	Invitations  map[string]int64 // by stage
 	Callers      int              // calls in progress whose caller is on this node
-	Callees      int              // likewise
+	Callees      int              // calls in progress whose callee is on this node
 	Periods      []observe.Period
 	Failures     []observe.Failure
 	Faults       []observe.Failure
@@ -95,7 +95,7 @@ type nodeStatus struct {
 // statusTimeout bounds the wait for the status of the other nodes.
 const statusTimeout = time.Second
 
-// statusOfAll returns the status of all nodes of the cluster, as far as they answer within a second.
+// statusOfAll returns the status of all nodes of the cluster, waiting at most a second for their answers.
 func (n *Node) statusOfAll(ctx context.Context) any {
 	names := n.peers.Names()
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
@@ -113,7 +113,7 @@ func (n *Node) statusOfAll(ctx context.Context) any {
 	}
 	group.Wait()
 	return struct {
-		Node  string       `json:"node"` // that answers
+		Node  string       `json:"node"` // the node that answers
 		Nodes []nodeStatus `json:"nodes"`
 	}{n.config.Name, all}
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Require calls next for requests with a token of the scope, in the header "Authorization: Bearer …". Others get 401 or
-// 403 with the reason. next gets the token's [Grant] with [From].
+// Require calls next for requests whose header "Authorization: Bearer …" has a token with the scope. Other requests get
+// 401 or 403 with the reason. next can read the token's [Grant] with [From].
 func (t *Tokens) Require(scope string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		grant, err := t.Authorize(Token(r.Header.Get("Authorization")), scope)

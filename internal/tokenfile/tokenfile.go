@@ -1,20 +1,20 @@
 // Package tokenfile authenticates operators and back ends by bearer tokens (RFC 6750) from a file. Each token has a
-// name, for the log, and scopes, which it may be used for.
+// name, for the log, and the scopes that it may be used for.
 //
 //	tokens, err := tokenfile.Open(tokenfile.Config{File: "admin-tokens", Scopes: []string{"metrics", "status"}})
 //	mux.Handle("GET /status", tokens.Require("status", handler))
 //
 // # The file
 //
-// One token a line: name, scopes (comma-separated; * for all), token. Empty lines and comments (#) are skipped. A token
-// has 32 characters or more (openssl rand -hex 32); instead of it the file may have its hash, as sha256: and 64
-// hexadecimal digits, and then holds no secret:
+// Each line has a name, scopes (comma-separated, or * for all) and a token. Empty lines and comments (#) are skipped. A
+// token has 32 characters or more (openssl rand -hex 32). The file may contain the token's hash instead, written as
+// sha256: and 64 hexadecimal digits, so that the file holds no secret:
 //
 //	prometheus  metrics         3f0c…
 //	oncall      metrics,status  sha256:9f86…
 //
-// Scopes, hashes and sha256: may have any letter case. A token in quotes, or with a comma or semicolon behind
-// it, is accepted both without and with them.
+// Scopes, hashes and sha256: may have any letter case. If a token is in quotes, or is followed by a comma or semicolon,
+// it is accepted both with and without these characters.
 //
 // Names may repeat, so that an old and a new token of one holder are valid during a rotation. The file is read again
 // when it has changed ([filereload]); if it has a mistake, the earlier tokens stay valid.
@@ -25,7 +25,7 @@
 // about them. No error and no log line has a token or a part of one. There is no limit on attempts: a token should have
 // 128 random bits or more.
 //
-// It is not below internal/files, because package api exposes [Tokens], and so its path has to stay.
+// This package is not under internal/files, because package api exposes [Tokens], so its import path must not change.
 package tokenfile
 
 import (
@@ -44,7 +44,7 @@ import (
 
 // The limits of a file.
 const (
-	MinToken  = 32       // characters of a token, at least
+	MinToken  = 32       // the minimum length of a token
 	MaxTokens = 64       // in a file
 	maxFile   = 64 << 10 // bytes
 )
@@ -89,7 +89,7 @@ type entry struct {
 	grant Grant
 }
 
-// Open reads the file. The error has its mistake.
+// Open reads the file. The error describes any mistake in the file.
 func Open(c Config) (*Tokens, error) {
 	source, err := filereload.New("bearer tokens", c.Logger, func() ([]entry, error) { return read(c) }, c.File)
 	if err != nil {

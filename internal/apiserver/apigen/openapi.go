@@ -80,7 +80,7 @@ func (s *schema) messageSchema(message *protogen.Message) object {
 			property = object{"type": "array", "items": property}
 		}
 		if text := s.text(field.Comments); text != "" {
-			if property["$ref"] != nil { // OpenAPI 3.0 ignores what stands beside a reference
+			if property["$ref"] != nil { // OpenAPI 3.0 ignores the siblings of a $ref
 				property = object{"allOf": []object{property}}
 			}
 			property["description"] = text

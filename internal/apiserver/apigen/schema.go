@@ -13,7 +13,7 @@ import (
 type schema struct {
 	services []*protogen.Service
 	methods  []*protogen.Method  // without streams
-	messages []*protogen.Message // all that the methods and their errors use, also from other files
+	messages []*protogen.Message // all messages that the methods and their errors use, even imported ones
 	enums    []*protogen.Enum    // likewise
 
 	// The outputs use short names, so names must be unique across services and packages.
@@ -26,7 +26,7 @@ type scalar struct {
 	openAPI, format, typeScript string
 }
 
-// scalars has the supported types. Protobuf's JSON has 64-bit numbers and bytes as strings.
+// scalars has the supported types. Protobuf's JSON encodes 64-bit numbers and bytes as strings.
 var scalars = map[protoreflect.Kind]scalar{
 	protoreflect.BoolKind:   {"boolean", "", "boolean"},
 	protoreflect.StringKind: {"string", "", "string"},

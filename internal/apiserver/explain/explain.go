@@ -42,8 +42,8 @@ func Findings(user *apipb.User, registrations []*apipb.Registration, pushOn bool
 	return append(found, offline+", so a call would be pushed.")
 }
 
-// WrongSettings names each app whose settings the provider has rejected in its latest answer. pushes are the oldest
-// first.
+// WrongSettings names each app whose settings the provider has rejected in its latest answer. pushes is ordered from
+// oldest to newest.
 func WrongSettings(pushes []*apipb.PushRecord) []string {
 	var found, seen []string
 	for _, p := range slices.Backward(pushes) {
@@ -58,7 +58,7 @@ func WrongSettings(pushes []*apipb.PushRecord) []string {
 	return found
 }
 
-// Report explains an invitation. pushes are its records, the oldest first.
+// Report explains an invitation. pushes holds its push records, from oldest to newest.
 func Report(i *apipb.Invitation, pushes []*apipb.PushRecord) *apipb.CallReport {
 	var between []*apipb.CallStep
 	if rang := i.GetRangTimeMs(); rang != 0 {
@@ -145,13 +145,14 @@ func summary(i *apipb.Invitation, pushes []*apipb.PushRecord) string {
 		return "It rang. " + ending(i)
 	case i.GetOutcome() == apipb.Outcome_OUTCOME_UNDELIVERED:
 		return "It did not ring. " + ending(i) + pushed(pushes)
-	case i.GetOutcome() == apipb.Outcome_OUTCOME_CANCELED: // a lost node or an older one has no time of the ringing
+	case i.GetOutcome() == apipb.Outcome_OUTCOME_CANCELED: // a lost or older node does not record when it rang
 		return "No ringing is on record. " + ending(i) + pushed(pushes)
 	}
 	return ending(i)
 }
 
-// pushed says what became of the pushes that should have made it ring, with a space in front; "" without any.
+// pushed describes what happened to the pushes that should have rung the callee. The text begins with a space. It is ""
+// if there were no such pushes.
 func pushed(pushes []*apipb.PushRecord) string {
 	var last *apipb.PushRecord
 	for _, p := range pushes {
@@ -159,7 +160,7 @@ func pushed(pushes []*apipb.PushRecord) string {
 		case p.GetKind() != "ring":
 		case p.GetResult() == apipb.PushResult_PUSH_RESULT_ACCEPTED:
 			return " A provider accepted the push, but the app has not reported the call."
-		case last == nil || p.GetStatus() != 0 || last.GetStatus() == 0: // a provider's answer tells more
+		case last == nil || p.GetStatus() != 0 || last.GetStatus() == 0: // prefer a provider's answer
 			last = p
 		}
 	}

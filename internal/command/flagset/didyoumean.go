@@ -1,6 +1,6 @@
 package flagset
 
-// DidYouMean returns a question with the known name that is most similar, "" if none is similar.
+// DidYouMean returns a question that suggests the most similar known name, or "" if no name is similar.
 func DidYouMean(name string, known []string) string {
 	best, least := "", max(len(name)/3, 2)+1
 	for _, k := range known {

@@ -19,7 +19,7 @@ import (
 //	cluster-name = "prod"   # the same with = and quotes
 //	events-content          # true, for a boolean setting
 //
-// Names are those of the flags or variables, in any letter case. Of two lines with the same name the last one wins,
+// A name is the name of a flag or a variable, in any letter case. If two lines have the same name, the last line wins,
 // with a warning.
 func (r *Result) file(s Sources, path string) {
 	text, err := textfile.Read(path)
@@ -71,7 +71,7 @@ func plainName(word string) string {
 	return strings.ReplaceAll(strings.ToLower(strings.TrimLeft(word, "-–—")), "_", "-")
 }
 
-// unknownSetting returns the error for a word that is no setting.
+// unknownSetting returns the error for a word that is not a setting.
 func unknownSetting(word string, known map[string]string, all []string) string {
 	end := strings.IndexFunc(word, func(r rune) bool {
 		return r != '-' && r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
@@ -87,11 +87,11 @@ func unknownSetting(word string, known map[string]string, all []string) string {
 	return fmt.Sprintf("%q names no setting%s", word, didYouMeanOrHelp(plainName(word), all))
 }
 
-// separator matches what may stand between a name and its value besides blanks: = as in files of variables, : as in
+// separator matches what may separate a name from its value besides spaces: the = of environment files, or the : of
 // YAML. A value may begin with a colon, as an address does.
 var separator = regexp.MustCompile(`^(:=|=>|==?|:(\s|$))`)
 
-// splitLine returns the name and the value of a line, and whether there is a value. Quotes around it stay.
+// splitLine returns the name and the value of a line, and whether there is a value. It keeps quotes around the value.
 func splitLine(line string) (name, value string, found bool) {
 	if rest, ok := strings.CutPrefix(line, "export "); ok { // as in shell scripts
 		line = textfile.Trim(rest)
@@ -133,7 +133,7 @@ var (
 		"save it as UTF-8")
 )
 
-// trailingText matches what other formats have after a value: a comment, or the end of a line.
+// trailingText matches what other formats put after a value: a comment, or a terminator such as a semicolon.
 var trailingText = regexp.MustCompile(`\s(;|//)\s|;$|^".*",$|^'.*',$`)
 
 // Quote returns a value as it is written in a file: in quotes if it would be read differently without them.

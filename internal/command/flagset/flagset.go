@@ -1,7 +1,7 @@
-// Package flagset reads the settings of a command from its arguments, from environment variables and from a file. The
-// settings are those of a [flag.FlagSet]; an argument wins over a variable, and that over the file.
+// Package flagset reads the settings of a command from its arguments, from environment variables and from a file. A
+// [flag.FlagSet] defines the settings. An argument overrides a variable, and a variable overrides the file.
 //
-// It reports all mistakes at once, each with the name of the setting and its place. Input with a clear meaning is
+// It reports all mistakes at once, each with the name of the setting and its origin. Input with a clear meaning is
 // accepted (one pair of quotes around a value, = between name and value, yes for true). Otherwise the error shows the
 // right form (a time without a unit, a decimal comma).
 package flagset
@@ -18,23 +18,23 @@ import (
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
-// Sources are where settings come from. The zero value is the arguments alone. A shell has removed their quotes, so
-// remaining quotes belong to the values.
+// Sources are where settings come from. With the zero value, only the arguments are read. The shell has already removed
+// the quotes around arguments, so any remaining quotes belong to the values.
 type Sources struct {
 	// Prefix begins the names of variables: with RINGFLEET, --client-address is RINGFLEET_CLIENT_ADDRESS. The default
 	// reads no variables.
 	Prefix string
-	// Environ is the environment, as of os.Environ.
+	// Environ is the environment, as os.Environ returns it.
 	Environ []string
 	// File is the setting that names a file of settings. The default is none.
 	File string
-	// Synonyms maps further names of settings to those of their flags. They are valid in every source; [Result] and its
-	// errors use the flag's name.
+	// Synonyms maps alternative names of settings to the names of their flags. Synonyms are valid in every source.
+	// [Result] and its errors use the flag's name.
 	Synonyms map[string]string
 	// Lists names the settings whose value is a comma-separated list, for [Result.Warnings].
 	Lists []string
-	// IsWord reports whether an argument that begins with - and is no flag is a word, like the id -100123. It ends the
-	// flags like any other word. By default none is.
+	// IsWord reports whether an argument that begins with - and is not a flag is a positional argument, such as the id
+	// -100123. Flag parsing stops there, as it does at any positional argument. By default no such argument is positional.
 	IsWord func(argument string) bool
 }
 
@@ -46,7 +46,7 @@ type Origin struct {
 	Line     int
 }
 
-// String returns the place, as a prefix of messages.
+// String returns the origin in a form that can prefix a message.
 func (o Origin) String() string {
 	switch {
 	case o.File != "":
@@ -72,7 +72,7 @@ type Result struct {
 	scope    string // " in the settings" or ""
 }
 
-// Origin returns where the value of a setting is from: the zero Origin for its default.
+// Origin returns where the value of a setting came from. It returns the zero Origin for a default value.
 func (r *Result) Origin(name string) Origin { return r.origins[name] }
 
 // ErrVersion is the error of [Parse] if the arguments ask for the version.
@@ -116,7 +116,8 @@ func Arguments(f *flag.FlagSet, args []string, isWord func(string) bool) error {
 	return r.Err()
 }
 
-// arguments reads flags up to the first argument that is none, as package flag does, but goes on after a mistake.
+// arguments reads flags up to the first argument that is not a flag, as package flag does, but continues after a
+// mistake.
 func (r *Result) arguments(args []string, s Sources) (rest []string, err error) {
 	what, look := "flag", DidYouMean
 	if s.Prefix != "" {
@@ -173,7 +174,7 @@ func (r *Result) lookup(name string) *flag.Flag {
 	return r.flags.Lookup(cmp.Or(r.synonyms[name], name))
 }
 
-// normalizeDashes returns a flag with -- in place of the long dash that word processors make of it.
+// normalizeDashes restores the -- of a flag that a word processor has turned into a long dash.
 func (r *Result) normalizeDashes(argument string) string {
 	rest := strings.TrimLeft(argument, "–—")
 	if name, _, _ := strings.Cut(rest, "="); rest != argument && r.lookup(name) != nil {
@@ -209,7 +210,7 @@ func (r *Result) variables(prefix string, environ []string) {
 		if !strings.HasPrefix(variable, prefix+"_") || isKubernetesVariable(prefix, variable, value) {
 			continue
 		}
-		if _, seen := values[variable]; seen { // the first of two counts, as with os.Getenv
+		if _, seen := values[variable]; seen { // the first duplicate wins, as with os.Getenv
 			continue
 		}
 		values[variable] = value
@@ -284,8 +285,8 @@ func (m *mistake) Error() string {
 	return m.from.String() + ": " + m.text
 }
 
-// Err returns all mistakes: those that Parse found, and others from the caller. An error that begins with the name of a
-// setting gets its place. For a setting that Parse could not read, the caller's errors are left out.
+// Err returns all mistakes: the mistakes that Parse found, and others from the caller. If an error begins with the name
+// of a setting, Err adds the setting's origin. It omits the caller's errors about a setting that Parse could not read.
 func (r *Result) Err(others ...error) error {
 	all := slices.Clone(r.errs)
 	for _, err := range flatten(others) {

@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// Kubernetes sets variables in each container for the Services of its namespace. For a Service named like the prefix
-// these are, with the forms of their values, RINGFLEET_SERVICE_HOST=10.0.0.1, RINGFLEET_SERVICE_PORT=8080,
-// RINGFLEET_SERVICE_PORT_API=9190, RINGFLEET_PORT=tcp://10.0.0.1:8080, RINGFLEET_PORT_8080_TCP and, with _PROTO, _PORT
-// or _ADDR behind it, its parts. Those of a Service whose name goes on after the prefix have that between the two.
+// Kubernetes sets variables in each container for the Services of its namespace. A Service that is named like the
+// prefix produces variables such as RINGFLEET_SERVICE_HOST=10.0.0.1, RINGFLEET_SERVICE_PORT=8080,
+// RINGFLEET_SERVICE_PORT_API=9190, RINGFLEET_PORT=tcp://10.0.0.1:8080 and RINGFLEET_PORT_8080_TCP. The parts of that
+// last variable have the suffixes _PROTO, _PORT and _ADDR. If the Service's name only begins with the prefix, the rest
+// of its name follows the prefix in each variable.
 var (
 	serviceHost = regexp.MustCompile(`_SERVICE_HOST$`)
 	servicePort = regexp.MustCompile(`_SERVICE_PORT(_[A-Z0-9_]+)?$`)
@@ -19,8 +20,8 @@ var (
 	serviceURL  = regexp.MustCompile(`^(tcp|udp|sctp)://`)
 )
 
-// isKubernetesVariable reports whether a variable is one of those. It checks the value, too: RINGFLEET_PORT=9000 is a
-// setting, though an unknown one.
+// isKubernetesVariable reports whether a variable was set by Kubernetes. It checks the value, too, because
+// RINGFLEET_PORT=9000 is a setting, though an unknown one.
 func isKubernetesVariable(prefix, variable, value string) bool {
 	name := strings.TrimPrefix(variable, prefix)
 	switch {

@@ -16,7 +16,7 @@ type Accumulator interface {
 // The sentences have no values, because a value may contain a password.
 func (r *Result) Warnings() []string { return r.warnings }
 
-// checkRepeat adds a warning if the value that fl has just got from a place has discarded the earlier value.
+// checkRepeat adds a warning if the value that fl has just received has replaced an earlier value.
 func (r *Result) checkRepeat(fl *flag.Flag, earlier string, from Origin) {
 	first, repeated := r.origins[fl.Name]
 	if _, accumulates := fl.Value.(Accumulator); !repeated || accumulates {

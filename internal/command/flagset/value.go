@@ -132,7 +132,7 @@ var (
 	grouped     = regexp.MustCompile(`^\d{1,3}([.,' ]\d{3})+$`)
 )
 
-// readWhole accepts what package flag does, but not a leading 0, which that reads as octal.
+// readWhole accepts the same integers as package flag, except for a leading 0, which package flag would read as octal.
 func readWhole(text string, unsigned bool) (string, error) {
 	digits := regexp.MustCompile(`[^0-9]`).ReplaceAllString(text, "")
 	switch {

@@ -1,5 +1,5 @@
-// Package guide names commands and pages in messages so that readers can use them as they are: in a checkout of the
-// repository with go run and as a path, elsewhere as an installed command and as a URL.
+// Package guide formats the names of commands and pages in messages, so that readers can use them unchanged. In a
+// checkout of the repository it returns a go run command or a path. Elsewhere it returns an installed command or a URL.
 package guide
 
 import "os"
@@ -17,7 +17,7 @@ func Command(name string) string {
 	return name
 }
 
-// Page returns the path or URL of a page of the documentation, as cluster.md.
+// Page returns the path or URL of a page of the documentation, such as cluster.md.
 func Page(name string) string {
 	if InCheckout() {
 		return "docs/" + name

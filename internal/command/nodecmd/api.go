@@ -21,7 +21,7 @@ type apiSettings struct {
 }
 
 const (
-	// auto has the node choose the API's address: see --help.
+	// auto lets the node choose the API address; see --help.
 	auto = "auto"
 	// apiAddress is auto's first choice.
 	apiAddress = "127.0.0.1:9190"
@@ -39,7 +39,8 @@ func (a *apiSettings) register(f *flag.FlagSet) {
 	f.Float64Var(&a.rate, "api-rate", 100, "requests per second of one token; more than 0")
 }
 
-// resolve returns the API's configuration, nil for none. development: the node believes its clients.
+// resolve returns the API's configuration, or nil if there is no API. development says that the node does not
+// authenticate its clients.
 func (a *apiSettings) resolve(development bool) (*ringfleet.APIConfig, error) {
 	open := a.tokens == ""
 	switch {
@@ -113,7 +114,7 @@ func (a *apiSettings) isUnencrypted(config *ringfleet.APIConfig) bool {
 	return config != nil && config.ClientTLS == nil && !isLoopback(config.Address)
 }
 
-// nodeAddress returns the API's address of node i of --nodes; config is the configuration for all.
+// nodeAddress returns the API address of node i of --nodes. config is the configuration that all nodes share.
 func (a *apiSettings) nodeAddress(i int, config *ringfleet.APIConfig) string {
 	switch {
 	case config == nil:

@@ -34,7 +34,7 @@ type clusterSettings struct {
 	balance         bool
 }
 
-// off is the gossip address of a single node; so is an empty one.
+// off is the gossip address of a node that is not in a cluster. An empty address means the same.
 const off = "off"
 
 func (c *clusterSettings) register(f *flag.FlagSet) {
@@ -127,7 +127,7 @@ func (c *clusterSettings) resolveAlone() error {
 	return errors.Join(errs...)
 }
 
-// addresses checks that addresses beyond loopback are protected.
+// addresses checks that addresses other than loopback are protected.
 func (c *clusterSettings) addresses() error {
 	var errs []error
 	if _, err := netip.ParseAddrPort(c.gossip); err != nil {
@@ -187,7 +187,7 @@ func (c *clusterSettings) tls() (*ringfleet.TLS, error) {
 	return tls, nil
 }
 
-// keys reads the gossip keys: none if no file is set. Its errors do not show a key.
+// keys reads the gossip keys. It returns none if no file is set. Its errors never contain a key.
 func (c *clusterSettings) keys() ([][]byte, error) {
 	if c.keysFile == "" {
 		return nil, nil

@@ -19,13 +19,14 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// envPrefix is the prefix of the variables: that of --client-address is RINGFLEET_CLIENT_ADDRESS.
+// envPrefix is the prefix of the environment variables. For example, --client-address is RINGFLEET_CLIENT_ADDRESS.
 const envPrefix = "RINGFLEET"
 
 // listSettings are the settings whose value is a comma-separated list.
 var listSettings = []string{"join", "nats-url", "origins", "trusted-proxies", "webhook-events"}
 
-// settings are the settings of the command. A setting has the same name as flag, in the environment and in the file.
+// settings are the settings of the command. A setting has the same name on the command line, in the environment and in
+// the file.
 type settings struct {
 	node            ringfleet.Config
 	cluster         clusterSettings
@@ -194,8 +195,8 @@ func parse(args, environ []string) (*settings, error) {
 	return s, err
 }
 
-// resolve turns the settings into the node's configuration. The error lists all mistakes. With failed, parse has found
-// mistakes already, and resolve starts nothing.
+// resolve turns the settings into the node's configuration. The error lists all mistakes. If failed is set, parse has
+// already found mistakes, and resolve starts nothing.
 func (s *settings) resolve(failed bool) error {
 	s.node.Name = cmp.Or(s.node.Name, "node")
 	s.node.Session.Policy = map[string]session.Policy{"single": session.Single, "multi": session.Multi}[s.policy]
@@ -208,7 +209,7 @@ func (s *settings) resolve(failed bool) error {
 		errs = append(errs, fmt.Errorf("shutdown-timeout is %v: want more than 0", s.shutdownTimeout))
 	}
 	if s.node.Gateway.PresenceRate == 0 {
-		s.node.Gateway.PresenceRate = -1 // there 0 is the default
+		s.node.Gateway.PresenceRate = -1 // in the gateway, 0 would mean the default
 	}
 	if s.node.Gateway.DrainTime < 0 {
 		errs = append(errs, fmt.Errorf("drain-spread is %v: want 0 or more", s.node.Gateway.DrainTime))
@@ -233,7 +234,7 @@ func (s *settings) resolve(failed bool) error {
 	errs = append(errs, err)
 	errs = append(errs, s.resolvePushLinks())
 	if s.node.Gateway.Authenticator == nil {
-		s.node.Gateway.Authenticator = auth.Development{} // for Check; errs has the mistake
+		s.node.Gateway.Authenticator = auth.Development{} // lets Check pass; errs already has the mistake
 	}
 	return errors.Join(append(errs, withSettingNames(s.node.Check()))...)
 }
@@ -253,7 +254,7 @@ func checkListen(name, address string) error {
 	return nil
 }
 
-// checkAdmin checks that the admin address is protected.
+// checkAdmin checks that the operator address is protected.
 func (s *settings) checkAdmin() error {
 	n := &s.node
 	if n.AdminTokenFile != "" {

@@ -90,7 +90,7 @@ func (s *eventSettings) register(f *flag.FlagSet) {
 	f.StringVar(&s.source, "events-source", "/ringfleet", "the `source` of events, the same on all nodes")
 }
 
-// resolve returns the configuration of events. With idle it does not connect.
+// resolve returns the configuration of events. If idle is set, it does not connect.
 func (s *eventSettings) resolve(idle bool) (events.Config, error) {
 	config := events.Config{Queue: s.queue, MaxAge: s.age, Content: s.content, Source: s.source}
 	var errs []error

@@ -15,8 +15,8 @@ type gossipKeys struct {
 	settings *clusterSettings
 	node     *ringfleet.Node
 	source   *filereload.Source[[][]byte] // nil until the file was valid once
-	inUse    [][]byte                     // the node's keys; the first one encrypts
-	forced   bool                         // on SIGHUP
+	inUse    [][]byte                     // the node's keys; the first key encrypts
+	forced   bool                         // set while SIGHUP is handled
 	logger   *slog.Logger
 }
 
@@ -31,7 +31,7 @@ func (s *settings) followGossipKeys(node *ringfleet.Node) *gossipKeys {
 		return nil
 	}
 	k := &gossipKeys{settings: &s.cluster, node: node, inUse: s.node.Cluster.GossipKeys, logger: s.node.Logger}
-	if err := k.open(); err != nil { // it has changed since the settings were read
+	if err := k.open(); err != nil { // the file has changed since the settings were read
 		k.logger.Error("the gossip keys stay as they were", "error", err)
 	}
 	return k
@@ -67,7 +67,7 @@ func (k *gossipKeys) reloadIfChanged() {
 		k.source.Get()
 		return
 	}
-	_ = k.open() // the error was logged before, and is again on SIGHUP
+	_ = k.open() // the error was already logged, and SIGHUP logs it again
 }
 
 func (k *gossipKeys) open() (err error) {
@@ -75,7 +75,7 @@ func (k *gossipKeys) open() (err error) {
 	return err
 }
 
-// forceReload reads the file, and accepts it without the key in use.
+// forceReload reads the file, and accepts it even if it lacks the key that is in use.
 func (k *gossipKeys) forceReload() (keys int, err error) {
 	k.forced = true
 	defer func() { k.forced = false }()

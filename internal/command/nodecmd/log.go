@@ -32,8 +32,8 @@ func jsonLogger(w io.Writer, level slog.Level) *slog.Logger {
 	return slog.New(slog.NewJSONHandler(printable.Writer(w), &slog.HandlerOptions{Level: level, ReplaceAttr: withUnit}))
 }
 
-// withUnit adds milliseconds under a key that ends in _ms to a duration. The bare nanoseconds stay under the old key,
-// which existing queries use.
+// withUnit adds the milliseconds of a duration under a key that ends in _ms. The nanoseconds stay under the original
+// key, which existing queries use.
 func withUnit(_ []string, a slog.Attr) slog.Attr {
 	if a.Value.Kind() != slog.KindDuration {
 		return a
@@ -73,7 +73,7 @@ func (s *settings) printFailure(stderr io.Writer, program string, err error) {
 	}
 }
 
-// labeled returns a line of a child process of --nodes with the name of that process, and with a line end.
+// labeled adds the name of a child process of --nodes to one of its lines, and appends a line end.
 func (s *settings) labeled(process, line string) string {
 	if !s.logsJSON() {
 		return process + " | " + line + "\n"

@@ -24,8 +24,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
-// Main runs the command with the arguments and the environment of the process, and ends the process. program is the
-// name that its messages begin with.
+// Main runs the command with the arguments and the environment of the process, and then exits. program is the name that
+// its messages begin with.
 func Main(program string) { os.Exit(run(program, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)) }
 
 // The exit statuses.
@@ -49,7 +49,7 @@ func run(program string, args, environ []string, stdout, stderr io.Writer) int {
 	}
 	s, err := parse(args, environ)
 	starts := verb == "" && !s.check
-	if !starts && s.origins != nil { // a node that starts logs them
+	if !starts && s.origins != nil { // a node that starts logs the warnings itself
 		for _, warning := range s.origins.Warnings() {
 			fmt.Fprintf(stderr, "%s: warning: %s\n", program, warning)
 		}
@@ -93,7 +93,7 @@ func run(program string, args, environ []string, stdout, stderr io.Writer) int {
 	return exitOK
 }
 
-// serve runs the node until ctx is done, or the node cannot go on.
+// serve runs the node until ctx is done, or the node fails.
 func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) error {
 	log := s.node.Logger
 	s.captureStandardLog()
@@ -138,7 +138,7 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	}
 	s.wait(ctx, node)
 	failure := node.Err() // nil after a signal
-	restore()             // a second signal ends the process
+	restore()             // a second signal kills the process
 	log.Info("shutting down", "timeout", s.shutdownTimeout)
 	ctx, cancel := context.WithTimeout(context.Background(), s.shutdownTimeout)
 	defer cancel()
@@ -168,8 +168,8 @@ func (s *settings) startLines(node *ringfleet.Node) string {
 	return lines
 }
 
-// wait returns when ctx is done or the node has failed. On SIGHUP it reloads files; without any the signal keeps its
-// default action.
+// wait returns when ctx is done or the node has failed. On SIGHUP it reloads files. If there are none to reload, SIGHUP
+// keeps its default action.
 func (s *settings) wait(ctx context.Context, node *ringfleet.Node) {
 	var hangup chan os.Signal
 	if s.hasReloadableFiles() {
@@ -224,7 +224,7 @@ func (s *settings) reload(node *ringfleet.Node, gossip *gossipKeys) {
 	log.Info("gossip keys read again", "file", s.cluster.keysFile, "keys", keys)
 }
 
-// explainAddressInUse adds to the error of an address in use which setting to change.
+// explainAddressInUse extends an "address in use" error with the setting to change.
 func explainAddressInUse(err error) error {
 	// The gossip library returns the error as text only.
 	if !errors.Is(err, syscall.EADDRINUSE) && !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) {
@@ -250,8 +250,8 @@ func location(scheme string, address net.Addr) string {
 	return scheme + "://" + address.String()
 }
 
-// gcPercent is the default of GOGC: a node has many small actors, so that collecting half as often costs little memory
-// and saves much CPU (docs/performance.md).
+// gcPercent is the default of GOGC. A node has many small actors, so collecting half as often costs little memory and
+// saves much CPU (docs/performance.md).
 const gcPercent = 200
 
 // tuneMemory sets GOGC unless the environment does. It returns the values in use: GOGC in percent, -1 for off, and

@@ -22,13 +22,13 @@ import (
 const (
 	// maxNodes bounds how many nodes --nodes starts.
 	maxNodes = 16
-	// startTimeout is how long a node has to print its addresses, killTimeout how much longer than its
-	// shutdown-timeout it has to end.
+	// startTimeout is how long a node may take to print its addresses. killTimeout is how long it may take to exit after
+	// its shutdown-timeout has passed.
 	startTimeout = 20 * time.Second
 	killTimeout  = 5 * time.Second
 )
 
-// checkNodes returns the settings that --nodes does not work with.
+// checkNodes returns an error for each setting that does not work with --nodes.
 func (s *settings) checkNodes() error {
 	if s.nodes == 0 {
 		return nil
@@ -64,22 +64,22 @@ type child struct {
 	name      string
 	cmd       *exec.Cmd
 	addresses chan []string // sent once: clients, operator, gossip, peers, API
-	ended     chan struct{} // closed when the process has ended
-	err       error         // of Wait
+	ended     chan struct{} // closed when the process has exited
+	err       error         // the result of Wait
 }
 
 // group is the nodes of --nodes.
 type group struct {
 	settings *settings
-	args     []string // of this command
+	args     []string // the arguments of this command
 	printing sync.Mutex
 	stderr   io.Writer
 	children []*child
 }
 
-// serveMany runs several nodes, each in its own process, until ctx is done or all have ended.
+// serveMany runs several nodes, each in its own process, until ctx is done or all have exited.
 func (s *settings) serveMany(ctx context.Context, args []string, stdout, stderr io.Writer, restore func()) error {
-	// Linux ends the children with the thread that started them, so this thread must last as long as the process.
+	// Linux signals the children when the thread that started them exits, so this thread must last as long as the process.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	g := &group{settings: s, args: args, stderr: stderr}
@@ -87,7 +87,7 @@ func (s *settings) serveMany(ctx context.Context, args []string, stdout, stderr 
 	if err == nil {
 		g.wait(ctx)
 	}
-	restore() // a second signal ends this process, and with it the nodes
+	restore() // a second signal kills this process, and with it the nodes
 	return errors.Join(err, g.stop())
 }
 
@@ -142,7 +142,7 @@ func (g *group) child(i int, join string, stdout io.Writer) *child {
 	if err != nil {
 		self = os.Args[0]
 	}
-	args := append(append([]string(nil), g.args...), // the last value of a flag counts
+	args := append(append([]string(nil), g.args...), // the last value of a flag wins
 		"--nodes", "0", "--name", c.name, "--join", join,
 		"--client-address", address(s.node.ClientAddress, i), "--admin-address", address(s.node.AdminAddress, i),
 		"--gossip-address", freeAddress(s.cluster.gossip, i), "--peer-address", freeAddress(s.cluster.peer, i),
@@ -160,7 +160,7 @@ func (g *group) child(i int, join string, stdout io.Writer) *child {
 	return c
 }
 
-// address returns base with its port raised by i or, if that port is in use, port 0.
+// address returns base with i added to its port. If that port is in use, it uses port 0.
 func address(base string, i int) string {
 	host, text, err := net.SplitHostPort(base)
 	port, portErr := strconv.Atoi(text)
@@ -176,8 +176,8 @@ func address(base string, i int) string {
 	return next
 }
 
-// freeAddress returns base for the first node, and port 0 for the others: the default ports of gossip and peers are
-// adjacent.
+// freeAddress returns base for the first node, and port 0 for the others, because the default ports of gossip and peers
+// are adjacent.
 func freeAddress(base string, i int) string {
 	host, _, err := net.SplitHostPort(base)
 	if err != nil || i == 0 {
@@ -193,7 +193,8 @@ var (
 	apiLine     = regexp.MustCompile(`^ringfleet \S+ serves its API on (\S+)$`)
 )
 
-// addressParser returns a function that looks for the addresses in the node's output. api: the node has an API.
+// addressParser returns a function that looks for the addresses in the node's output. api says whether the node has an
+// API.
 func (c *child) addressParser(api bool) func(string) {
 	var found []string
 	return func(line string) {
@@ -227,7 +228,7 @@ func (c *child) awaitAddresses(ctx context.Context) ([]string, error) {
 	}
 }
 
-// wait returns when ctx is done or all nodes have ended.
+// wait returns when ctx is done or all nodes have exited.
 func (g *group) wait(ctx context.Context) {
 	for _, c := range g.children {
 		select {
@@ -243,7 +244,7 @@ func (g *group) stop() error {
 	var errs []error
 	for i := len(g.children) - 1; i >= 0; i-- {
 		c := g.children[i]
-		if osproc.Stop(c.cmd.Process) != nil { // it has ended, or cannot get a signal: on Windows without a console
+		if osproc.Stop(c.cmd.Process) != nil { // it has exited, or this is Windows without a console
 			_ = c.cmd.Process.Kill()
 		}
 		select {

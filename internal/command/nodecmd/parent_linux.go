@@ -2,7 +2,8 @@ package nodecmd
 
 import "syscall"
 
-// endsWithParent has a process end in order when this one dies, and keeps the terminal's signals from it.
+// endsWithParent makes a child process shut down gracefully when this process dies, and shields it from the terminal's
+// signals.
 func endsWithParent() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM, Setpgid: true}
 }

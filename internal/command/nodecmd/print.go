@@ -13,10 +13,10 @@ import (
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 )
 
-// print writes the settings in use as a file for --config, each with its origin. It shows no secrets: these are in
-// files, and URLs are printed without theirs.
+// print writes the settings in use as a file for --config, each with its origin. It shows no secrets, because secrets
+// are in files and URLs are redacted.
 func (s *settings) print(w io.Writer) error {
-	// The flags point to these fields: with the defaults set, print shows them instead of 0.
+	// The flags point to these fields. Fill in the defaults so that print shows them instead of 0.
 	s.node.Session, s.node.Gateway = s.node.Session.WithDefaults(), s.node.Gateway.WithDefaults()
 	s.node.Gateway.PresenceRate = max(s.node.Gateway.PresenceRate, 0) // resolve has turned 0 into -1
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -51,7 +51,7 @@ func (s *settings) print(w io.Writer) error {
 // emptyIsDefault has the settings whose empty value means the default.
 var emptyIsDefault = []string{"cluster-name", "events-source", "nats-subject", "token-user-claim"}
 
-// effectiveValue returns a flag's value, or its default if the value means that.
+// effectiveValue returns a flag's value, or its default if the value stands for the default.
 func effectiveValue(fl *flag.Flag) string {
 	value := fl.Value.String()
 	if (value == "0" || value == "0s") && strings.Contains(fl.Usage, "; 0: the default") ||

@@ -55,7 +55,7 @@ func (s *settings) resolvePushLinks() error {
 	n.Events.Links = &events.Links{Base: scheme + n.ClientAddress, Key: []byte(rand.Text() + rand.Text())}
 	_, port, _ := net.SplitHostPort(n.ClientAddress)
 	local := s.tokens.mode == "development" && isLoopback(n.ClientAddress) && port != "0"
-	if local || s.events.linksURL != "" || s.events.linksFile != "" { // resolveLinks has reported their mistake
+	if local || s.events.linksURL != "" || s.events.linksFile != "" { // resolveLinks has reported any mistake
 		return nil
 	}
 	return errors.New("push-apps-file needs --links-url and --links-key-file, because a woken app uses signed links to " +

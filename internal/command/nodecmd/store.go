@@ -28,7 +28,8 @@ func (s *storeSettings) register(f *flag.FlagSet, node *ringfleet.Config) {
 		"time for which the store keeps the history of calls, such as 720h for 30 days; 0: no history")
 }
 
-// resolve sets the node's store, without connecting or creating a file. needed: a feature other than history needs one.
+// resolve sets the node's store, without connecting or creating a file. needed says that a feature other than history
+// needs a store.
 func (s *storeSettings) resolve(node *ringfleet.Config, needed bool) (err error) {
 	switch location := s.location; {
 	case location == off || location == "":

@@ -31,8 +31,8 @@ type tokenSettings struct {
 
 	logger *slog.Logger
 
-	keys *filereload.Source[[]auth.Key] // from files; nil: none
-	set  *auth.JWKS                     // nil: none
+	keys *filereload.Source[[]auth.Key] // from files, or nil
+	set  *auth.JWKS                     // may be nil
 }
 
 func (s *tokenSettings) register(f *flag.FlagSet) {
@@ -128,8 +128,8 @@ func (s *tokenSettings) readKeys() ([]auth.Key, error) {
 	return nil, fmt.Errorf("token-secret-file, token-public-keys-file: want %d keys or fewer in all", auth.MaxKeys)
 }
 
-// readSecret returns the secret without surrounding quotes and blanks and, if that differs, a second key with the exact
-// bytes of the file: the program that signs tokens may use the file as it is.
+// readSecret returns the secret without surrounding quotes and spaces. If the exact bytes of the file differ from that,
+// it returns them as a second key, because the program that signs tokens may use the file unchanged.
 func (s *tokenSettings) readSecret() ([]auth.Key, error) {
 	if s.secret == "" {
 		return nil, nil

@@ -1,5 +1,5 @@
-// Package printable escapes the characters of other people's texts that a terminal would obey or hide: control
-// characters such as U+009B, and format characters such as U+202E, which reverses the text after it.
+// Package printable escapes the characters in untrusted text that a terminal would obey or hide: control characters
+// such as U+009B, and format characters such as U+202E, which reverses the text after it.
 package printable
 
 import (

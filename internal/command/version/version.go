@@ -10,11 +10,12 @@ import (
 
 const (
 	revisionLength = 12 // digits of a commit's hash
-	maxBuild       = 40 // bytes of Build's result, a limit of the gossip
+	maxBuild       = 40 // the most bytes that Build returns, because gossip limits the size
 )
 
-// Build returns the commit that the program was built from, with "+modified" if files had changed. Without a commit it
-// is the version of the module, as after go install, or "" if that is unknown, too, as with go run.
+// Build returns the commit that the program was built from, with "+modified" if files had changed. If the commit is
+// unknown, as after go install, it returns the version of the module. If that is unknown too, as with go run, it
+// returns "".
 func Build() string {
 	commit, module := read(debug.ReadBuildInfo())
 	if commit != "" {

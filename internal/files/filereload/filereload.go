@@ -1,9 +1,9 @@
 // Package filereload caches a value that was read from files, and reloads it when the files change: keys, tokens and
 // certificates are rotated by writing the files, without a restart or a signal.
 //
-// A change shows in the time and size of a file. [Source.Get] checks them at most once per [CheckInterval]; there is no
-// goroutine to stop. [Source.Reload] reads at once. After an error, which is logged, the earlier value stays: a mistake
-// in a file locks nobody out.
+// A change is detected by the modification time and size of a file. [Source.Get] checks them at most once per
+// [CheckInterval], so there is no goroutine to stop. [Source.Reload] reads immediately. After an error, which is
+// logged, the previous value is kept, so a mistake in a file locks nobody out.
 package filereload
 
 import (
@@ -18,10 +18,10 @@ import (
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
-// CheckInterval is the least time between two checks of the files.
+// CheckInterval is the minimum time between two checks of the files.
 const CheckInterval = time.Second
 
-// Source is a value read from files. Make it with [New]; safe for concurrent use.
+// Source is a value read from files. Create it with [New]. It is safe for concurrent use.
 type Source[T any] struct {
 	kind   string
 	logger *slog.Logger

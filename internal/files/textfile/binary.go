@@ -12,7 +12,7 @@ import (
 type FormatError struct {
 	Format string // its common name
 	Remedy string // what to do with the file
-	// Certain reports that random bytes cannot look like it by chance.
+	// Certain is true if random bytes cannot match this format by chance.
 	Certain bool
 }
 
@@ -56,7 +56,7 @@ func checkFormat(data []byte) error {
 	if err != nil || len(rest) > 0 || !raw.IsCompound {
 		return &FormatError{Format: "binary data", Remedy: saveAsText}
 	}
-	const pkcs12 = 3 // its version; certificates and keys begin with others
+	const pkcs12 = 3 // the version of PKCS #12; certificates and keys begin differently
 	if _, err := asn1.Unmarshal(data, &sequence); err == nil && sequence.Version == pkcs12 {
 		return &FormatError{
 			Format: "a PKCS #12 file (.pfx, .p12)", Remedy: "convert it to PEM (openssl pkcs12 -nodes)", Certain: true,
@@ -68,8 +68,8 @@ func checkFormat(data []byte) error {
 	}
 }
 
-// decodeUTF16 decodes UTF-16, with or without a byte-order mark, and reports whether data is that. Random bytes may
-// begin like a mark; with mostlyASCII such data is not accepted as text.
+// decodeUTF16 decodes UTF-16, with or without a byte-order mark, and reports whether data is UTF-16. Random bytes may
+// begin like a mark, so if mostlyASCII is set, only text that is mostly ASCII is accepted.
 func decodeUTF16(data []byte, mostlyASCII bool) (string, bool) {
 	if len(data) < 2 || len(data)%2 != 0 {
 		return "", false

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// UnmarshalJSON decodes one JSON value. Its errors have the line, and the field by its name in the file. With strict an
-// unknown field is an error.
+// UnmarshalJSON decodes one JSON value. Its errors name the line, and the field as it is spelled in the file. If strict
+// is set, an unknown field is an error.
 func UnmarshalJSON(text string, into any, strict bool) error {
 	if err := Valid(text); err != nil {
 		return err

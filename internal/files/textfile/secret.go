@@ -14,7 +14,7 @@ import (
 	"unicode/utf8"
 )
 
-// ErrNoSecret is returned by [Secret] for a file that is public.
+// ErrNoSecret is returned by [Secret] for a file that holds a public key or a certificate.
 var ErrNoSecret = errors.New("this is a public key or a certificate, not a secret")
 
 // ErrJWK is returned by [Secret] for a key in JSON.
@@ -23,9 +23,10 @@ var ErrJWK = errors.New("this is a JSON Web Key: want the secret alone, which is
 // public matches the first line of public keys and certificates, even if the rest of the block is damaged.
 var public = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*(?:PUBLIC KEY|CERTIFICATE)-----`)
 
-// Secret returns the secret in a file in two readings. meant is without byte-order mark, UTF-16, and surrounding blanks
-// and quotes, as a person would read it. exact has the bytes of the file without line ends at the end, as a program may
-// read it. They are equal for a secret that was saved plainly, and for random bytes.
+// Secret returns two interpretations of the secret in a file. meant is the secret as a person would read it: decoded
+// from UTF-16, and without a byte-order mark or surrounding spaces and quotes. exact is the secret as a program may
+// read it: the bytes of the file without trailing line ends. The two are equal for a secret that was saved plainly, and
+// for random bytes.
 func Secret(data []byte) (meant, exact []byte, err error) {
 	text, err := Decode(data)
 	var key struct {
@@ -86,9 +87,9 @@ func (e *DamagedError) Error() string {
 	return fmt.Sprintf("line %d: this %s is damaged or was cut off: copy the file again", e.Line, strings.ToLower(e.Type))
 }
 
-// PEM returns the text of a PEM file so that package pem finds all blocks: also indented ones, one that begins in the
-// line in which another ends, and line ends written as \n, as in JSON and in variables. For a block that cannot be
-// decoded the error is a [DamagedError].
+// PEM normalizes the text of a PEM file so that package pem finds all blocks. It handles indented blocks, a block that
+// begins on the line where another ends, and line ends written as \n, as they are in JSON and in environment variables.
+// If a block cannot be decoded, the error is a [DamagedError].
 func PEM(data []byte) ([]byte, error) {
 	text, err := Decode(data)
 	if err != nil {
@@ -133,8 +134,8 @@ func Blocks(text []byte) [][]byte {
 	return parts[1:]
 }
 
-// isDamaged reports whether a block is not what its first line says. Only the length of a key or certificate is
-// compared with that in its first bytes: a line that is missing changes it.
+// isDamaged reports whether a block is not what its first line says. For a key or certificate it only compares the
+// length with the length that the first bytes declare, which detects a missing line.
 func isDamaged(text []byte) bool {
 	block, _ := pem.Decode(text)
 	if block == nil {

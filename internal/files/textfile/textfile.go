@@ -1,12 +1,12 @@
 // Package textfile reads files that people and tools have saved: settings, tokens, secrets, keys, certificates, plans,
-// results. All text files are read with it, so that they may have the same encodings and forms.
+// results. All text files are read with it, so that they all support the same encodings and forms.
 //
-// [Read] and [Decode] return text in UTF-8 with line ends of one byte. A byte-order mark is skipped, UTF-16 is decoded
-// with and without one, and other formats are errors with their name ([FormatError]): a Word document, an archive, a
-// binary certificate. Bytes of an older encoding, such as Windows-1252, cannot be recognized and stay as they are;
-// [Valid] returns an error for them. Callers use it for values, not for comments.
+// [Read] and [Decode] return UTF-8 text with \n as the line end. They skip a byte-order mark, and decode UTF-16 with or
+// without a mark. Other formats, such as a Word document, an archive or a binary certificate, produce a [FormatError]
+// that names the format. An older encoding, such as Windows-1252, cannot be recognized, so its bytes are left
+// unchanged. [Valid] returns an error for such bytes. Callers apply it to values, not to comments.
 //
-// [Lines], [Value], [PEM] and [Secrets] read the forms that files have here.
+// [Lines], [Value], [PEM] and [Secret] parse the kinds of files that ringfleet uses.
 package textfile
 
 import (
@@ -140,8 +140,8 @@ func isBlank(r rune) bool {
 // quotes are the pairs of quotes that people and word processors write.
 var quotes = [][2]string{{`"`, `"`}, {`'`, `'`}, {"`", "`"}, {"“", "”"}, {"„", "“"}, {"‘", "’"}, {"«", "»"}}
 
-// Unquote removes surrounding blanks, and then one pair of quotes. A value with more of these quotes inside stays as it
-// is: they belong to it.
+// Unquote removes surrounding blanks, and then one pair of quotes. If the same quotes also occur inside the value, they
+// all belong to the value and are kept.
 func Unquote(value string) string {
 	value = Trim(value)
 	for _, q := range quotes {
@@ -206,7 +206,7 @@ func Token(text string) (string, error) {
 	return token, nil
 }
 
-// CheckBearer returns an error for a [Token] that cannot be sent in a header, as it has blanks.
+// CheckBearer returns an error for a [Token] that cannot be sent in a headerbecause it contains spaces.
 func CheckBearer(token string) error {
 	if strings.ContainsFunc(token, unicode.IsSpace) {
 		return ErrTokenWords

@@ -16,13 +16,13 @@ import (
 const (
 	// Device is the name of the device that sends on behalf of users.
 	Device = invitation.Agent
-	// maxAgents is the number of agents on this node above which no request starts another one.
+	// maxAgents is the number of agents on this node at which requests stop creating new agents.
 	maxAgents  = 100_000
 	loginTime  = 5 * time.Second
 	logoutTime = 5 * time.Second
 )
 
-// errBusy means that there are maxAgents.
+// errBusy means that the node already has maxAgents agents.
 var errBusy = errors.New("the node makes calls for too many users at once")
 
 // agents are the devices on this node that make calls on behalf of users.
@@ -45,12 +45,12 @@ type agent struct {
 	carrier *showCarrier
 	gate    *gate
 	ready   chan struct{} // closed when the login has succeeded or failed
-	err     error         // of the login; not written once ready is closed
-	resumed bool          // it has begun with calls that an earlier agent had
+	err     error         // the result of the login; not written once ready is closed
+	resumed bool          // it started with the calls of an earlier agent
 
 	ctx     context.Context //nolint:containedctx // the life of the agent; the goroutines of its calls end with it
 	cancel  context.CancelFunc
-	running sync.WaitGroup // these goroutines
+	running sync.WaitGroup // the goroutines of its calls
 
 	// Guarded by agents.mu.
 	uses     int  // calls that it makes or answers
@@ -80,7 +80,7 @@ func (a *agents) acquire(user invitation.User) (*agent, error) {
 		return nil, errBusy
 	case of == nil:
 		of = a.newAgent(user)
-		of.resume(a.claim(user)) // now, because adding these calls later would restart the agent
+		of.resume(a.claim(user)) // resume now, because adding these calls later would restart the agent
 		go of.login()
 	}
 	of.uses++
@@ -119,7 +119,7 @@ func (a *agents) agentOf(user invitation.User) *agent {
 	return a.byUser[user]
 }
 
-// release ends one use of an agent. After its last call the agent logs out.
+// release drops one reference to an agent. The agent logs out after its last call.
 func (of *agent) release() {
 	a := of.agents
 	a.mu.Lock()
@@ -159,8 +159,8 @@ func (of *agent) logout(ctx context.Context) {
 	of.cancel()
 }
 
-// Close refuses new calls, and waits until the existing ones have moved to other nodes or have ended, or until patience
-// is done. Then it cancels those that are left, until ctx is done.
+// Close rejects new calls, and waits until the existing calls have moved to other nodes or have ended, or until
+// patience is done. Then it cancels the remaining calls, and waits for that until ctx is done.
 func (h *Handlers) Close(ctx, patience context.Context) {
 	a := &h.agents
 	left := make(chan struct{})

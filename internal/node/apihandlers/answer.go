@@ -29,7 +29,7 @@ func (h *Handlers) answer(ctx context.Context, r *peerpb.AnswerRequest) (*peerpb
 	return h.answerHere(ctx, r)
 }
 
-// answerHere answers by the user's device on this node.
+// answerHere answers the invitation through the user's agent on this node.
 func (h *Handlers) answerHere(ctx context.Context, r *peerpb.AnswerRequest) (*peerpb.AnswerResponse, error) {
 	if len(r.GetInvitationId()) != len(invitation.ID{}) {
 		return nil, apierror.Call(invitation.InvalidArgument, "an invitation id of %d bytes", len(r.GetInvitationId()))
@@ -86,7 +86,7 @@ func (a *agents) answer(r *peerpb.AnswerRequest) (*answer, error) {
 	return begun, nil
 }
 
-// answer answers an invitation and waits until it has ended. The timers of the call bound that.
+// answer answers an invitation and waits until it has ended. The call's timers bound the wait.
 func (of *agent) answer(id invitation.ID, r *peerpb.AnswerRequest) error {
 	if <-of.ready; of.err != nil {
 		return fmt.Errorf("the login: %w", of.err)
@@ -113,7 +113,7 @@ func (of *agent) answer(id invitation.ID, r *peerpb.AnswerRequest) error {
 type showCarrier struct {
 	client.Carrier
 	mu       sync.Mutex
-	receiver client.Receiver // of the last connection
+	receiver client.Receiver // the receiver of the latest connection
 	waiting  map[invitation.ID]chan *client.RemoteInvitation
 }
 
@@ -122,7 +122,7 @@ func (s *showCarrier) Dial(ctx context.Context, login invitation.Login, receiver
 	s.mu.Lock()
 	s.receiver = receiver
 	s.mu.Unlock()
-	return s.Carrier.Dial(ctx, login, receiver) //nolint:wrapcheck // it is the error of the other carrier
+	return s.Carrier.Dial(ctx, login, receiver) //nolint:wrapcheck // the wrapped carrier's error
 }
 
 // showTime is how long a client may take to show an invitation.
@@ -130,8 +130,8 @@ const showTime = time.Second
 
 var errNotShown = errors.New("the device does not show the invitation")
 
-// show shows the client an invitation, and returns that of the client. It returns nil if the client has lost its
-// connection, or logs out.
+// show passes an invitation to the client, and returns the client's RemoteInvitation for it. It returns nil if the
+// client has lost its connection or is logging out.
 func (s *showCarrier) show(n *invitation.Notice) *client.RemoteInvitation {
 	taken := make(chan *client.RemoteInvitation, 1)
 	s.mu.Lock()
@@ -150,7 +150,7 @@ func (s *showCarrier) show(n *invitation.Notice) *client.RemoteInvitation {
 	}
 }
 
-// onShown is the client's callback for a new invitation. It passes that to show.
+// onShown is the client's callback for a new invitation. It passes the invitation to show.
 func (s *showCarrier) onShown(i *client.RemoteInvitation) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

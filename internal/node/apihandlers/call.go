@@ -14,10 +14,11 @@ import (
 )
 
 const (
-	// copyWait is how long a send or a cancel waits until another node has a copy. After that it goes on without one,
-	// so that a silent node does not stop calls. It is shorter than the time after which the client repeats a request.
+	// copyWait is how long a send or a cancel waits for another node to store a replica. After that the request continues
+	// without a replica, so that an unresponsive node does not block calls. It is shorter than the client's retry
+	// interval.
 	copyWait = 700 * time.Millisecond
-	// maxHeld bounds the messages of a call that wait for a copy. Further ones are dropped, and the client repeats
+	// maxHeld bounds the messages of a call that wait for a replica. Further messages are dropped, and the client resends
 	// them.
 	maxHeld = 4_096
 )
@@ -37,16 +38,16 @@ type call struct {
 	local *client.LocalInvitation // nil for a group
 	group *client.GroupInvitation // nil for a single invitation
 	sent  chan struct{}           // closed when the first Send has returned
-	err   error                   // of that Send; not written once sent is closed
+	err   error                   // the result of that Send; not written once sent is closed
 
 	changed  chan struct{} // wakes run
 	resuming atomic.Bool   // it was restored, and the node has not answered about it yet
 
 	mu   sync.Mutex
-	held []heldMessage // wait until the call is saved
+	held []heldMessage // messages that wait until the call is saved
 	over bool          // run has returned, so nothing is held any more
 
-	// An open group can go on after its last invitation has ended, but a call that run has found ended cannot.
+	// A conference can continue after its last invitation has ended, but only until run has seen the call as ended.
 	adding int  // calls of add in progress; guarded by mu
 	ended  bool // guarded by mu
 
@@ -84,7 +85,7 @@ func (a *agents) begin(key callKey, create func(*call)) (c *call, first bool, er
 		of.start(c)
 		return c, true, nil
 	}
-	go of.release() // it takes mu, and may log out
+	go of.release() // release takes mu, and may log out
 	return c, false, err
 }
 
@@ -92,7 +93,7 @@ func (of *agent) newCall(key callKey, held claim) *call {
 	return &call{agent: of, key: key, claim: held, sent: make(chan struct{}), changed: make(chan struct{}, 1)}
 }
 
-// start adds a call to its agent. The call has one use of the agent, and releases it at its end.
+// start adds a call to its agent. The call holds a reference to the agent, and releases it when the call ends.
 func (of *agent) start(c *call) {
 	if wake := func(client.Event) { c.wake() }; c.key.group {
 		c.group.OnEvent(wake)
@@ -195,7 +196,7 @@ func (c *call) awaitSent(ctx context.Context) error {
 		return apierror.Moved()
 	case c.admitted():
 		return nil
-	case c.err == nil: // an earlier agent has sent it, and had no answer yet
+	case c.err == nil: // an earlier agent sent it and had no answer yet
 		return apierror.Moved()
 	}
 	return refused(c.err)
@@ -224,7 +225,7 @@ func (c *call) hold(m heldMessage) bool {
 	return !c.over
 }
 
-// takeHeld returns the messages that wait. With last, no further ones are held.
+// takeHeld returns the held messages. If last is set, no further messages are held.
 func (c *call) takeHeld(last bool) []heldMessage {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -233,9 +234,9 @@ func (c *call) takeHeld(last bool) []heldMessage {
 	return held
 }
 
-// run saves each change of the call, and then passes the agent's messages about the call to the node. So a node that
-// resumes the call knows what this one has said. It returns true after the end of the call, and false if the agent is
-// stopped before.
+// run saves each change of the call, and then passes the agent's messages about the call to the node. A node that
+// resumes the call therefore knows everything that the agent has sent. run returns true when the call has ended, and
+// false if the agent is stopped first.
 func (c *call) run() bool {
 	of := c.agent
 	for {
@@ -302,7 +303,7 @@ func (c *call) snapshot() client.Saved {
 }
 
 // awaitCopy waits until messages may be sent, and returns false if this node has lost the call. A confirmation is never
-// sent without a copy, because a node that resumes the call could confirm another accept.
+// sent before it is replicated, because a node that resumes the call could confirm another accept.
 func (c *call) awaitCopy(ctx context.Context, messages []heldMessage) bool {
 	if slices.ContainsFunc(messages, func(m heldMessage) bool { return confirms(m.up) }) {
 		return c.copied(ctx)

@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// cancelOfDevice cancels an invitation of one of the caller's own devices, as if the device had done so, and returns it
-// after its end.
+// cancelOfDevice cancels an invitation of one of the caller's own devices, as if the device had done so, and returns
+// the invitation once it has an outcome.
 func (h *Handlers) cancelOfDevice(
 	ctx context.Context, id invitation.ID, found *apipb.Invitation,
 ) (*apipb.Invitation, error) {

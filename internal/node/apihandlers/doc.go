@@ -3,12 +3,13 @@
 //
 // # Calls on behalf of a user
 //
-// To send an invitation, the node logs in a device of the caller, named [Device], in this process. It is a client of
-// package client, which also confirms accepts and retries lost messages. It logs out after the end of its last call.
+// To send an invitation, the node logs in a device of the caller, named [Device], in this process. This device is
+// called an agent. It uses package client, which also confirms accepts and retries lost messages. It logs out when its
+// last call has ended.
 //
-// Each call has a [Record], of which another node has a copy. When another node takes over the user's part of the
-// directory, after a drain, a join or a loss, that node restores the calls from their records and resumes the session,
-// as a phone does that connects to another node.
+// Each call has a [Record], which is replicated to another node. After a drain, a join or the loss of a node, another
+// node may take over the user's part of the directory. That node restores the calls from their records and resumes the
+// session, like a phone that reconnects to another node.
 //
-// All methods are safe for concurrent use. Every error is one of package apierror.
+// All methods are safe for concurrent use. Every error comes from package apierror.
 package apihandlers

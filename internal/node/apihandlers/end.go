@@ -25,7 +25,7 @@ func (h *Handlers) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (*a
 }
 
 // end logs out devices of a user, as if they had done so, and returns their names. When it returns, their homes have
-// handled that.
+// handled the logouts.
 func (h *Handlers) end(
 	ctx context.Context, user invitation.User, which func(invitation.Device) bool,
 ) ([]string, error) {

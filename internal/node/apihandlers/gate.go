@@ -14,11 +14,11 @@ type gate struct {
 	agent *agent
 
 	mu   sync.Mutex
-	link client.Link // the last connection to the node; nil: none yet
+	link client.Link // the latest connection to the node, or nil before the first
 	shut bool
 }
 
-// Dial implements client.Carrier. A login reports the state of all calls, so it waits for their copies.
+// Dial implements client.Carrier. A login reports the state of all calls, so it waits until they are replicated.
 func (g *gate) Dial(ctx context.Context, login invitation.Login, receiver client.Receiver) (client.Link, error) {
 	of := g.agent
 	if login.Resume || of.resumed {
@@ -40,13 +40,13 @@ func (g *gate) Dial(ctx context.Context, login invitation.Login, receiver client
 	}
 	link, err := of.agents.config.Carrier.Dial(ctx, login, gatedReceiver{receiver, of})
 	if err != nil {
-		return nil, err //nolint:wrapcheck // it is the error of the other carrier
+		return nil, err //nolint:wrapcheck // the wrapped carrier's error
 	}
 	g.link = link
 	return gatedLink{link, g}, nil
 }
 
-// close lets the client make no further connection, and keeps the last one open when the client closes it. It returns
+// close prevents further connections, and keeps the latest connection open even when the client closes it. It returns
 // that connection, which may be nil.
 func (g *gate) close() client.Link {
 	g.mu.Lock()
@@ -71,7 +71,7 @@ func (l gatedLink) Say(up invitation.Up) error {
 	if c := l.gate.agent.callOf(up); c != nil && c.hold(heldMessage{l.link, up}) {
 		return nil
 	}
-	return l.link.Say(up) //nolint:wrapcheck // it is the error of the other link
+	return l.link.Say(up) //nolint:wrapcheck // the wrapped link's error
 }
 
 // Close implements client.Link.
@@ -79,7 +79,7 @@ func (l gatedLink) Close() error {
 	if l.gate.isShut() {
 		return nil
 	}
-	return l.link.Close() //nolint:wrapcheck // it is the error of the other link
+	return l.link.Close() //nolint:wrapcheck // the wrapped link's error
 }
 
 // callOf returns the call that a message of the agent is about, or nil.
@@ -103,7 +103,8 @@ func (of *agent) callOf(up invitation.Up) *call {
 	return c
 }
 
-// gatedReceiver wakes the call that a message of the node may have changed. Not every change is an event of the client.
+// gatedReceiver wakes the call that a message from the node may have changed. This is needed because the client does
+// not raise an event for every change.
 type gatedReceiver struct {
 	client.Receiver
 	agent *agent

@@ -16,7 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// sendGroup calls several users on behalf of a user whom this node has in its part of the directory.
+// sendGroup calls several users on behalf of a user in this node's part of the directory.
 func (h *Handlers) sendGroup(ctx context.Context, r *apipb.SendGroupRequest) (*apipb.SendGroupResponse, error) {
 	caller := invitation.User(r.GetCaller())
 	found, err := h.findGroup(ctx, h.config.Users.Agent, caller, r.GetKey(), r.GetCallees()...)
@@ -51,7 +51,7 @@ func (h *Handlers) sendGroupHere(ctx context.Context, r *apipb.SendGroupRequest)
 		return nil, refused(err)
 	}
 	if first {
-		go c.send(c.agent.ctx, c.group.Send) // ends by the node's timers
+		go c.send(c.agent.ctx, c.group.Send) // the node's timers bound this goroutine
 	}
 	if err := c.awaitSent(ctx); err != nil {
 		return nil, err
@@ -107,8 +107,8 @@ func (h *Handlers) getGroup(ctx context.Context, r *apipb.GetGroupRequest) (*api
 	return &apipb.GetGroupResponse{Group: found}, err
 }
 
-// findGroup returns a call to several users; nil: there is none, or it has expired. devices looks up those of the
-// caller that may have made it. With callees findGroup also finds a call that was lost together with its copy.
+// findGroup returns a group call, or nil if there is none or it has expired. devices looks up the caller's devices that
+// may have made the call. If callees are given, findGroup also finds a call that was lost together with its replica.
 func (h *Handlers) findGroup(
 	ctx context.Context, devices func(context.Context, invitation.User) (*peerwire.Known, error),
 	caller invitation.User, key string, callees ...string,
@@ -277,7 +277,7 @@ func (h *Handlers) cancelGroup(ctx context.Context, r *apipb.CancelGroupRequest)
 		_, err = h.cancelGroupHere(ctx, r)
 	}
 	found, findErr := h.findGroup(ctx, h.config.Users.Agent, caller, r.GetKey())
-	// by an earlier request
+	// an earlier request may have canceled the group
 	if err == nil || found.GetLocalState() == clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_CANCELED {
 		err = findErr
 	}

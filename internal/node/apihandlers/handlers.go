@@ -34,16 +34,16 @@ type Users interface {
 	User(ctx context.Context, user invitation.User) (*peerwire.Known, error)
 	// Agent returns the device with which the API calls on behalf of a user, and its invitations.
 	Agent(ctx context.Context, user invitation.User) (*peerwire.Known, error)
-	// Invitation returns an invitation that a device on this node has sent; nil: there is none.
+	// Invitation returns an invitation that a device on this node has sent, or nil.
 	Invitation(ctx context.Context, id invitation.ID) (*peerwire.KnownInvitation, error)
-	// Search returns an invitation that a device on another node has sent; nil: there is none.
+	// Search returns an invitation that a device on another node has sent, or nil.
 	Search(ctx context.Context, id invitation.ID) (*peerwire.KnownInvitation, error)
-	// Lost returns the invitations of a call to several users that the callees' devices know, if the caller's node may be
-	// lost.
+	// Lost returns the invitations of a group call that the callees' devices know about. It is used when the caller's node
+	// may be lost.
 	Lost(ctx context.Context, caller invitation.User, group string, callees []invitation.User) (*peerwire.Known, error)
 	// Forgotten reports whether the API has sent this invitation, and its outcome has expired.
 	Forgotten(id invitation.ID) bool
-	// LogOut and Cancel do what a device would do if it asked for that itself.
+	// LogOut and Cancel have the same effect as a request from the device itself.
 	LogOut(ctx context.Context, user invitation.User, d *peerwire.KnownDevice) error
 	Cancel(ctx context.Context, user invitation.User, d *peerwire.KnownDevice, id invitation.ID) error
 	Now() invitation.Time
@@ -51,11 +51,12 @@ type Users interface {
 
 // Busy looks up why calls to a user in this node's part of the directory are refused.
 type Busy interface {
-	// State returns the user's do-not-disturb; nil: it is off.
+	// State returns the user's do-not-disturb, or nil if it is off.
 	State(user invitation.User) *apipb.BusyState
-	// Devices returns the devices that have said Busy, by name.
+	// Devices returns the devices that have reported that they are busy, by name.
 	Devices(user invitation.User) []*apipb.BusyState
-	// Release ends the Busy of some devices, at the latest when they are disconnected. It returns those that were busy.
+	// Release clears the busy state of the selected devices, at the latest when they are disconnected. It returns the
+	// devices that were busy.
 	Release(user invitation.User, which func(invitation.Device) bool) []string
 }
 

@@ -21,8 +21,8 @@ func pageSize(asked uint32) int {
 	return int(min(asked, rpc.MaxPage))
 }
 
-// token is a kind of page tokens, which are opaque to clients. A token is checked when it is parsed, as anybody can
-// make one.
+// token is a kind of page token. Page tokens are opaque to clients. A token is checked when it is parsed, because
+// anybody can forge one.
 type token byte
 
 const (
@@ -32,7 +32,7 @@ const (
 
 const tokenSize = 1 + 8 + len(invitation.ID{})
 
-// make returns the token for the page after an invitation, by its id and the time of its end.
+// make returns the token for the page after an invitation, given its id and the time when it ended.
 func (t token) make(id invitation.ID, ended int64) string {
 	b := append(make([]byte, 0, tokenSize), byte(t))
 	b = append(binary.BigEndian.AppendUint64(b, uint64(ended)), id[:]...)
@@ -59,7 +59,7 @@ func (t token) id(text string) (invitation.ID, error) {
 func last(of []*apipb.UserInvitation) invitation.ID {
 	id, err := invitation.ParseID(of[len(of)-1].GetInvitation().GetId())
 	if err != nil {
-		panic("apihandlers: an invitation has a malformed id: " + err.Error()) // it was made from one
+		panic("apihandlers: an invitation has a malformed id: " + err.Error()) // the text was made from a valid id
 	}
 	return id
 }

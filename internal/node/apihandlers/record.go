@@ -19,10 +19,10 @@ type Record struct {
 	key      callKey
 	claim    claim
 	state    recordState
-	admitted bool // after the end: the node had accepted the send, so the key is used
+	admitted bool // set for an ended call whose send the node had accepted, so the key is used
 
-	// The remaining times in call count from lasts before the record expires. Nodes agree on that moment without wall
-	// clocks, because the time until the expiry is sent with each copy.
+	// The remaining times in call are measured from the moment that lies the duration lasts before the record expires.
+	// Nodes agree on that moment without wall clocks, because each replica is sent with the time until its expiry.
 	call  client.Saved
 	lasts time.Duration
 }
@@ -32,17 +32,17 @@ type recordState uint8
 const (
 	running  recordState = iota // an agent of the holder has the call
 	released                    // the holder has stopped its agent, and any node may resume the call
-	ended                       // the record only keeps an earlier holder from going on
+	ended                       // the record only prevents an earlier holder from continuing the call
 )
 
 // claim is the right of one node to make a call.
 type claim struct {
-	epoch  uint64 // is raised by each node that takes the call over
-	since  int64  // when the holder did that, in Unix nanoseconds
+	epoch  uint64 // incremented by each node that takes the call over
+	since  int64  // when the holder took it over, in Unix nanoseconds
 	holder facts.Member
 }
 
-// compare returns a positive number if c wins over o. Of two nodes that take over from the same holder, the first wins.
+// compare returns a positive number if c wins over o. If two nodes take over from the same holder, the first wins.
 func (c claim) compare(o claim) int {
 	return cmp.Or(cmp.Compare(c.epoch, o.epoch), cmp.Compare(o.since, c.since), c.holder.Compare(o.holder))
 }
@@ -50,7 +50,7 @@ func (c claim) compare(o claim) int {
 // Caller returns the user on whose behalf the call is made.
 func (r *Record) Caller() invitation.User { return r.key.caller }
 
-// size returns about how many bytes the encoded record has.
+// size returns the approximate size of the encoded record in bytes.
 func (r *Record) size() int {
 	n := 64 + len(r.key.caller) + len(r.key.key) + len(r.call.Content) + len(r.call.ChannelID)
 	for i := range r.call.Invitations {
@@ -68,7 +68,7 @@ func (r *Record) sameState(o *Record) bool {
 		})
 }
 
-// at returns the call with the times that remain when the record has so long left.
+// at returns the call with its remaining times, given that the record expires after left.
 func (r *Record) at(left time.Duration) client.Saved {
 	call := r.call
 	call.Invitations = slices.Clone(call.Invitations)
@@ -84,8 +84,8 @@ func (r *Record) at(left time.Duration) client.Saved {
 // group that has grown to hundreds of callees with long ids exceeds it.
 const maxRecordSize = 128 << 10
 
-// EncodeRecord encodes a record for another node. For that node a call whose record is too large has ended, so that it
-// does not resume the call from an earlier record.
+// EncodeRecord encodes a record for another node. A record that is too large is encoded as an ended call, so that the
+// other node does not resume the call from an earlier record.
 func EncodeRecord(r *Record) ([]byte, error) {
 	if r.size() > maxRecordSize {
 		r = &Record{key: r.key, claim: r.claim, state: ended, admitted: true}

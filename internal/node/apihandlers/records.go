@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// maxRecords bounds the records of a node, its own and its copies. Above it those that would expire next are
-	// dropped.
+	// maxRecords bounds the records on a node, including replicas. Above this limit, the records that would expire next
+	// are dropped.
 	maxRecords = 4 * maxAgents
-	// recordMargin is how long after the deadline of its call a record expires, beside the call's own grace. Until then
-	// another node can resume the call to report its end.
+	// recordMargin is how long after the deadline of its call a record expires, in addition to the call's own grace. Until
+	// then another node can resume the call to report its outcome.
 	recordMargin = 2 * time.Minute
-	// settleRetry is when to look again at a user whose calls cannot be resumed yet.
+	// settleRetry is the delay before another attempt for a user whose calls cannot be resumed yet.
 	settleRetry = time.Second
 )
 
@@ -28,7 +28,7 @@ type records struct {
 	table  *replica.Table[*Record]
 	settle func(invitation.User) // called by one goroutine at a time
 
-	mu       sync.Mutex // the table calls added and removed with its own lock held
+	mu       sync.Mutex // the table holds its own lock while it calls added and removed
 	live     map[invitation.User]map[callKey]*Record
 	due      map[invitation.User]struct{} // users to settle
 	later    map[invitation.User]struct{} // users to settle after settleRetry
@@ -58,8 +58,8 @@ func (s *records) get(key callKey) *Record {
 	return e.Value
 }
 
-// put writes a new record, and returns when it expires. That is not before until, so that it outlasts the call's
-// earlier records.
+// put writes a new record, and returns when it expires. The record does not expire before until, so that it outlasts
+// the call's earlier records.
 func (s *records) put(r *Record, until time.Time) time.Time {
 	for i := range r.call.Invitations {
 		r.lasts = max(r.lasts, r.call.Invitations[i].Remaining)
@@ -72,7 +72,7 @@ func (s *records) put(r *Record, until time.Time) time.Time {
 
 // await waits until another node has the record of a call, or no node needs it.
 func (s *records) await(ctx context.Context, key callKey) error {
-	return s.table.Await(ctx, key.tableKey()) //nolint:wrapcheck // it is the cause of ctx
+	return s.table.Await(ctx, key.tableKey()) //nolint:wrapcheck // the error is the cause of ctx
 }
 
 // of returns the records of a user's calls that have not ended.
@@ -106,7 +106,7 @@ func (s *records) removed(r *Record, _ replica.Cause) {
 	}
 }
 
-// markAll has these users settled soon, and all who have a live record.
+// markAll schedules settle for these users, and for all users who have a live record.
 func (s *records) markAll(users []invitation.User) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -115,14 +115,14 @@ func (s *records) markAll(users []invitation.User) {
 	}
 }
 
-// mark has a user settled soon.
+// mark schedules settle for a user.
 func (s *records) mark(user invitation.User) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.markLocked(user)
 }
 
-// markLater has a user settled within settleRetry.
+// markLater schedules settle for a user within settleRetry.
 func (s *records) markLater(user invitation.User) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

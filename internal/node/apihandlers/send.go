@@ -39,9 +39,9 @@ func (h *Handlers) send(ctx context.Context, r *apipb.SendInvitationRequest) (*a
 	return out, nil
 }
 
-// known returns an invitation that was sent before; nil: it is new.
+// known returns an invitation that was sent before, or nil if the invitation is new.
 func (h *Handlers) known(ctx context.Context, terms *invitation.Terms) (*apipb.Invitation, error) {
-	found, err := h.findHere(ctx, terms.ID) // if it lives elsewhere, its device is there, too
+	found, err := h.findHere(ctx, terms.ID) // if the invitation is on another node, so is its agent
 	switch {
 	case err == nil && !repeats(terms, found):
 		return nil, keyUsed()
@@ -50,13 +50,13 @@ func (h *Handlers) known(ctx context.Context, terms *invitation.Terms) (*apipb.I
 	case h.config.Users.Forgotten(terms.ID):
 		return nil, apierror.Call(invitation.AlreadyEnd, "it was sent before and is over, and its outcome has expired")
 	case connect.CodeOf(err) == connect.CodeNotFound:
-		return nil, nil //nolint:nilnil // it is none
+		return nil, nil //nolint:nilnil // the invitation is new
 	}
 	return nil, err
 }
 
-// repeats reports whether a send repeats the existing invitation with its key. One that has ended may have lost its
-// content.
+// repeats reports whether a send repeats the existing invitation with its key. The content of an ended invitation may
+// no longer be known.
 func repeats(terms *invitation.Terms, found *apipb.Invitation) bool {
 	first := invitation.Terms{
 		Callee: invitation.User(found.GetCallee()), Content: found.GetContent(), ChannelID: found.GetChannelId(),
@@ -72,8 +72,8 @@ func keyUsed() error {
 		"this key was used for an invitation to another callee, or with another content or channel id: use another key")
 }
 
-// atOlderAgent calls a method on the node of a user's agent, if that node is too old to give its calls to this one.
-// Otherwise it returns nil, nil.
+// atOlderAgent calls a method on the node of a user's agent, if that node is too old to hand its calls over to this
+// node. Otherwise it returns nil, nil.
 func (h *Handlers) atOlderAgent(
 	ctx context.Context, user invitation.User, method string, request proto.Message,
 ) (proto.Message, error) {
@@ -127,7 +127,7 @@ func (h *Handlers) sendHere(
 	return &apipb.SendInvitationResponse{Invitation: fromClient(&terms, c.local)}, nil
 }
 
-// fromClient returns an invitation as the device that has sent it sees it.
+// fromClient returns an invitation as its sending device sees it.
 func fromClient(terms *invitation.Terms, l *client.LocalInvitation) *apipb.Invitation {
 	state := l.State()
 	out := &apipb.Invitation{
@@ -226,7 +226,7 @@ func (of *agent) cancelInvitation(ctx context.Context, id invitation.ID) error {
 	return apierror.Moved() // the call is on its way to this node, or has just ended
 }
 
-// cancelHere cancels by the user's device on this node.
+// cancelHere cancels the invitation through the user's agent on this node.
 func (h *Handlers) cancelHere(
 	ctx context.Context, r *apipb.CancelInvitationRequest,
 ) (*apipb.CancelInvitationResponse, error) {

@@ -17,8 +17,7 @@ import (
 
 // Cluster is what agents need to know of the other nodes.
 type Cluster interface {
-	// Replicate returns the table of records. It completes the configuration with the holders and the way to reach
-	// them.
+	// Replicate returns the table of records. It completes the configuration with the holders and the transport.
 	Replicate(replica.Config[*Record]) *replica.Table[*Record]
 	// Owner returns the node that has a user in its part of the directory, and whether that is this node.
 	Owner(user invitation.User) (node string, self bool)
@@ -29,23 +28,24 @@ type Cluster interface {
 	Has(facts.Member) bool
 	// Serves reports whether devices can log in on this node.
 	Serves() bool
-	// CutOff reports whether this node sees less than half of its cluster.
+	// CutOff reports whether this node sees fewer than half of its cluster.
 	CutOff() bool
 	// MayBeSplit reports whether the members that were lost recently may still serve, as the other half of the cluster.
 	MayBeSplit() bool
-	// ReleaseHome removes the home of a user's agent from this node, and its invitations without ending them.
+	// ReleaseHome removes the home of a user's agent from this node, together with its invitations. It does not end the
+	// invitations.
 	ReleaseHome(user invitation.User)
 }
 
 const (
-	// answerWait is how long an agent that stops waits for the invitations that it answers, and for those that it is
-	// still resuming. The API repeats the answers that take longer.
+	// answerWait is how long a stopping agent waits for the invitations that it is answering or still resuming. The API
+	// retries the answers that take longer.
 	answerWait = time.Second
 	// takeoverWait is how long a node keeps the invitations of a stopped agent while it waits for the next node to
 	// resume them.
 	takeoverWait = 3 * time.Second
 	takeoverPoll = 10 * time.Millisecond
-	// stalePause is how long the process must be suspended for its agents to check that no other node has taken their
+	// stalePause is the shortest pause of the process after which its agents check that no other node has taken their
 	// calls over.
 	stalePause = 2 * time.Second
 )
@@ -60,9 +60,9 @@ func (h *Handlers) MembersChanged() {
 	}()
 }
 
-// Suspended is to be called when the process was resumed after a pause. It stops the agents, which go on only with the
-// calls that another node confirms to be theirs. Otherwise they could report the end of a call that has ended
-// differently elsewhere.
+// Suspended must be called when the process resumes after a pause. It stops the agents, which then continue only the
+// calls that another node confirms are still theirs. Otherwise they could report an outcome for a call that has a
+// different outcome elsewhere.
 func (h *Handlers) Suspended(pause time.Duration) {
 	a := &h.agents
 	if pause < stalePause {
@@ -92,10 +92,10 @@ func (a *agents) settle(user invitation.User) {
 			of.resume(claimed)
 			go of.login()
 		}
-	case of.stopping: // the user is settled again after that
+	case of.stopping: // settle runs again when the agent has stopped
 	case a.config.Cluster.CutOff() || slices.ContainsFunc(of.allCalls(), (*call).superseded):
 		a.beginStop(of, 0)
-	case a.movesAway(user) || len(a.resumable(user)) > 0: // only a login can bring further calls
+	case a.movesAway(user) || len(a.resumable(user)) > 0: // an agent can resume further calls only at its login
 		a.beginStop(of, answerWait)
 	}
 }
@@ -110,8 +110,8 @@ func (a *agents) resumable(user invitation.User) []*Record {
 	return slices.DeleteFunc(a.records.of(user), func(r *Record) bool { return !a.mayResume(r, owns) })
 }
 
-// mayResume reports whether no other agent can have a call. If the user's owner is too old to resume calls, they stay
-// on their node.
+// mayResume reports whether no other agent can have a call. If the user's owner is too old to resume calls, the calls
+// stay on their node.
 func (a *agents) mayResume(r *Record, owns bool) bool {
 	switch cluster := a.config.Cluster; {
 	case r.claim.holder == a.config.Self:
@@ -122,14 +122,14 @@ func (a *agents) mayResume(r *Record, owns bool) bool {
 		return true
 	case cluster.Has(r.claim.holder):
 		return false
-	case cluster.MayBeSplit(): // the holder may go on, and needs no copy on this side to confirm an accept
+	case cluster.MayBeSplit(): // the holder may still run, and can confirm an accept without a replica on this side
 		a.records.markLater(r.key.caller)
 		return false
 	}
 	return true
 }
 
-// nextClaim returns the claim of this node that wins over a record, which may be nil.
+// nextClaim returns a claim for this node that wins over the claim of known, which may be nil.
 func (a *agents) nextClaim(known *Record) claim {
 	next := claim{epoch: 1, since: a.config.WallClock().UnixNano(), holder: a.config.Self}
 	if known != nil {
@@ -147,7 +147,7 @@ func (a *agents) claim(user invitation.User) (claimed []replica.Entry[*Record]) 
 		}
 		next := *known
 		next.state = running
-		// a node that resumes its own call must lose if another one has taken it over meanwhile
+		// a node that resumes its own call must lose if another node has taken it over meanwhile
 		if known.claim.holder != a.config.Self {
 			next.claim = a.nextClaim(known)
 		}
@@ -185,7 +185,7 @@ func (of *agent) resume(claimed []replica.Entry[*Record]) {
 	}
 }
 
-// stopSoon stops an agent that cannot go on.
+// stopSoon stops an agent that cannot continue.
 func (a *agents) stopSoon(of *agent) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -194,7 +194,7 @@ func (a *agents) stopSoon(of *agent) {
 	}
 }
 
-// beginStop begins to stop an agent, which may finish its answers for so long. The caller holds mu.
+// beginStop begins to stop an agent, which gets up to wait to finish its answers. The caller holds mu.
 func (a *agents) beginStop(of *agent, wait time.Duration) {
 	if !of.stopping {
 		of.stopping = true
@@ -202,7 +202,7 @@ func (a *agents) beginStop(of *agent, wait time.Duration) {
 	}
 }
 
-// stop ends an agent without ending its calls, and releases them to the next agent, on this node or another one.
+// stop stops an agent without ending its calls, and releases them to the next agent, on this node or another.
 func (a *agents) stop(of *agent, wait time.Duration) {
 	poll(wait, func() bool {
 		a.mu.Lock()
@@ -217,8 +217,8 @@ func (a *agents) stop(of *agent, wait time.Duration) {
 	for _, c := range calls {
 		c.save(released)
 	}
-	// The invitations stay until the next agent has logged in, so that the API finds them all the time, and so that
-	// this node can end them if the next node stops, too.
+	// The invitations stay until the next agent has logged in, so that the API can always find them, and so that this node
+	// can end them if the next node stops, too.
 	waits := func(c *call) bool {
 		r := a.records.get(c.key)
 		return r != nil && r.state != ended && r.call.Stamp <= c.snapshot().Stamp
@@ -247,10 +247,10 @@ func (a *agents) stop(of *agent, wait time.Duration) {
 	}
 }
 
-// cancelAll cancels the calls of a stopped agent by a logout, and waits until they have ended, so that their events
-// leave this node.
+// cancelAll cancels the calls of a stopped agent by logging it out, and waits until they have ended, so that their
+// events leave this node.
 func (a *agents) cancelAll(link client.Link, calls []*call) {
-	_ = link.Say(invitation.Up{Logout: true}) // if the connection has ended, the calls cannot be ended any more
+	_ = link.Say(invitation.Up{Logout: true}) // if the connection is closed, the calls can no longer be ended
 	ctx, cancel := context.WithTimeout(context.Background(), takeoverWait)
 	defer cancel()
 	for _, c := range calls {
@@ -264,7 +264,7 @@ func (a *agents) cancelAll(link client.Link, calls []*call) {
 	}
 }
 
-// poll waits until done returns true, for so long at most.
+// poll waits until done returns true, for at most limit.
 func poll(limit time.Duration, done func() bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()

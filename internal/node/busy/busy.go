@@ -1,5 +1,5 @@
-// Package busy has the do-not-disturb of users, which a back end or a device sets. The node that has a user in its part
-// of the directory writes the user's entry, and the two nodes that would take the user over have copies.
+// Package busy manages the do-not-disturb of users, which a back end or a device sets. The owner of a user's shard
+// writes the user's entry, and the two nodes that would take the shard over hold replicas.
 package busy
 
 import (
@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// maxUsers is the number of busy users on a node, including copies, from which it sets no further user busy. The
-	// table has room for as many again: for tombstones, and for the entries of nodes that are lost.
+	// maxUsers is the number of busy users on a node, including replicas, at which the node stops setting further users
+	// busy. The table has room for twice that number, to hold tombstones and the entries of lost nodes.
 	maxUsers = 100_000
-	// minKeep is the least time for which a change is remembered, in case this node has not seen the earlier entry yet.
+	// minKeep is the minimum time for which a change is remembered, in case this node has not seen the earlier entry yet.
 	minKeep = 10 * time.Minute
 	// batchInterval is short, because SetUserBusy waits for a copy.
 	batchInterval = 10 * time.Millisecond
@@ -28,7 +28,7 @@ const (
 	copyTimeout = rpc.Timeout - time.Second
 )
 
-// Users are the busy users on one node. Make them with [New].
+// Users are the busy users on one node. Create them with [New].
 type Users struct {
 	table *replica.Table[string] // the response for callers, by user
 	group *replication.Group
@@ -65,7 +65,7 @@ func (u *Users) holders(e *replica.Entry[string]) []string {
 	return u.group.Ranked(invitation.ShardOf(invitation.User(e.Key)))
 }
 
-// Busy returns until when a user is busy. It implements homes.Options.Busy.
+// Busy returns the time until which a user is busy. It implements homes.Options.Busy.
 func (u *Users) Busy(user invitation.User) facts.Busy {
 	e, ok := u.table.Get(string(user))
 	if !ok {

@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// This file is the adapter for members without cluster.FeatureReplicas. They know no versions, and take one request for
-// each user: KeepBusy replaces what they have, and CopyBusy only fills a gap.
+// This file is the adapter for members without cluster.FeatureReplicas. These members have no entry versions, and need
+// one request per user. KeepBusy replaces their entry, and CopyBusy only adds an entry that is missing.
 
 // olderWindow is the number of concurrent requests to an older member, which serves 256 requests at a time.
 const olderWindow = 64
@@ -24,8 +24,8 @@ type older struct {
 
 type request struct{ node, user string }
 
-// begin reports whether a request may start. Two requests for one user could overtake each other, so the second one is
-// left to the table's retry.
+// begin reports whether a request may start. Two requests for one user could overtake each other, so the second request
+// is left to the table's retry.
 func (o *older) begin(r request) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -63,7 +63,7 @@ func (u *Users) sendToOlder(node string, entries []replica.Entry[string]) {
 			}
 		}
 		go func() {
-			response, _ := u.nodes.DoAt(context.Background(), node, method, r) // it has a timeout
+			response, _ := u.nodes.DoAt(context.Background(), node, method, r) // DoAt has a timeout
 			u.older.end(key)
 			if response != nil {
 				u.table.Acknowledge(node, []replica.Ack{e.Ack()})
@@ -84,15 +84,16 @@ func (u *Users) keepBusy(ctx context.Context, r *apipb.SetUserBusyRequest) (*api
 	return &apipb.SetUserBusyResponse{}, nil
 }
 
-// copyBusy handles [rpc.CopyBusy]. The entry has no version, so it loses against any other. This node passes it
+// copyBusy handles [rpc.CopyBusy]. The entry has no version, so it loses against any other entry. This node passes it
 // on, because the older member may stop before it has reached all nodes.
 func (u *Users) copyBusy(_ context.Context, r *apipb.SetUserBusyRequest) (*apipb.SetUserBusyResponse, error) {
 	u.table.Import(entryOf(r), u.group.Older)
 	return &apipb.SetUserBusyResponse{}, nil
 }
 
-// CutOff is called when this node is cut off from its cluster. Older members will not tell it which users they set free
-// meanwhile, so it forgets all users if there are such members. They send the busy users again when it is back.
+// CutOff is called when this node is cut off from its cluster. Older members will not tell it whose do-not-disturb they
+// cleared in the meantime, so it forgets all busy users if the cluster has older members. They resend the busy users
+// when this node rejoins.
 func (u *Users) CutOff() {
 	if !u.group.MixedWithin(time.Minute) {
 		return

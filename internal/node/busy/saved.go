@@ -13,13 +13,15 @@ import (
 )
 
 // This file keeps do-not-disturb in the store, so that it outlasts a restart of all nodes. Requests and calls use only
-// the table in memory. A row has the version of its entry, so the later change wins wherever the two meet.
+// the table in memory. A row has the version of its entry, so the later change wins whenever a row and an entry are
+// merged.
 
 const (
 	saveBatch   = 200
-	saveTimeout = 10 * time.Second // of one batch
+	saveTimeout = 10 * time.Second // the timeout of one batch
 	saveRetry   = 2 * time.Second
-	// maxUnsaved bounds the changes that wait for the database. Above it, reconcile finds them later.
+	// maxUnsaved bounds the changes that wait for the database. reconcile later finds the changes that exceeded this
+	// bound.
 	maxUnsaved = 2 * maxUsers
 )
 
@@ -35,14 +37,14 @@ type saver struct {
 	self    string
 	store   Store
 	logger  *slog.Logger
-	wake    chan struct{}      // has room for one
+	wake    chan struct{}      // has a capacity of one
 	stop    context.CancelFunc // nil before Start
 	running sync.WaitGroup
 	loaded  bool // reconcile has succeeded once; only run uses it
 
 	mu      sync.Mutex
 	unsaved map[invitation.User]store.DoNotDisturb
-	suspect bool // the table and the rows may differ in more than unsaved
+	suspect bool // the table and the rows may differ in entries that are not in unsaved
 }
 
 // SaveIn sets the store. Call it before the node receives requests. self is the node's name.
@@ -86,7 +88,7 @@ func (u *Users) Close(ctx context.Context) {
 	}
 }
 
-// save queues an entry that has its version.
+// save queues an entry whose version is already set.
 func (s *saver) save(e *replica.Entry[string]) {
 	if s == nil {
 		return
@@ -120,8 +122,8 @@ func (s *saver) setSuspect(suspect bool) (was bool) {
 	return was
 }
 
-// run saves and reconciles until ctx is done. It does not log errors: the store counts them, and package storage logs
-// outages.
+// run saves and reconciles until ctx is done. It does not log errors, because the store counts them, and package
+// storage logs outages.
 func (s *saver) run(ctx context.Context) {
 	for {
 		err := s.flush(ctx)
@@ -174,8 +176,9 @@ func (s *saver) nextBatch() (batch []store.DoNotDisturb) {
 	return batch
 }
 
-// reconcile merges the rows into the table, and queues the entries that are newer than their rows. The first time it
-// loads the rows of all users, because the members may not have found each other yet; the table hands them over.
+// reconcile merges the rows into the table, and queues the entries that are newer than their rows. The first time, it
+// loads the rows of all users, because the members may not have found each other yet. The table then hands the entries
+// over to their holders.
 func (s *saver) reconcile(ctx context.Context) error {
 	saved := map[string]uint64{} // the versions of the rows
 	for after := invitation.User(""); ; {

@@ -15,8 +15,8 @@ import (
 // ackDelay is how long acknowledgements of copies are collected, because each copy comes in a message of its own.
 const ackDelay = 100 * time.Millisecond
 
-// copies connects the stream's copies of outcomes to the other nodes. Its methods of events.Peers send the messages
-// that older members know.
+// copies connects the stream's copies of outcomes to the other nodes. It implements events.Peers with the messages that
+// older members understand.
 type copies struct {
 	*Source
 	table   replica.Endpoint[*events.Undelivered]
@@ -48,8 +48,8 @@ func decodeEvent(data []byte, age time.Duration) (*events.Undelivered, error) {
 	return e, err
 }
 
-// Backup implements events.Peers: the owner of the callee, which receives the outcome in any case, or another node.
-// Older members cannot decode the end of a call.
+// Backup implements events.Peers. It prefers the callee's owner, which receives the outcome anyway, and otherwise picks
+// another node. Older members cannot decode the end of a call.
 func (c *copies) Backup(e *invitation.Event) string {
 	suits := func(name string) bool {
 		return name != "" && name != c.config.Self &&
@@ -85,7 +85,7 @@ func (c *copies) send(node string, msg *peerwire.Events) {
 	_ = c.peers.Send(node, peerwire.KindEvents, msg) // Peers counts the errors
 }
 
-// Receive handles a message of an older member about copies.
+// Receive handles a message from an older member about copies.
 func (s *Source) Receive(msg *peerwire.Events) {
 	switch {
 	case s == nil: // this node was started without sinks

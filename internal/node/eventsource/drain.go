@@ -17,13 +17,14 @@ import (
 )
 
 const (
-	// drainTime bounds the delivery of events at the shutdown of a node, and moveTime the transfer of the rest.
+	// drainTime bounds the delivery of events during shutdown. moveTime bounds the transfer of the remaining events to
+	// other nodes.
 	drainTime = 5 * time.Second
 	moveTime  = 10 * time.Second
 	// moveLanes is the number of concurrent requests that move events to one node. The events of an invitation share a
 	// lane, so they stay in order.
 	moveLanes = 32
-	// moveBytes is the size of contents and responses after which a request is full.
+	// moveBytes is the total size of contents and responses at which a request is full.
 	moveBytes = 32 << 10
 )
 
@@ -35,7 +36,8 @@ func limited(ctx context.Context, d time.Duration) (context.Context, context.Can
 	return context.WithTimeout(ctx, d)
 }
 
-// Drain waits until the queued events are delivered. Those that are left after its time go to other nodes.
+// Drain waits until the queued events are delivered. Events that are still queued when its time is up are moved to
+// other nodes.
 func (s *Source) Drain(ctx context.Context) {
 	if s == nil {
 		return

@@ -20,11 +20,11 @@ type Config struct {
 	Self   string // this node's name
 	Events events.Config
 	// WakeOthers adds links to sent events, so that a back end can wake further devices of a callee who is online. It
-	// needs users with several devices: otherwise the login of the woken device would end that of the other one.
+	// needs users with several devices, because otherwise the login of the woken device would log the other device out.
 	WakeOthers bool
-	// Outcomes says that the nodes serve the API, whose lookup of outcomes the event of a group needs.
+	// Outcomes says that the nodes serve the API. The event for a group needs the API's lookup of outcomes.
 	Outcomes bool
-	// Copies has other nodes keep copies of undelivered outcomes.
+	// Copies makes other nodes keep replicas of undelivered outcomes.
 	Copies    bool
 	WallClock func() time.Time
 	Logger    *slog.Logger
@@ -70,14 +70,14 @@ func (s *Source) Connect(p *peers.Peers, r *rpc.Nodes, g *replication.Group) {
 	}
 }
 
-// Close ends the delivery.
+// Close stops the delivery.
 func (s *Source) Close() {
 	if s != nil {
 		s.stream.Close()
 	}
 }
 
-// Stream returns the stream of events; nil: there is none.
+// Stream returns the stream of events, or nil if there is none.
 func (s *Source) Stream() *events.Stream {
 	if s == nil {
 		return nil
@@ -85,7 +85,7 @@ func (s *Source) Stream() *events.Stream {
 	return s.stream
 }
 
-// WakesOnSent reports whether sent events have links, so that a back end wakes devices on them.
+// WakesOnSent reports whether sent events have links, so that a back end wakes devices when it receives them.
 func (s *Source) WakesOnSent() bool { return s.config.WakeOthers }
 
 // Happened implements homes.Events.
@@ -146,8 +146,8 @@ func (s *Source) CallEnded(c *call.Ended) {
 	})
 }
 
-// durations returns the times of an ended invitation from the send to the ringing, from there to the answer, and in
-// all.
+// durations returns three durations of an ended invitation: from the send to the ringing, from the ringing to the
+// answer, and the total.
 func durations(s homes.Stage) (setUp, ring, total time.Duration) {
 	if s.Recovered {
 		return 0, 0, 0
@@ -163,7 +163,7 @@ func durations(s homes.Stage) (setUp, ring, total time.Duration) {
 	return max(s.Rang.Sub(s.Sent), time.Microsecond), max(until.Sub(s.Rang), time.Microsecond), total
 }
 
-// Lost delivers the outcomes of a lost node that this one has copies of.
+// Lost delivers the outcomes of a lost node from the replicas that this node holds.
 func (s *Source) Lost(node string) {
 	if s != nil {
 		s.stream.Lost(node)

@@ -10,12 +10,12 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// No node owns a call to several users. So after the end of one of its invitations the source queries the others, as a
-// back end could.
+// No node owns a group call. So when one of a group's invitations ends, the source queries the other invitations, as a
+// back end would.
 const (
 	groupDelay   = time.Second // most invitations of a group end at the same time
 	groupRetry   = 2 * time.Second
-	groupRetries = 30 // the answer may be unavailable for the grace after a node was lost
+	groupRetries = 30 // after the loss of a node, the answer may be unavailable for the length of the grace
 )
 
 // groups are the calls to several users with a pending lookup.

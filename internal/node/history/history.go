@@ -58,8 +58,9 @@ func Discard(nodes *rpc.Nodes) *outcomes.Store {
 	return outcomes.New(outcomes.Config{Max: 1})
 }
 
-// holders implements replica.Config.Holders: the owners of the caller and of the callee. If that is one node, its
-// successor has the second copy, unless it is an older member, which rejects outcomes of users that it does not own.
+// holders implements replica.Config.Holders. The holders are the owners of the caller and of the callee. If one node
+// owns both, its successor holds the second replica, unless the successor is an older member, which rejects outcomes of
+// users that it does not own.
 func (h *History) holders(e *entry) []string {
 	if e.Value == nil { // another node has sent a tombstone
 		return nil
@@ -109,7 +110,7 @@ func (h *History) sendToOlder(node string, entries []entry) {
 
 // remember sends outcomes to an older member, and reports whether it has stored them.
 func (h *History) remember(node string, sides []outcomes.Outcome) bool {
-	// it has a timeout
+	// DoAt has a timeout
 	response, _ := h.nodes.DoAt(context.Background(), node, rpc.Remember, peerwire.OutcomesMessage(sides))
 	return response != nil
 }

@@ -26,8 +26,8 @@ func (p *Peers) Lacking(want cluster.Features) (names []string) {
 }
 
 // fixedFeatures returns the features of a member in a cluster without gossip, where members announce nothing. Members
-// on a link in memory are in this process, so they are of this build. Members behind any other link may be of any
-// build, so they get the messages that every build understands.
+// on an in-memory link are in this process, so they run this build. Members behind any other link may run any build, so
+// they get the messages that every build understands.
 func (p *Peers) fixedFeatures(name string) cluster.Features {
 	if _, inProcess := p.link.(*link.Memory); inProcess || name == p.config.Self.Name() {
 		return cluster.SupportedFeatures()

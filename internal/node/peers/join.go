@@ -22,15 +22,15 @@ var ErrJoining = errors.New("ringfleet: the node is joining its cluster")
 const pollInterval = 20 * time.Millisecond
 
 const (
-	// maxWaitAsOnlySeed limits JoinTimeout while the addresses to join are only this node's own. Such an answer of DNS
-	// is recent, so every node that starts later finds this one. An answer without this node may come from a cache, and
-	// hide nodes that are starting at the same time.
+	// maxWaitAsOnlySeed caps JoinTimeout while the only addresses to join are this node's own. A DNS answer that contains
+	// this node is recent, so every node that starts later finds this node. An answer without this node may come from a
+	// cache, and may hide nodes that are starting at the same time.
 	maxWaitAsOnlySeed = 10 * time.Second
-	// maxWaitForName limits JoinTimeout as the time to wait for another node with this node's name to end.
+	// maxWaitForName caps JoinTimeout while this node waits for another node with the same name to stop.
 	maxWaitForName = time.Minute
 )
 
-// Why a node that joins does not serve yet.
+// Reasons why a joining node does not serve yet.
 const (
 	waitsForName   = "another node with this name still answers; this node exits unless that one ends soon"
 	waitsForAnswer = "none of the addresses to join has answered yet"
@@ -61,7 +61,7 @@ func (p *Peers) join(ctx context.Context) {
 			p.logAlone(time.Since(began))
 			p.startDirectory()
 			if err := p.gossip.Load().SetLifecycle(cluster.Serving); err != nil {
-				return // it is leaving already
+				return // the node is already leaving
 			}
 			isServing = true
 			continue
@@ -85,7 +85,7 @@ func (p *Peers) startDirectory() {
 	p.config.Homes.BeforeTakeover()
 }
 
-// isAccepted reports whether this node is serving by the view of the members.
+// isAccepted reports whether the view of the members lists this node as serving.
 func (p *Peers) isAccepted() bool {
 	me, ok := p.router.View().Member(p.config.Self.Name())
 	return ok && me.Lifecycle == cluster.Serving
@@ -127,9 +127,9 @@ func (p *Peers) obstacle(waited time.Duration) string {
 
 // obstacle is [Peers.obstacle] for a node called self. late says that it has waited long enough to serve alone.
 //
-// If other nodes serve, it needs connections to at least half of them; messages to the rest are relayed. If no node
-// serves yet, it starts to serve if its view has more nodes than have rejected it. So if a whole cluster starts, the
-// larger part of it serves.
+// If other nodes serve, the node needs connections to at least half of them. Messages to the rest are relayed. If no
+// node serves yet, the node starts to serve when its view contains more nodes than have rejected it. So when a whole
+// cluster starts, its larger part serves.
 func obstacle(self string, view cluster.View, seeds membership.Seeds, connected func(string) bool, late bool) string {
 	if _, ok := view.Member(self); !ok {
 		return waitsForName

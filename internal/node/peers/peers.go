@@ -1,5 +1,5 @@
 // Package peers is a node's part in its cluster. It finds the other nodes, joins them as soon as this node can serve,
-// carries messages to them, notices when this node is cut off from most of them, and leaves in order.
+// carries messages to them, notices when this node is cut off from most of them, and leaves gracefully.
 //
 // docs/cluster.md describes the behavior for operators.
 package peers
@@ -38,22 +38,22 @@ type Config struct {
 	Self facts.Member // this node, as its homes know it
 	// Cluster is how the other members are found and reached. nil: the node is alone, and the callbacks are not called.
 	Cluster *Cluster
-	Homes   *homes.Host // receive each view of the members
+	Homes   *homes.Host // they receive each view of the members
 	Logger  *slog.Logger
 	// Unused are the features of this build that the node does not announce in the gossip, because of its settings.
 	Unused cluster.Features
 
-	// Receive is called for each message of another node.
+	// Receive is called for each message from another node.
 	Receive func(cluster.Envelope) error
-	// Changed is called after each change of members, with those that have left, were lost or have restarted. Calls do
-	// not overlap, and [Peers.Drain] waits for them.
+	// Changed is called after each change of members, with the members that have left, were lost or have restarted. Calls
+	// do not overlap, and [Peers.Drain] waits for them.
 	Changed func(lost []string)
 	// Lost is called when a node has left, was lost, or has restarted.
 	Lost func(node string)
-	// CutOff is called when this node begins to be cut off from most of its cluster, and when it no longer is. It must not
-	// block.
+	// CutOff is called when this node becomes cut off from most of its cluster, and again when it is no longer cut off. It
+	// must not block.
 	CutOff func(bool)
-	// Conflict is called when another node has the same name and started earlier. This node cannot go on then.
+	// Conflict is called when another node has the same name and started earlier. This node must then stop.
 	Conflict func(error)
 	// Scheduler runs the actors, for a link over TCP.
 	Scheduler link.Scheduler
@@ -61,15 +61,16 @@ type Config struct {
 
 // Cluster says how the other members are found and reached.
 type Cluster struct {
-	// Gossip finds the members. Its Cluster is the cluster's name; its Peer and Gateway are optional, its callbacks are
-	// set here.
+	// Gossip finds the members. Its field Cluster is the cluster's name, and its fields Peer and Gateway are optional.
+	// This package sets its callbacks.
 	Gossip membership.Config
 	// Members are the names of all members, if they never change: then there is no gossip.
 	Members []string
-	// Link reaches the members. nil: one over TCP, made from Stream, whose callbacks are set here.
+	// Link reaches the members. If it is nil, a TCP link is created from Stream. This package sets the callbacks of
+	// Stream.
 	Link   Link
 	Stream link.StreamConfig
-	// JoinTimeout is how long to wait for an answer of a seed before this node serves alone.
+	// JoinTimeout is how long to wait for an answer from a seed before this node serves alone.
 	JoinTimeout time.Duration
 }
 
@@ -83,21 +84,22 @@ type Peers struct {
 	cluster *Cluster        // nil for a node that is alone, as are link and router
 	router  *cluster.Router // set by Start
 	link    Link
-	stream  *link.Stream                          // the link, where it is one over TCP
+	stream  *link.Stream                          // the link, if it uses TCP
 	gossip  atomic.Pointer[membership.Membership] // nil before Announce, and where the members never change
 	began   invitation.Time
-	changed broadcast // of the view
+	changed broadcast // signals a change of the view
 	dropped atomic.Uint64
 
 	acceptAlone atomic.Bool            // an operator has accepted that this node serves without the addresses to join
 	waitReason  atomic.Pointer[string] // why this node has not joined yet
 	joined      atomic.Bool            // this node serves, and its view of the members says so
-	cancelJoin  context.CancelFunc     // ends join and watchLinks
-	watching    sync.WaitGroup         // watchLinks
+	cancelJoin  context.CancelFunc     // stops join and watchLinks
+	watching    sync.WaitGroup         // waits for watchLinks
 	joinDone    chan struct{}          // closed when join has returned
 	seenOthers  atomic.Bool            // another member has served
 	cutOff      atomic.Bool
-	// When the members last changed, when a member was last lost, and when this node has joined others; 0: never.
+	// The times when the members last changed, when a member was last lost, and when this node joined other nodes. 0 means
+	// never.
 	changedAt, goneAt, joinedAt atomic.Int64
 
 	mu       sync.Mutex // guards the following
@@ -205,7 +207,8 @@ func (p *Peers) Announce(client net.Addr) error {
 	return nil
 }
 
-// Drain makes other nodes the owners of this node's shards, and waits until Config.Changed was called for that.
+// Drain makes other nodes the owners of this node's shards, and waits until Config.Changed has been called for that
+// change.
 func (p *Peers) Drain(ctx context.Context) error {
 	if p.cancelJoin != nil {
 		p.cancelJoin()
@@ -235,7 +238,7 @@ func (p *Peers) Drain(ctx context.Context) error {
 func (p *Peers) Leave(ctx context.Context) {
 	if g := p.gossip.Load(); g != nil {
 		if err := g.Leave(ctx); err != nil && !errors.Is(err, membership.ErrStopped) {
-			// Expected when all nodes end at the same time. Otherwise the others find out by themselves.
+			// This is expected when all nodes stop at the same time. Otherwise the other nodes detect the loss by themselves.
 			p.config.Logger.Info("no other node has received the notice that this one leaves", "error", err)
 		}
 	}
@@ -244,7 +247,7 @@ func (p *Peers) Leave(ctx context.Context) {
 	}
 }
 
-// Flush writes the queued messages to other nodes, if the link is one over TCP.
+// Flush writes the queued messages to other nodes, if the link uses TCP.
 func (p *Peers) Flush() {
 	if p.stream != nil {
 		p.stream.Flush()
@@ -257,7 +260,8 @@ func (p *Peers) Alone() bool { return p.router == nil }
 // Changeable reports whether the node is in a cluster whose members may change.
 func (p *Peers) Changeable() bool { return p.cluster != nil && !p.cluster.Fixed() }
 
-// Owner returns the node that has a user in its part of the directory, "" if none has, and whether that is this one.
+// Owner returns the node that has a user in its part of the directory, or "" if no node does. self reports whether the
+// owner is this node.
 func (p *Peers) Owner(user invitation.User) (node string, self bool) {
 	if p.Alone() {
 		return p.config.Self.Name(), true
@@ -283,8 +287,8 @@ func (p *Peers) Owns(shard invitation.Shard) bool {
 	return self
 }
 
-// FormerOwner returns the node that had a user in its part of the directory until this node joined; false: this node
-// joined more than 5 s ago, or there was no other node.
+// FormerOwner returns the node that had a user in its part of the directory until this node joined. ok is false if this
+// node joined more than 5 s ago, or if there was no other node.
 func (p *Peers) FormerOwner(user invitation.User) (node string, ok bool) {
 	if p.Alone() || !p.within(&p.joinedAt, learning) {
 		return "", false
@@ -341,7 +345,7 @@ func (p *Peers) AnotherServes() bool {
 	return !p.Alone() && slices.ContainsFunc(p.router.View().Members, p.isOther)
 }
 
-// isOther reports whether a member is another one that serves.
+// isOther reports whether a member is serving and is not this node.
 func (p *Peers) isOther(m cluster.Member) bool {
 	return m.Name != p.config.Self.Name() && m.Lifecycle == cluster.Serving
 }
@@ -349,7 +353,8 @@ func (p *Peers) isOther(m cluster.Member) bool {
 // errAlone is returned for messages to other nodes if there are none.
 var errAlone = errors.New("ringfleet: the node is in no cluster")
 
-// Send sends a message to a node. An error means that it was not sent; without one it may still be lost.
+// Send sends a message to a node. An error means that it was not sent. Even without an error, the message may still be
+// lost.
 func (p *Peers) Send(node string, kind cluster.Kind, payload any) error {
 	if p.Alone() {
 		return errAlone
@@ -357,7 +362,7 @@ func (p *Peers) Send(node string, kind cluster.Kind, payload any) error {
 	return p.count(p.router.SendNode(node, kind, payload))
 }
 
-// SendBatched is [Peers.Send] for a message that is not urgent: it may wait until another one is sent to the node.
+// SendBatched is [Peers.Send] for a message that is not urgent: it may wait until another message is sent to the node.
 func (p *Peers) SendBatched(node string, kind cluster.Kind, payload any) error {
 	if p.Alone() {
 		return errAlone
@@ -394,7 +399,7 @@ func (p *Peers) Address() net.Addr {
 	return p.stream.Addr()
 }
 
-// State returns what the node knows of its cluster; false for a node that is alone.
+// State returns what the node knows of its cluster. It returns false for a node that is alone.
 func (p *Peers) State() (observe.ClusterState, bool) {
 	if p.Alone() {
 		return observe.ClusterState{}, false

@@ -19,16 +19,16 @@ var ErrCutOff = errors.New("ringfleet: the node sees less than half of the membe
 // change.
 var ErrNotClustered = errors.New("ringfleet: the node is in no cluster, or in one with fixed members")
 
-// quorum are the members of which a node must see at least half: all that it has seen serving, except those that have
-// left cleanly.
+// quorum is the set of members of which a node must see at least half. It contains all members that the node has seen
+// serving, except the members that left cleanly.
 type quorum struct{ names map[string]bool }
 
-// acceptAfter is the time after which missing members no longer count for the quorum, if the node sees the majority all
+// acceptAfter is the time after which missing members are dropped from the quorum, if the node sees the majority all
 // that time.
 const acceptAfter = time.Minute
 
-// update updates the quorum for a new view, and reports whether the view has less than half of it. A member that is
-// unlinked counts as missing.
+// update updates the quorum for a new view, and reports whether the view has fewer than half of the quorum's members. A
+// member that is unlinked counts as missing.
 func (q *quorum) update(before, now cluster.View, links unlinked) (lost bool) {
 	present := 0
 	for _, was := range before.Members {
@@ -82,7 +82,7 @@ func (p *Peers) IsCutOff() bool { return p.cutOff.Load() }
 
 // Quorum reports whether this node is cut off, and whether it sees more than half of its cluster. With exactly half
 // both are false. Unlike [Peers.IsCutOff] it waits until a change of members is applied, so the result is never older
-// than the owners.
+// than the current assignment of shards.
 func (p *Peers) Quorum() (cutOff, majority bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -95,7 +95,7 @@ func (p *Peers) Quorum() (cutOff, majority bool) {
 	return p.cutOff.Load(), 2*present > len(p.quorum.names)
 }
 
-// acceptView makes the view with this epoch the quorum, if it is still the last one.
+// acceptView makes the view with this epoch the quorum, if it is still the latest view.
 func (p *Peers) acceptView(epoch uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -104,8 +104,8 @@ func (p *Peers) acceptView(epoch uint64) {
 	}
 }
 
-// AcceptMembers makes the members that the node sees now the quorum. So it serves again if it was cut off, and also if
-// it has not joined any other node yet.
+// AcceptMembers makes the members that the node sees now the quorum. The node then serves, even if it was cut off or
+// has not joined any other node yet.
 func (p *Peers) AcceptMembers() error {
 	if !p.Changeable() {
 		return ErrNotClustered

@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/alignedtick"
 )
 
-// A node can see a member in the gossip while that member counts the node as dead, or while a firewall blocks the peer
+// A node can see a member in the gossip while that member considers the node dead, or while a firewall blocks the peer
 // port. In both cases the two nodes lack a connection, because a member connects only to the nodes in its own view. So
 // a member that stays without both connections counts as missing from the quorum.
 
@@ -27,7 +27,7 @@ type start struct {
 	boot uint64
 }
 
-// unlinked counts the checks in a row at which a member had no connections to and from this node.
+// unlinked counts, for each member, the consecutive checks at which it had no connections to and from this node.
 type unlinked map[start]int
 
 // has reports whether a member has failed too many checks.

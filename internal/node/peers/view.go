@@ -33,8 +33,8 @@ func (p *Peers) setView(v cluster.View) {
 	time.AfterFunc(acceptAfter, func() { p.acceptView(v.Epoch) })
 }
 
-// recordChange records the time of a change, and prepares the directory for more users. It comes before the router has
-// the view, so that a request which reaches a new owner sees it.
+// recordChange records the time of a change, and prepares the directory for more users. It runs before the router gets
+// the view, so that a request that reaches a new owner sees the change.
 func (p *Peers) recordChange(before, after cluster.View) {
 	now := int64(p.config.Homes.Now())
 	p.changedAt.Store(now)
@@ -46,8 +46,8 @@ func (p *Peers) recordChange(before, after cluster.View) {
 	}
 }
 
-// takesOver reports whether the node called self may get shards of other nodes when the owners change: an owner is lost
-// or drained, or self becomes one.
+// takesOver reports whether the node called self may get shards of other nodes when the owners change. That happens
+// when an owner is lost or drained, or when self becomes an owner.
 func takesOver(self string, before, after []string) bool {
 	lost := slices.ContainsFunc(before, func(name string) bool { return !slices.Contains(after, name) })
 	return lost || len(before) > 0 && !slices.Contains(before, self) && slices.Contains(after, self)
@@ -109,7 +109,7 @@ type broadcast struct {
 	changed chan struct{}
 }
 
-// wait returns a channel that is closed with the next change.
+// wait returns a channel that is closed at the next change.
 func (b *broadcast) wait() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -131,8 +131,8 @@ func (b *broadcast) notify() {
 // learning is how long devices and other nodes take to register with a new owner after the members have changed.
 const learning = 5 * time.Second
 
-// Learning reports whether devices may still report invitations that no node knows: the cluster has just started, or a
-// node was lost less than grace ago.
+// Learning reports whether devices may still report invitations that no node knows. That is the case if the cluster has
+// just started, or if a node was lost less than grace ago.
 func (p *Peers) Learning(grace time.Duration) bool {
 	return !p.Alone() && (p.config.Homes.Now() < p.began.Add(learning) || p.LostWithin(grace))
 }

@@ -54,7 +54,7 @@ func withApps[In, Out any](
 	}
 }
 
-// apiError returns the API's error for an error of the store or of a check. The store's own text is only in the log.
+// apiError returns the API's error for a store error or a validation error. The store's own text is only in the log.
 func apiError(err error) error {
 	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
 		return apierror.Call(invitation.InvalidArgument, "%s", refusal.Text())
@@ -129,7 +129,7 @@ func (p *Pushes) delete(
 }
 
 // Forget removes the registrations of a user's device, or of all devices if device is "", and returns their number. The
-// error is one of the API. If p is nil it does nothing.
+// error is an API error. If p is nil it does nothing.
 func (p *Pushes) Forget(ctx context.Context, user invitation.User, device invitation.Device) (n int, err error) {
 	if p == nil {
 		return 0, nil

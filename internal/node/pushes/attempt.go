@@ -16,17 +16,17 @@ type attempt struct {
 	subject
 	app      *app
 	payload  push.Payload
-	number   int       // from 1
+	number   int       // starts at 1
 	caused   time.Time // when the event happened
-	deadline time.Time // from which it is not begun
+	deadline time.Time // the attempt is not started after this time
 	canceled *atomic.Bool
 	// done is called once. It must not block.
 	done func(result)
 }
 
-// result is what became of an attempt.
+// result is the result of an attempt.
 type result struct {
-	verdict     provider.Verdict  // the zero value: no request was made
+	verdict     provider.Verdict  // zero if no request was made
 	pausedUntil time.Time         // no request was made, because the provider has asked to wait until then
 	record      *apipb.PushRecord // as it was recorded
 }
@@ -98,7 +98,7 @@ func (p *Pushes) saveVerdict(row push.Registration, v provider.Verdict, now time
 	})
 }
 
-// logVerdict logs a failure that an operator may have to act on, once in a while for each app and reason.
+// logVerdict logs a failure that an operator may have to act on, sampled per app and reason.
 func (p *Pushes) logVerdict(row push.Registration, v provider.Verdict) {
 	level, message := slog.LevelWarn, ""
 	switch v.Action {
@@ -123,7 +123,7 @@ func (p *Pushes) logVerdict(row push.Registration, v provider.Verdict) {
 	p.log.Log(level, row.App+" "+v.Reason, message, attrs...)
 }
 
-// storeFailed logs an error of the store, once in a while for each operation.
+// storeFailed logs an error of the store, sampled per operation.
 func (p *Pushes) storeFailed(operation string, err error) {
 	if p.ctx.Err() == nil {
 		p.log.Log(slog.LevelWarn, operation, "push registrations are unavailable",

@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	closeTime   = 5 * time.Minute        // for which a close is retried
+	closeTime   = 5 * time.Minute        // how long a close is retried
 	lookupRetry = time.Second            // after a failed lookup
 	minBackoff  = 500 * time.Millisecond // after the first request that did not reach its provider
 	maxBackoff  = 16 * time.Second
-	// closeMargin is added to the longest life of an invitation. If no EventClose has come by then, the invitation has
+	// closeMargin is added to the maximum lifetime of an invitation. If no EventClose has come by then, the invitation has
 	// moved to another node.
 	closeMargin = 10 * time.Second
 )
@@ -29,7 +29,7 @@ const (
 type call struct {
 	pushes *Pushes
 	terms  *invitation.Terms
-	// ring and end are the events that have caused the two kinds of pushes. ring is nil if the rings were another node's.
+	// ring and end are the events that have caused the two kinds of pushes. ring is nil if another node sent the rings.
 	ring, end *event
 	seen      []invitation.Device
 
@@ -47,7 +47,7 @@ type (
 	lookedUp struct {
 		call *call
 		rows []push.Registration
-		why  reason // of a failure
+		why  reason // the reason for a failure
 	}
 	attempted struct {
 		call   *call
@@ -129,7 +129,7 @@ func (c *call) onEvent(e *event, now time.Time) {
 	}
 }
 
-// giveUp ends the search for targets, unless they are known.
+// giveUp stops the search for targets, unless they are already known.
 func (c *call) giveUp(why reason) {
 	if !c.chosen {
 		c.chosen = true
@@ -148,8 +148,8 @@ func (c *call) cancel(t *target, why reason) {
 	}
 }
 
-// close makes the close for a target due, if it was rung. It waits for a ring in progress, so that a provider receives
-// the two in order.
+// close schedules the close push for a target that was rung. It waits for a ring in progress, so that the provider
+// receives the ring before the close.
 func (c *call) close(t *target, now time.Time) {
 	if t.canceled != nil || !t.rung {
 		return
@@ -158,7 +158,7 @@ func (c *call) close(t *target, now time.Time) {
 		if t = t.alert; t == nil || !c.end.missed() {
 			return
 		}
-		if t.canceled != nil { // it rings too, and is closed after that
+		if t.canceled != nil { // the alert is ringing too; it is closed afterwards
 			t.rung = true
 			return
 		}
@@ -274,7 +274,7 @@ func retryDelay(v provider.Verdict, attempts int) time.Duration {
 	return max(v.After, backoff) + rand.N(backoff/2) //nolint:gosec // jitter
 }
 
-// expire drops the pushes whose time is over.
+// expire drops the pushes that have expired.
 func (c *call) expire(now time.Time) {
 	if !c.chosen && !now.Before(c.deadline(c.subject(nil).kind)) {
 		c.giveUp(expired)
@@ -286,8 +286,8 @@ func (c *call) expire(now time.Time) {
 	}
 }
 
-// advance starts a lookup if a push is due. It returns when it must be called again, or the zero time and whether a
-// task will still answer.
+// advance starts a lookup if a push is due. It returns the time when it must be called again. If that time is zero,
+// active says whether a task will still answer.
 func (c *call) advance(now time.Time) (next time.Time, active bool) {
 	if !c.chosen {
 		next = now
@@ -342,7 +342,7 @@ func (c *call) lookUp() {
 	})
 }
 
-// deadline returns the time from which a push of that kind is no longer sent.
+// deadline returns the time after which a push of this kind is no longer sent.
 func (c *call) deadline(kind push.Kind) time.Time {
 	if kind == push.Ring {
 		return c.ring.expires
@@ -350,7 +350,7 @@ func (c *call) deadline(kind push.Kind) time.Time {
 	return c.end.at.Add(closeTime)
 }
 
-// subject returns what a record about a target is about. Without a target it is about all registrations.
+// subject returns the subject of a record about a target. If t is nil, the subject is all registrations.
 func (c *call) subject(t *target) subject {
 	switch {
 	case t != nil:

@@ -13,7 +13,7 @@ type event struct {
 	kind    invitation.EventKind // EventCalleeOffline, EventRinging or EventClose
 	view    invitation.View
 	at      time.Time
-	expires time.Time           // of the invitation's stage
+	expires time.Time           // when the invitation's stage expires
 	seen    []invitation.Device // the devices that have acknowledged the invitation over a connection
 }
 
@@ -49,7 +49,7 @@ func newEvent(kind invitation.EventKind, s *homes.Stage) *event {
 	return e
 }
 
-// missed reports for an EventClose whether nobody has accepted or refused the call.
+// missed reports whether an EventClose is for a call that nobody has accepted or refused.
 func (e *event) missed() bool {
 	_, _, why := e.view.Remote("")
 	return e.view.Chosen == "" && why != invitation.AnsweredElsewhere && why != invitation.RejectedElsewhere

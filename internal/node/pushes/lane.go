@@ -13,7 +13,7 @@ import (
 type task struct {
 	// run makes the request in a goroutine of its own. It must return soon after ctx is done.
 	run func(ctx context.Context)
-	// fail is called instead of run if the queue is full, and after run if that has panicked. It must not block.
+	// fail is called instead of run if the queue is full, and after run if run has panicked. It must not block.
 	fail func(why reason)
 }
 
@@ -62,7 +62,7 @@ type lane struct {
 
 // returned tells a lane that one of its tasks has returned.
 type returned struct {
-	panicked string // the value and the stack of a panic; "": there was none
+	panicked string // the value and the stack of a panic, or "" if there was none
 }
 
 // Receive implements engine.Behavior.
@@ -92,7 +92,7 @@ func (l *lane) Receive(c *engine.Context, msg any) {
 	l.leaveIfIdle(c)
 }
 
-// OnPanic implements engine.Behavior. The lane goes on with its other tasks.
+// OnPanic implements engine.Behavior. The lane continues with its other tasks.
 func (l *lane) OnPanic(c *engine.Context, _ any, _ []byte, _ any) { l.leaveIfIdle(c) }
 
 func (l *lane) leaveIfIdle(c *engine.Context) {

@@ -20,7 +20,7 @@ import (
 const UnregisterPath = "/v1/unregister/"
 
 // unregisterURL returns the link that removes a registration. It needs no expiry, because it is signed for the user and
-// the time of the registration: it has no effect after the device has registered again.
+// the time of the registration, and so has no effect after the device has registered again.
 func (p *Pushes) unregisterURL(r push.Registration) string {
 	id, registered := r.ID(), r.Registered.UnixMilli()
 	return fmt.Sprintf("%s%s%s?user=%s&registered=%d&signature=%s", p.config.Links.Base, UnregisterPath, id,
@@ -33,7 +33,7 @@ func (p *Pushes) signature(id string, user invitation.User, registered int64) st
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// ServeUnregister serves the links at [UnregisterPath]. It answers 204, also if there was nothing to remove.
+// ServeUnregister serves the links at [UnregisterPath]. It answers 204, even if there was nothing to remove.
 func (p *Pushes) ServeUnregister(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost { // link previews must not remove registrations
 		w.Header().Set("Allow", http.MethodPost)

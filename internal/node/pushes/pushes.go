@@ -1,9 +1,9 @@
 // Package pushes wakes the callee's devices with push notifications, and keeps their registrations. The node that has
 // an invitation sends its pushes (docs/adr/0019-push.md).
 //
-// There are two kinds of actors. A [call] decides who is pushed for one invitation, and when. A [lane] is a bounded
-// queue in front of something slow: the store, or one server of one app's provider. Requests run in goroutines that
-// their lane owns, so no actor waits.
+// There are two kinds of actors. A [call] decides which devices get pushes for one invitation, and when. A [lane] is a
+// bounded queue in front of something slow: the store, or one server of one app's provider. Requests run in goroutines
+// that their lane owns, so no actor waits.
 //
 //	event -> call -> lane of lookups -> call -> lane of the app and host -> provider -> call
 package pushes
@@ -52,16 +52,16 @@ type Config struct {
 	// Links signs the links in payloads. WallClock is the clock by which nodes check them.
 	Links     *events.Links
 	WallClock func() time.Time
-	// AllDevices wakes all devices of a callee, also while one of them rings. It needs users with several devices,
-	// because otherwise the login of a woken device would log the ringing device out.
+	// AllDevices wakes all devices of a callee, even while one of them rings. It needs users with several devices, because
+	// otherwise the login of a woken device would log the ringing device out.
 	AllDevices bool
 	Logger     *slog.Logger
 	// Open returns the provider of an app. The default is [apps.Open].
 	Open func(push.App) (provider.Provider, error)
 }
 
-// Pushes sends the pushes of a node. It implements homes.Events. Make it with [New]. The methods that the node calls
-// at its start and its end accept a nil Pushes.
+// Pushes sends the pushes of a node. It implements homes.Events. Make it with [New]. The methods that the node calls at
+// startup and shutdown accept a nil Pushes.
 type Pushes struct {
 	config  Config
 	store   push.Store
@@ -77,14 +77,14 @@ type Pushes struct {
 	metrics         metrics
 	log             *logsample.Logger
 
-	ctx     context.Context // of all tasks
+	ctx     context.Context // the context of all tasks
 	cancel  context.CancelFunc
 	tasks   atomic.Int64 // waiting or running
-	mu      sync.Mutex   // orders the start of a goroutine and Close
+	mu      sync.Mutex   // orders the start of a goroutine with Close
 	running sync.WaitGroup
 }
 
-// app is an app of the settings.
+// app is a configured push app.
 type app struct {
 	name     string
 	kind     push.Provider
@@ -146,7 +146,7 @@ func (p *Pushes) Gateway() *gateway.Push {
 	return &gateway.Push{Apps: p.welcome, Register: p.registerDevice, Unregister: p.unregisterDevice}
 }
 
-// Drain waits for the pushes that are under way, for 2 s at most. It does not wait for retries.
+// Drain waits for the pushes that are in progress, for 2 s at most. It does not wait for retries.
 func (p *Pushes) Drain(ctx context.Context) {
 	if p == nil || p.calls.Len() == 0 && p.tasks.Load() == 0 {
 		return

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	maxRecords = 20_000 // that a node keeps
+	maxRecords = 20_000 // the records that a node keeps
 	maxListed  = 200    // in one response
 )
 

@@ -72,7 +72,7 @@ func (p *Pushes) deleteOfApp(ctx context.Context, r push.Registration) error {
 	return err
 }
 
-// callStore calls the store for a request from outside, within the limits of time and concurrency.
+// callStore calls the store for an external request, with a timeout and a concurrency limit.
 func (p *Pushes) callStore(ctx context.Context, operation string, do func(context.Context) error) error {
 	select {
 	case p.changes <- struct{}{}:

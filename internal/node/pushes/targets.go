@@ -13,14 +13,14 @@ import (
 type target struct {
 	row push.Registration // from the latest lookup
 	app *app
-	// alert is the alert registration of the same iPhone, for a VoIP registration. It rings only if the VoIP push
-	// fails, and it receives the missed call, because a close must not be a VoIP push.
+	// alert is set for a VoIP registration, and is the alert registration of the same iPhone. It rings only if the VoIP
+	// push fails, and it receives the missed call, because a close must not be a VoIP push.
 	alert *target
 
-	kind     push.Kind    // of the push that is due or running, or was sent last
-	due      time.Time    // when to try it; zero: it does not wait
-	canceled *atomic.Bool // of the attempt that is queued or running; nil: there is none
-	attempts int          // the requests for kind
+	kind     push.Kind    // the kind of the push that is due or running, or was sent last
+	due      time.Time    // when to try the push; zero if no push is waiting
+	canceled *atomic.Bool // cancels the attempt that is queued or running; nil if there is none
+	attempts int          // the number of requests for this kind
 	rung     bool         // a ring may have reached the device
 }
 

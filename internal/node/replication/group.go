@@ -16,7 +16,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 )
 
-// flushTimeout bounds how long a node that stops waits for acknowledgements.
+// flushTimeout bounds how long a stopping node waits for acknowledgements.
 const flushTimeout = 5 * time.Second
 
 // Group has the replicated tables of a node. Make it with [New], and add all tables before the link opens.
@@ -45,7 +45,7 @@ func New(self string, p *peers.Peers, logger *slog.Logger) *Group {
 	return &Group{self: self, peers: p, logger: logger, tables: map[string]table{}}
 }
 
-// Receive handles a message of another node.
+// Receive handles a message from another node.
 func (g *Group) Receive(m *peerwire.Replicas) {
 	t := g.tables[m.Table]
 	switch {
@@ -96,7 +96,7 @@ func (g *Group) Rebalance(lost []string) {
 	}
 }
 
-// Older reports whether a node is a member that does not know replicated tables.
+// Older reports whether a node is a member that does not support replicated tables.
 func (g *Group) Older(node string) bool {
 	return g.peers.Has(node) && !g.peers.Supports(node, cluster.FeatureReplicas)
 }
@@ -111,8 +111,8 @@ func (g *Group) MixedWithin(d time.Duration) bool {
 	return g.mixed || !g.mixedEnd.IsZero() && time.Since(g.mixedEnd) < d
 }
 
-// Flush waits until the members that serve have the entries that this node has to send to them. If that takes more than
-// 5 s, or ctx is done, it logs a warning and returns, because other holders usually have these entries, too.
+// Flush waits until the serving members have acknowledged the entries that this node must send to them. If that takes
+// more than 5 s, or ctx is done, it logs a warning and returns, because other holders usually have these entries, too.
 func (g *Group) Flush(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()

@@ -11,7 +11,7 @@ import (
 // Copies is the number of nodes that [Group.Ranked] returns.
 const Copies = 3
 
-// layout caches what follows from one view of the members.
+// layout caches the data that is derived from one view of the members.
 type layout struct {
 	epoch   uint64
 	members []string

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/wire/peerwire"
 )
 
-// messageBytes is the size of keys and values after which a batch continues in another message. It leaves room for
-// the largest value in an envelope of 256 KiB.
+// messageBytes is the size of keys and values after which a batch continues in another message. It leaves room for the
+// largest value in an envelope of 256 KiB.
 const messageBytes = 64 << 10
 
 // Spec describes a table to the other nodes.
@@ -21,14 +21,14 @@ type Spec[V any] struct {
 	// acknowledged and dropped.
 	Encode func(V) ([]byte, error)
 	Decode func(data []byte, age time.Duration) (V, error)
-	// AckDelay is how long acknowledgements are collected, for a table whose entries are sent one by one. 0: each batch
-	// is acknowledged at once.
+	// AckDelay is how long acknowledgements are collected, for a table whose entries are sent one by one. If it is 0, each
+	// batch is acknowledged at once.
 	AckDelay time.Duration
-	// Fenced makes an acknowledgement mean that the holder has no value which replica.Config.Order prefers. If it has
-	// one, it answers with that value instead. Only for [NewTable].
+	// Fenced makes an acknowledgement mean that the holder has no value that replica.Config.Order prefers. A holder that
+	// has such a value answers with that value instead. Fenced works only with [NewTable].
 	Fenced bool
-	// Older sends entries to an older member, in the messages that it knows, and acknowledges them to the table. It
-	// must not block. nil: older members do not need the entries.
+	// Older sends entries to an older member, in the messages that it knows, and acknowledges them to the table. It must
+	// not block. If it is nil, older members do not need the entries.
 	Older func(node string, entries []replica.Entry[V])
 }
 
@@ -41,7 +41,7 @@ type Link[V any] struct {
 	better func(e *replica.Entry[V]) (replica.Entry[V], bool)
 
 	mu   sync.Mutex
-	acks map[string][]replica.Ack // that wait for Spec.AckDelay, by node
+	acks map[string][]replica.Ack // acknowledgements that wait for Spec.AckDelay, by node
 }
 
 // NewTable returns a table that is connected to the other nodes. It sets Self and Send of config.
@@ -130,7 +130,8 @@ func (l *Link[V]) receive(m *peerwire.Replicas) {
 	l.acknowledge(m.From, l.fence(m.From, entries, acksOf(m.Entries)))
 }
 
-// fence sends a node the entries that win over those it has sent, and returns the acknowledgements of the others.
+// fence sends to a node the local entries that win over the entries it has sent. It returns the acknowledgements for
+// the remaining entries.
 func (l *Link[V]) fence(node string, entries []replica.Entry[V], acks []replica.Ack) []replica.Ack {
 	if l.better == nil {
 		return acks

@@ -47,7 +47,7 @@ func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) 
 
 func (s *Storage) eraseUser(ctx context.Context, r *apipb.EraseUserRequest) (*apipb.EraseUserResponse, error) {
 	user := invitation.User(r.GetUser())
-	// The memory comes first, so that the erasure also covers the write of this change.
+	// Clear the do-not-disturb in memory first, so that the erasure also covers the row that this change writes.
 	_, err := s.nodes.Follow(ctx, invitation.ShardOf(user), rpc.SetUserBusy, &apipb.SetUserBusyRequest{User: r.GetUser()})
 	if err != nil {
 		return nil, err

@@ -12,8 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet/store"
 )
 
-// sink writes the history. As a sink of the node's events it has their queue, their retries, and their copies on a
-// second node.
+// sink writes the history. It is a sink of the node's events, so it gets their queue, their retries and their replicas
+// on a second node.
 type sink struct{ store *store.Store }
 
 // DeliverEvents is what the stream calls in place of Deliver.
@@ -42,8 +42,8 @@ func (s *Storage) WithSink(config events.Config) events.Config {
 	return config
 }
 
-// history is Store.History without the records that have expired but were not removed yet. During an outage it
-// fails at once, because waiting queries would use up the room that the gateway has for all kinds of queries.
+// history is Store.History without the records that have expired but were not removed yet. During an outage it fails at
+// once, because waiting queries would use up the gateway's limit, which all kinds of queries share.
 func (s *Storage) history(ctx context.Context, q store.Query) ([]store.Record, error) {
 	if err := s.failure.Load(); err != nil {
 		return nil, *err
@@ -54,7 +54,7 @@ func (s *Storage) history(ctx context.Context, q store.Query) ([]store.Record, e
 	return s.config.Store.History(ctx, q)
 }
 
-// missedTimeout is how long a query for missed calls waits for the database. The gateway allows a second in all.
+// missedTimeout is how long a query for missed calls waits for the database. The gateway allows a second in total.
 const missedTimeout = 500 * time.Millisecond
 
 // MissedFunc is the type of gateway.Config.Missed and Unanswered.
@@ -107,7 +107,7 @@ func (s *Storage) missed(
 	return calls, err
 }
 
-// merged returns the newest calls of both lists. If a call is in both, the entry of recent wins.
+// merged returns the newest calls of both lists. If a call is in both, the entry in recent wins.
 func merged(recent, stored []invitation.MissedCall) []invitation.MissedCall {
 	all := slices.Clone(recent)
 	for _, c := range stored {

@@ -1,5 +1,5 @@
-// Package storage connects a node to its store. It watches the database, removes expired rows, and writes and reads
-// the history of calls. All of that runs beside the node: no call, login or readiness waits for it.
+// Package storage connects a node to its store. It watches the database, removes expired rows, and writes and reads the
+// history of calls. All of that runs in the background. No call, login or readiness check waits for it.
 package storage
 
 import (
@@ -23,15 +23,15 @@ const (
 	checkTimeout  = 5 * time.Second
 	// remindInterval is how often the log repeats that the store is down.
 	remindInterval = time.Minute
-	// expireInterval is the mean time between two removals of expired rows, and the time limit of one.
+	// expireInterval is the mean time between two removals of expired rows, and the timeout of each removal.
 	expireInterval = 10 * time.Minute
 )
 
 // Config is what [New] needs.
 type Config struct {
 	Store     *store.Store  // nil: there is none
-	Retention time.Duration // of the history; 0: the node keeps none
-	PushStore push.Store    // for erasing users, because it may be another one than Store; nil: there is none
+	Retention time.Duration // how long the history is kept; 0 if the node keeps none
+	PushStore push.Store    // for erasing users, because it may differ from Store; may be nil
 	WallClock func() time.Time
 	Logger    *slog.Logger
 }
@@ -41,7 +41,7 @@ type Storage struct {
 	config  Config
 	nodes   *rpc.Nodes
 	up      atomic.Bool           // the last check has passed
-	failure atomic.Pointer[error] // of the last check; nil if it has passed, and before the first
+	failure atomic.Pointer[error] // the error of the last check; nil if it passed or none has run
 	stop    context.CancelFunc
 	running sync.WaitGroup
 }
@@ -109,7 +109,7 @@ func (s *Storage) expire(ctx context.Context) {
 	}
 }
 
-// sleep waits for d, and reports whether ctx is still not done.
+// sleep waits for d, and reports whether ctx is still active.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

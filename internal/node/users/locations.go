@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	// maxLocations bounds the locations on a node: of its own invitations, and of those that its users have sent.
+	// maxLocations bounds the locations on a node. They are the locations of its own invitations, and of the invitations
+	// that its users have sent.
 	maxLocations = 1 << 21
-	// locationInterval is the least time between two batches. A lookup of a new invitation may wait for that long.
+	// locationInterval is the minimum time between two batches. A lookup of a new invitation may wait for that long.
 	locationInterval = time.Second / 4
 	// locationLife is longer than any invitation lives. Only the locations on a lost node stay for that long.
 	locationLife = time.Hour
@@ -21,8 +22,8 @@ const (
 	removedKeep = 5 * time.Second
 )
 
-// location says that a node has an invitation. Its key in the table is the id followed by the node's name, so each
-// entry has one writer, and a caller who moves does not depend on the clocks of two nodes.
+// location says that a node has an invitation. Its key in the table is the id followed by the node's name. So each
+// entry has one writer, and the move of a caller does not depend on the clocks of two nodes.
 type location struct {
 	id   invitation.ID
 	node string
@@ -41,7 +42,7 @@ type Locations struct {
 	self  string
 	table *replica.Table[string] // each value is its key
 
-	mu    sync.Mutex // taken after the lock of the table
+	mu    sync.Mutex // taken after the table's lock
 	nodes map[invitation.ID][]string
 }
 

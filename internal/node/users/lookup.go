@@ -23,7 +23,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
-// Users implements apihandlers.Users, and the queries about users from other nodes. All fields are required.
+// Users implements apihandlers.Users, and answers other nodes' queries about users. All fields are required.
 type Users struct {
 	Self      string // this node's name
 	Homes     *homes.Host
@@ -62,7 +62,7 @@ func (u *Users) Invitation(ctx context.Context, id invitation.ID) (*peerwire.Kno
 	return first(u.knownInvitation(ctx, id))
 }
 
-// first returns the only invitation of those found, nil if there is none.
+// first returns the only invitation that was found, or nil if there is none.
 func first(found *peerwire.Known, err error) (*peerwire.KnownInvitation, error) {
 	if err != nil || len(found.Invitations) == 0 {
 		return nil, err
@@ -71,14 +71,14 @@ func first(found *peerwire.Known, err error) (*peerwire.KnownInvitation, error) 
 }
 
 const (
-	// searchTime is how long the location or the outcome of an invitation may take to arrive: its device may be
+	// searchTime is how long the location or the outcome of an invitation may take to arrive. The caller's device may be
 	// connecting to another node, and that node sends locations in batches.
 	searchTime = time.Second
 	searchPoll = 20 * time.Millisecond
 )
 
-// Search implements apihandlers.Users: an invitation is on the node that its caller's device is connected to. Search
-// queries the nodes that have announced the invitation, and those that announce no invitations.
+// Search implements apihandlers.Users. An invitation is on the node that its caller's device is connected to. Search
+// queries the nodes that have announced the invitation, and the nodes that never announce invitations.
 func (u *Users) Search(ctx context.Context, id invitation.ID) (*peerwire.KnownInvitation, error) {
 	if u.Peers.Alone() {
 		return nil, nil //nolint:nilnil // there are no others
@@ -212,8 +212,8 @@ func (u *Users) Agent(ctx context.Context, user invitation.User) (*peerwire.Know
 	return found, nil
 }
 
-// queryNodes queries nodes concurrently, and returns the first result that is not empty. If there is none, the error is
-// that of a node that has not answered.
+// queryNodes queries nodes concurrently, and returns the first result that is not empty. If there is none, the error
+// comes from a node that has not answered.
 func (u *Users) queryNodes(ctx context.Context, nodes []string, r *peerpb.HomeLookRequest) (*peerwire.Known, error) {
 	looks := make([]query, len(nodes))
 	for i, name := range nodes {
@@ -333,8 +333,8 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 }
 
 // Answer returns the answer to a device's query for an invitation that its home does not know. It looks the invitation
-// up at the homes of the user's other devices, and returns a if they do not know it either. For the grace after the
-// loss of a node it returns UNAVAILABLE instead, because a phone may bring the invitation back.
+// up at the homes of the user's other devices, and returns a if they do not know it either. During the grace after the
+// loss of a node, it returns UNAVAILABLE instead, because a phone may bring the invitation back.
 func (u *Users) Answer(d facts.Device, a *invitation.Answer) *invitation.Answer {
 	ctx, cancel := context.WithTimeout(context.Background(), rpc.Timeout)
 	defer cancel()

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// outcomesMove is how long the nodes may take after the loss of a node to move the outcomes of its users.
+// outcomesMove is how long it may take to move the outcomes of a lost node's users to other nodes.
 const outcomesMove = 5 * time.Second
 
 // Missed returns the calls that a device has missed, from the node that has the user in its part of the directory. It
@@ -40,14 +40,14 @@ func (u *Users) missed(
 	if err != nil {
 		return nil, err
 	}
-	if u.Peers.LostWithin(outcomesMove) { // after the request, which may have waited until the loss was noticed
+	if u.Peers.LostWithin(outcomesMove) { // checked after the request, which may have waited until the loss was noticed
 		return nil, errRegistering
 	}
 	list, _ := response.(*apipb.ListUserOutcomesResponse)
 	calls := make([]invitation.MissedCall, 0, len(list.GetOutcomes()))
 	for _, o := range list.GetOutcomes() {
 		if o.GetSide() != clientpb.Side_SIDE_CALLEE {
-			continue // the other node is of an older version
+			continue // the other node runs an older version
 		}
 		if i := o.GetInvitation(); unanswered && i.GetCalleeDevice() != "" &&
 			i.GetReason() != clientpb.Reason_REASON_CALLEE_BUSY {

@@ -18,7 +18,7 @@ const (
 	presenceRetry   = 100 * time.Millisecond // the pause between two attempts
 )
 
-// Presence returns which users are online, as far as their nodes answer before ctx is done. It implements
+// Presence returns which users are online, omitting users whose nodes do not answer before ctx is done. It implements
 // gateway.Config.Presence.
 func (u *Users) Presence(ctx context.Context, users []invitation.User) map[invitation.User]invitation.Presence {
 	found := make(map[invitation.User]invitation.Presence, len(users))
@@ -96,8 +96,8 @@ func (u *Users) getPresence(_ context.Context, r *peerpb.PresenceRequest) (*peer
 }
 
 // presenceHere returns the users that are online and those that are offline. A user who may not have registered here
-// yet is in neither list: the members have just changed, or only the asking node knows of the change so far. takenOver
-// says that the asking node has just taken the users over from this one.
+// yet is in neither list. That happens if the members have just changed, or if only the asking node knows of the change
+// so far. takenOver says that the asking node has just taken the users over from this one.
 func (u *Users) presenceHere(users []string, takenOver bool) (online, offline []string) {
 	for _, user := range users {
 		// read first: a takeover resets the directory before the owner changes

@@ -22,7 +22,7 @@ func CPUTime() time.Duration {
 // usualFiles is the usual limit of open files.
 const usualFiles = 1_024
 
-// OpenFiles returns how many files and sockets this process may have open; 0: no limit.
+// OpenFiles returns how many files and sockets this process may have open, or 0 if there is no limit.
 func OpenFiles() int {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
@@ -32,7 +32,7 @@ func OpenFiles() int {
 }
 
 // Group returns attributes for a child process that does not get the terminal's Ctrl-C, so that its parent decides when
-// it ends.
+// it stops.
 func Group() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 // Stop sends SIGTERM to a process.
@@ -47,7 +47,7 @@ func Pause(p *os.Process) error {
 		return err
 	}
 	stopped := make(chan struct{})
-	go func() { // ends with the process at the latest
+	go func() { // returns at the latest when the process exits
 		waitStopped(p)
 		close(stopped)
 	}()

@@ -27,7 +27,7 @@ func span(t windows.Filetime) time.Duration {
 func OpenFiles() int { return 0 }
 
 // Group returns attributes for a child process that does not get the console's Ctrl-C, so that its parent decides when
-// it ends.
+// it stops.
 func Group() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP}
 }

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// waitStopped waits until all threads of a child process have stopped, or it has ended. It leaves the exit status to
-// p.Wait.
+// waitStopped waits until all threads of a child process have stopped, or the process has exited. It leaves the exit
+// status to p.Wait.
 func waitStopped(p *os.Process) {
 	var info unix.Siginfo
 	for {

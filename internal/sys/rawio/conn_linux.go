@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// conn is a TCP connection that is read and written by this package's system calls. The functions are made once,
-// as a closure for each call would be an allocation.
+// conn is a TCP connection that is read and written by this package's system calls. Its callbacks are created once,
+// because a closure for each call would allocate.
 type conn struct {
 	*net.TCPConn
 	raw syscall.RawConn
@@ -30,7 +30,8 @@ type conn struct {
 
 var _ Writer = (*conn)(nil)
 
-// Conn returns c with Read and Write by this package's system calls if it is a TCP connection, else c.
+// Conn wraps a TCP connection so that Read and Write use this package's system calls. It returns any other connection
+// unchanged.
 func Conn(c net.Conn) net.Conn {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
@@ -57,7 +58,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	c.in = nil
 	switch {
 	case err != nil:
-		return 0, err // of the deadline, or closed
+		return 0, err // the deadline has passed, or the connection is closed
 	case c.inErr != nil:
 		return 0, c.fault("read", c.inErr)
 	case c.got == 0:
@@ -92,7 +93,7 @@ func (c *conn) write(b []byte, once func(fd uintptr) bool) (int, error) {
 	return c.put, err
 }
 
-// writeOnce writes until all is written, or the socket takes no more.
+// writeOnce writes until everything is written or the socket is full.
 func (c *conn) writeOnce(fd uintptr) bool {
 	for c.put < len(c.out) {
 		n, err := Write(int(fd), c.out[c.put:])
@@ -108,7 +109,7 @@ func (c *conn) writeOnce(fd uintptr) bool {
 	return true
 }
 
-// tryOnce is writeOnce, but does not wait until the socket takes more.
+// tryOnce is writeOnce, but does not wait if the socket is full.
 func (c *conn) tryOnce(fd uintptr) bool {
 	c.writeOnce(fd)
 	return true

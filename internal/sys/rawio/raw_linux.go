@@ -5,10 +5,10 @@ import (
 	"unsafe"
 )
 
-// Read is read(2), again when a signal interrupts it. The error is a syscall.Errno.
+// Read is read(2), retried when a signal interrupts it. The error is a syscall.Errno.
 func Read(fd int, b []byte) (int, error) { return transfer(syscall.SYS_READ, fd, b) }
 
-// Write is write(2), likewise.
+// Write is write(2), retried when a signal interrupts it. The error is a syscall.Errno.
 func Write(fd int, b []byte) (int, error) { return transfer(syscall.SYS_WRITE, fd, b) }
 
 func transfer(trap uintptr, fd int, b []byte) (int, error) {

@@ -1,4 +1,4 @@
-// Package timingwheel has timers for very many owners: the actors of a node, and its connections.
+// Package timingwheel provides timers for large numbers of owners: the actors of a node, and its connections.
 package timingwheel
 
 import (
@@ -9,62 +9,62 @@ import (
 )
 
 const (
-	slots = 8_192 // 204 s of deadlines per round at a tick of 25 ms; later ones go around
+	slots = 8_192 // one round covers 204 s at a tick of 25 ms; later deadlines wrap around
 	batch = 128   // timers that are fired in a row under the lock
-	// maxSleep is how many ticks the wheel sleeps at most while their slots are empty. Waking an idle process costs far
-	// more than a tick's work, but only a wheel that wakes notices a stall.
+	// maxSleep is the maximum number of ticks that the wheel sleeps through while their slots are empty. Waking an idle
+	// process costs far more than a tick's work, but only a wheel that wakes notices a stall.
 	maxSleep = 4
 )
 
 // Wheel is a hashed timing wheel (Varghese and Lauck, 1987, scheme 6). A timer is embedded in its owner, so arming,
 // moving and canceling one costs O(1) and no memory.
 //
-// Time is cut into ticks, from the clock's zero. A timer fires at the first tick at or after its deadline: never early,
-// and late by less than a tick plus what the machine is behind. A deadline beyond one round stays in its slot for as
-// many rounds as it takes. While no timer is armed nothing runs. After a stall, of the process or of the machine, every
-// timer that came due meanwhile fires at once.
+// Time is divided into ticks, starting at the clock's zero. A timer fires at the first tick at or after its deadline.
+// It never fires early, and it is late by less than one tick plus any scheduling delay. A deadline that is more than
+// one round away stays in its slot for as many rounds as necessary. While no timer is armed, nothing runs. After a
+// pause of the process or the machine, all timers that became due during the pause fire immediately.
 //
-// There is one lock: it is held for about 50 ns, and sixteen wheels side by side, each with a lock of its own, were no
-// faster on two cores (0.5 to 1.0 times, for the slots no longer fit the cache). Only timers that are due at the same
-// tick hold it longer: 10 to 20 ms for a million.
+// The wheel has a single lock, which is held for about 50 ns. Sixteen wheels with separate locks were no faster on two
+// cores (0.5 to 1.0 times the speed), because their slots no longer fit in the cache. The lock is held longer only when
+// many timers are due at the same tick: 10 to 20 ms for a million.
 type Wheel[T any] struct {
 	config Config[T]
 
 	mu      sync.Mutex
 	cursor  int64            // the last tick whose slot was visited
-	armed   int              // timers
-	turning bool             // the next tick comes, or is at work
+	armed   int              // the number of armed timers
+	turning bool             // a turn is scheduled or running
 	stopped bool             // no more timers fire
-	rested  invitation.Time  // since when the next tick is waited for
-	next    int64            // that tick
-	alarm   *time.Timer      // calls turn at that tick
+	rested  invitation.Time  // when the wait for the next tick began
+	next    int64            // the tick that is being waited for
+	alarm   *time.Timer      // calls turn at the tick next
 	slots   [slots]*Timer[T] // by their tick
 	due     *Timer[T]        // taken from their slots, about to fire
 }
 
-// Config is what a wheel is made of.
+// Config configures a [Wheel].
 type Config[T any] struct {
 	Now  func() invitation.Time
 	Tick time.Duration
-	// Expire is called with the owner of a timer whose deadline has come, under the wheel's lock: it may not block or arm
-	// a timer. Once Disarm has returned, it is not called any more.
+	// Expire is called with the owner of a timer that is due. It runs under the wheel's lock, so it must not block or arm
+	// a timer. It is not called for a timer after Disarm has returned.
 	Expire func(owner *T)
-	// Between is called without the lock after each batch of timers that have fired, never twice at a time. While it
-	// returns true, the wheel waits, so that the owners can catch up.
+	// Between is called without the lock after each batch of timers that have fired, never concurrently. While it returns
+	// true, the wheel waits, so that the owners can catch up.
 	Between func() bool
 	// Stall is called when the process was paused for StallAfter or longer, before the timers that came due meanwhile
-	// fire. A stall that is up to four ticks shorter may cause a call, too. nil: no call.
+	// fire. A stall that is up to four ticks shorter may cause a call, too. Stall may be nil.
 	Stall      func(time.Duration)
 	StallAfter time.Duration
 }
 
-// Timer is one deadline of its owner. It may not be copied once it was armed. All but Owner is guarded by the wheel's
-// lock.
+// Timer is one deadline of its owner. It must not be copied after it has been armed. All fields except Owner are
+// guarded by the wheel's lock.
 type Timer[T any] struct {
 	Owner *T // set before it is first armed
 
 	next *Timer[T]
-	prev **Timer[T] // what points to this timer; nil: not armed
+	prev **Timer[T] // the pointer to this timer in its list; nil if it is not armed
 	tick int64      // when it fires
 }
 
@@ -78,14 +78,14 @@ func New[T any](config Config[T]) *Wheel[T] {
 // passed returns the last tick that has passed.
 func (w *Wheel[T]) passed() int64 { return int64(w.config.Now()) / int64(w.config.Tick) }
 
-// Arm sets or moves t to a deadline, which is not 0. A deadline that has passed is due at the next tick.
+// Arm sets or moves t to a deadline, which must not be 0. A deadline that has passed is due at the next tick.
 func (w *Wheel[T]) Arm(t *Timer[T], deadline invitation.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.arm(t, deadline)
 }
 
-// ArmIdle is Arm for a timer that is not armed; one that is stays as it is.
+// ArmIdle is like Arm, but it does nothing if t is already armed.
 func (w *Wheel[T]) ArmIdle(t *Timer[T], deadline invitation.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -144,7 +144,7 @@ func (w *Wheel[T]) Stop() {
 // tickAfter returns the first tick after a time.
 func (w *Wheel[T]) tickAfter(t invitation.Time) int64 { return int64(t)/int64(w.config.Tick) + 1 }
 
-// await schedules the next turn for a tick, at the earliest for the first one after now.
+// await schedules the next turn for a tick, but not before the first tick after now.
 func (w *Wheel[T]) await(now invitation.Time, tick int64) {
 	w.next = max(tick, w.tickAfter(now))
 	w.alarm = time.AfterFunc(time.Duration(w.next)*w.config.Tick-time.Duration(now), w.turn)
@@ -159,7 +159,7 @@ func (w *Wheel[T]) nextUsed() int64 {
 	return tick
 }
 
-// turn is a tick.
+// turn handles one tick.
 func (w *Wheel[T]) turn() {
 	now := w.config.Now()
 	w.mu.Lock()
@@ -177,8 +177,8 @@ func (w *Wheel[T]) turn() {
 	}
 }
 
-// advance fires what is due up to and including tick now. More than a round behind, each slot is
-// visited once.
+// advance fires the timers that are due up to and including the tick now. If the wheel is more than a round behind, it
+// visits each slot only once.
 func (w *Wheel[T]) advance(now int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -60,7 +60,7 @@ type counters struct {
 
 type counter struct {
 	since      time.Time
-	count      int // since then
+	count      int // lines in the current period
 	suppressed int // since the last line that was logged
 }
 

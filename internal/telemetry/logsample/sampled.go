@@ -8,9 +8,9 @@ import (
 // Burst is how many lines with one message a sampled logger writes in [Period] before it suppresses any.
 const Burst = 100
 
-// Sampled returns a logger that samples warnings and errors: of those with the same level and message it writes [Burst]
-// in a [Period], then the thousandth, the ten thousandth and so on, each with the number of suppressed lines
-// (`repeated`). Messages should be constants.
+// Sampled returns a logger that samples warnings and errors. Among lines with the same level and message, it writes the
+// first [Burst] in a [Period], then the thousandth, the ten thousandth and so on, each with the number of suppressed
+// lines (`repeated`). Messages should be constants.
 func Sampled(logger *slog.Logger) *slog.Logger {
 	if _, is := logger.Handler().(*sampler); is {
 		return logger
@@ -34,7 +34,7 @@ type sampler struct {
 }
 
 // Handle implements slog.Handler.
-func (s *sampler) Handle(ctx context.Context, r slog.Record) error { //nolint:gocritic // the interface has it so
+func (s *sampler) Handle(ctx context.Context, r slog.Record) error { //nolint:gocritic // the interface requires it
 	if r.Level < slog.LevelWarn {
 		return s.Handler.Handle(ctx, r)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/web/pages"
 )
 
-// The scopes of tokens for the admin address.
+// The scopes of tokens for the operator address.
 const (
 	ScopeMetrics = "metrics" // /metrics
 	ScopeStatus  = "status"  // /status
@@ -21,10 +21,10 @@ const (
 	ScopeDebug   = "debug"   // /debug/pprof
 )
 
-// Scopes are all of them.
+// Scopes lists all scopes.
 var Scopes = []string{ScopeMetrics, ScopeStatus, ScopeUsers, ScopeOperate, ScopeDebug}
 
-// Admin configures the handler of the admin address.
+// Admin configures the handler of the operator address.
 type Admin struct {
 	Gatherer prometheus.Gatherer
 	Ready    func() error // nil while the node serves
@@ -34,7 +34,8 @@ type Admin struct {
 	AcceptMembers func() error // see peers.Peers.AcceptMembers
 	Events        http.Handler // serves what is below /events/
 	Explain       http.Handler // serves /explain
-	// Tokens are needed for everything but /healthz and /readyz. nil: no tokens are needed, and there are no profiles.
+	// Tokens are needed for everything but /healthz and /readyz. If Tokens is nil, no tokens are needed, and there are no
+	// profiles.
 	Tokens *tokenfile.Tokens
 	// OpenMetrics serves /metrics without a token.
 	OpenMetrics bool
@@ -42,7 +43,7 @@ type Admin struct {
 	NoPage bool
 }
 
-// Handler returns the handler of the admin address:
+// Handler returns the handler of the operator address:
 //
 //	/         the operators' page, unless NoPage is set; it needs no token, but asks for one to request /status/nodes
 //	/healthz  200 while the process runs
@@ -55,7 +56,7 @@ type Admin struct {
 //	/events/  Events (scope operate)
 //	/debug/pprof/  profiles (scope debug)
 //
-// Cross-origin requests are refused, except read-only ones.
+// Cross-origin requests are rejected, except read-only ones.
 func (a Admin) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeText(w, http.StatusOK, "ok") })

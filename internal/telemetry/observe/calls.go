@@ -39,7 +39,7 @@ func (m *Calls) Ended(end invitation.CallEnd) {
 }
 
 // Collector returns the metrics. talking returns how many calls in progress have their caller on the node, and how many
-// their callee.
+// have their callee on it.
 func (m *Calls) Collector(talking func() (callers, callees int)) prometheus.Collector {
 	live := prometheus.NewDesc("ringfleet_calls",
 		"Calls in progress whose caller, or whose callee, is on this node. Add up one side to count calls.",

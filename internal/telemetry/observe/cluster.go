@@ -11,7 +11,7 @@ import (
 // ClusterState is what a node knows of its cluster.
 type ClusterState struct {
 	Node    string // this node's name
-	Cluster string // the cluster's
+	Cluster string // the cluster's name
 	View    cluster.View
 	Owned   map[string]int // the number of shards by member
 	Router  cluster.Stats
@@ -24,7 +24,7 @@ type Cluster struct {
 	state func() (ClusterState, bool)
 }
 
-// NewCluster returns the metrics for the state that state returns. That returns false for a node that is alone.
+// NewCluster returns a collector that reads its values from state. state returns false for a node that is alone.
 func NewCluster(state func() (ClusterState, bool)) *Cluster { return &Cluster{state} }
 
 // Describe implements [prometheus.Collector].

@@ -1,4 +1,4 @@
-// Package observe has the metrics of invitations, actors and the cluster, and the handler of the admin address. No
+// Package observe has the metrics of invitations, actors and the cluster, and the handler of the operator address. No
 // label of a metric has a value that a client chooses.
 package observe
 

@@ -16,11 +16,11 @@ import (
 const (
 	profileTime    = 30 * time.Second
 	maxProfileTime = time.Minute
-	profileWrite   = time.Minute // for sending it
+	profileWrite   = time.Minute // the time allowed for sending a profile
 )
 
-// profiles serves the same as net/http/pprof. That package would also register its handlers on the http.DefaultServeMux
-// of programs that embed a node, without authentication.
+// profiles serves the same routes as net/http/pprof. Importing that package would also register its handlers on the
+// http.DefaultServeMux of programs that embed a node, without authentication.
 func profiles() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) {
@@ -48,7 +48,7 @@ func profiles() http.Handler {
 	})
 }
 
-// record serves a profile that is recorded for some time. The runtime refuses a second one at the same time.
+// record serves a profile that is recorded for some time. The runtime rejects a second concurrent recording.
 func record(start func(io.Writer) error, stop func()) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		length := profileTime

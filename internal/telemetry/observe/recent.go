@@ -23,7 +23,8 @@ type Period struct {
 	Outcomes map[string]int `json:"outcomes"` // of invitations that ended, by outcome
 }
 
-// Failure is an invitation that ended as a failure. It names no user; the API returns more by the invitation's id.
+// Failure is an invitation that ended as a failure. It names no user; the API returns the details for the invitation's
+// id.
 type Failure struct {
 	Time       time.Time `json:"time"`
 	Invitation string    `json:"invitation"`
@@ -40,7 +41,7 @@ type Recent struct {
 	mu       sync.Mutex
 	periods  []period  // ascending by start, at most recentPeriods
 	failures []Failure // the newest first, at most recentFailures
-	faults   []Failure // likewise
+	faults   []Failure // ordered and limited like failures
 }
 
 type period struct {
@@ -92,7 +93,7 @@ func prepend(list []Failure, f Failure) []Failure {
 func (r *Recent) current(now time.Time) *period {
 	start := now.Truncate(recentPeriod)
 	if n := len(r.periods); n > 0 && !r.periods[n-1].start.Before(start) {
-		return &r.periods[n-1] // also if the clock was set back
+		return &r.periods[n-1] // even if the clock was set back
 	}
 	if len(r.periods) == recentPeriods {
 		copy(r.periods, r.periods[1:])
@@ -102,7 +103,7 @@ func (r *Recent) current(now time.Time) *period {
 	return &r.periods[len(r.periods)-1]
 }
 
-// Periods returns the last ten minutes in which something happened, the oldest first.
+// Periods returns the periods of the last ten minutes in which something happened, the oldest first.
 func (r *Recent) Periods() []Period {
 	oldest := r.now().Truncate(recentPeriod).Add(-recentPeriod * (recentPeriods - 1))
 	r.mu.Lock()

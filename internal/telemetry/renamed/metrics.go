@@ -13,7 +13,7 @@ var oldMetrics = map[string]string{
 // Metric is a metric that a collector exports under its new name and its old one.
 type Metric struct{ current, old *prometheus.Desc }
 
-// NewMetric describes a metric by its new name. A registry refuses the collector if the table lacks that name.
+// NewMetric describes a metric by its new name. A registry rejects the collector if the table lacks that name.
 func NewMetric(name, help string, labels ...string) Metric {
 	return Metric{
 		current: prometheus.NewDesc(name, help, labels, nil),

@@ -57,7 +57,7 @@ func connection(side invitation.Side) Party {
 	return CallerConnection
 }
 
-// callSide returns whose request it is.
+// callSide returns the side that makes a request.
 func callSide(r invitation.Request) invitation.Side {
 	if r == invitation.Accept || r == invitation.Refuse {
 		return invitation.Callee
@@ -65,7 +65,7 @@ func callSide(r invitation.Request) invitation.Side {
 	return invitation.Caller
 }
 
-// Ended makes the spans of an invitation that has ended, some time ago.
+// Ended creates the spans of an invitation that has ended. ago is the time since it ended.
 func (t *Tracer) Ended(s homes.Stage, ago time.Duration) {
 	id := s.View.Terms.ID
 	if !t.Traces(id) {

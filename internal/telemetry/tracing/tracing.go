@@ -1,15 +1,15 @@
 // Package tracing creates the OpenTelemetry spans of a call, on each of the nodes that take part in it.
 //
-// Nodes exchange no messages for this. The id of a trace is that of the invitation, sixteen bytes that every message
-// has anyhow; whether it is sampled follows from the same bytes, so that all nodes decide alike; and so does the id of
-// the root span, which is the parent of the others, whoever makes it. So a trace is whole, whichever nodes a call
-// meets, and one that is lost leaves out its own spans only.
+// Nodes exchange no messages for tracing. The trace id is the invitation's id, whose sixteen bytes are in every message
+// anyway. The sampling decision is derived from the same bytes, so all nodes decide alike. The id of the root span,
+// which is the parent of the other spans, is also derived from them. A trace is therefore complete no matter which
+// nodes a call passes through, and the loss of a node removes only that node's spans.
 //
-// A span is what one party of a call has to do with it, on one node: the invitation (the root), or a device's
-// connection. What the device received and sent are the events of the connection's span. It begins with the first
-// event, and ends with the last; it is sent some time after that.
+// A span covers one party of a call on one node. A party is the invitation (the root span) or a device's connection.
+// The frames that the device received and sent are the events of the connection's span. That span lasts from its first
+// event to its last, and is exported some time later.
 //
-// No span has a user's name, a device's, or content.
+// No span contains a user's name, a device's name or content.
 package tracing
 
 import (
@@ -34,19 +34,19 @@ import (
 
 // Config configures a [Tracer].
 type Config struct {
-	// Exporter takes the spans. nil: there are none. The tracer shuts it down.
+	// Exporter receives the spans. If it is nil, no spans are created. The tracer shuts it down.
 	Exporter sdk.SpanExporter
-	// Ratio of invitations that are traced, more than 0, at most 1. All nodes need the same.
+	// Ratio is the share of invitations that are traced: more than 0, and at most 1. All nodes need the same ratio.
 	Ratio float64
-	// Node and Build are attributes of each span, unless the environment says something else (OTEL_RESOURCE_ATTRIBUTES).
+	// Node and Build are attributes of each span, unless the environment overrides them (OTEL_RESOURCE_ATTRIBUTES).
 	Node, Build string
-	// Logger gets what goes wrong with the exporter, now and then.
+	// Logger receives a sample of the exporter's errors.
 	Logger *slog.Logger
-	// WallClock is the time of the spans. The default is time.Now.
+	// WallClock supplies the times of the spans. The default is time.Now.
 	WallClock func() time.Time
 }
 
-// Check returns what is wrong with c.
+// Check returns an error if c is invalid.
 func (c *Config) Check() error {
 	if c.Exporter != nil && !(c.Ratio > 0 && c.Ratio <= 1) { // NaN fails this, too
 		return fmt.Errorf("tracing: the ratio is %v: want more than 0, at most 1", c.Ratio)
@@ -86,31 +86,32 @@ type Tracer struct {
 type part struct {
 	id    invitation.ID
 	party Party
-	conn  uint64 // of a connection
+	conn  uint64 // identifies the connection
 }
 
 type span struct {
 	trace.Span
 
-	last time.Time // of its last event
-	over bool      // the party knows the end
+	last time.Time // the time of its last event
+	over bool      // the party knows the outcome
 }
 
 const (
-	// maxOpen bounds the spans that have begun; what is over it is counted as lost.
+	// maxOpen bounds the open spans. Spans above this limit are counted as lost.
 	maxOpen = 16_384
-	// sweepEvery is how often spans are looked at that may be over.
+	// sweepEvery is how often the tracer looks for finished spans.
 	sweepEvery = time.Second
-	// endAfter is for how long nothing may have come of a party that knows the end, before its span is sent.
+	// endAfter is how long a party that knows the outcome must be silent before its span is exported.
 	endAfter = 2 * time.Second
-	// abandonAfter is the same for a party that does not know the end, as its node may never learn it.
+	// abandonAfter is the same delay for a party that does not know the outcome. It is needed because the party's node may
+	// never learn the outcome.
 	abandonAfter = invitation.MaxTimer + time.Minute
 )
 
 // New returns a tracer, nil for a Config without an Exporter.
 func New(c Config) (*Tracer, error) {
 	if c.Exporter == nil {
-		return nil, c.Check() //nolint:nilnil // a nil Tracer is of use
+		return nil, c.Check() //nolint:nilnil // a nil Tracer is usable
 	}
 	if err := c.Check(); err != nil {
 		return nil, err
@@ -125,7 +126,7 @@ func New(c Config) (*Tracer, error) {
 	about, err := resource.Merge(resource.NewSchemaless(
 		attribute.String("service.name", "ringfleet"), attribute.String("service.instance.id", c.Node),
 		attribute.String("service.version", c.Build),
-	), resource.Environment()) // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES count
+	), resource.Environment()) // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence
 	if err != nil {
 		return nil, fmt.Errorf("tracing: %w", err)
 	}
@@ -140,7 +141,7 @@ func New(c Config) (*Tracer, error) {
 
 // Traces reports whether an invitation is traced.
 func (t *Tracer) Traces(id invitation.ID) bool {
-	// As the sampler of OpenTelemetry's SDK decides by a trace's id. These bytes are of a hash.
+	// This is how the sampler of OpenTelemetry's SDK decides from a trace id. These bytes come from a hash.
 	return t != nil && binary.BigEndian.Uint64(id[8:])>>1 < t.threshold && !id.IsZero()
 }
 
@@ -151,8 +152,8 @@ func root(id invitation.ID) (s trace.SpanID) {
 	return s
 }
 
-// Note records that a party of a traced invitation received or sent something; over: it knows the end now. conn
-// distinguishes connections of one party.
+// Note records that a party of a traced invitation received or sent something. over says that the party now knows the
+// outcome. conn distinguishes connections of one party.
 func (t *Tracer) Note(
 	id invitation.ID, party Party, conn uint64, now time.Time, event string, over bool, more ...attribute.KeyValue,
 ) {
@@ -187,7 +188,7 @@ type Stage struct {
 	From, To time.Time
 }
 
-// Invitation makes the root span of an invitation that has ended, and below it those of its stages.
+// Invitation creates the root span of an invitation that has ended, and a child span for each of its stages.
 func (t *Tracer) Invitation(id invitation.ID, from, to time.Time, stages []Stage, about ...attribute.KeyValue) {
 	ctx, span := t.tracer.Start(context.WithValue(context.Background(), rootOf{}, id), "invitation", trace.WithNewRoot(),
 		trace.WithTimestamp(from), trace.WithAttributes(about...))
@@ -211,7 +212,7 @@ func (t *Tracer) sweeps() {
 	}
 }
 
-// sweep ends the spans that are over; all: the others, too.
+// sweep ends the spans that are finished. If all is set, it ends the other spans, too.
 func (t *Tracer) sweep(now time.Time, all bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -238,10 +239,10 @@ func (t *Tracer) Shutdown(ctx context.Context) error {
 	return nil
 }
 
-// rootOf is the key of a context with the invitation whose root span is made.
+// rootOf is the context key for the invitation whose root span is being created.
 type rootOf struct{}
 
-// ids gives root spans the ids of their invitations, and others random ones.
+// ids gives each root span the id of its invitation, and generates random ids for other spans.
 type ids struct{}
 
 // NewIDs implements the SDK's IDGenerator.
@@ -256,7 +257,7 @@ func (ids) NewSpanID(context.Context, trace.TraceID) (s trace.SpanID) {
 	return s
 }
 
-// counting counts what is exported, and logs what is not.
+// counting counts the exported spans, and logs failed exports.
 type counting struct {
 	sdk.SpanExporter
 

@@ -26,8 +26,9 @@ func CheckURL(text string) error {
 	return nil
 }
 
-// Client returns a client that keeps up to idle connections open, has at most most at once (0: no limit), reads at most
-// headers bytes of response headers, follows no redirects and uses the proxy of the environment.
+// Client returns an HTTP client that follows no redirects and uses the proxy of the environment. idle limits its idle
+// connections, most limits its concurrent connections (0 for no limit), and headers limits the bytes of response
+// headers.
 func Client(idle, most int, headers int64) *http.Client {
 	dialer := &net.Dialer{Timeout: 5 * time.Second}
 	return &http.Client{

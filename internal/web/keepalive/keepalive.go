@@ -1,5 +1,5 @@
 // Package keepalive lets an HTTP server keep idle connections longer than the load balancers in front of it. Otherwise
-// the server may close one while a request is on its way, and the balancer answers that with 502.
+// the server may close a connection while a request is in flight, and the balancer answers that with 502.
 package keepalive
 
 import (

@@ -1,9 +1,9 @@
-// Package pages has the web pages of a node: one for operators on the admin address, and in development mode one with
-// phones that call each other. They are plain HTML, CSS and JavaScript, embedded in the binary, and load nothing from
-// other servers. phones/ringfleet.js is generated from sdk/js/.
+// Package pages has the web pages of a node: one for operators on the operator address, and in development mode one
+// with phones that call each other. They are plain HTML, CSS and JavaScript, embedded in the binary, and load nothing
+// from other servers. phones/ringfleet.js is generated from sdk/js/.
 //
-// A page has no data of its own: its script fetches them from the node and inserts them as text. The headers forbid
-// frames, and scripts, styles and connections of other origins.
+// A page contains no data. Its script fetches the data from the node and inserts it as text. The headers forbid frames,
+// and scripts, styles and connections of other origins.
 package pages
 
 import (

@@ -7,7 +7,7 @@ const periods = 20;
 const periodTime = 30000;
 const failuresShown = 10;
 
-// kinds groups the outcomes, in the order of the bars from below.
+// kinds groups the outcomes, in the order of the bars from the bottom up.
 const kinds = [
   { name: "accepted", text: "accepted", outcomes: ["accepted"] },
   { name: "refused", text: "refused", outcomes: ["refused"] },
@@ -115,10 +115,10 @@ function showChart(ended) {
   );
 }
 
-// seen has when each node was last there, while this page is open.
+// seen holds the time when each node was last listed, for as long as this page is open.
 const seen = new Map();
 
-// withGone adds the nodes that are gone since at most ten minutes: lost, or stopped.
+// withGone adds the nodes that were lost or stopped in the last ten minutes.
 function withGone(nodes, now) {
   for (const { node } of nodes) seen.set(node, now);
   const gone = [...seen].filter(([, time]) => time !== now && now - time < periods * periodTime);
@@ -204,7 +204,7 @@ function show(all) {
   id("login").hidden = true;
 }
 
-// askForToken shows the field for the token, and why the last one was refused.
+// askForToken shows the field for the token, and why the last token was rejected.
 function askForToken(why) {
   id("refused").textContent = token ? why : "";
   id("cluster-state").hidden = true;
@@ -266,7 +266,7 @@ let timer;
 
 async function refresh() {
   clearTimeout(timer);
-  if (document.hidden) return; // the page asks again when it is looked at
+  if (document.hidden) return; // the page asks again when it becomes visible
   try {
     const answer = await get("status/nodes");
     if (answer.status === 401 || answer.status === 403) {

@@ -1,18 +1,18 @@
-// Phones that call each other, with the client of sdk/js/ as an app uses it. Everything that users and the node say is
-// put into the page as text.
+// Phones that call each other, using the client of sdk/js/ as an app would. All text from users and from the node is
+// inserted into the page as plain text.
 import { hueOf, newMedia } from "./media.js";
 import { Client, connect, isSignal } from "./ringfleet.js";
 
 const people = ["alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"];
-const ringTime = 20000; // a call rings for 20 s here, so that it can be watched running out
+const ringTime = 20000; // calls ring for only 20 s here, so that a visitor can watch one expire
 const endTime = 6000; // how long a phone shows how a call ended
 const logged = 300;
-const quietTime = 3600000; // how long a phone that is not to be disturbed takes no calls
+const quietTime = 3600000; // how long do-not-disturb lasts
 
-// With a name behind the # there is one phone, of that user.
+// If the URL has a user name after the #, the page shows only that user's phone.
 const alone = new URLSearchParams(`user=${location.hash.slice(1)}`).get("user");
 const users = alone ? [alone] : people.slice(0, 3);
-const sides = ["left", "right", "far"]; // of the node, where what a phone says is shown
+const sides = ["left", "right", "far"]; // the side of the node on which the log shows each phone's frames
 
 const id = (name) => document.getElementById(name);
 
@@ -32,7 +32,8 @@ function face(user) {
   return f;
 }
 
-// cable is a network that can be pulled: its connections break, and new ones fail until it is back.
+// cable simulates a network cable. When it is unplugged, its connections break and new connections fail until it is
+// plugged in again.
 function cable() {
   const sockets = new Set();
   let plugged = true;
@@ -58,10 +59,10 @@ function cable() {
 
 // Log
 
-// plain takes the prefix from a name of the protocol.
+// plain removes the prefix from a protocol name.
 const plain = (name = "") => name.replace(/^.*STATE_|^.*ERROR_/, "");
 
-// states says in plain words what the states of the protocol are.
+// states describes the protocol's states in plain words.
 const states = {
   SENT_TO_REMOTE: "sent",
   RECEIVED_BY_REMOTE: "it rings",
@@ -75,7 +76,7 @@ const words = (name) => states[plain(name)] ?? plain(name).replaceAll("_", " ").
 // signals names the messages of ringfleet/webrtc that the log shows. There are too many candidates to show them.
 const signals = { offer: "WebRTC offer", answer: "WebRTC answer" };
 
-// summary says in a few words what a frame is; undefined for one that would only distract.
+// summary describes a frame in a few words. It returns undefined for a frame that would only distract.
 function summary(frame) {
   const [kind] = Object.keys(frame);
   const body = frame[kind];
@@ -127,7 +128,7 @@ function addToLog(item) {
   if (follow) log.scrollTop = log.scrollHeight;
 }
 
-const lastHangUp = {}; // by side: the id of the call, because only the first of the frames with an end is shown
+const lastHangUp = {}; // the id of the call by side, so that only the first frame about its end is shown
 
 function logFrame(side, { type, frame }) {
   const text = summary(frame);
@@ -161,7 +162,7 @@ const reasons = {
   OUTCOME_FORGOTTEN: "how it ended is forgotten",
 };
 
-// ending says how an invitation ended that was not accepted: a headline, and more about it.
+// ending describes the outcome of an invitation that was not accepted, as a headline and a detail.
 function ending({ direction, outcome: { outcome, response, reason, code, message } }) {
   const said = response ? `“${response}”` : "";
   if (reason === "CALLEE_BUSY") return ["Busy", said];
@@ -234,7 +235,7 @@ function newTalk(client, call, camera) {
 
 function newPhone(user, side) {
   const network = cable();
-  const missed = []; // who has called while the user was busy or not to be disturbed
+  const missed = []; // who called while the user was busy or had do-not-disturb on
   const client = new Client(location.origin, {
     user,
     WebSocket: network.WebSocket,
@@ -262,7 +263,7 @@ function newPhone(user, side) {
 
   let shown; // the call on the screen: live, or ended a moment ago
   let talk; // its media, once it is accepted
-  let message = ""; // what the next call says
+  let message = ""; // the content of the next call
   let online = new Map();
   let problem = "";
 
@@ -324,7 +325,7 @@ function newPhone(user, side) {
   const peers = (call) => (team(call) ?? [call]).map(({ peer }) => peer);
   const faces = (call) => element("span", { className: "faces" }, ...peers(call).map(face));
 
-  // standing says how it stands with each callee of a team.
+  // standing describes the state of each callee of a team.
   const standing = (call) => {
     const now = { sending: "calling …", ringing: "it rings", ending: "…", accepting: "connecting …", accepted: "connected" };
     return team(call).map((i) => line(`${i.peer}: ${now[i.state] ?? ending(i)[0].toLowerCase()}`, "dim"));
@@ -367,7 +368,7 @@ function newPhone(user, side) {
     element("div", { className: "actions" }, button("Log in", "", login)),
   ];
 
-  // show draws the phone. A field that somebody types into stays as it is, and so do the videos.
+  // show draws the phone. It leaves the videos unchanged, and also a field that somebody is typing into.
   const show = () => {
     part(".connection").textContent = client.connection;
     part(".connection").className = `connection ${client.connection}`;
@@ -430,11 +431,11 @@ try {
   phones.push(...users.map((user, i) => newPhone(user, sides[i])));
   id("phones").append(...phones.map((phone) => phone.element));
 } catch (error) {
-  id("intro").textContent = `No phone: ${error.message}`; // a name that no user can have
+  id("intro").textContent = `No phone: ${error.message}`; // the name is not a valid user id
   id("wire").hidden = true;
 }
 
-// invite shows the address of the next phone: of somebody who is not online.
+// invite shows the URL of another phone, for a user who is not online.
 function invite(online) {
   const next = people.slice(3).find((name) => name !== alone && !online?.get(name)) ?? "ivan";
   id("next").textContent = next;
