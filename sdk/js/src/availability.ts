@@ -1,6 +1,5 @@
 /**
- * The two ways to refuse calls for a time: busy, which belongs to a login, and do not disturb, which belongs to the
- * user.
+ * The two ways to refuse calls for a time. Busy belongs to a login, and do-not-disturb belongs to the user.
  *
  * @module
  */
@@ -18,10 +17,10 @@ export interface TurnedAway {
   readonly channelId: string;
 }
 
-/** The user's do not disturb, while it is on. */
+/** The user's do-not-disturb, while it is on. */
 export interface DoNotDisturb {
   readonly remainingMs: number;
-  /** What callers are told. */
+  /** The response that callers receive. */
   readonly response: string;
 }
 
@@ -30,7 +29,10 @@ const maxRemainingMs = 2 ** 32 - 1;
 
 const queryTimeoutMs = 30_000;
 
-/** Checks a setting, and returns a function that returns what remains of it. The wall clock counts sleep, too. */
+/**
+ * Validates a setting, and returns a function that returns its remaining time. It uses the wall clock, which also
+ * advances during sleep.
+ */
 export function countDown(ms: number, response: string): () => BusyFrame {
   checkDuration("the time", ms);
   checkText("response", response, maxText);
@@ -47,14 +49,14 @@ export const turnedAwayOf = (view: View): TurnedAway | undefined => {
   return view.settled && view.reason === "REASON_CALLEE_BUSY" ? { id, peer, content, channelId } : undefined;
 };
 
-/** The busy state of one session. It is part of each Login, because nodes forget it with the login. */
+/** The busy state of one session. It is part of each Login, because nodes forget it when the login ends. */
 export function newBusyState(welcome: () => Welcome | undefined, send: (frame: ClientFrame) => boolean) {
   let remaining: (() => BusyFrame) | undefined;
   let sent = true;
 
   /**
-   * Sends the setting if no node has got it. A Login is not enough: only the frame frees the user from an earlier
-   * program's.
+   * Sends the setting if no node has received it. A Login is not enough, because only this frame clears the busy state
+   * that an earlier program has set.
    */
   const flush = () => {
     if (!sent && remaining && welcome()?.busy) sent = send({ busy: remaining() });
@@ -75,8 +77,8 @@ export function newBusyState(welcome: () => Welcome | undefined, send: (frame: C
 }
 
 /**
- * Returns a function that reads the user's do not disturb, after it has set it if there is a setting. Requests go out
- * one after the other, so that a repeated request cannot undo a newer setting.
+ * Returns a function that sets the user's do-not-disturb, if it is given a setting, and then reads it. Requests are
+ * sent one after the other, so that a retried request cannot undo a newer setting.
  */
 export function doNotDisturbRequests(ask: (query: Query) => Promise<DoNotDisturbState>) {
   let last: Promise<unknown> = Promise.resolve();

@@ -1,5 +1,5 @@
 /**
- * The earlier form of `client.setBusy` and of the event `turnedAway`.
+ * The deprecated form of `client.setBusy` and of the event `turnedAway`.
  *
  * @module
  */
@@ -15,19 +15,19 @@ export type { TurnedAway };
 export interface BusyOptions {
   /** Called for each call that was refused because the user is busy. */
   turnedAway?: (call: TurnedAway) => void;
-  /** The class to connect with, where there is no global one, as in Node.js before 22. */
+  /** The WebSocket class, for platforms without a global one, such as Node.js before 22. */
   WebSocket?: SocketConstructor;
 }
 
 export interface Busy {
-  /** Pass it to the client as its option of the same name. */
+  /** Pass this as the client's `WebSocket` option. */
   readonly WebSocket: SocketConstructor;
   /** The same as `client.setBusy`. */
   set(ms: number, response?: string): void;
 }
 
 /**
- * Returns the switch for one client.
+ * Returns the busy switch for one client.
  *
  * @deprecated Use `client.setBusy` or `client.setDoNotDisturb`, and the event `turnedAway`.
  */

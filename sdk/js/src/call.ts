@@ -9,7 +9,7 @@ import type { Invitation, InviteOptions } from "./invitation.js";
 import type { Accepted, Canceled, Failed, Refused } from "./outcome.js";
 
 export interface CallOptions extends Omit<InviteOptions, keyof DeprecatedInviteOptions> {
-  /** Hangs up when it is aborted. */
+  /** Aborting this signal hangs up the call. */
   signal?: AbortSignal;
 }
 
@@ -20,8 +20,8 @@ export interface CallOptions extends Omit<InviteOptions, keyof DeprecatedInviteO
 export type CallState = "sending" | "ringing" | "accepting" | "active" | "ending" | "ended";
 
 /**
- * The other side of an active call. `unsupported` means that it, or the server, knows only invitations: messages do not
- * arrive, and the call lasts until this side hangs up.
+ * The state of the other side of an active call. `unsupported` means that the other side or the server supports only
+ * invitations. In that case messages do not arrive, and the call lasts until this side hangs up.
  */
 export type PeerState = "connected" | "reconnecting" | "unsupported";
 
@@ -38,15 +38,18 @@ export interface CallEnd {
   readonly by: "self" | "peer" | "server";
   /** The text that was passed to `hangUp`; empty if there was none. */
   readonly text: string;
-  /** The time from the answer to the end, without a last absence of a device. */
+  /**
+   * The time from the answer to the end. If a device was disconnected when the call ended, that last period is not
+   * included.
+   */
   readonly talkMs: number;
 }
 
 /** The events of a call and the arguments of their listeners. */
 export interface CallEvents {
   /**
-   * A text of the other side. The first listener also gets the texts that came before it. Until the answer they may
-   * come from each device that rings; `from` is its user.
+   * A message from the other side. The first listener also gets the messages that arrived before it was added. Until
+   * the call is answered, messages may come from any ringing device. `from` is that device's user.
    */
   message: [text: string, from: string];
   /** `peerState` has changed. */
@@ -61,7 +64,9 @@ export interface CallBase {
   readonly id: string;
   /** The id as a UUID, for CallKit and the like. */
   readonly callUuid: string;
-  /** Unique in this client from the start, and never changes. Use it as the key of a row in a list. */
+  /**
+   * A key that is unique in this client, is set from the start and never changes. Use it as the key of a row in a list.
+   */
   readonly key: string;
   /** The other user. In a call to a team it is the first member until one has accepted. */
   readonly peer: string;
@@ -72,28 +77,28 @@ export interface CallBase {
   /** One invitation for each member of a team, otherwise only `invitation`. */
   readonly invitations: readonly Invitation[];
   readonly state: CallState;
-  /** Undefined until the call is answered and the server has told about the other side. */
+  /** Undefined until the call is answered and the server has reported the state of the other side. */
   readonly peerState: PeerState | undefined;
-  /** Resolves to the outcome of the invitation, also if nobody has accepted. It never rejects. */
+  /** Resolves to the outcome of the invitation, even if nobody has accepted. It never rejects. */
   readonly answered: Promise<CallOutcome>;
-  /** The same, undefined until then. */
+  /** The value of `answered`, or undefined until it resolves. */
   readonly outcome: CallOutcome | undefined;
   /** Resolves when the call has ended, after `answered`. It never rejects. */
   readonly ended: Promise<CallEnd>;
-  /** The same, undefined until then. */
+  /** The value of `ended`, or undefined until it resolves. */
   readonly end: CallEnd | undefined;
   /** The time since the answer; 0 before the answer, and `end.talkMs` after the end. */
   readonly talkMs: number;
   /**
-   * Sends a text of at most 32,768 bytes to the other side, also while it rings. Texts arrive in order and once.
-   * Resolves to true when a device of the other side has the text, and to false if the call ends first or the other
-   * side is `unsupported`. It never rejects, but it throws a `RingfleetError` whose `cause` is `MESSAGE_TEXT`,
-   * `MESSAGE_RATE` or `MESSAGE_BACKLOG`; then the text was not sent.
+   * Sends a text of at most 32,768 bytes to the other side, even while the call rings. Texts arrive in order and
+   * exactly once. Resolves to true when a device of the other side has the text, and to false if the call ends first or
+   * the other side is `unsupported`. It never rejects. If the text cannot be sent, it throws a `RingfleetError` whose
+   * `cause` is `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`.
    */
   send(text: string): Promise<boolean>;
   /**
-   * Cancels, refuses or hangs up, whichever the state asks for, and returns `ended`. The other side gets the first 256
-   * bytes of the text, unless the call is canceled.
+   * Cancels, refuses or hangs up, depending on the state, and returns `ended`. The other side gets the first 256 bytes
+   * of the text, unless the call is canceled.
    */
   hangUp(text?: string): Promise<CallEnd>;
   /** Adds a listener; returns a function that removes it. */
@@ -101,8 +106,8 @@ export interface CallBase {
 }
 
 /**
- * A call that this client has made. If it crosses a call of the other user and that call goes on, it becomes `incoming`
- * before the answer. So the two sides of an answered call always have different directions.
+ * A call that this client has made. If the other user calls at the same time and that user's call wins, this call
+ * becomes `incoming` before the answer. So the two sides of an answered call always have different directions.
  */
 export interface OutgoingCall extends CallBase {
   readonly direction: "outgoing";

@@ -1,5 +1,5 @@
 /**
- * Checks of what an application passes, with errors that name it and say what to write instead.
+ * Validates the arguments that an application passes. The errors name the argument and say what to write instead.
  *
  * @module
  */
@@ -40,7 +40,8 @@ export const checkText = (name: string, text: unknown, max: number): void => {
 };
 
 /**
- * Returns as much of a text as {@link checkText} takes, with U+FFFD for what it does not. Other values become empty.
+ * Returns as much of a text as {@link checkText} accepts, with invalid characters replaced by U+FFFD. A value that is
+ * not a string becomes empty.
  */
 export const repairText = (text: unknown, max: number): string => {
   let repaired = "";
@@ -73,13 +74,16 @@ export const checkDuration = (name: string, ms: unknown): void => {
     throw invalid(`${name} must be a number of milliseconds, not ${describe(ms)}`);
 };
 
-/** Throws unless ms is absent, or a time that an invitation may have. */
+/** Throws unless ms is absent, or a valid time limit for an invitation. */
 export const checkTimer = (name: string, ms: number | undefined): void => {
   if (ms !== undefined && !(ms >= 1000 && ms <= 600_000 && ms % 1 === 0))
     throw invalid(`${name} must be a whole number from 1000 to 600000, not ${describe(ms)}`);
 };
 
-/** The addresses to connect to. One without a path gets a node's; another path is kept, as a proxy may need it. */
+/**
+ * Returns the addresses to connect to. An address without a path gets a node's default path. Any other path is kept,
+ * because a proxy may need it.
+ */
 export const checkUrls = (urls: string | readonly string[]): string[] => {
   const addresses = ([] as unknown[]).concat(urls).map((text) => {
     const [, secure, host, path, query] = /^(?:ws|http)(s?):\/\/([^/?#]+)([^?#]*)([^#]*)/.exec(String(text)) ?? [];

@@ -26,7 +26,7 @@ import type { Query } from "./queries.js";
 import { newSession } from "./session.js";
 import type { ConnectionState, SocketConstructor } from "./session.js";
 
-/** A frame or a change of state, for a log or a demonstration. It has no token. */
+/** A frame or a change of state, for a log or a demonstration. It contains no token. */
 export type Step =
   | { readonly type: "sent"; readonly frame: ClientFrame }
   | { readonly type: "received"; readonly frame: ServerFrame }
@@ -36,18 +36,19 @@ export type Step =
 export interface ClientOptions {
   /**
    * The token that your server signed for the user, or a function that fetches one. A function is called for each
-   * login, when a token expires soon, and when a node has refused one. Leave it out for a node in development mode.
+   * login, when a token expires soon, and when a node has rejected a token. Leave it out for a node in development
+   * mode.
    */
   token?: string | (() => string | Promise<string>);
-  /** The user who logs in. Needed without a token; with one it must be the token's subject. */
+  /** The user who logs in. It is required without a token. With a token it must be the token's subject. */
   user?: string;
-  /** The id of this device. The default is random. Two clients must not use the same id at a time. */
+  /** The id of this device. The default is random. Two clients must not use the same id at the same time. */
   device?: string;
-  /** The class to connect with, where there is no global one, as in Node.js before 22. */
+  /** The WebSocket class, for platforms without a global one, such as Node.js before 22. */
   WebSocket?: SocketConstructor;
   /**
    * Lets calls ring while the user is in a call. Without it the user is busy from the accept to the end of a call, and
-   * other calls that ring are declined at the accept.
+   * accepting a call refuses all other ringing calls.
    */
   callWaiting?: boolean;
   /** Called with every frame and every change of state. */
@@ -56,40 +57,40 @@ export interface ClientOptions {
 
 /** The events of a client and the arguments of their listeners. */
 export interface ClientEvents {
-  /** A user calls. The first listener also gets the calls that came before it and still ring. */
+  /** A user calls. The first listener also gets the calls that arrived before it was added and are still ringing. */
   call: [call: IncomingCall];
-  /** The same for an application that uses only invitations: nothing follows the accept. */
+  /** Like `call`, for an application that uses only invitations. Nothing follows the accept. */
   invitation: [invitation: IncomingInvitation];
-  /** A call was refused without ringing, because the user is busy or does not want to be disturbed. */
+  /** A call was refused without ringing, because the user is busy or has do-not-disturb on. */
   turnedAway: [call: TurnedAway];
   /** A user has sent a text with {@link Client.sendMessage}. */
   message: [text: string, from: string];
   /** The state of the connection has changed. The error is why it was lost. */
   connection: [state: ConnectionState, error?: RingfleetError];
-  /** `connection`, `calls`, `invitations`, or the state of one of these has changed. */
+  /** `connection`, `calls` or `invitations` has changed, or the state of a call or an invitation has. */
   change: [];
 }
 
 /** One device of one user. Creating it has no effect before {@link Client.login}. */
 export interface Client {
-  /** The user, as the node has it from the login on. It stays the same until the session ends. */
+  /** The user id that the node confirmed at the login. It stays the same until the session ends. */
   readonly user: string;
   readonly device: string;
   /** The client reconnects by itself until the session ends; then it is `disconnected`. */
   readonly connection: ConnectionState;
-  /** The calls that have not ended, the oldest first. The array is a new one after each change. */
+  /** The calls that have not ended, the oldest first. Each change creates a new array. */
   readonly calls: readonly Call[];
-  /** The invitations that have not ended. The array is a new one after each change. */
+  /** The invitations that have not ended. Each change creates a new array. */
   readonly invitations: readonly Invitation[];
   /** The apps that a device may register for. Empty without a session, and if the nodes send no pushes. */
   readonly pushApps: readonly PushApp[];
   /**
-   * Logs in. Rejects with a {@link RingfleetError} if the first connection fails or the node refuses; `signal` gives
-   * up. After it has resolved the client reconnects by itself. During a session it does the same as {@link
-   * Client.reconnect}.
+   * Logs in. Rejects with a {@link RingfleetError} if the first connection fails or the node rejects the login.
+   * Aborting `signal` gives up the login. After a successful login the client reconnects by itself. During a session it
+   * does the same as {@link Client.reconnect}.
    */
   login(options?: { signal?: AbortSignal }): Promise<void>;
-  /** Ends the session. What this client has sent is canceled. */
+  /** Ends the session, and cancels the invitations that this client has sent. */
   logout(): Promise<void>;
   /**
    * Checks the connection now, and replaces it if it is dead. Call it when a push has come, the app is in the
@@ -103,9 +104,10 @@ export interface Client {
    */
   call(callee: string | readonly string[], options?: CallOptions): Call;
   /**
-   * Returns the call that a push announces, at once. It can be accepted and hung up before there is a connection. The
-   * client logs in or reconnects, tells the caller that it rings, and ends the call if it is already over. The event
-   * `call` comes once for each call, whether its push or the connection was first. Throws if the push is not a ring.
+   * Immediately returns the call that a push announces. The call can be accepted and hung up before there is a
+   * connection. The client logs in or reconnects, tells the caller that it rings, and ends the call if it is already
+   * over. The event `call` fires once for each call, whether the call first arrives by push or over the connection.
+   * Throws if the push is not a ring.
    */
   expect(push: Push): IncomingCall;
   /**
@@ -115,8 +117,8 @@ export interface Client {
    */
   registerPush(registration: PushRegistration): Promise<void>;
   /**
-   * Removes one registration of the user, or without an argument all that were made under this client's `device`. Call
-   * it when the user signs out, and wait for it before `logout`.
+   * Removes one registration of the user, or, without an argument, all registrations that were made under this client's
+   * `device`. Call it when the user signs out, and wait for it before `logout`.
    */
   unregisterPush(registration?: Pick<PushRegistration, "app" | "token">): Promise<void>;
   /**
@@ -131,55 +133,58 @@ export interface Client {
    */
   invite(callee: string, options?: InviteOptions): OutgoingInvitation;
   /**
-   * Calls several users, all with the same options. At most one accept counts; the other invitations end as canceled,
+   * Calls several users, all with the same options. At most one accept wins, and the other invitations end as canceled,
    * with the reason `ANSWERED_ELSEWHERE`. With `open` all may join. Duplicates and the client's own user are left out.
    */
   inviteGroup(callees: readonly string[], options?: GroupOptions): GroupInvitation;
   /**
-   * Makes one accepted call of two when this user and another call each other. The call of the user whose id sorts
-   * first goes on. The other user's client cancels its own, accepts that one, and calls `joined`. Returns a function
-   * that turns it off.
+   * Merges two calls into one accepted call when this user and another user call each other. The call of the user whose
+   * id sorts first wins. The other user's client cancels its own call, accepts the winning call, and calls `joined`.
+   * Returns a function that turns this off.
    */
   joinCrossing(joined: (call: IncomingInvitation, own: OutgoingInvitation) => void): () => void;
   /**
-   * Refuses new calls to the user for a time or until this session ends, whichever is first; 0 ends it. A {@link Call}
-   * does that by itself. Callers get the response and the reason `CALLEE_BUSY`.
+   * Refuses new calls to the user for a time or until this session ends, whichever is first. A time of 0 clears the
+   * setting. A {@link Call} does that by itself. Callers get the response and the reason `CALLEE_BUSY`.
    */
   setBusy(ms: number, response?: string): void;
   /**
-   * Refuses new calls to the user for a time, 49 days at most; 0 ends it. The setting belongs to the user: it outlasts
-   * the session, and any device or the back end may read and change it. Resolves when the node has it.
+   * Refuses new calls to the user for a time, 49 days at most. A time of 0 clears the setting. The setting belongs to
+   * the user: it outlasts the session, and any device or the back end may read and change it. Resolves when the node
+   * has it.
    */
   setDoNotDisturb(ms: number, response?: string): Promise<void>;
-  /** Returns the user's do not disturb; undefined if it is off. */
+  /** Returns the user's do-not-disturb, or undefined if it is off. */
   doNotDisturb(): Promise<DoNotDisturb | undefined>;
   /** Returns the last calls that the user has not answered on any device, the newest first, at most 100. */
   missedCalls(): Promise<MissedCall[]>;
   /**
-   * Returns a page of the calls from and to the user, on all devices: the newest calls, or those after an earlier page's
-   * `next`. It rejects with UNAVAILABLE if the node keeps no history.
+   * Returns a page of the calls from and to the user, on all devices: the newest calls, or the page that an earlier
+   * page's `next` refers to. It rejects with UNAVAILABLE if the node keeps no history.
    */
   recentCalls(next?: string): Promise<RecentCalls>;
   /**
-   * Returns which of these users are online: true, false, or undefined if the node does not know or may not tell. Not
-   * needed before a call: an invitation waits for a callee who comes online.
+   * Returns which of these users are online: true, false, or undefined if the node does not know or is not allowed to
+   * tell. You need not check this before a call, because an invitation waits for a callee who comes online.
    */
   online(...users: string[]): Promise<Map<string, boolean | undefined>>;
   /**
    * Adds a listener; returns a function that removes it. While a client has no listener for `call`, `invitation` or
-   * `change`, calls wait for one, and callers are not told that it rings.
+   * `change`, incoming calls wait for a listener, and callers are not told that the device rings.
    */
   on<E extends keyof ClientEvents>(event: E, listener: (...args: ClientEvents[E]) => void): () => void;
 }
 
-/** The options of an invitation, with those that make it part of a group. */
+/** The options of an invitation, including the options that make it part of a group. */
 interface Terms extends Omit<GroupOptions, "open"> {
   group?: string;
   /** Called when this client confirms an accept, before anything else happens. It may be called again. */
   confirm?: () => void;
 }
 
-/** How long `missedCalls` and `recentCalls` wait. After the loss of a node the others need some seconds to answer. */
+/**
+ * How long `missedCalls` and `recentCalls` wait. After the loss of a node the other nodes need a few seconds to answer.
+ */
 const missedTimeoutMs = 30_000;
 
 const newClient = (url: string | readonly string[], options: ClientOptions = {}) => {
@@ -191,9 +196,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   const handles = new WeakMap<InvitationRecord, Handle>();
   const records = new WeakMap<Invitation, InvitationRecord>();
   const groups = new WeakMap<OutgoingInvitation, Group>();
-  /** Calls that ring, and that no listener for `invitation` has got. */
+  /** Ringing calls that no listener for `invitation` has received. */
   const unannounced = new Set<IncomingInvitation>();
-  /** The same for `call`. */
+  /** Ringing calls that no listener for `call` has received. */
   const withoutCall = new Set<IncomingInvitation>();
   /** Calls that are not shown yet, because they cross an outgoing one or the user is in a call. */
   const withheld = new Set<Invitation>();
@@ -289,7 +294,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
 
   const crossingHost = { user: session.user, live, groupOf: (own: OutgoingInvitation) => groups.get(own), supersede };
 
-  /** Joins invitations that cross. The phone does the same for those that belong to calls. */
+  /** Joins crossing invitations. The phone does the same for invitations that belong to calls. */
   const crossing = newCrossing({
     ...crossingHost,
     live: () => live().filter((invitation) => invitation.direction === "incoming" || !phone.owns(invitation)),
@@ -312,7 +317,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     received: (text, from) => events.emit("message", text, from),
   });
 
-  /** Looks for calls that cross, in a later microtask: then a team's call has all its invitations. */
+  /** Looks for crossing calls. It does so in a later microtask, when a team's call has all its invitations. */
   const findCrossing = () => {
     if (events.has("joined")) void Promise.resolve().then(crossing.sent);
   };
@@ -356,8 +361,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   );
 
   /**
-   * React's StrictMode logs in, out and in again at once. A login that was interrupted in this way ends with the one
-   * that has replaced it. An interrupted login without a successor rejects, but the application need not handle that.
+   * React's StrictMode logs in, out and in again at once. A login that was interrupted in this way settles together
+   * with the login that has replaced it. An interrupted login without a successor rejects, but the application need not
+   * handle that.
    */
   const login = (signal?: AbortSignal) => {
     const attempt = (): Promise<void> =>
@@ -451,7 +457,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     },
     on(event, listener) {
       const remove = (events.on as Client["on"])(event, listener);
-      // In a later microtask, so that listeners which are added together all get the calls that wait.
+      // Announce in a later microtask, so that listeners that are added together all get the waiting calls.
       void Promise.resolve().then(() => {
         announce();
         session.invitations.showKept();

@@ -1,5 +1,5 @@
 /**
- * The time of a session: a monotonic clock, one timer for all that is due, and the detection of sleep.
+ * The time of a session: a monotonic clock, one timer for all deadlines, and the detection of sleep.
  *
  * @module
  */
@@ -12,13 +12,13 @@ const maxDrift = 2_000;
 export interface Clock {
   /** Milliseconds on a monotonic clock; never 0. On most systems it stops while the device sleeps. */
   readonly now: () => number;
-  /** Asks for a tick at that time, or earlier. Returns the time. */
+  /** Requests a tick at or before the given time. Returns that time. */
   readonly wakeAt: (time: number) => number;
-  /** Reports whether a time has come; if not, asks for a tick then. 0 never comes. */
+  /** Reports whether a time has been reached. If not, it requests a tick for that time. The time 0 is never reached. */
   readonly due: (time: number) => boolean;
   /**
-   * Returns how much further the wall clock has advanced since the last call, or 0. Either the device has slept for
-   * that long, or somebody has set the clock.
+   * Returns how much further than the monotonic clock the wall clock has advanced since the last call, or 0. Either the
+   * device has slept for that long, or somebody has set the clock.
    */
   readonly gap: () => number;
   /** Cancels the tick, so that a program can exit. */

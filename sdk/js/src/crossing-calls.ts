@@ -1,5 +1,6 @@
 /**
- * Makes one call of two that cross: two users call each other at the same time (docs/protocol.md, "Calls that cross").
+ * Merges crossing calls into one call. Calls cross when two users call each other at the same time (docs/protocol.md,
+ * "Calls that cross").
  *
  * @module
  */
@@ -8,19 +9,19 @@ import type { Group } from "./group-calls.js";
 import type { IncomingInvitation, Invitation, OutgoingInvitation } from "./invitation.js";
 import type { Outcome } from "./outcome.js";
 
-/** How long a call that crosses an outgoing one is not shown: the other side may be about to cancel it. */
+/** How long a call that crosses an outgoing call stays hidden, because the other side may be about to cancel it. */
 const crossingMs = 2000;
 
 export interface CrossingHost {
   user(): string;
-  /** All live invitations, also those that are not shown. */
+  /** All live invitations, including hidden ones. */
   live(): readonly Invitation[];
   groupOf(own: OutgoingInvitation): Group | undefined;
-  /** Cancels an invitation with the reason ANSWERED_ELSEWHERE, so that it is no missed call. */
+  /** Cancels an invitation with the reason ANSWERED_ELSEWHERE, so that it does not become a missed call. */
   supersede(own: OutgoingInvitation): Promise<Outcome>;
   /** Called before `own` is canceled for a call that crosses it. `decided` resolves after `join`, or instead of it. */
   joining?(own: OutgoingInvitation, decided: Promise<void>): void;
-  /** Accepts the call that goes on instead of `own`. */
+  /** Accepts the call that continues instead of `own`. */
   join(call: IncomingInvitation, own: OutgoingInvitation): void | Promise<void>;
 }
 
@@ -46,7 +47,7 @@ export function newCrossing(host: CrossingHost) {
     await host.join(call, own);
   };
 
-  /** Begins to join a call if that is this side's part. A conference is never given up for it. */
+  /** Begins to join a call if this side must give up its own call. A conference is never given up. */
   const joinIfDue = (call: IncomingInvitation, own: OutgoingInvitation) => {
     if (host.user() <= call.peer || host.groupOf(own)?.open || joins.has(call)) return;
     const decided = join(call, own);
@@ -55,7 +56,7 @@ export function newCrossing(host: CrossingHost) {
   };
 
   return {
-    /** A call has come. Returns a promise if the call must not be shown before that has resolved. */
+    /** Called when a call arrives. If it returns a promise, the call must not be shown until the promise resolves. */
     arrived(call: IncomingInvitation): Promise<unknown> | undefined {
       const own = ownCall(call);
       if (!own) return undefined;
@@ -65,7 +66,7 @@ export function newCrossing(host: CrossingHost) {
       return joins.get(call);
     },
 
-    /** The user has made calls, perhaps to somebody whose call rings. */
+    /** Called when the user has made calls, which may cross a call that is ringing here. */
     sent() {
       host.live().forEach((call) => {
         if (call.direction !== "incoming" || call.state !== "ringing") return;

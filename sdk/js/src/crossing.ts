@@ -1,5 +1,5 @@
 /**
- * The earlier form of `client.joinCrossing`.
+ * The deprecated form of `client.joinCrossing`.
  *
  * @module
  */

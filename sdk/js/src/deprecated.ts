@@ -1,5 +1,5 @@
 /**
- * What programs for earlier versions use, and new ones should not.
+ * Declarations that programs for earlier versions use. New programs should not use them.
  *
  * @module
  */
@@ -20,13 +20,16 @@ export interface DeprecatedCancelOptions {
   late?: boolean;
 }
 
-/** A string, not a symbol of this module: an application may have loaded both the ES modules and the CommonJS ones. */
+/**
+ * The key is a string and not a symbol, because an application may have loaded both the ES modules and the CommonJS
+ * modules.
+ */
 const key = "ringfleetAttach";
 
 type Attachable = Socket & { [key]?: ((session: Session) => void)[] };
 
 /**
- * Returns a WebSocket class that tells which session uses it. `newBusy` and `newMissed` are not given the client: an
+ * Returns a WebSocket class that reports which session uses it. `newBusy` and `newMissed` are not given the client: an
  * application connects them to it by passing such a class as an option.
  */
 export function attaching(Base: SocketConstructor | undefined, attach: (session: Session) => void): SocketConstructor {
@@ -38,7 +41,7 @@ export function attaching(Base: SocketConstructor | undefined, attach: (session:
   } as unknown as SocketConstructor;
 }
 
-/** Tells a socket of {@link attaching} its session. */
+/** Passes the session to a socket that {@link attaching} has created. */
 export function attach(socket: Attachable, session: Session): void {
   socket[key]?.forEach((f) => {
     f(session);

@@ -9,7 +9,7 @@ export interface Emitter<E> {
 
 /**
  * Listeners are called in order, in later microtasks. An error in a listener becomes an unhandled rejection, and the
- * others are called all the same.
+ * other listeners are still called.
  */
 export function emitter<E>(): Emitter<E> {
   const all: { [K in keyof E]?: Set<(...args: E[K] & unknown[]) => void> } = {};

@@ -1,5 +1,5 @@
 /**
- * The ends of a connection, and the errors that name their causes.
+ * The close codes of a connection, and the errors that name their causes.
  *
  * @module
  */
@@ -7,7 +7,7 @@
 import { connectPath, invalid } from "./check.js";
 import { RingfleetError } from "./outcome.js";
 
-/** Codes of docs/codes.md. From `Final` on a client does not reconnect by itself. */
+/** The close codes of docs/codes.md. For `Final` and higher codes, a client does not reconnect by itself. */
 export const enum End {
   Shutdown = 4000,
   Replaced = 4005,
@@ -19,19 +19,19 @@ export const enum End {
 
 export const isEndCode = (code: number): boolean => code >= 4000 && code < 5000;
 
-/** The names of the ends from 4000 and from 4500 on. */
+/** The names of the close codes, starting at 4000 and at 4500. */
 const names = [
   "SHUTDOWN SLOW_READER IDLE OVERLOADED LOGIN_TIMEOUT REPLACED INTERNAL TOKEN_EXPIRED",
   "REMOTE_LOGIN LOGGED_OUT UNAUTHORIZED BAD_FRAME FRAME_TOO_LARGE RATE_EXCEEDED BAD_VERSION BAD_LOGIN TOO_MANY_DEVICES ORIGIN_REFUSED",
 ].map((list) => list.split(" "));
 
-/** The name of the end of a connection; its number if this client does not know it. */
+/** Returns the name of a close code, or its number if this client does not know the code. */
 export const endName = (code: number): string => names[code < 4500 ? 0 : 1]?.[code % 500] ?? `${code}`;
 
 /** The error for a WebSocket that has failed. detail is what the platform says about it; browsers say nothing. */
 export function unreachable(url: string, opened: boolean, detail = ""): RingfleetError {
   const path = url.replace(/^\w+:..[^/]*|\?.*/g, "");
-  // Without a detail the cause is unknown, but a path that no node has is the likely one.
+  // Without a detail the cause is unknown, but a wrong path is the likely cause.
   const wrongPath = !opened && !path.endsWith(connectPath) && !/ECONN|ENOTFOUND|EAI_|ETIMEDOUT|cert/i.test(detail);
   const what = opened ? `the connection to ${url} was lost` : `no node answers at ${url}`;
   const why = wrongPath ? `a node's path is ${connectPath}, not ${path}` : detail;

@@ -105,7 +105,7 @@ export interface Ending {
   cause?: string;
 }
 
-/** What the answers to all requests that concern no invitation have. */
+/** The fields that are common to the answers to all requests that concern no invitation. */
 export interface QueryAnswer {
   requestId?: string;
   error?: string;
@@ -206,7 +206,7 @@ export interface MessageError {
   message?: string;
 }
 
-/** A frame of the node. Exactly one field is set; one that this client does not know is ignored. */
+/** A frame from the node. Exactly one field is set. A field that this client does not know is ignored. */
 export interface ServerFrame {
   welcome?: Welcome;
   answer?: Answer;
@@ -244,7 +244,7 @@ export interface Login {
   busy?: BusyFrame;
 }
 
-/** A frame of the device. Exactly one field is set. */
+/** A frame from the device. Exactly one field is set. */
 export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   login?: Login;
   word?: Report;

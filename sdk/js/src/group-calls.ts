@@ -1,5 +1,6 @@
 /**
- * Calls several users at once. The first to accept takes the call, and the others stop ringing; or all may join.
+ * Calls several users at once. The first to accept takes the call, and the others stop ringing. In a conference all may
+ * join.
  *
  * @module
  */
@@ -17,12 +18,12 @@ export interface GroupOptions extends Omit<InviteOptions, keyof DeprecatedInvite
 
 /** One call to several users, each with its own invitation. */
 export interface GroupInvitation {
-  /** In the order in which the users were added. The array is a new one after each change. */
+  /** In the order in which the users were added. Each change creates a new array. */
   readonly invitations: readonly OutgoingInvitation[];
   /**
-   * The state of the whole call: `accepting` or `accepted` once a user has accepted. Before that, while a user may
-   * still answer, `ringing` if it rings anywhere; then the state of the last invitation that ended. It changes with the
-   * invitations: listen to the client's `change`.
+   * The state of the whole call. It is `accepting` or `accepted` once a user has accepted. While a user may still
+   * answer, it is `ringing` if any device rings. Otherwise it is the state of the last invitation that ended. It
+   * changes with the invitations, so listen to the client's `change` event.
    */
   readonly state: InvitationState;
   /** The invitation of the user who has taken the call, or was the first to join. */
@@ -42,7 +43,7 @@ export interface GroupInvitation {
 }
 
 export interface Group {
-  /** The same in all of its Sends, so that they count as one towards the send rate. */
+  /** The id is the same in all Sends of the group, so that they count as one towards the send rate. */
   readonly id: string;
   readonly open: boolean;
   readonly call: GroupInvitation;
@@ -111,7 +112,7 @@ export function newGroup(host: GroupHost, callees: readonly string[], open: bool
     open,
     call,
     confirmed(invitation) {
-      // A canceled invitation cannot be accepted, so at most one is.
+      // A canceled invitation cannot be accepted, so at most one invitation is accepted.
       if (!open) invitations.forEach((i) => i !== invitation && host.supersede(i));
     },
   };

@@ -1,5 +1,5 @@
 /**
- * The earlier form of `client.inviteGroup`.
+ * The deprecated form of `client.inviteGroup`.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * All invitations of one device: it sends, repeats, reports and keeps what docs/protocol.md demands. It does the same
- * as the Go package client, and like it leaves every decision about one invitation to its machine.
+ * All invitations of one device. The table sends, retries, reports and keeps what docs/protocol.md requires. It behaves
+ * like the Go package client, and leaves every decision about a single invitation to that invitation's state machine.
  *
  * Nothing here reads a clock or a socket: both are in {@link Host}, so that a conversation can be replayed.
  *
@@ -47,7 +47,7 @@ export type InvitationState = "sending" | "ringing" | "accepting" | "ending" | O
 
 export interface InvitationRecord extends Machine {
   readonly peer: string;
-  /** A push may lack it. Then the first view brings it. */
+  /** A push may lack the content. In that case the first view supplies it. */
   content: string;
   readonly channelId: string;
   /** The body of the Send, to repeat it; undefined for a callee. */
@@ -57,25 +57,26 @@ export interface InvitationRecord extends Machine {
   /** The callee has no connected device, by the node's last view. Only valid while the state is `sending`. */
   calleeOffline: boolean;
   outcome?: Outcome;
-  /** When the current state ends by itself; 0 or absent: unknown. */
+  /** When the current state times out. It is 0 or absent if that is unknown. */
   deadline?: number;
   /** Caller: until when the Send is repeated. */
   sendUntil?: number;
-  /** Caller: the device has slept past that time. */
+  /** Caller: the device has slept past `sendUntil`. */
   overdue?: boolean;
   readonly beganAt: number;
   endedAt?: number;
-  /** For how long the device may have slept, while it is unknown whether it did. */
+  /** How long the device may have slept, as long as the sleep is not confirmed. */
   slept: number;
-  /** A view should come; if not, the client queries the invitation. */
+  /** A view is expected. If none arrives, the client queries the invitation. */
   awaited?: boolean;
   /**
-   * When the node asked for the invitation, having lost it; absent: never. For some time after that NOT_FOUND is not
-   * final.
+   * When the node asked for the invitation because it had lost it, or absent if it never did. For some time after that,
+   * NOT_FOUND is not final.
    */
   askedAt?: number;
   /**
-   * When to query the invitation, or to repeat the report of a refusal; 0 or absent: never. `checks` counts how often.
+   * When to query the invitation, or to repeat the report of a refusal. 0 or absent means never. `checks` counts these
+   * attempts.
    */
   checkAt?: number;
   checks: number;
@@ -83,7 +84,7 @@ export interface InvitationRecord extends Machine {
   late?: boolean | undefined;
   /** Caller: called at once when this device has confirmed an accept. */
   confirm?: (() => void) | undefined;
-  /** Called after each step, also after one that the application does not see. */
+  /** Called after each step, including steps that the application does not see. */
   stepped?: () => void;
   /**
    * Callee: set while only a push has announced the invitation. The node may not know of it, so nothing about it is
@@ -104,7 +105,7 @@ interface Pending {
   busy: boolean;
   sentAt: number;
   next: number;
-  /** The interval between `next` and the repetition after it. */
+  /** The interval between `next` and the following retry. */
   wait: number;
 }
 
@@ -113,11 +114,11 @@ const enum Time {
   Second = 1_000,
   /** The longest time limit of a state. */
   MaxTimer = 600_000,
-  /** The least time between two transmissions of a Send. */
+  /** The minimum time between two transmissions of a Send. */
   MinResend = 250,
   MinRetry = 1_000,
   MaxRetry = 8_000,
-  /** For this long after a Welcome the interval between repetitions does not double. */
+  /** For this long after a Welcome the interval between retries does not double. */
   FastRetry = 6_000,
   /** How long the client waits for a view before it queries the invitation. */
   Query = 2_000,
@@ -126,15 +127,17 @@ const enum Time {
   Grace = 30_000,
   /** How long NOT_FOUND is not final after the node asked for the invitation. */
   Recovery = 5_000,
-  /** After this time NOT_FOUND is not final once more: Recovery and MaxRetry. */
+  /** After this time, which is Recovery plus MaxRetry, a NOT_FOUND starts another recovery period. */
   NextRecovery = 13_000,
-  /** A client that heard nothing for this long before it gave up its connection was suspended. */
+  /**
+   * A client that received nothing for this long before it gave up its connection is assumed to have been suspended.
+   */
   Suspended = 60_000,
 }
 
-/** Protects against a faulty node. The limits of a user are the node's. */
+/** Protects against a faulty node. The node enforces the limits of a user. */
 const maxLive = 100_000;
-/** Settled invitations whose final report is kept. */
+/** The number of settled invitations whose final report is kept. */
 const maxSettled = 256;
 const maxLoginWords = 1_000;
 
@@ -165,7 +168,7 @@ export type InvitationTable = ReturnType<typeof newInvitationTable>;
 export function newInvitationTable(host: Host) {
   const { now, due } = host;
   const live = new Set<InvitationRecord>();
-  /** Live and ended invitations by their ids, those that ended last at the end. */
+  /** Live and ended invitations by their ids. The most recently ended invitations come last. */
   const known = new Map<string, InvitationRecord>();
   /** Offers that wait for a listener, by their ids, with the time of their arrival. They are not reported. */
   const kept = new Map<string, { readonly view: View; readonly at: number }>();
@@ -174,7 +177,7 @@ export function newInvitationTable(host: Host) {
   let lastRequestId = Math.floor(Math.random() * 1e15);
   let fastRetryUntil = 0;
   let queryAt = 0;
-  /** Invitations whose reports are still to be sent, some at a time. */
+  /** Invitations whose reports must still be sent. They are sent in batches. */
   let unreported: InvitationRecord[] = [];
   let reportAt = 0;
   /** The node has asked for all reports. */
@@ -202,7 +205,7 @@ export function newInvitationTable(host: Host) {
 
   const sendReport = (word?: Report) => word && host.send({ word });
 
-  /** The time until the current state ends: 0 if unknown, 1 if it is over. */
+  /** The time until the current state times out: 0 if it is unknown, and 1 if it has passed. */
   const remaining = (c: InvitationRecord) =>
     c.deadline && Math.min(Math.max(Math.ceil(c.deadline - now()), 1), Time.MaxTimer);
 
@@ -238,7 +241,9 @@ export function newInvitationTable(host: Host) {
   /** Whether a node may have received the Send p, although it has not answered OK. */
   const maybeReceived = (p: Pending) => !!p.body.resumed || (p.sent && !p.busy);
 
-  /** A node gives a Send without a state its whole time again. So an overdue one says that its time is over. */
+  /**
+   * If a Send has no state, a node restarts its full time limit. So an overdue Send states that its time has run out.
+   */
   const resumed = (c: InvitationRecord) =>
     c.overdue && !c.state ? resumedOf({ ...c, state: State.Sent }, 1) : resumedOf(c, remaining(c));
 
@@ -248,11 +253,11 @@ export function newInvitationTable(host: Host) {
     transmit(p);
   };
 
-  /** Does what a machine asks for. */
+  /** Carries out the output of a state machine. */
   const applyOutput = (c: InvitationRecord, out: Output, answer?: Answer) => {
     if (c.id) known.set(c.id, c);
     if (out.report && !c.settled) {
-      // A node that repeats an offer may have lost when it began to ring, or the accept.
+      // A node that repeats an offer may have lost the accept, or the time when the ringing began.
       const repeated = !c.caller && !ended(c) && !out.event && !requestOf(c, "accept");
       sendReport(repeated ? fullReport(c) : out.report);
     }
@@ -317,9 +322,9 @@ export function newInvitationTable(host: Host) {
     if (c.id && !requestOf(c, "query")) transmit(request("query", c, { invitationId: c.id }));
   };
 
-  const recovering = (c: InvitationRecord) => now() < c.askedAt! + Time.Recovery; // false if that is absent
+  const recovering = (c: InvitationRecord) => now() < c.askedAt! + Time.Recovery; // false if askedAt is absent
 
-  /** Whether to ignore NOT_FOUND as the answer to a Query: the first one is not final. */
+  /** Whether to ignore NOT_FOUND as the answer to a Query. The first NOT_FOUND is not final. */
   const ignoreNotFound = (c: InvitationRecord) => {
     if (!c.askedAt || now() > c.askedAt + Time.NextRecovery) c.askedAt = now();
     return recovering(c);
@@ -355,7 +360,7 @@ export function newInvitationTable(host: Host) {
 
   const unansweredSends = () => pending.filter((p) => p.kind === "send" && !p.recovery);
 
-  /** Ends an invitation of which the node has sent no offer. */
+  /** Ends an invitation for which the node has sent no offer. */
   const endExpected = (
     c: InvitationRecord,
     state: State,
@@ -395,7 +400,7 @@ export function newInvitationTable(host: Host) {
       if (!c.settled) applyUpdate(c, u, view.remainingMs);
       else if (!u.settled) sendReport(reportOf(c));
     } else if (caller) {
-      // An unanswered Send may be this invitation. Without one, an earlier program sent it.
+      // An unanswered Send may have created this invitation. If there is no such Send, an earlier program sent it.
       const sends = unansweredSends();
       sends.forEach((p) => {
         if (now() - p.sentAt >= Time.MinResend) resend(p);
@@ -408,7 +413,7 @@ export function newInvitationTable(host: Host) {
       if (u.settled) return;
       c = newCall(false, view.caller, view.content, view.channelId);
       if (u.state > State.Offered) {
-        // It was never shown here, and after this report it must not be.
+        // The invitation was never shown here, and must not be shown after this report.
         const word = update(c, u).report;
         sendReport(word);
         c.state = State.Failed;
@@ -487,7 +492,7 @@ export function newInvitationTable(host: Host) {
     if (reportAt) host.wakeAt(reportAt);
   };
 
-  /** Ends an invitation whose Send no node has received; false if one may have. */
+  /** Ends an invitation whose Send no node has received. Returns false if a node may have received it. */
   const endUnsent = (c: InvitationRecord, out: () => Output) => {
     const p = requestOf(c, "send");
     if (!p || maybeReceived(p)) return false;
@@ -599,7 +604,7 @@ export function newInvitationTable(host: Host) {
     unsettled: () =>
       Array.from(known.values()).some((c) => !c.caller && c.state === State.CalleeAccepted && !c.settled),
 
-    /** The reports for a Login that has room for so many bytes. The others follow the Welcome. */
+    /** Returns the reports that fit into `room` bytes of a Login. The other reports are sent after the Welcome. */
     words(linger: number, room: number) {
       const words: Report[] = [];
       const unsettled = Array.from(known.values()).filter(
@@ -619,7 +624,7 @@ export function newInvitationTable(host: Host) {
       return { words, moreWords: unreported.length > 0 || undefined };
     },
 
-    /** Shows the offers that have waited and whose time is not over, if that is possible now. */
+    /** Shows the waiting offers that have not expired, if offers can be shown now. */
     showKept() {
       if (kept.size) host.checkSleep();
       if (!host.listening()) return;
@@ -630,7 +635,7 @@ export function newInvitationTable(host: Host) {
       });
     },
 
-    /** The device may have slept for so long, with a clock that stood still. */
+    /** Records that the device may have slept for `ms` while the monotonic clock was paused. */
     markSleep(ms: number) {
       all().forEach((c) => (c.slept += ms));
     },
@@ -641,11 +646,11 @@ export function newInvitationTable(host: Host) {
     },
 
     /**
-     * There is no connection, and the last frame came at heardAt. Counts the sleep that was marked, and ends what is
-     * over because of it, so that nothing rings here or is sent again to ring elsewhere.
+     * Called while there is no connection. The last frame arrived at heardAt. It applies the marked sleep, and ends the
+     * invitations that expired during it, so that they neither ring here nor are resent to ring elsewhere.
      */
     disconnected(heardAt: number, linger: number) {
-      kept.clear(); // the node offers again what still rings
+      kept.clear(); // the node resends the offers that still ring
       all().forEach((c) => {
         const { slept } = c;
         const away = now() - Math.max(heardAt, c.beganAt) + slept;
@@ -662,7 +667,7 @@ export function newInvitationTable(host: Host) {
       });
     },
 
-    /** A Welcome has come: the first on its connection, or one that asks for all reports. */
+    /** Called for a Welcome that is the first on its connection, or that asks for all reports. */
     welcomed(first: boolean, tell: boolean) {
       if (!first && !tell) return;
       reportAll = tell;
@@ -685,7 +690,7 @@ export function newInvitationTable(host: Host) {
       else if (frame.retell) receiveRetell(frame.retell.invitationId || "", frame.retell.side === "SIDE_CALLER");
     },
 
-    /** Does what is due, and has itself called again for the rest. */
+    /** Does the work that is due, and schedules a tick for the rest. */
     tick(connected: boolean) {
       unansweredSends().forEach((p) => {
         const c = p.call;
@@ -715,9 +720,9 @@ export function newInvitationTable(host: Host) {
     },
 
     /**
-     * Ends all live invitations on this side, because the node cannot any more. The invitations that this
-     * device has sent are canceled with `reason`. Without a reason the session may go on, and all outcomes are unknown.
-     * The invitation of a push ends only with a logout, because it may ring before there is a session.
+     * Ends all live invitations on this side, because the node can no longer end them. The invitations that this device
+     * has sent are canceled with `reason`. Without a reason the session may continue, and all outcomes are unknown. The
+     * invitation of a push ends only with a logout, because it may ring before there is a session.
      */
     endAll(reason?: string) {
       live.forEach((c) => {
@@ -743,10 +748,10 @@ export function newInvitationTable(host: Host) {
   return invitations;
 }
 
-/** The size of a value in JSON, at most. A UTF-16 unit has up to 3 bytes. */
+/** An upper bound for the size of a value in JSON. A UTF-16 unit takes up to 3 bytes. */
 export const jsonBytes = (value: object): number => JSON.stringify(value).replace(/[^ -~]/g, "...").length;
 
-/** 128 random bits. Old React Native has no crypto: then Math.random must do. */
+/** Returns 128 random bits. It falls back to Math.random, because old versions of React Native have no crypto. */
 export function randomKey(): string {
   const { crypto } = globalThis as { crypto?: Partial<Crypto> };
   const bytes = new Uint8Array(16);

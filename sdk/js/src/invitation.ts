@@ -17,9 +17,9 @@ export interface InviteOptions extends DeprecatedInviteOptions {
   channelId?: string;
   /** How long it may ring, 1,000 to 600,000 ms. The default is the server's: 60 s. */
   expireMs?: number;
-  /** The time for a device of the callee to show it, 1,000 to 600,000 ms. The default is the server's: 30 s. */
+  /** How long a device of the callee may take to show it, 1,000 to 600,000 ms. The default is the server's: 30 s. */
   noResponseMs?: number;
-  /** Cancels the invitation when it is aborted. */
+  /** Aborting this signal cancels the invitation. */
   signal?: AbortSignal;
 }
 
@@ -28,10 +28,13 @@ export interface InvitationBase {
   /** Empty until the server has accepted the Send. */
   readonly id: string;
   /**
-   * The id as a UUID, for CallKit and the like. Events and the API have the same as `call_uuid`. Empty while `id` is.
+   * The id as a UUID, for CallKit and the like. Events and the API have the same value in `call_uuid`. It is empty
+   * while `id` is empty.
    */
   readonly callUuid: string;
-  /** Unique in this client from the start, and never changes. Use it as the key of a row in a list. */
+  /**
+   * A key that is unique in this client, is set from the start and never changes. Use it as the key of a row in a list.
+   */
   readonly key: string;
   /** The other user. */
   readonly peer: string;
@@ -44,9 +47,9 @@ export interface InvitationBase {
   readonly state: InvitationState;
   /** Resolves to the outcome when the invitation has ended. It never rejects. */
   readonly ended: Promise<Outcome>;
-  /** The same, undefined until then. */
+  /** The value of `ended`, or undefined until it resolves. */
   readonly outcome: Outcome | undefined;
-  /** The time until the state ends by itself; 0 if unknown. */
+  /** The time left until the current state times out, or 0 if it is unknown. */
   readonly remainingMs: number;
   /** Calls the listener after each change of `state` or `calleeOffline`. Returns a function that removes it. */
   on(event: "change", listener: (state: InvitationState) => void): () => void;
@@ -56,11 +59,11 @@ export interface InvitationBase {
 export interface OutgoingInvitation extends InvitationBase {
   readonly direction: "outgoing";
   /**
-   * No device of the callee is connected, so nothing rings yet. The invitation goes on: a device that connects in time
-   * is shown it. Only while `state` is `sending`.
+   * No device of the callee is connected, so nothing rings yet. The invitation continues, and rings a device that
+   * connects in time. This is only true while `state` is `sending`.
    */
   readonly calleeOffline: boolean;
-  /** Withdraws the invitation. Resolves to the outcome, which may be another one if the callee was faster. */
+  /** Withdraws the invitation. Resolves to the outcome, which may differ from "canceled" if the callee was faster. */
   cancel(deprecated?: DeprecatedCancelOptions): Promise<Outcome>;
 }
 
@@ -68,13 +71,13 @@ export interface OutgoingInvitation extends InvitationBase {
 export interface IncomingInvitation extends InvitationBase {
   readonly direction: "incoming";
   /**
-   * Accepts, with a response of at most 8,192 bytes of UTF-8. Resolves to the outcome: begin the call if it is
-   * "accepted", then it is so for the caller, too. Rejects only if the response is not such a text.
+   * Accepts, with a response of at most 8,192 bytes of UTF-8. Resolves to the outcome. Begin the call if the outcome is
+   * "accepted", because the caller then has the same outcome. Rejects only if the response is not such a text.
    */
   accept(response?: string): Promise<Outcome>;
   /**
-   * Refuses, in the same way, but never rejects: a response that is too long is cut, and broken characters are
-   * replaced.
+   * Refuses the invitation and resolves to the outcome. It never rejects: a response that is too long is truncated, and
+   * invalid characters are replaced.
    */
   refuse(response?: string): Promise<Outcome>;
 }

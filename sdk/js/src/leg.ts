@@ -14,9 +14,9 @@ import type { Stream } from "./stream.js";
 
 /** How long the device's own hang-up waits for the node's view. */
 export const hangUpWaitMs = 1_000;
-/** How long a leg that has ended is reported at most. */
+/** The maximum time for which an ended leg is reported. */
 const lingerMs = 300_000;
-/** Bounds the streams of a leg if ever new devices of the callee appear. */
+/** Bounds the streams of a leg in case new devices of the callee keep appearing. */
 const maxStreams = 64;
 
 export interface Leg {
@@ -44,9 +44,9 @@ export interface Leg {
   settled: boolean;
   /** The node lacks the current state. */
   changed: boolean;
-  /** The call grace of the last node that was sent the leg; 0 if none was. */
+  /** The call grace of the last node to which the leg was sent, or 0 if it was never sent. */
   graceMs: number;
-  /** Since when the leg cannot be sent, and when it ends because of that. */
+  /** The time since which the leg cannot be sent, and the time at which it ends for that reason. */
   awayAt: number;
   lostAt: number;
 }
@@ -106,7 +106,7 @@ function setEnd(leg: Leg, end: LegEnd, now: number) {
   if (leg.settled) leg.waitUntil = 0;
 }
 
-/** Ends the leg, or keeps the end until the invitation has ended. The first end counts. */
+/** Ends the leg, or keeps the end until the invitation has ended. The first end wins. */
 function endAfterInvitation(leg: Leg, end: LegEnd, now: number) {
   if (!leg.answeredAt) leg.earlyEnd = leg.earlyEnd || end;
   else if (!leg.end) setEnd(leg, end, now);
@@ -145,7 +145,7 @@ export function hangUp(leg: Leg, text: string, now: number): void {
   endAfterInvitation(leg, ownEnd(leg, "HUNG_UP", now, text), now);
 }
 
-/** Applies a view of the node. */
+/** Applies a view from the node. */
 export function applyView(leg: Leg, view: LegView, now: number): void {
   if (view.legId !== leg.legId || leg.settled) return;
   leg.unsupported = !!view.unsupported;
@@ -153,7 +153,7 @@ export function applyView(leg: Leg, view: LegView, now: number): void {
   for (const { legId = 0, device = "", connected = false } of view.peers || []) {
     if (!leg.caller) leg.peerDevice = leg.peerDevice || device;
     if (leg.peerDevice && device !== leg.peerDevice) continue;
-    // An app that is started again while it rings has a new leg, which needs all messages.
+    // An app that is restarted while it rings has a new leg, which needs all messages.
     const known = leg.streams.get(device);
     const stream = known && known.legId === legId ? known : newStream(legId);
     if (known || leg.streams.size < maxStreams) leg.streams.set(device, stream);
@@ -167,8 +167,8 @@ export function applyView(leg: Leg, view: LegView, now: number): void {
 }
 
 /**
- * The leg cannot be sent, because the connection is lost or its node does not know calls. The device has slept for
- * sleptMs since the last call, with a clock that paused.
+ * Records that the leg cannot be sent, because the connection is lost or its node does not support calls. sleptMs is
+ * how long the device has slept, with its clock paused, since this function last ran.
  */
 export function markAway(leg: Leg, since: number, sleptMs: number): void {
   if (!leg.graceMs) return;
@@ -186,7 +186,7 @@ export function endSession(leg: Leg, now: number): void {
   if (!leg.end) setEnd(leg, ownEnd(leg, "LOGGED_OUT", leg.awayAt || now), now);
 }
 
-/** Applies the time limits that have passed. Returns the next one. */
+/** Applies the time limits that have passed. Returns the next deadline. */
 export function advance(leg: Leg, now: number): number {
   if (!leg.end) {
     if (!leg.answeredAt || !leg.lostAt) return 0;

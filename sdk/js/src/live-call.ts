@@ -24,7 +24,7 @@ export interface CallHost {
   readonly session: Session;
   readonly callWaiting: boolean;
   recordOf(invitation: Invitation): InvitationRecord;
-  /** Frames about the invitation with this id are for this call from now on; without a call they are for none. */
+  /** Routes the frames about the invitation with this id to `call`. Without a call, it removes the route. */
   route(id: string, call?: LiveCall): void;
   /** The application's view of the call has changed. */
   changed(call: LiveCall, before: CallState | undefined): void;
@@ -34,13 +34,13 @@ export interface CallHost {
 
 export interface LiveCall {
   readonly call: Call;
-  /** Does what is due. */
+  /** Does the work that is due. */
   update(): void;
-  /** Changes each leg, and does what follows from that. */
+  /** Changes each leg, and handles the consequences. */
   apply(change: (leg: Leg) => void): void;
   receiveView(view: LegView): void;
   receiveMessage(message: CallMessage): void;
-  /** Whether the call waits for the node, to acknowledge a message or a hang-up. */
+  /** Whether the call waits for the node to acknowledge a message or a hang-up. */
   waiting(): boolean;
   /** Keeps the call from ending with its invitations until the promise resolves, because it may join another call. */
   holdUntil(decided: Promise<unknown>): void;
@@ -119,7 +119,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   /** The properties at the last change event. */
   let shown = "";
 
-  /** The call grace of the connection's node; 0 without a connection, or if the node does not know calls. */
+  /** The call grace of the connection's node; 0 without a connection, or if the node does not support calls. */
   const grace = () => session.welcome()?.callGraceMs || 0;
 
   const sendMessages = (leg: Leg, stream: Stream) => {
@@ -218,7 +218,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     else if (grace() && live.waiting()) session.checkLiveness();
   };
 
-  /** Calls the listeners in a later microtask. A message leaves the inbox only at the moment when it has a listener. */
+  /** Calls the listeners in a later microtask. A message leaves the inbox only when there is a listener for it. */
   const deliver = () => {
     void Promise.resolve().then(() => {
       while (inbox.length && events.has("message")) {

@@ -11,7 +11,7 @@ export interface LivenessHost {
   /** Whether the client waits for the node. Then it has to notice a silent connection within the accept window. */
   active(): boolean;
   send(frame: ClientFrame): void;
-  /** The node has not answered in time: a probe, or an ordinary ping. */
+  /** The node has not answered a probe or an ordinary ping in time. */
   silent(probed: boolean): void;
   /** The node has answered a probe. */
   alive(): void;
@@ -20,19 +20,20 @@ export interface LivenessHost {
 /** Times in milliseconds. */
 const enum Time {
   Second = 1_000,
-  /** How long an idle client waits for the answer to a ping, and an active client at most. */
+  /** How long an idle client waits for the answer to a ping. It is also the maximum for an active client. */
   Pong = 10_000,
-  /** An active client pings after this silence. It waits for ActivePong and four round trips. */
+  /** An active client pings after this much silence. It then waits for ActivePong plus four round trips. */
   ActiveSilence = 2_000,
   ActivePong = 3_000,
-  /** A probe waits for this and two round trips. */
+  /** A probe waits for this time plus two round trips. */
   Probe = 500,
   /** A connection that lasted this long resets the doubling of the wait. */
   SilenceMemory = 60_000,
   /** A timer that is this late means that the program was paused: the answer may be waiting to be read. */
   LateTimer = 250,
   /**
-   * Silence after which a client pings a node that sends no heartbeats; and how much later than promised one may come.
+   * A client pings a node that sends no heartbeats after Silence. A heartbeat may arrive HeartbeatSlack later than
+   * promised.
    */
   Silence = 30_000,
   HeartbeatSlack = 5_000,
@@ -43,7 +44,7 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
   let welcome: Welcome | undefined;
   /** The longest recent round trip: it rises at once, and falls by an eighth with each ping. */
   let roundTrip = 0;
-  /** How many connections in a row were given up for their silence. */
+  /** How many connections in a row were given up because they were silent. */
   let silences = 0;
   /** The wait for the answer to the ping was extended, because the timer was late. */
   let extended = false;
@@ -75,7 +76,7 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
     /** When the last frame came. */
     heardAt: () => heardAt,
 
-    /** When a running client has at the latest noticed the loss of the connection that had this Welcome. */
+    /** The latest time by which a running client has noticed the loss of the connection that had this Welcome. */
     noticedBy: (w?: Welcome) => heardAt + idleTime(w) + Time.Pong,
 
     /** Whether the last check found the client active. */
@@ -83,7 +84,7 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
 
     probing: () => probing > 0,
 
-    /** A WebSocket has opened after so many milliseconds. */
+    /** Called when a WebSocket has opened. `after` is how many milliseconds that took. */
     opened(after: number) {
       roundTrip = after / 2; // one for TCP, and one for the upgrade
     },
@@ -111,13 +112,13 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
       host.alive();
     },
 
-    /** Checks the connection now and with a short wait, as there is a reason to doubt it. */
+    /** Checks the connection now, with a short timeout. It is called when there is a reason to doubt the connection. */
     probe() {
       probing = ++lastProbe;
       ping(probing, Time.Probe + 2 * roundTrip);
     },
 
-    /** Does what is due, and asks for a tick for the rest. */
+    /** Does the work that is due, and requests a tick for the rest. */
     check() {
       if (!welcome) return;
       if (now() >= welcomedAt + Time.SilenceMemory) silences = 0;

@@ -1,7 +1,7 @@
 /**
  * One invitation on one device: the state machine that decides what the device reports, and so what both sides agree
- * on. It does the same as the Go package invitation/device, step by step; test/machine.test.ts replays every step of
- * that one.
+ * on. It behaves exactly like the Go package invitation/device. test/machine.test.ts replays every step of that
+ * package.
  *
  * The functions change only the machine. They do not throw: a call that breaks a rule returns the name of its error and
  * changes nothing.
@@ -11,7 +11,7 @@
 
 import type { Report, Request, RequestKind, View } from "./frames.js";
 
-/** The states of both sides as numbers. From {@link ended} on they are final. */
+/** The states of both sides as numbers. {@link ended} tells which states are final. */
 export const enum State {
   Idle,
   /** The caller's side: sent, but not shown by any device of the callee. */
@@ -50,7 +50,7 @@ export interface Machine {
   reason: string;
   /** What the callee responded. */
   response: string;
-  /** Both sides know the end: no more reports are needed. */
+  /** Both sides know the outcome: no more reports are needed. */
   settled: boolean;
   /** Caller: the Send is unanswered. */
   sending: boolean;
@@ -62,7 +62,7 @@ export interface Machine {
   answer: string;
 }
 
-/** A view of the node, with its state as a number. */
+/** A view from the node, with its state as a number. */
 export interface Update {
   readonly caller: boolean;
   readonly id: string;
@@ -99,9 +99,9 @@ export const readView = (view: View, caller: boolean): Update => ({
 export interface Output {
   /** The application gets an event with the new state. */
   event?: boolean;
-  /** To be sent once; if it is lost, the node repeats its view. */
+  /** A report to send once. If it is lost, the node repeats its view. */
   report?: Report | undefined;
-  /** To be sent, and repeated until it is answered. */
+  /** A request to send, and to retry until it is answered. */
   request?: RequestKind;
   error?: CallError;
 }
@@ -260,7 +260,8 @@ function updateRemote(m: Machine, u: Update): Output {
       m.state = State.Offered;
       return { event: true, report: reportOf(m) };
     }
-    // Never shown by this program. An earlier one may have accepted, but its report is lost: then it is a failure.
+    // This program never showed the invitation. An earlier program may have accepted it, but its report is lost, so
+    // that case is a failure.
     m.settled = u.settled;
     const accepted = u.state === State.Accepting || u.state === State.CalleeAccepted;
     return u.settled ? {} : { report: done(false, u.id, accepted ? State.Failed : u.state) };

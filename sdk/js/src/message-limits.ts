@@ -13,7 +13,10 @@ const defaultMaxBytes = 32_768;
 const maxBacklogMessages = 512;
 const maxBacklogBytes = 262_144;
 
-/** Returns a text with the size that nodes count: UTF-8, and 6 bytes for a control character that JSON writes so. */
+/**
+ * Returns a text with its size as nodes count it: UTF-8 bytes, with 6 bytes for each control character that JSON
+ * escapes as \uXXXX.
+ */
 export function measure(text: string): Message {
   let bytes = 0;
   for (const char of text) {
@@ -48,7 +51,7 @@ export type MessageLimits = ReturnType<typeof newMessageLimits>;
 export function newMessageLimits(now: () => number, maxBytes: () => number | undefined) {
   const rate = newBucket(now, 50, 1_000);
 
-  /** Throws unless text is one that nodes carry. */
+  /** Throws unless nodes accept the text. */
   const check = (text: string): Message => {
     const max = maxBytes() || defaultMaxBytes;
     let problem = `a message has more than ${max} bytes, where a control character counts as 6`;

@@ -19,7 +19,10 @@ export interface MissedCall {
   readonly endedAt: Date;
 }
 
-/** Returns the calls that no device of the user has answered, or else those that this device has not. */
+/**
+ * Returns the calls that no device of the user has answered. Without `byUser` it returns the calls that this device has
+ * not answered.
+ */
 export async function queryMissed(
   ask: (query: Query) => Promise<MissedAnswer>,
   { byUser, timeoutMs }: { byUser?: true; timeoutMs: number },

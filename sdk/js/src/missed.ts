@@ -1,5 +1,5 @@
 /**
- * The earlier form of `client.missedCalls`. It lists what one device has not answered.
+ * The deprecated form of `client.missedCalls`. It lists the calls that one device has not answered.
  *
  * @module
  */
@@ -12,12 +12,12 @@ import type { Session, SocketConstructor } from "./session.js";
 export type { MissedCall };
 
 export interface Missed {
-  /** Pass it to the client as its option of the same name. */
+  /** Pass this as the client's `WebSocket` option. */
   readonly WebSocket: SocketConstructor;
   /**
-   * Returns the last calls that this device has not answered, the newest first, at most 100. Those that another device
-   * has answered are among them. Without a connection it waits for the next one. It rejects if the session ends, or the
-   * node does not keep calls.
+   * Returns the last calls that this device has not answered, the newest first, at most 100. They include the calls
+   * that another device has answered. Without a connection it waits for the next connection. It rejects if the session
+   * ends, or the node does not keep calls.
    */
   calls(): Promise<MissedCall[]>;
 }

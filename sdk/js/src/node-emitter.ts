@@ -16,7 +16,7 @@ export interface NodeEmitter<Events> {
 
 interface Listener {
   (this: unknown, ...args: any[]): unknown;
-  /** What was given to `once`. */
+  /** The listener that was passed to `once`. */
   listener?: Listener;
 }
 

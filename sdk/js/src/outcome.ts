@@ -20,7 +20,7 @@ export type Reason =
   | "OUTCOME_FORGOTTEN"
   | "CALLEE_BUSY";
 
-/** Why an invitation failed. With the last six it was not sent: nothing has rung. */
+/** Why an invitation failed. The last six codes mean that it was not sent, so nothing has rung. */
 export type FailureCode =
   | "REMOTE_OFFLINE"
   | "REMOTE_NO_RESPONSE"
@@ -44,7 +44,7 @@ export interface Accepted {
 export interface Refused {
   readonly outcome: "refused";
   readonly response: string;
-  /** "CALLEE_BUSY" if nothing has rung, as the callee is busy. */
+  /** "CALLEE_BUSY" if nothing has rungbecause the callee is busy. */
   readonly reason?: Reason;
 }
 
@@ -57,7 +57,7 @@ export interface Canceled {
 export interface Failed {
   readonly outcome: "failed";
   readonly code: FailureCode;
-  /** Undefined if there is none beside the code. */
+  /** Undefined if there is no detail beyond the code. */
   readonly reason?: Reason | undefined;
   /** The time until another invitation may be sent, if the node limits it. */
   readonly retryAfterMs?: number | undefined;
@@ -66,19 +66,19 @@ export interface Failed {
   readonly message?: string | undefined;
 }
 
-/** How an invitation has ended. Each invitation ends once, and as accepted on both sides or on none. */
+/** How an invitation has ended. Each invitation ends once. It is accepted either on both sides or on neither. */
 export type Outcome = Accepted | Refused | Canceled | Failed;
 
 /** The error of a client's methods. The message says what to do. */
 export class RingfleetError extends Error {
   /**
-   * A name of docs/codes.md, like "UNAUTHORIZED", or "UNREACHABLE", "TIMEOUT", "TOKEN" (there was none), "HIDDEN" (the
-   * page was left).
+   * A name from docs/codes.md, like "UNAUTHORIZED", or one of "UNREACHABLE", "TIMEOUT", "TOKEN" (there was no token)
+   * and "HIDDEN" (the user left the page).
    */
   readonly code: string;
   /** The time to wait before another attempt, if the node names one. */
   readonly retryAfterMs: number | undefined;
-  /** The rule that the node applied, like "TOKEN_EXPIRED"; undefined if there is none beside the code. */
+  /** The rule that the node applied, like "TOKEN_EXPIRED"; undefined if there is no detail beyond the code. */
   override readonly cause: string | undefined;
 
   constructor(code: string, message: string, retryAfterMs?: number, cause?: string) {

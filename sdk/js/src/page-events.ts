@@ -1,5 +1,5 @@
 /**
- * What a browser tells a page about the network and about the page itself. Other platforms have none of these events.
+ * The browser's events about the network and about the page itself. Other platforms have none of these events.
  *
  * @module
  */

@@ -47,7 +47,7 @@ export function newPeerMessages(session: Session, host: PeerMessagesHost) {
   const { now, wakeAt, due } = session.clock;
   const stream = randomId();
   let lastSeq = 0;
-  /** The messages for each user. Only the first one is under way. No queue is empty. */
+  /** The messages for each user. Only the first message is in flight. No queue is empty. */
   const queues = new Map<string, Outgoing[]>();
   /** The last number that was handed over, by stream and sender. The most recent sender is at the end. */
   const lastReceived = new Map<string, number>();
@@ -59,7 +59,7 @@ export function newPeerMessages(session: Session, host: PeerMessagesHost) {
     return first.error ?? new RingfleetError("TIMEOUT", "no device of the user has confirmed the message in time");
   };
 
-  /** Does what is due for the messages to one user. */
+  /** Does the work that is due for the messages to one user. */
   const advance = (queue: Outgoing[], peer: string) => {
     for (let error; queue[0] && (error = failure(queue[0]));) queue.shift()!.reject(error);
     const [first] = queue;

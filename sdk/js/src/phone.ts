@@ -27,8 +27,9 @@ export interface PhoneHost extends Omit<CrossingHost, "join"> {
 }
 
 /**
- * How long an invitation that arrives during a call waits before it is declined. The node refuses invitations to a
- * busy user, so the call may be over: after a reconnect the device gets offers before it learns the end.
+ * How long an invitation that arrives during a call waits before it is declined. The node refuses invitations to a busy
+ * user, so an offer suggests that the call is already over. After a reconnect the device gets offers before it learns
+ * that the call has ended.
  */
 const declineAfterMs = 2_000;
 
@@ -98,7 +99,7 @@ export function newPhone(host: PhoneHost) {
     live: () => host.live().filter((invitation) => owners.has(invitation)),
     join(invitation, own) {
       if (owners.has(invitation)) {
-        void invitation.accept(); // a push has made it a call of its own meanwhile
+        void invitation.accept(); // meanwhile a push has made it a separate call
         return;
       }
       const live = owners.get(own)!;
@@ -145,7 +146,10 @@ export function newPhone(host: PhoneHost) {
     /** Returns a promise if a new invitation has to wait, because its callee may still be busy with this device. */
     hangingUp: () => (hangUps.size ? Promise.all(hangUps) : undefined),
 
-    /** An invitation has come. Returns a promise if it must not be shown before that has resolved. */
+    /**
+     * Called when an invitation arrives. If it returns a promise, the invitation must not be shown until the promise
+     * resolves.
+     */
     arrived(invitation: IncomingInvitation): Promise<unknown> | undefined {
       const engaged = () => calls.filter(({ state }) => isEngaged(state));
       const mayCross = calls.length && !host.recordOf(invitation).expected;

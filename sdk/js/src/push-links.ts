@@ -14,7 +14,7 @@ export interface Push {
   readonly caller?: string;
   readonly callee?: string;
   readonly channel_id?: string;
-  /** Only if the nodes are set to send it, and it fits into the push. */
+  /** Present only if the nodes are configured to send the content, and it fits into the push. */
   readonly content?: string;
   readonly expires_at?: string;
   readonly valid_url?: string;

@@ -1,6 +1,6 @@
 /**
- * An invitation that a push has announced, from the push until the node's first view of it (docs/protocol.md).
- * Meanwhile the links of the push take the place of the connection.
+ * An invitation that a push has announced, from the push until the node's first view of it (docs/protocol.md). During
+ * that time the signed links of the push replace the connection.
  *
  * @module
  */
@@ -17,18 +17,18 @@ const enum Time {
   Poll = 2_000,
   /** A push rings for at least this long unless its link says otherwise, because the device's clock may be wrong. */
   MinRing = 5_000,
-  /** For a push without a time: the default of the node. */
+  /** The node's default, for a push without an expiry time. */
   DefaultRing = 30_000,
   MaxRing = 600_000,
 }
 
-/** Returns for how long a push rings. */
+/** Returns how long a push rings. */
 function ringTime({ expires_at = "" }: Push) {
   const left = Date.parse(expires_at) - Date.now();
   return isNaN(left) ? Time.DefaultRing : Math.min(Math.max(left, Time.MinRing), Time.MaxRing);
 }
 
-/** Returns the invitation of a push. It is a new one unless the client knows the id. */
+/** Returns the invitation of a push. It creates the invitation unless the client knows the id. */
 export function expectPush(session: Session, push: Push): InvitationRecord {
   const { kind = "ring", invitation: id = "", caller = "", callee, content, channel_id } = push;
   if (kind !== "ring" || !/^[\da-v]{26}$/.test(id))
@@ -43,7 +43,10 @@ export function expectPush(session: Session, push: Push): InvitationRecord {
     return known;
   }
 
-  /** Refuses by the link. The call ends after the first attempt, and further ones follow until its time is over. */
+  /**
+   * Refuses through the signed link. The call ends after the first attempt. If that attempt fails, it is retried until
+   * the invitation expires.
+   */
   const decline = async () => {
     const done = await requestLink("POST", push.decline_url, c.response);
     invitations.endExpected(c, State.CalleeRefused, "");

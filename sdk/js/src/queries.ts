@@ -1,6 +1,5 @@
 /**
- * Requests that concern no invitation: presence, missed calls and do not disturb. Each is repeated until it is
- * answered.
+ * Requests that concern no invitation: presence, missed calls and do-not-disturb. Each is retried until it is answered.
  *
  * @module
  */
@@ -87,12 +86,15 @@ export function newQueries({ now, wakeAt, due }: Clock, send: (frame: ClientFram
       else fail(id, p, p.error);
     },
 
-    /** A new connection has its Welcome: what was sent on the last one may be lost. */
+    /**
+     * Called when a new connection receives its Welcome. Requests that were sent on the previous connection may be
+     * lost.
+     */
     welcomed() {
       pending.forEach((p) => (p.next = now()));
     },
 
-    /** Does what is due. welcome is that of the connection, if there is one. */
+    /** Does the work that is due. welcome is the connection's Welcome, if there is a connection. */
     tick(welcome: Welcome | undefined) {
       pending.forEach((p, id) => {
         const unsupported = welcome && p.query.unsupported(welcome);

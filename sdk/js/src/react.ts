@@ -75,8 +75,8 @@ export function useCall(call: Call): CallSnapshot {
 }
 
 /**
- * Renders a component again whenever the connection or an invitation of the client changes. Make the client outside of
- * components; log in where the application does, not here.
+ * Renders a component again whenever the connection or an invitation of the client changes. Create the client outside
+ * of components. This hook does not log in, so the application must.
  */
 export function useRingfleet(client: Client): RingfleetState {
   const subscribe = useCallback((changed: () => void) => client.on("change", changed), [client]);

@@ -1,6 +1,7 @@
 /**
- * The messages of agora-rtm-sdk as peer messages, which are text without U+0000. A text message goes as it is, so the
- * other SDKs can read it. Any other message goes as U+0001 followed by JSON, with the bytes in base64.
+ * Encodes the messages of agora-rtm-sdk as peer messages, which are text without U+0000. A text message is sent
+ * unchanged, so the other SDKs can read it. Any other message is sent as U+0001 followed by JSON, with the bytes in
+ * base64.
  *
  * @module
  */

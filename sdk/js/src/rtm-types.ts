@@ -64,8 +64,9 @@ export interface ReceivedMessageProperties {
 }
 
 /**
- * The events of an invitation fire on the invitation. Where there is more to tell than in the original, it is the last
- * argument: a reason of docs/codes.md, like "ANSWERED_ELSEWHERE", or the code of a failure that has none.
+ * The events of an invitation fire on the invitation. If ringfleet has more detail than agora-rtm-sdk, it passes the
+ * detail as the last argument. That is a reason from docs/codes.md, like "ANSWERED_ELSEWHERE", or the code of a failure
+ * that has no reason.
  */
 export interface LocalInvitationEvents {
   LocalInvitationReceivedByPeer: () => void;
@@ -108,7 +109,7 @@ export interface LocalInvitation extends NodeEmitter<LocalInvitationEvents> {
   channelId: string;
   readonly response: string;
   readonly state: RtmStatusCode.LocalInvitationState;
-  /** Throws if a text is too long; what comes of the invitation its events tell. */
+  /** Throws if a text is too long. The invitation's events report the result. */
   send(): void;
   cancel(): void;
 }
@@ -117,10 +118,10 @@ export interface RemoteInvitation extends NodeEmitter<RemoteInvitationEvents> {
   readonly callerId: string;
   readonly content: string;
   readonly channelId: string;
-  /** What `accept` and `refuse` send along: at most 8 KB of text. */
+  /** The response that `accept` and `refuse` send: at most 8 KB of text. */
   response: string;
   readonly state: RtmStatusCode.RemoteInvitationState;
-  /** The call stands when `RemoteInvitationAccepted` comes: join the channel then. */
+  /** The call is established when `RemoteInvitationAccepted` fires. Join the channel then. */
   accept(): void;
   refuse(): void;
 }
@@ -130,7 +131,7 @@ type Unsupported = (...args: unknown[]) => Promise<never>;
 
 export interface RtmChannel extends NodeEmitter<Record<string, (...args: never[]) => void>> {
   readonly channelId: string;
-  /** Rejects: there are no channels here. */
+  /** Always rejects, because ringfleet has no channels. */
   join(): Promise<void>;
   leave(): Promise<void>;
   sendMessage: Unsupported;
@@ -138,17 +139,17 @@ export interface RtmChannel extends NodeEmitter<Record<string, (...args: never[]
 }
 
 export interface RtmConfig {
-  /** The class to connect with, where there is no global one, as in Node.js before 22. */
+  /** The WebSocket class, for platforms without a global one, such as Node.js before 22. */
   WebSocket?: SocketConstructor;
   /** Replaces ringfleet's peer messages with the application's own, in both directions. */
   sendMessageToPeer?: (message: RtmMessage, peerId: string) => Promise<{ hasPeerReceived: boolean }>;
-  /** Without effect, as all other options of the original. */
+  /** This has no effect, like all other options of agora-rtm-sdk. */
   enableLogUpload?: boolean;
   enableCloudProxy?: boolean;
   logFilter?: object;
 }
 
-/** Rejected promises have a numeric `code`, as in the original, and a message that says what to do. */
+/** Rejected promises have a numeric `code`, as in agora-rtm-sdk, and a message that says what to do. */
 export interface RtmClient extends NodeEmitter<RtmClientEvents> {
   login(options: { uid: string | number; token?: string | null }): Promise<void>;
   logout(): Promise<void>;
@@ -159,7 +160,7 @@ export interface RtmClient extends NodeEmitter<RtmClientEvents> {
   createMessage<T extends RtmMessage>(message: Partial<T>): T;
   /** Needs a node with `--peer-messages`. A message to an offline user is not stored, whatever the options say. */
   sendMessageToPeer(message: RtmMessage, peerId: string, options?: object): Promise<{ hasPeerReceived: boolean }>;
-  /** Subscribes to at most 512 users in all, until the logout. */
+  /** Subscribes to at most 512 users in total, until the logout. */
   subscribePeersOnlineStatus(peerIds: readonly string[]): Promise<void>;
   unsubscribePeersOnlineStatus(peerIds: readonly string[]): Promise<void>;
   queryPeersBySubscriptionOption(option: RtmStatusCode.PeerSubscriptionOption): Promise<string[]>;

@@ -1,6 +1,7 @@
 /**
- * For script tags: the global of agora-rtm-sdk, and that of ar-rtm-sdk, which has the same interface. With the address
- * of a node as the tag's data-address, `createInstance` ignores the app id, which the media SDK may need.
+ * The entry for script tags. It defines the globals of agora-rtm-sdk and of ar-rtm-sdk, which has the same interface.
+ * If the tag's data-address is the address of a node, `createInstance` ignores the app id, which the media SDK may
+ * need.
  *
  * @module
  */

@@ -63,7 +63,10 @@ const check = (code: number, checks: () => void) => {
   }
 };
 
-/** Warns about a call that had no effect, as it broke a rule of the invitation: the methods return nothing. */
+/**
+ * Warns about a method call that had no effect because it broke a rule of the invitation. The methods cannot report
+ * this, because they return nothing.
+ */
 const warnRejected = (method: string, error: string | undefined) => {
   if (error) console.warn(`ringfleet: ${method}() has no effect: ${error}`);
 };
@@ -72,7 +75,7 @@ const warnRejected = (method: string, error: string | undefined) => {
 const withEvents = <T extends NodeEmitter<never>>(own: Omit<T, keyof NodeEmitter<never>>, added?: () => void): T =>
   Object.assign(own, newNodeEmitter<never>(added)) as unknown as T;
 
-/** Emits the events of an invitation one after another, the first of them not before listenTime is over. */
+/** Emits the events of an invitation in order, starting when listenTime has passed. */
 const delayedEmitter = <E>(emitter: NodeEmitter<E>) => {
   const from = Date.now() + listenTime;
   let queue = Promise.resolve();
@@ -467,7 +470,7 @@ const AgoraRTM = {
 
 export default AgoraRTM;
 
-/** The same by name, for `require` and `import *`. */
+/** The same members as named exports, for `require` and `import *`. */
 export const {
   VERSION,
   BUILD,

@@ -24,7 +24,7 @@ export interface Look {
 export interface WorkerOptions {
   /** The page that a click opens, unless a page whose address begins with it is open. The default is the scope. */
   url?: string;
-  /** Returns what is to differ from the default notification, which has the caller's id and English texts. */
+  /** Returns the fields that override the default notification, which has the caller's id and English texts. */
   look?: (push: Push) => Look | undefined;
 }
 
@@ -67,7 +67,7 @@ function defaultLook({ kind, caller = "", missed }: Push): Look {
   return { title: caller, body: "Incoming call", requireInteraction: true, actions };
 }
 
-/** Returns the data of a push; undefined if another sender has made it. */
+/** Returns the data of a push; undefined if the push is not from ringfleet. */
 function parse(data: WorkerEvents["push"]["data"]): Push | undefined {
   try {
     const push = data!.json() as Push;

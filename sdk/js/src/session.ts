@@ -46,22 +46,22 @@ export interface SessionHost {
   readonly WebSocket: SocketConstructor | undefined;
   /** Returns the token for a login, undefined for none. */
   token(): string | undefined | Promise<string | undefined>;
-  /** A node has refused the token of a reconnect. Returns whether {@link SessionHost.token} may have a better one. */
+  /** A node has rejected the token of a reconnect. Returns whether {@link SessionHost.token} may have a better one. */
   refused(error: RingfleetError): boolean;
   /**
-   * Called when the token expires soon; it should call {@link Session.renew}. By default the session gets a token and
-   * renews.
+   * Called when the token expires soon; it should call {@link Session.renew}. By default the session gets a new token
+   * and renews it by itself.
    */
   expiring?: (() => void) | undefined;
   /** Called with every frame, without tokens. */
   observe(direction: "sent" | "received", frame: Frame): void;
   listening(): boolean;
   changed(call: InvitationRecord): void;
-  /** The connection has changed. The error says why, where there was a fault. */
+  /** The connection has changed. If there was a fault, the error describes it. */
   connection(state: ConnectionState, error?: RingfleetError): void;
 }
 
-/** A part of a client that has frames of its own beside invitations, such as calls. */
+/** A part of a client that has its own frames in addition to invitations, such as calls. */
 export interface Extension {
   /** Whether it waits for the node. Then a silent connection is noticed within seconds. */
   active(): boolean;
@@ -70,13 +70,13 @@ export interface Extension {
   /** Called after each Welcome. A tick follows. */
   welcomed(welcome: Welcome): void;
   /**
-   * Called, perhaps repeatedly, while there is no connection. It was lost at `since`. The device has slept for
-   * sleptMs since the last call, with a clock that paused.
+   * Called, perhaps repeatedly, while there is no connection. It was lost at `since`. sleptMs is how long the device
+   * has slept, with its clock paused, since this method last ran.
    */
   disconnected?(since: number, sleptMs: number): void;
-  /** Does what is due, and asks the clock for a tick for the rest. */
+  /** Does the work that is due, and asks the clock for a tick for the rest. */
   tick(): void;
-  /** The login has ended, and all its invitations have. */
+  /** The login and all its invitations have ended. */
   ended(error: RingfleetError): void;
 }
 
@@ -87,11 +87,11 @@ const enum Time {
   Linger = 300_000,
   RenewAgain = 2_000,
   Attempt = 10_000,
-  /** An attempt that is older is replaced when the application asks for a reconnect. */
+  /** An attempt that is older than this is replaced when the application asks for a reconnect. */
   StaleAttempt = 1_000,
   Logout = 10_000,
   Presence = 10_000,
-  /** If a connection does not open within this time, the client opens another one beside it. */
+  /** If a connection does not open within this time, the client opens another connection in parallel. */
   OpenAnother = 2_000,
   FirstBackoff = 250,
   MaxBackoff = 10_000,
@@ -101,11 +101,11 @@ const enum Time {
   LateAttempt = 60_000,
 }
 
-/** So many refused tokens in a row end the session. */
+/** The session ends when this many tokens in a row are rejected. */
 const maxRefusals = 8;
 
 const defaultMaxFrame = 131_072;
-/** The size of a Login without its token and its reports, at most. */
+/** The maximum size of a Login without its token and its reports. */
 const loginBytes = 2_048;
 
 interface Waiter<T> {
@@ -144,7 +144,7 @@ export function newSession(host: SessionHost) {
   /** The sockets of the current attempt while none has opened, and the function that adds one. */
   let opening: Socket[] = [];
   let openAnother: (() => void) | undefined;
-  /** The number of the current connection. Events of earlier ones are ignored. */
+  /** The number of the current connection. Events of earlier connections are ignored. */
   let attempts = 0;
   /** The Welcome that came on this connection. */
   let welcome: Welcome | undefined;
@@ -161,16 +161,16 @@ export function newSession(host: SessionHost) {
   let unwatchPage: (() => void) | undefined;
   /** The user has left the page. No connection is opened until the browser shows it again. */
   let pageLeft = false;
-  /** Whether the next Login resumes the one of lastWelcome. */
+  /** Whether the next Login resumes the session of lastWelcome. */
   let resumable = false;
-  /** The wall clock has jumped, and the probe that tells sleep from a change of the clock is unanswered. */
+  /** The wall clock has jumped, and the probe that distinguishes sleep from a clock change is still unanswered. */
   let maybeSlept = false;
   /** The milliseconds of possible sleep that the extensions have not been told of. */
   let slept = 0;
   const extensions: Extension[] = [];
 
   let failures = 0;
-  /** Tokens that were refused since the last Welcome. */
+  /** Tokens that were rejected since the last Welcome. */
   let refusals = 0;
   /** Logins that were sent since the last Welcome. */
   let missedWelcomes = 0;
@@ -267,9 +267,9 @@ export function newSession(host: SessionHost) {
 
   /**
    * Makes one attempt to connect. A machine that has vanished does not answer at all, so the attempt opens further
-   * sockets: to the other URLs, and for an active client to the same ones again, because a load balancer may choose
-   * another node. The earlier sockets stay, because the line may only be slow. The client logs in on the socket that
-   * opens first.
+   * sockets: to the other URLs, and for an active client to the same URLs again, because a load balancer may choose
+   * another node. The earlier sockets stay open, because the network may only be slow. The client logs in on the socket
+   * that opens first.
    */
   const connect = () => {
     const attempt = ++attempts;
@@ -388,7 +388,7 @@ export function newSession(host: SessionHost) {
     if (!login && !(before && elsewhere)) setState("reconnecting", error);
   };
 
-  /** Whether the session goes on after this end, because the application's next token may be valid. */
+  /** Whether the session continues after this disconnect, because the application's next token may be valid. */
   const triesAnotherToken = (code: End | 0, error: RingfleetError) =>
     code === End.Unauthorized &&
     error.cause !== "TOKEN_OTHER_USER" &&
@@ -512,7 +512,8 @@ export function newSession(host: SessionHost) {
   };
 
   /**
-   * Looks for a jump of the wall clock. If the connection still works, it was no sleep that matters (docs/protocol.md).
+   * Looks for a jump of the wall clock. If the connection still works, any sleep was too short to matter
+   * (docs/protocol.md).
    */
   const checkSleep = () => {
     const gap = clock.gap();

@@ -1,5 +1,5 @@
 /**
- * The messages of a call: numbers, acknowledgements and repetitions (docs/protocol-calls.md, "Messages in a call").
+ * The messages of a call: numbers, acknowledgements and retransmissions (docs/protocol-calls.md, "Messages in a call").
  *
  * Nothing here reads a clock or a socket. Times are milliseconds, and 0 means never.
  *
@@ -18,7 +18,7 @@ export interface Outbox {
   /** How many messages were removed from the front. */
   dropped: number;
   /**
-   * Messages are removed only when a higher number than this is acknowledged, because until then a new leg may need
+   * Messages are removed only when a number higher than this is acknowledged, because until then a new leg may need
    * them all. It is Infinity while a caller's invitation rings.
    */
   keepThrough: number;
@@ -33,10 +33,10 @@ export interface Stream {
   received: number;
   /** The last number that the other leg has acknowledged. */
   acked: number;
-  /** The last number that was sent. It goes back to `acked` for a repetition. */
+  /** The last number that was sent. It goes back to `acked` for a retransmission. */
   sent: number;
   repeatAt: number;
-  /** The interval before the next repetition. */
+  /** The interval before the next retransmission. */
   wait: number;
 }
 
@@ -106,7 +106,7 @@ export function markSent(stream: Stream, now: number): number {
   return ++stream.sent;
 }
 
-/** Applies an acknowledgement of the other leg. */
+/** Applies an acknowledgement from the other leg. */
 export function acknowledge(stream: Stream, outbox: Outbox, ack: number, now: number): void {
   if (ack <= stream.acked || ack > lastSeq(outbox)) return;
   stream.acked = ack;

@@ -37,7 +37,7 @@ export async function enableWebPush(client: Client, app?: string): Promise<boole
 }
 
 /**
- * Ends the browser's subscription. Call it when the user signs out, before `logout`. It also works without a
+ * Removes the browser's subscription. Call it when the user signs out, before `logout`. It also works without a
  * connection: then the nodes remove the registration when the push service rejects their next push.
  */
 export async function disableWebPush(client: Client, app?: string): Promise<void> {

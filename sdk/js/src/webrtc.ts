@@ -3,7 +3,7 @@
  *
  * The two sides take turns: only the side that has the turn makes an offer, and the other side asks for the turn first.
  * Offers therefore never collide, and no description is ever rolled back. This is safe because a call delivers its
- * messages in order and once.
+ * messages in order and exactly once.
  *
  * @module
  */
@@ -44,7 +44,7 @@ const parse = (text: string): Signal | undefined => {
   }
 };
 
-/** Whether the call has rejected a message only for the moment. */
+/** Whether the call has rejected a message only temporarily. */
 const isTemporary = (error: unknown) => {
   const { cause } = Object(error) as { cause?: unknown };
   return cause === "MESSAGE_RATE" || cause === "MESSAGE_BACKLOG";
@@ -75,8 +75,9 @@ export function connect(call: Call, connection: RTCPeerConnection, options: Conn
 
   const active = () => !stopped && connection.signalingState !== "closed";
 
-  // The callee begins by giving the turn away, and the caller by asking for it. The app's own listener may have taken
-  // one of these messages before the other side has called connect, but then the second message starts the negotiation.
+  // The callee begins by giving the turn away, and the caller by asking for it. The app's own listener may have
+  // consumed one of these messages before the other side has called connect, but then the second message starts the
+  // negotiation.
   let queue = call.answered.then(({ outcome }) => {
     if (outcome !== "accepted") stopped = true;
     needsOffer = call.direction === "outgoing";
@@ -162,7 +163,7 @@ export function connect(call: Call, connection: RTCPeerConnection, options: Conn
     }, ms);
   };
 
-  /** Restarts go on until there is a path again, because a restart without a network changes no state. */
+  /** Restarts continue until there is a path again, because a restart without a network changes no state. */
   const watchPath = () => {
     const state = connection.iceConnectionState;
     if (state === "connected" || state === "completed") {

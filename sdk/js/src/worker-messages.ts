@@ -1,6 +1,7 @@
 /**
  * The messages between the service worker and its pages. After a click on a notification the worker sends `clicked` to
- * the page that is open. A page sends `ready` then, and when it starts. The worker answers with `push`, once.
+ * the page that is open. A page sends `ready` in response, and also when it starts. The worker answers with `push`,
+ * once.
  *
  * @module
  */
