@@ -1,7 +1,7 @@
 # Alerts on ringfleet. Prometheus reads this file as it is (rule_files); for the Prometheus operator it is also in
 # deploy/k8s/components/monitoring/prometheusrule.yaml, which a test keeps equal.
 #
-# The job that scrapes the nodes is "ringfleet". A cluster is what has the same job and namespace; where there are no
+# The job that scrapes the nodes is "ringfleet". Nodes with the same job and namespace form a cluster. If there are no
 # namespaces, all nodes of the job are one cluster. Each alert has its section in docs/operations.md.
 #
 # severity: page (calls fail, or will soon), ticket (look at it today).

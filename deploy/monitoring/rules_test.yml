@@ -1,5 +1,5 @@
 # Unit tests of rules.yml: promtool test rules rules_test.yml, or make deploy-test. Each alert has a case in which it
-# fires, and what is like it but harmless has one in which it does not.
+# fires, and a similar but harmless case in which it does not.
 rule_files:
   - rules.yml
 evaluation_interval: 15s

@@ -15,7 +15,7 @@ type Process uint8
 const (
 	// Constant has equal intervals.
 	Constant Process = iota
-	// Poisson has independent, exponentially distributed intervals, as the calls of many people have.
+	// Poisson has independent, exponentially distributed intervals, like the calls of many independent people.
 	Poisson
 )
 
@@ -52,7 +52,7 @@ const (
 // Stage is a part of a plan. The rate changes evenly from From to To.
 type Stage struct {
 	From, To float64       // per second; equal: a constant rate
-	Lasts    time.Duration // 0: without end
+	Lasts    time.Duration // 0 means unlimited
 }
 
 // String returns the stage in the syntax of [ParseStages].
@@ -109,7 +109,7 @@ type Plan struct {
 	Stages  []Stage
 	Seed    uint64
 
-	first float64 // of Constant: the expected number of arrivals at which the first one is due, 0 to 1
+	first float64 // for Constant: the expected arrival count, from 0 to 1, at which the first call is due
 }
 
 // At returns a plan with one rate and no end.
@@ -162,10 +162,11 @@ func (p Plan) Schedule() *Schedule {
 // streams is the random stream of the arrivals.
 const streams = 1 << 34
 
-// Next returns the time of the next arrival, from the begin of the plan, and its stage; false after the last one.
+// Next returns the time of the next arrival, measured from the start of the plan, and its stage. ok is false after the
+// last arrival.
 func (s *Schedule) Next() (due time.Duration, stage int, ok bool) {
 	switch {
-	case s.plan.Process == Poisson: // the expected number of arrivals between two is exponentially distributed
+	case s.plan.Process == Poisson: // the expected count between two arrivals is exponentially distributed
 		s.due += s.random.ExpFloat64()
 	case s.begun:
 		s.due++

@@ -27,11 +27,11 @@ const (
 type kind struct {
 	about  string
 	unit   Unit
-	better int // 1: more is better, -1: less
+	better int // 1 if more is better, -1 if less is better
 	value  func(*Run) *float64
 }
 
-// shortNames maps the names of steps in figures to those in results.
+// shortNames maps the names of steps in figures to their names in results.
 var shortNames = map[string]string{
 	"connect": Connect, "reconnect": Reconnect, "generator": Sent, "taken": Taken, "setup": Ringing, "setup-said": Service,
 	"accept-caller": CallerAccepted, "accept-callee": CalleeAccepted, "refuse-caller": CallerRefused,
@@ -114,7 +114,7 @@ var kinds = map[string]kind{
 type Figure struct {
 	Name   string
 	Unit   Unit
-	Better int // 1: more is better, -1: less is
+	Better int // 1 if more is better, -1 if less is better
 
 	value func(*Run) *float64
 }
@@ -148,7 +148,7 @@ func StepNames() []string {
 	})
 }
 
-// Named returns the figure with this name, as setup.p99 or throughput. The error is a [*NameError].
+// Named returns the figure with this name, such as setup.p99 or throughput. The error is a [*NameError].
 func Named(name string) (Figure, error) {
 	if k, ok := kinds[name]; ok {
 		return Figure{Name: name, Unit: k.unit, Better: k.better, value: k.value}, nil

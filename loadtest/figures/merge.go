@@ -15,9 +15,9 @@ const (
 	maxSlowest = 1_000
 )
 
-// Merge merges the results of several generators that made the same run together. Counts are added, and latencies are
-// those of all calls. Settings, as targets and stages, come from the first result. Nodes are matched by position,
-// windows by time, phases by name. The caller checks the thresholds and decides the verdict.
+// Merge merges the results of several generators that made the same run together. Counts are added, and latencies cover
+// all calls. Settings, such as targets and stages, come from the first result. Nodes are matched by position, windows
+// by time, phases by name. The caller checks the thresholds and decides the verdict.
 func Merge(parts []*Run) *Run {
 	first := parts[0]
 	sum := &Run{
@@ -157,7 +157,7 @@ func (r *Run) addWindows(more []Window, later time.Duration) {
 			if len(more) > 1 {
 				t = float64(len(r.Windows)) * more[1].T
 			}
-			r.Windows = append(r.Windows, Window{T: t, Counted: NewCounted(stats.Coarse).Packed()}) // packed, as there are many
+			r.Windows = append(r.Windows, Window{T: t, Counted: NewCounted(stats.Coarse).Packed()}) // packed to save memory
 		}
 		r.Windows[at].add(&more[i])
 		r.Windows[at].Seconds = max(r.Windows[at].Seconds, more[i].Seconds)
@@ -191,7 +191,7 @@ func (w *Window) add(more *Window) {
 	w.Counted.add(more.Counted)
 }
 
-// NewCounted returns empty histograms with this number of significant digits; 0: the default.
+// NewCounted returns empty histograms with this number of significant digits, or the default for 0.
 func NewCounted(digits int) *Counted {
 	h := func() *stats.Histogram { return &stats.Histogram{Digits: digits} }
 	return &Counted{Setup: h(), Connected: h(), Accept: h(), Connects: h()}
@@ -218,7 +218,7 @@ func (c *Counted) All() [4]*stats.Histogram {
 	return [4]*stats.Histogram{c.Setup, c.Connected, c.Accept, c.Connects}
 }
 
-// Close computes the percentiles, and removes the histograms, except those of the whole run.
+// Close computes the percentiles, and removes the histograms, except the histograms of the whole run.
 func (r *Run) Close() {
 	r.Latency = map[string]stats.Percentiles{}
 	for name, h := range r.Histograms {

@@ -48,9 +48,9 @@ type Run struct {
 	Seconds  float64   `json:"seconds"`
 	Seed     uint64    `json:"seed"`
 	Targets  []string  `json:"targets"`
-	// node_… include the generator, which is the same process
+	// if true, the node_… figures include the generator, which runs in the same process
 	SelfHosted bool                        `json:"self_hosted"`
-	Part       string                      `json:"part,omitempty"`    // as 2/4; "": the whole run
+	Part       string                      `json:"part,omitempty"`    // for example 2/4; "" for a whole run
 	Workers    int                         `json:"workers,omitempty"` // processes that made the calls, if several
 	Users      int                         `json:"users"`
 	Calls      int64                       `json:"calls"`
@@ -65,7 +65,7 @@ type Run struct {
 	Codes      map[string]int64            `json:"error_codes"` // errors by the code that the node sent
 	// sends that were rejected with LIMIT_EXCEEDED, and retried
 	Limited    int64            `json:"limited"`
-	Repeats    int64            `json:"repeats"`    // requests that were repeated as there was no answer
+	Repeats    int64            `json:"repeats"`    // requests that were retried because there was no answer
 	Reconnects int64            `json:"reconnects"` // connections lost
 	Losses     map[string]int64 `json:"reconnect_causes"`
 	Delayed    int64            `json:"delayed"` // calls during which a side was disconnected
@@ -75,7 +75,7 @@ type Run struct {
 	ExcusedBy  map[string]int64 `json:"excused_causes"`
 	// calls with an outcome that only a fault of the nodes excuses
 	AllowedBy map[string]int64 `json:"allowed_causes"`
-	// calls of which a client withheld an event from its application
+	// calls in which a client withheld an event from its application
 	KeptBy     map[string]int64             `json:"kept_causes"`
 	LagMs      float64                      `json:"generator_lag_ms"`
 	Latency    map[string]stats.Percentiles `json:"latency"`
@@ -111,7 +111,7 @@ type Stage struct {
 
 // Window is a part of the run: an interval, or a phase.
 type Window struct {
-	T          float64     `json:"t"` // seconds from the begin of the run; for a phase, to its first begin
+	T          float64     `json:"t"` // seconds from the start of the run; for a phase, until it first began
 	Phase      string      `json:"phase,omitempty"`
 	Seconds    float64     `json:"seconds"`
 	Begun      int64       `json:"begun"`
@@ -128,7 +128,7 @@ type Window struct {
 	Failed     int64       `json:"failed"`
 	Reconnects int64       `json:"reconnects"`
 
-	// Counted has the histograms that Merge needs; it removes them.
+	// Counted has the histograms that Merge needs. Merge removes them.
 	Counted *Counted `json:"counted,omitempty"`
 }
 
@@ -164,13 +164,13 @@ type Node struct {
 	Missed    int      `json:"missed_scrapes,omitempty"`
 	Samples   []Sample `json:"samples,omitempty"`
 
-	// Counted has the histograms that Merge needs; it removes them.
+	// Counted has the histograms that Merge needs. Merge removes them.
 	Counted *Counted `json:"counted,omitempty"`
 }
 
 // Sample is a reading of a node's metrics. Missing values are 0.
 type Sample struct {
-	T          float64 `json:"t"`     // seconds from the begin of the run
+	T          float64 `json:"t"`     // seconds from the start of the run
 	CPU        float64 `json:"cores"` // average since the previous sample
 	RSS        float64 `json:"rss_bytes"`
 	Heap       float64 `json:"heap_bytes"`
@@ -182,7 +182,7 @@ type Sample struct {
 
 // SlowCall is one of the slowest calls.
 type SlowCall struct {
-	T        float64 `json:"t"` // when it was due, in seconds from the begin of the run
+	T        float64 `json:"t"` // when it was due, in seconds from the start of the run
 	Ms       float64 `json:"ms"`
 	Scenario string  `json:"scenario"`
 	Caller   string  `json:"caller_target"` // the caller's node when the call began

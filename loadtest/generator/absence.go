@@ -66,8 +66,8 @@ func (a *absences) last() *absence {
 	return &a.all[len(a.all)-1]
 }
 
-// end records that the user is connected again. It returns how long the client has known that it was disconnected;
-// false if it did not notice, or was connected.
+// end records that the user is connected again. It returns how long the client has known that it was disconnected. It
+// returns false if the client did not notice the loss, or was connected.
 func (a *absences) end(at time.Time) (time.Duration, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -82,7 +82,8 @@ func (a *absences) end(at time.Time) (time.Duration, bool) {
 	return at.Sub(last.noticed), true
 }
 
-// lasting returns how long the client has known by a given time that it is disconnected; 0 if it is connected.
+// lasting returns how long, at the given time, the client has known that it is disconnected. It returns 0 if the client
+// is connected.
 func (a *absences) lasting(at time.Time) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -110,7 +111,7 @@ func (a *absences) since(at time.Time) []absence {
 type away struct {
 	times   int
 	total   time.Duration
-	longest time.Duration // of a single absence, with the part of it before the call
+	longest time.Duration // the longest single absence, including any part before the call
 }
 
 // during sums up the absences between two times.
@@ -140,7 +141,7 @@ func (a *absences) during(from, to time.Time) away {
 // conditions are the absences and faults during a call. They decide what the call's history is allowed to show.
 type conditions struct {
 	caller, callee away
-	patience       time.Duration // the most that absences may delay a call
+	patience       time.Duration // the longest delay that absences may cause
 	late           time.Duration // how late events may be for other reasons
 
 	now    time.Time // when these conditions were recorded
@@ -156,8 +157,8 @@ func (c conditions) delay() time.Duration {
 	return c.late + min(c.caller.total+c.callee.total, c.patience)
 }
 
-// allow returns how late an event with the given deadline may come: later while the nodes recover from a fault
-// (docs/spec.md §7, P2).
+// allow returns the latest time at which an event with the given deadline may arrive. That time is later while the
+// nodes recover from a fault (docs/spec.md §7, P2).
 func (c conditions) allow(due time.Time) time.Time {
 	for i := range c.faults {
 		f := c.faults[i]

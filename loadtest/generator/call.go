@@ -32,12 +32,12 @@ type call struct {
 	local         *client.LocalInvitation  // set when it rings
 	remote        *client.RemoteInvitation // set when the callee's device rings
 	history       history
-	answerAt      time.Time // when the callee is to answer; zero: it does not answer
-	cancelAt      time.Time // when the caller is to cancel; zero: it does not cancel
+	answerAt      time.Time // when the callee will answer; zero if it does not
+	cancelAt      time.Time // when the caller will cancel; zero if it does not
 	absencesNoted bool      // the history has the absences of both users
 }
 
-// observe records a step of one side's client, and does what the scenario wants then.
+// observe records a step of one side's client, and takes the scenario's next action.
 func (c *call) observe(o client.Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -104,8 +104,8 @@ func (c *call) event(o client.Observation) {
 	}
 }
 
-// ended records how long after the user's action an ending came. from is zero if no user caused it; then nothing is
-// recorded.
+// ended records the time from the user's action to the terminal event. If no user caused the event, from is zero and
+// nothing is recorded.
 func (c *call) ended(step string, from, at time.Time) {
 	if !from.IsZero() {
 		c.run.took(step, at.Sub(from))
@@ -199,7 +199,7 @@ func (c *call) accepted(step string, at time.Time) {
 	c.run.series.add(func(t *tally) { t.counted.Accept.Record(d) })
 }
 
-// conditions returns the absences and faults from the begin of the call until the given time.
+// conditions returns the absences and faults from the start of the call until the given time.
 func (c *call) conditions(at time.Time) conditions {
 	o := c.run.options
 	m := conditions{
@@ -215,6 +215,6 @@ func (c *call) conditions(at time.Time) conditions {
 	return m
 }
 
-// raceSpread is the time in which an accept that races with a cancel is sent: about as long as the cancel takes to
-// arrive.
+// raceSpread is the time window in which an accept that races with a cancel is sent. It is about as long as the cancel
+// takes to arrive.
 const raceSpread = 2 * time.Millisecond

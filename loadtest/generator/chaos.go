@@ -11,29 +11,31 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Chaos is how a program that injects faults during the run (internal/verify/chaostest) takes part in it. Calls are
-// judged with the faults that happened meanwhile.
+// Chaos has the hooks for a program that injects faults during the run (internal/verify/chaostest). Each call is judged
+// in light of the faults that happened during it.
 type Chaos struct {
 	Ping  time.Duration // client pings after this time without a message, and waits as long for the answer
 	Noisy bool          // messages between nodes are lost, duplicated, reordered and delayed all the time
 
 	// Play makes the calls, with Drive or Ring. It returns when all have ended.
 	Play func(ctx context.Context, r *Run)
-	// Finish may count errors. It returns the field "chaos" of the result. It may log users out before.
+	// Finish returns the field "chaos" of the result. Before that it may count errors and log users out.
 	Finish func(ctx context.Context, r *Run) any
 	// Faults returns the faults that lasted, or from which the nodes were recovering, at any time between from and to.
 	Faults func(from, to time.Time) []Fault
-	// SetUp is called with the time from when a call to a connected user was due until it rang, or [NeverRang].
+	// SetUp is called for each call to a connected user. took is the time from when the call was due until it rang, or
+	// [NeverRang].
 	SetUp func(due time.Time, took time.Duration)
 	// Explain returns the faults and the nodes' logs around the time of a call that went wrong.
 	Explain func(r *Run, sent, from, to time.Time) string
 }
 
-// Fault is a fault of the nodes or their network, as far as it excuses what happens to calls.
+// Fault is a fault of the nodes or their network. It has the methods that decide whether the fault excuses what
+// happened to a call.
 type Fault interface {
 	// Begin returns when it began.
 	Begin() time.Time
-	// Takeover returns until when it may delay events (docs/spec.md §7, P2).
+	// Takeover returns the time until which the fault may delay events (docs/spec.md §7, P2).
 	Takeover(now time.Time) time.Time
 	// Over returns when the fault and the recovery from it have ended.
 	Over(now time.Time) time.Time
@@ -53,7 +55,7 @@ func (r *Run) Drive(ctx context.Context) { r.drive(ctx) }
 // Began returns when the first call was due.
 func (r *Run) Began() time.Time { return r.begin }
 
-// Out is where the run prints for people.
+// Out returns the writer for human-readable output.
 func (r *Run) Out() io.Writer { return r.out }
 
 // Lag returns the longest delay of the generator itself.
@@ -94,7 +96,7 @@ func (r *Run) Excused() (completed int64, excused, allowed map[string]int64) {
 type Held struct{ *call }
 
 // Ring makes one call that rings until [Held.Answer] ends it with the given outcome, and waits until it has ended. The
-// first half of the users calls the second half, in turn by n. begun is called before the invitation is sent.
+// first half of the users calls the second half, and n selects the pair. begun is called before the invitation is sent.
 func (r *Run) Ring(ctx context.Context, n int, ends invitation.Outcome, expire time.Duration, begun func(Held)) {
 	pairs := len(r.users) / 2
 	s := &scenario{
@@ -150,7 +152,7 @@ func (h Held) Answer() {
 	local, remote := h.local, h.remote
 	h.mu.Unlock()
 	if local == nil || remote == nil {
-		return // it never rang, and is judged for that
+		return // it never rang, which the judge reports
 	}
 	switch h.history.scenario.outcomes[0] {
 	case invitation.Accepted:

@@ -111,7 +111,7 @@ func (r *Run) run(ctx context.Context) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = r.all.read(context.WithoutCancel(ctx)) // a node that has ended was read before
+	_ = r.all.read(context.WithoutCancel(ctx)) // a node that has stopped was read earlier
 	r.judgeAway(time.Now())
 	res := &Result{}
 	if ch := r.options.Chaos; ch != nil {

@@ -44,7 +44,7 @@ func (r *Run) connect(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// loginWhenReady logs a user in. It retries until --ready-timeout, as the nodes may still be starting.
+// loginWhenReady logs a user in. It retries until --ready-timeout, because the nodes may still be starting.
 func (r *Run) loginWhenReady(ctx context.Context, u *user) error {
 	for began := time.Now(); ; {
 		err := u.login(ctx)

@@ -117,7 +117,7 @@ func (r *Run) explain(c *call, err error) {
 	}
 }
 
-// mayPrint reports whether another history may be printed, given how many of this kind have been.
+// mayPrint reports whether another history may be printed, given how many of this kind have been printed.
 func (r *Run) mayPrint(alike string) bool {
 	if r.printed[alike]++; r.shown >= maxHistories || r.printed[alike] > maxPerKind {
 		return false

@@ -37,6 +37,6 @@ func excuseIf(away, limit time.Duration, text string) string {
 	return ""
 }
 
-// atLeast compares an absence with a time limit, with a tolerance: client and node notice the loss of a connection at
-// slightly different times.
+// atLeast compares an absence with a time limit, with a tolerance, because client and node notice the loss of a
+// connection at slightly different times.
 func atLeast(away, limit time.Duration) bool { return away >= limit-min(slack, limit/10) }

@@ -15,8 +15,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/plan"
 )
 
-// holdOptions are the values of --hold and its flags. They stand for a plan whose callees answer so late that all
-// invitations ring at once.
+// holdOptions are the values of --hold and its flags. They are shorthand for a plan whose callees answer so late that
+// all invitations ring at once.
 type holdOptions struct {
 	count int
 	rate  float64
@@ -76,7 +76,7 @@ func (h *holdOptions) complete() error {
 	return nil
 }
 
-// runHold makes the calls of --hold, and those of --rate beside them.
+// runHold makes the calls of --hold, and the calls of --rate in parallel.
 func (r *Run) runHold(ctx context.Context) {
 	h, pairs := &r.options.hold, len(r.users)/2
 	beside, stop := context.WithCancel(ctx)

@@ -22,7 +22,7 @@ type moment struct {
 // history is what the clients of both sides observed of one call, and the promises that were broken.
 type history struct {
 	scenario   *scenario
-	timers     invitation.Timers // that apply to the call
+	timers     invitation.Timers // the timers that apply to the call
 	content    string
 	moments    []moment
 	caller     judge.Record
@@ -59,7 +59,7 @@ func (h *history) noteSent(at time.Time) {
 	h.caller.Sent()
 }
 
-// machineEvents maps the client's events to those of the protocol's state machines.
+// machineEvents maps the client's events to the events of the protocol's state machines.
 var machineEvents = map[client.EventKind]device.Event{
 	client.LocalInvitationReceivedByPeer: device.ReceivedByPeer,
 	client.LocalInvitationAccepted:       device.Accepted,
@@ -158,8 +158,8 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// due returns by when the call must have ended, given its current state. Until a request is answered, the earlier
-// deadline may still apply.
+// due returns the time by which the call must have ended, given its current state. Until a request is answered, the
+// earlier deadline may still apply.
 func (h *history) due() time.Time {
 	due := later(h.sentAt, h.sendAnswered).Add(h.timers.NoResponse)
 	if !h.offeredAt.IsZero() {
@@ -219,7 +219,7 @@ func (h *history) finish(now time.Time, cond conditions) invitation.Outcome {
 	return outcome
 }
 
-// decided returns the earliest and the latest time at which the endings may have been decided.
+// decided returns the earliest and the latest time at which the outcomes may have been decided.
 func (h *history) decided(now time.Time) (from, until time.Time) {
 	from, until = now, h.sentAt
 	for _, at := range h.endedAt {
@@ -234,7 +234,8 @@ func (h *history) decided(now time.Time) (from, until time.Time) {
 	return from.Add(-slack), until
 }
 
-// judgeEnd checks that a side has an end, that it came in time, and that the callee was told the outcome.
+// judgeEnd checks that a side got a terminal event, that the event came in time, and that the callee was told the
+// outcome.
 func (h *history) judgeEnd(side invitation.Side, part *judge.Record, now time.Time, cond conditions) {
 	from, until, limit := h.timer(part.Reason)
 	switch {

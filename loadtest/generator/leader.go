@@ -108,7 +108,8 @@ func runWorkerProcess(ctx context.Context, leader, token string, out io.Writer) 
 	return errors.Join(errors.New("a worker has exited"), process.Run())
 }
 
-// acceptWorkers waits until n workers have presented the token. It returns those that have joined even with an error.
+// acceptWorkers waits until n workers have presented the token. Even after an error, it returns the workers that have
+// joined.
 func acceptWorkers(
 	ctx context.Context, listener net.Listener, token string, n int, out io.Writer,
 ) ([]*workerConn, error) {
@@ -146,14 +147,14 @@ func acceptWorkers(
 func (o *Options) runParts(ctx context.Context, workers []*workerConn, out io.Writer) (*Result, error) {
 	stop := func() {
 		for _, w := range workers {
-			_ = w.send(workerMessage{Stop: true}) // a worker that has ended needs none
+			_ = w.send(workerMessage{Stop: true}) // a worker that has exited needs no message
 		}
 	}
 	// tell sends a message to each worker, and returns their answers. It prints what they write meanwhile.
 	tell := func(message func(i int) workerMessage) ([]*figures.Run, error) {
 		results, errs := make([]*figures.Run, len(workers)), make([]error, len(workers))
 		for i, w := range workers {
-			_ = w.send(message(i)) // the receive fails, too
+			_ = w.send(message(i)) // if this fails, so does the receive
 		}
 		defer context.AfterFunc(ctx, stop)()
 		var answers sync.WaitGroup
@@ -193,7 +194,7 @@ func (o *Options) runParts(ctx context.Context, workers []*workerConn, out io.Wr
 	if slices.Contains(parts, nil) {
 		return nil, errors.New("a worker has sent no result")
 	}
-	_ = nodes.read(context.WithoutCancel(ctx)) // a node that has ended was read before
+	_ = nodes.read(context.WithoutCancel(ctx)) // a node that has stopped was read earlier
 	res := &Result{Run: *figures.Merge(parts)}
 	o.describe(&res.Run)
 	res.finish(nodes, o)

@@ -221,7 +221,7 @@ func (r *Run) wait(c *call) {
 	}
 }
 
-// due returns by when the call must end, given its current state.
+// due returns the time by which the call must end, given its current state.
 func (c *call) due() time.Time {
 	cond := c.conditions(time.Now())
 	c.mu.Lock()
@@ -261,8 +261,8 @@ func (r *Run) judge(c *call) {
 	verdict()
 }
 
-// ringsLate reports whether the callee still rings after the caller's end, and may: the offer was in flight at that
-// moment.
+// ringsLate reports whether the callee still rings after the caller's terminal event, and is allowed to because the
+// offer was in flight at that moment.
 func (c *call) ringsLate() bool {
 	due := c.due()
 	c.mu.Lock()

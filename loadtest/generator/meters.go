@@ -33,7 +33,7 @@ func (o *Options) findMetrics(ctx context.Context) error {
 // meters reads the metrics of nodes during a run.
 type meters []*node
 
-// begin reads the metrics of all nodes for the first time. It fails if those of a target are missing.
+// begin reads the metrics of all nodes for the first time. It fails if the metrics of a target are missing.
 func (m meters) begin(ctx context.Context) error {
 	if err := m.read(ctx); err != nil {
 		return fmt.Errorf("--metrics: %w", err)

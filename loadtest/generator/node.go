@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/stats"
 )
 
-// node is a node under load: a --target with its --metrics, or a node without users, of which only the --metrics are
-// read.
+// node is a node under load. It is either a --target with its --metrics, or a node without users whose --metrics are
+// only read.
 type node struct {
 	target  string         // "" for a node without users
 	carrier client.Carrier // connects to target
@@ -53,7 +53,7 @@ func (o *Options) newNodes() (loaded []*node, all meters) {
 // rotatingCarrier is the transport of one user's client. It connects to one node at a time. After a connection was
 // lost, or could not be made, it connects to the next node.
 type rotatingCarrier struct {
-	order []*node // the nodes, in the order in which they are tried, again and again
+	order []*node // the nodes, in the order in which they are tried in rotation
 
 	mu       sync.Mutex
 	dials    int

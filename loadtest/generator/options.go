@@ -305,7 +305,7 @@ const (
 // otherFiles is how many files the process may have open besides the users' connections.
 const otherFiles = 256
 
-// checkFiles returns an error if the process may not open enough files for the connections of all users.
+// checkFiles returns an error if the process cannot open enough file descriptors for the connections of all users.
 func (o *Options) checkFiles() error {
 	limit := osproc.OpenFiles()
 	if limit == 0 {

@@ -28,7 +28,7 @@ func (p *part) String() string {
 	return fmt.Sprintf("%d/%d", p.number, p.of)
 }
 
-// Set implements flag.Value. 0/N is the same as N/N, as Kubernetes counts its jobs from 0.
+// Set implements flag.Value. 0/N is the same as N/N, because Kubernetes counts its jobs from 0.
 func (p *part) Set(text string) error {
 	first, second, _ := strings.Cut(text, "/")
 	number, err1 := strconv.Atoi(first)

@@ -78,8 +78,8 @@ func scenarioOf(from *plan.Scenario) (*scenario, error) {
 	return s, nil
 }
 
-// leastLeft is how long before its expiry an invitation must be answered at the latest, so that the outcome does not
-// depend on timing.
+// leastLeft is the minimum time between the answer to an invitation and its expiry, so that the outcome does not depend
+// on timing.
 const leastLeft = slack
 
 // ends returns the outcomes that a call of the scenario may have.

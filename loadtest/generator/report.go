@@ -61,7 +61,7 @@ func (o *Options) describe(f *figures.Run) {
 }
 
 // finish adds the nodes' metrics, checks the thresholds, and decides the verdict. For a part of a run, loadtest merge
-// does what needs all parts.
+// later does the steps that need all parts.
 func (res *Result) finish(nodes meters, o *Options) {
 	for i, n := range nodes {
 		if i == len(res.Nodes) {

@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// counted returns the node's figures. If the result is to be merged with others, they include the histograms.
+// counted returns the node's figures. If the result will be merged with others, they include the histograms.
 func (n *node) counted(parts bool) figures.Node {
 	f := figures.Node{
 		Target: n.target, Placed: n.placed, Sessions: n.sessions.Load(), Calls: n.calls.Load(), Setup: n.setup.Quick(),

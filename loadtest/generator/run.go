@@ -17,11 +17,11 @@ import (
 // Run is one run of the generator.
 type Run struct {
 	options *Options
-	out     *screen // for output to people
-	prefix  string  // of user names, which are unique to the run
+	out     *screen // for human-readable output
+	prefix  string  // the prefix that makes user names unique to the run
 	timers  invitation.Timers
 	nodes   []*node // the nodes that users connect to
-	all     meters  // all nodes, including those of which only the metrics are read
+	all     meters  // all nodes, including nodes whose metrics are only read
 	users   []*user
 	calls   sync.Map // tag → *call, for calls that have not been judged
 
@@ -49,7 +49,7 @@ type Run struct {
 	failed     map[string]int64 // failed calls, by cause
 	excused    map[string]int64 // calls with an outcome that only an absence excuses, by scenario and cause
 	allowed    map[string]int64 // calls with an outcome that only a fault excuses, by scenario and cause
-	withheld   map[string]int64 // calls of which a client withheld an event from its application, by event
+	withheld   map[string]int64 // calls in which a client withheld an event from its application, by event
 	delayed    int64            // calls during which a side was disconnected
 	shown      int              // histories that were printed
 	printed    map[string]int64 // violations and errors, by kind

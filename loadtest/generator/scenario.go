@@ -18,14 +18,14 @@ type scenario struct {
 	name     string
 	about    string
 	weight   int               // in the default mix
-	timers   invitation.Timers // zero fields: the node's
+	timers   invitation.Timers // zero fields use the node's defaults
 	callee   calleeKind
 	answer   invitation.Request   // the callee's answer: Accept, Refuse or NoRequest
 	group    bool                 // the caller sends a group invitation to two users, who both answer
 	crosses  bool                 // caller and callee call each other at the same moment
 	cancel   cancelTime           // when the caller cancels
 	wait     delay                // time until the callee answers and the caller cancels
-	outcomes []invitation.Outcome // the outcomes that are no error
+	outcomes []invitation.Outcome // the outcomes that are not errors
 	talk     delay                // how long both sides send messages after the accept; zero: only an invitation
 }
 
@@ -51,10 +51,10 @@ const (
 // lateBy is how long after the send a late callee logs in.
 const lateBy = 300 * time.Millisecond
 
-// shortTimer is the timer of calls that are to expire.
+// shortTimer is the timer of calls that should expire.
 const shortTimer = time.Second
 
-// longTimer is the timer of calls that are to expire during a run with faults.
+// longTimer is the timer of calls that should expire during a run with faults.
 const longTimer = 12 * time.Second
 
 // delay is a range from which a time is drawn. The zero value means no delay.

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// authenticator returns one that checks the users' tokens. Without a key it accepts every user.
+// authenticator returns an authenticator that checks the users' tokens. Without a key it accepts every user.
 func (t *tokenOptions) authenticator() (gateway.Authenticator, error) {
 	var key auth.Key
 	var err error
@@ -29,8 +29,8 @@ func (t *tokenOptions) authenticator() (gateway.Authenticator, error) {
 	return auth.NewJWT(auth.JWTConfig{Keys: []auth.Key{key}, Issuer: t.issuer, Audience: t.audience})
 }
 
-// startNode starts a node in this process, and makes it the target. Its limits per user are high, as few users make
-// many calls. The returned function stops it.
+// startNode starts a node in this process, and makes it the target. Its limits per user are high, because few users
+// make many calls. The returned function stops it.
 func (o *Options) startNode() (stop func() error, err error) {
 	authenticator, err := o.tokens.authenticator()
 	if err != nil {

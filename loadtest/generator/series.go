@@ -37,12 +37,12 @@ func (t *tally) report(begin, length time.Duration, phase string) figures.Window
 	}
 }
 
-// series is the time series of a run: consecutive windows, and the sums of each phase. What happens before start is not
+// series is the time series of a run: consecutive windows, and the sums of each phase. Events before start are not
 // counted.
 type series struct {
 	width  time.Duration
 	gauges func() (inFlight, online int64)
-	parts  bool // keep the histograms, to merge them with those of other parts
+	parts  bool // keep the histograms, to merge them with the other parts
 
 	mu     sync.Mutex
 	begin  time.Time // zero: not started
@@ -57,7 +57,7 @@ type phase struct {
 	name   string
 	tally  *tally
 	first  time.Duration
-	since  time.Duration // begin of the current period
+	since  time.Duration // start of the current period
 	lasted time.Duration // duration of earlier periods
 }
 

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// timerError is how late the runtime's timers may fire. sleepPrecisely does the last part of a wait.
+// timerError is how late the runtime's timers may fire. sleepPrecisely handles the last part of a wait.
 const timerError = 2 * time.Millisecond
 
-// sleepPrecisely sleeps with a precision of some ten microseconds. It blocks a thread meanwhile.
+// sleepPrecisely sleeps with a precision of about ten microseconds. It blocks a thread meanwhile.
 func sleepPrecisely(d time.Duration) {
 	t := syscall.NsecToTimespec(int64(d))
 	_ = syscall.Nanosleep(&t, nil) // a signal may end it early, by a few microseconds

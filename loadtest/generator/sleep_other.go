@@ -4,7 +4,7 @@ package generator
 
 import "time"
 
-// timerError is zero, as there is nothing more precise than the runtime's timers.
+// timerError is zero, because there is nothing more precise than the runtime's timers.
 const timerError = 0
 
 func sleepPrecisely(time.Duration) {}

@@ -12,8 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// slowest keeps the slowest calls: those with the longest time from when the call was due until ReceivedByPeer, or from
-// the accept until Accepted on either side.
+// slowest keeps the slowest calls. They are ranked by the longest time from when the call was due until ReceivedByPeer,
+// or from the accept until Accepted on either side.
 type slowest struct {
 	most int // how many are kept
 

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// survival is what both sides were told of the things that must not change when nodes are lost (docs/spec.md §7, P6):
-// the invitation's id, content and deadlines.
+// survival holds the values that both sides were told and that must not change when nodes are lost (docs/spec.md §7,
+// P6): the invitation's id, content and deadlines.
 type survival struct {
 	id        invitation.ID
 	deadlines []deadline
@@ -21,7 +21,7 @@ type survival struct {
 type deadline struct {
 	at      time.Time
 	side    invitation.Side
-	ringing bool // for the caller: it is the deadline of ringing; for the callee it may be that or an earlier one
+	ringing bool // the caller was told the ringing deadline; a callee's deadline may be that or an earlier one
 	ends    time.Time
 }
 
@@ -50,7 +50,7 @@ func (h *history) noteSurvival(side invitation.Side, o client.Observation) {
 	if side == invitation.Callee {
 		live = n.Remote == invitation.RemoteInvitationReceived
 	}
-	// After the accept, the deadline may be that of the accept window. A device that reconnects after the deadline gets
+	// After the accept, the deadline may be the end of the accept window. A device that reconnects after the deadline gets
 	// the minimum remaining time until it is told the end.
 	if live && n.Remaining > time.Millisecond && h.acceptRequested.IsZero() && len(s.deadlines) < maxDeadlines {
 		s.deadlines = append(s.deadlines, deadline{
@@ -59,8 +59,8 @@ func (h *history) noteSurvival(side invitation.Side, o client.Observation) {
 	}
 }
 
-// judgeSurvival checks that the deadline never changed. A message that was delayed by a fault may name one that is too
-// late.
+// judgeSurvival checks that the deadline never changed. A message that was delayed by a fault may name a deadline that
+// is too late.
 func (h *history) judgeSurvival(cond conditions) {
 	least := h.sentAt.Add(min(h.timers.NoResponse, h.timers.Expire))
 	undelivered := later(h.sentAt, h.sendAnswered).Add(h.timers.NoResponse)

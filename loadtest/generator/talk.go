@@ -62,8 +62,8 @@ func (c *call) sendCall(ctx context.Context) error {
 	return err
 }
 
-// talk lets both sides send numbered messages and one of them hang up, and judges that. It is called when the
-// invitation has ended. If that was not accepted on both sides, it only hangs up.
+// talk lets both sides send numbered messages and one of them hang up, and judges the result. It is called when the
+// invitation has ended. If the invitation was not accepted on both sides, it only hangs up.
 func (c *call) talk() {
 	t := talk{c}
 	caller := &talker{side: invitation.Caller, user: c.caller, call: c.outgoing}
@@ -107,7 +107,7 @@ func (t talk) converse(caller, callee *talker) {
 	first.call.HangUp(hangUpText)
 	hungUp := t.judgeEnd(first, client.BySelf)
 	hungUp = t.judgeEnd(second, client.ByPeer) && hungUp
-	second.call.HangUp("") // if it has no end, it must not stay in the call
+	second.call.HangUp("") // leave the call even if no end has arrived
 	stop()
 	receivers.Wait()
 	if !hungUp {
@@ -227,7 +227,7 @@ func (t talk) probe(from, to *talker) (busy, known bool) {
 	return l.Reason() == invitation.CalleeBusy, rangOrRefused
 }
 
-// await calls wait until it returns before its deadline, which absences and faults move.
+// await calls wait repeatedly until wait returns before its deadline. Absences and faults extend the deadline.
 func (t talk) await(wait func(context.Context) error) error {
 	for since := time.Now(); ; {
 		ctx, cancel := context.WithDeadline(context.Background(), t.due(since))
@@ -239,7 +239,7 @@ func (t talk) await(wait func(context.Context) error) error {
 	}
 }
 
-// due returns by when something that began at a time must be over.
+// due returns the deadline for something that began at since.
 func (t talk) due(since time.Time) time.Time {
 	cond := t.conditions(time.Now())
 	for _, f := range cond.faults {

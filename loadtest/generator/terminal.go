@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/stats"
 )
 
-// screen prints for people: whole lines from several goroutines, and on a terminal a status line below them, which it
-// updates.
+// screen prints human-readable output. It prints whole lines from several goroutines, and on a terminal it keeps a
+// status line updated below them.
 type screen struct {
 	mu     sync.Mutex
 	w      io.Writer
@@ -39,7 +39,7 @@ func isTerminal(w io.Writer) bool {
 // zeroCounts removes counts of 0 from a status line that is updated in place, to keep it short.
 var zeroCounts = strings.NewReplacer("  0 lost connections", "", "  0 failed", "", "  0 errors", "")
 
-// clearLine moves to the begin of the line and clears it.
+// clearLine moves to the start of the line and clears it.
 const clearLine = "\r\x1b[K"
 
 // Write implements io.Writer.
@@ -87,7 +87,7 @@ func (s *screen) interval() time.Duration {
 	return progressInterval
 }
 
-// progressInterval is how often the status is printed, in lines.
+// progressInterval is how often the status is printed when each status is a new line.
 const progressInterval = 2 * time.Second
 
 // progress has the numbers of the status.

@@ -15,8 +15,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// together links calls that are made at the same moment, of which at most one may be accepted: the calls of a group, or
-// two that cross.
+// together links calls that are made at the same moment, of which at most one may be accepted. They are the calls of a
+// group, or two crossing calls.
 type together struct {
 	calls []*call // the calls of a group
 
@@ -141,7 +141,8 @@ func (r *Run) makeCrossing(ctx context.Context, a attempt) {
 	calls.Wait()
 }
 
-// guest logs in a user who takes part in one call only. The call has begun, so the login goes on when the run ends.
+// guest logs in a user who takes part in one call only. The call has begun, so the login continues even if the run
+// ends.
 func (r *Run) guest(ctx context.Context, kind string, number uint64, prepare func(*client.Client) error) *user {
 	u := r.newUser(invitation.User(fmt.Sprintf("%s-%s-%d", r.prefix, kind, number%lateStream)), number)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.requestTimeout())
@@ -152,7 +153,7 @@ func (r *Run) guest(ctx context.Context, kind string, number uint64, prepare fun
 	return u
 }
 
-// dismiss logs a guest out once the calls to it are judged: until then a late offer may make it ring.
+// dismiss logs a guest out once the calls to it are judged, because until then a late offer may make it ring.
 func (r *Run) dismiss(u *user) {
 	r.judging.Go(func() {
 		u.unjudged.Wait()

@@ -30,7 +30,7 @@ type user struct {
 	mu       sync.Mutex
 	outgoing map[*client.LocalInvitation]*call // calls that the user makes
 	incoming map[invitation.ID]*call           // calls that the user receives
-	expected *call                             // the call of the next invitation that outgoing lacks; nil: none
+	expected *call                             // the call that the next unknown outgoing invitation belongs to, or nil
 }
 
 // newUser returns a user who is not logged in. number selects the random stream that orders its nodes.
@@ -187,7 +187,7 @@ func (r *Run) lost(u *user, cause error) {
 	}
 }
 
-// isMove reports whether a node has ended a connection only to even out its load. It then asks for a reconnect within
+// isMove reports whether a node has closed a connection only to even out its load. It then asks for a reconnect within
 // 100 ms; a node that shuts down gives its clients longer.
 func isMove(cause error) bool {
 	end, ok := errors.AsType[*client.EndError](cause)

@@ -43,7 +43,7 @@ type workerMessage struct {
 
 // job is a worker's part of a run.
 type job struct {
-	Args    []string `json:"args"` // the leader's
+	Args    []string `json:"args"` // the leader's arguments
 	Targets []string `json:"targets"`
 	Seed    uint64   `json:"seed"`
 	Part    int      `json:"part"`

@@ -102,7 +102,7 @@ func (k kind) check(key string, n *yaml.Node) (string, error) {
 		if err != nil {
 			return "", bad(key, n, "a whole number, 0 or more")
 		}
-		return strconv.FormatUint(count, 10), nil // normalized, as the flag would parse 010 as octal
+		return strconv.FormatUint(count, 10), nil // normalized, because the flag would parse 010 as octal
 	case aRate:
 		value, err = flagset.Number(value)
 		if f, _ := strconv.ParseFloat(value, 64); err == nil && !(f >= 0) {

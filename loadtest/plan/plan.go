@@ -43,7 +43,7 @@ type Scenario struct {
 	Callee string // connected, absent or late
 	Answer string // accept, refuse or none
 	Cancel string // never, at-once or ringing
-	// The range of the time until callee and caller answer and cancel.
+	// The range of the delay before the callee answers and the caller cancels.
 	Least, Most time.Duration
 	// Timers of the invitation. Zero: the nodes' defaults.
 	NoResponse, Expire, AcceptWindow time.Duration
@@ -81,7 +81,7 @@ func Parse(text []byte, isJSON bool) (*Plan, error) {
 		text = bytes.ReplaceAll(text, []byte("\t"), []byte(" ")) // JSON strings contain no tabs
 		text = escape.ReplaceAllFunc(text, unescape)
 	}
-	// in text copied from web pages; YAML treats it as a letter
+	// No-break spaces occur in text copied from web pages, and YAML treats them as letters.
 	text = bytes.ReplaceAll(text, []byte("\u00a0"), []byte(" "))
 	var document yaml.Node
 	if err := yaml.Unmarshal(text, &document); err != nil {
@@ -168,7 +168,7 @@ func (p *Plan) flag(key, flag string, k kind, n *yaml.Node) error {
 	return err
 }
 
-// flags parses an object whose keys each set a flag. The flag itself is set if the object is there.
+// flags parses an object whose keys each set a flag. The flag named by itself is set if the object is present.
 func (p *Plan) flags(names map[string]string, kinds map[string]kind, itself string) reader {
 	return func(key string, n *yaml.Node) error {
 		if itself != "" {

@@ -65,7 +65,7 @@ func (p *plot) extent() (until, least, most float64) {
 	return max(until, 1), least, most
 }
 
-// round returns the next larger of 1, 2 and 5 times a power of ten.
+// round rounds v up to 1, 2 or 5 times a power of ten.
 func round(v float64) float64 {
 	unit := math.Pow(10, math.Floor(math.Log10(v)))
 	for _, factor := range []float64{1, 2, 5} {

@@ -10,13 +10,13 @@ import (
 	"strconv"
 )
 
-// The default ports of a node. Nodes on the same machine use the following ones, with the same distance.
+// The default ports of a node. Further nodes on the same machine add the same offset to both ports.
 const (
 	clientPort = 8080
 	adminPort  = 9090
 )
 
-// DiscoverError is the error if no admin address was found.
+// DiscoverError is the error if no operator address was found.
 type DiscoverError struct {
 	Target string
 	Tried  []string
@@ -61,7 +61,7 @@ func Discover(ctx context.Context, target, tokenFile string) (string, error) {
 	return "", failure
 }
 
-// isAdminOf returns an error if an address is not the admin address of the node that serves clients at target.
+// isAdminOf returns an error if an address is not the operator address of the node that serves clients at target.
 func isAdminOf(ctx context.Context, base, host, tokenFile string) error {
 	r, err := Read(ctx, base+"/metrics", tokenFile)
 	if err != nil {
@@ -94,7 +94,7 @@ func isAdminOf(ctx context.Context, base, host, tokenFile string) error {
 	return nil
 }
 
-// portOf returns the port of an address. Its host may be any of the node's.
+// portOf returns the port of an address. The host is ignored, because a node may have several.
 func portOf(address string) string {
 	_, port, _ := net.SplitHostPort(address)
 	return port

@@ -1,4 +1,4 @@
-// Package scrape reads the metrics of nodes from their admin addresses: CPU, memory, goroutines, garbage collection,
-// connections. A [Meter] follows one node, also over restarts and failed readings. [Discover] finds the admin address
-// of a node by its client address.
+// Package scrape reads the metrics of nodes from their operator addresses: CPU, memory, goroutines, garbage collection,
+// connections. A [Meter] follows one node, even across restarts and failed readings. [Discover] finds the operator
+// address of a node from its client address.
 package scrape

@@ -12,16 +12,17 @@ import (
 var counters = []string{CPU, PeerBytes, PeerSent}
 
 // Meter follows the metrics of one node. When the node restarts, its counters start at zero, and the meter adds them to
-// the earlier values; what the old process counted after its last reading is lost. Safe for concurrent use.
+// the earlier values. Anything that the old process counted after its last reading is lost. A Meter is safe for
+// concurrent use.
 type Meter struct {
-	URL       string // as http://127.0.0.1:9090/metrics
+	URL       string // such as http://127.0.0.1:9090/metrics
 	TokenFile string // "": none is needed
 
 	mu       sync.Mutex
-	begin    time.Time // begin of the run; zero: keep no samples
+	begin    time.Time // the start of the run; if zero, no samples are kept
 	before   Reading   // the first reading; nil: none yet
 	last     Reading
-	at       time.Time // of last
+	at       time.Time // the time of the last reading
 	used     Reading   // growth of the counters
 	most     float64   // largest resident memory
 	restarts int
@@ -34,7 +35,7 @@ type Meter struct {
 // maxSamples limits the samples that are kept. When there are more, every second one is dropped.
 const maxSamples = 4_096
 
-// Begin starts to keep samples. at is the begin of the run.
+// Begin starts to keep samples. at is the start of the run.
 func (m *Meter) Begin(at time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

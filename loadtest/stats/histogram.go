@@ -9,7 +9,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// The range of a histogram. Shorter and longer latencies count as the limits.
+// The range of a histogram. Shorter and longer latencies are clamped to this range.
 const (
 	Least = time.Microsecond
 	Most  = 10 * time.Minute
@@ -159,7 +159,7 @@ func (h *Histogram) MarshalText() ([]byte, error) {
 }
 
 // UnmarshalText implements encoding.TextUnmarshaler. It accepts the text of MarshalText, and replaces the counts. The
-// histogram is packed then.
+// histogram is packed afterwards.
 func (h *Histogram) UnmarshalText(text []byte) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

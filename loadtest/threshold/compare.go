@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// Compared are the figures that a comparison shows, in their order; decisive are those that decide if there are no
-// rules.
+// Compared are the figures that a comparison shows, in order. decisive are the figures that decide the result if there
+// are no rules.
 var (
 	Compared = []string{
 		"throughput", "completed", "setup.p50", "setup.p99", "setup.p99.9", "accept.p50", "accept.p99", "refuse.p99",

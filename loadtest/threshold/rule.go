@@ -98,7 +98,7 @@ func (r *Rule) value(text, value string) error {
 	return nil
 }
 
-// factors are the units that a value may have, by the figure's unit. Only plain numbers have none.
+// factors are the units that a value may have, by the figure's unit. Only plain numbers have no unit.
 var factors = map[figures.Unit]map[string]float64{
 	figures.Number:  {"": 1},
 	figures.Millis:  {"ms": 1, "s": 1e3, "us": 1e-3, "µs": 1e-3},

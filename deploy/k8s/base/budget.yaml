@@ -1,5 +1,5 @@
-# One node at a time: the others take over what lived on it. A pod that is not ready does not hold up the drain of
-# its machine.
+# Only one node may be evicted at a time, so that the other nodes can take over its work. A pod that is not ready does
+# not block the drain of its machine.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

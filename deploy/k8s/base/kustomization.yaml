@@ -1,4 +1,4 @@
-# A cluster of nodes. Not to be applied as it is: an overlay brings the namespace and the secrets
+# A cluster of nodes. Do not apply it directly, because it needs an overlay that supplies the namespace and the secrets
 # ringfleet-gossip, ringfleet-peers, ringfleet-admin and ringfleet-tokens. See overlays/default.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -12,6 +12,6 @@ labels:
   - pairs:
       app.kubernetes.io/part-of: ringfleet
 configMapGenerator:
-  - name: ringfleet-settings # the name gets a hash of the content: a change rolls the nodes
+  - name: ringfleet-settings # the name gets a hash of the content, so a change restarts the nodes
     envs:
       - settings.env

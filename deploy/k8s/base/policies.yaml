@@ -1,5 +1,5 @@
-# What may reach a node, and what a node may reach; nothing else. The kubelet's probes come from the machine
-# itself, which network plugins let through.
+# These policies list all traffic that is allowed to and from a node. The kubelet's probes come from the machine itself,
+# which network plugins let through.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -20,11 +20,11 @@ spec:
   egress:
     - to: *peers
       ports: *between
-    - ports: # DNS, wherever the cluster has it
+    - ports: # DNS, wherever the cluster runs it
         - {protocol: UDP, port: 53}
         - {protocol: TCP, port: 53}
 ---
-# Clients, from anywhere: restrict it to the load balancer's or the ingress controller's pods if you can.
+# Allows clients from anywhere. If you can, restrict this to the pods of the load balancer or the ingress controller.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -39,7 +39,7 @@ spec:
     - ports:
         - {protocol: TCP, port: 8080}
 ---
-# The admin address, from the namespace of Prometheus only.
+# Allows the operator address only from the namespace of Prometheus.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

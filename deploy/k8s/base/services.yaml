@@ -1,4 +1,5 @@
-# Where nodes find each other: all pods, those that are not ready too, or none could ever become it.
+# Nodes find each other through this service. It includes pods that are not ready, because otherwise no pod could ever
+# become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -25,7 +26,7 @@ spec:
       targetPort: peers
       protocol: TCP
 ---
-# Where clients connect: ws://ringfleet:8080/v1/connect. TLS is for what stands in front.
+# Clients connect here: ws://ringfleet:8080/v1/connect. Terminate TLS in front of this service.
 apiVersion: v1
 kind: Service
 metadata:
@@ -43,8 +44,8 @@ spec:
       protocol: TCP
       appProtocol: kubernetes.io/ws
 ---
-# Health, metrics and status of each pod, for operators only: all but health and metrics needs a token. It shows pods
-# that are not ready too, as their metrics say why.
+# The health, metrics and status of each pod, for operators only. Everything except health and metrics needs a token.
+# The service includes pods that are not ready, because their metrics show why.
 apiVersion: v1
 kind: Service
 metadata:

@@ -8,9 +8,9 @@ metadata:
 spec:
   serviceName: ringfleet-nodes
   replicas: 3
-  # Nodes need no order to start in. Updates still go one pod after the other.
+  # Nodes can start in any order. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
-  minReadySeconds: 10 # for clients of the last node to settle elsewhere
+  minReadySeconds: 10 # gives the clients of the previous node time to reconnect elsewhere
   revisionHistoryLimit: 5
   selector:
     matchLabels: &labels
@@ -26,7 +26,7 @@ spec:
       automountServiceAccountToken: false
       # Kubernetes would add RINGFLEET_SERVICE_HOST and the like for the services, which look like settings.
       enableServiceLinks: false
-      # What preStop waits, RINGFLEET_SHUTDOWN_TIMEOUT, and a margin.
+      # The sum of the wait in preStop, RINGFLEET_SHUTDOWN_TIMEOUT, and a margin.
       terminationGracePeriodSeconds: 45
       securityContext:
         runAsNonRoot: true
@@ -38,7 +38,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway # so that a cluster of one machine will do
+          whenUnsatisfiable: ScheduleAnyway # so that a cluster of one machine works
           labelSelector: &selector
             matchLabels: *labels
         - maxSkew: 1
@@ -59,7 +59,7 @@ spec:
             - configMapRef:
                 name: ringfleet-settings
           env:
-            - name: RINGFLEET_NAME # the pod's: it stays over restarts
+            - name: RINGFLEET_NAME # the pod's name, which is stable across restarts
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
@@ -67,31 +67,32 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
-            # Nodes of another namespace are refused, as theirs is another cluster: it may have the same name, and pods get the
-            # addresses that others had.
+            # Nodes of another namespace are rejected, because they belong to another cluster. That cluster may have the
+            # same name, and pod addresses are reused.
             - name: RINGFLEET_CLUSTER_NAMESPACE
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            # In a cluster of IPv6, [$(POD_IP)]:7946 and so on.
+            # In an IPv6 cluster, write [$(POD_IP)]:7946 and so on.
             - {name: RINGFLEET_GOSSIP_ADVERTISE, value: "$(POD_IP):7946"}
             - {name: RINGFLEET_PEER_ADVERTISE, value: "$(POD_IP):7947"}
             - {name: RINGFLEET_CLIENT_ADVERTISE, value: "$(POD_IP):8080"}
             - {name: RINGFLEET_JOIN, value: "ringfleet-nodes:7946"}
             - {name: RINGFLEET_GOSSIP_KEYS_FILE, value: /etc/ringfleet/gossip/keys}
-            # These five use synonyms (docs/upgrading.md): overlays patch them by name, and older images know only these.
+            # These five use synonyms (docs/upgrading.md), because overlays patch them by name and older images know
+            # only these names.
             - {name: RINGFLEET_PEER_CERT_FILE, value: /etc/ringfleet/peers/tls.crt}
             - {name: RINGFLEET_PEER_KEY_FILE, value: /etc/ringfleet/peers/tls.key}
             - {name: RINGFLEET_PEER_CA_FILE, value: /etc/ringfleet/peers/ca.crt}
             - {name: RINGFLEET_ADMIN_TOKEN_FILE, value: /etc/ringfleet/admin/tokens}
             - {name: RINGFLEET_TOKEN_PUBLIC_KEYS, value: /etc/ringfleet/tokens/public-keys.pem}
-            # The heap may grow to what the pod asks for. What lies between that and the limit is for the kernel's
-            # socket buffers and for what the garbage collector has yet to see.
+            # The heap may grow to the pod's memory request. The memory between the request and the limit is for the
+            # kernel's socket buffers and for garbage that is not collected yet.
             - name: GOMEMLIMIT
               valueFrom:
                 resourceFieldRef:
                   resource: requests.memory
-          # Go takes GOMAXPROCS from the CPU limit, and follows when that changes.
+          # Go takes GOMAXPROCS from the CPU limit, and updates it when the limit changes.
           resources:
             requests:
               cpu: 300m # three pods fit on a machine of two processors; for production see "Sizing" in docs/operations.md
@@ -105,13 +106,14 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 60
-          # Serving: it has joined and has what it owns. Not while it ends.
+          # A node is ready when it has joined and holds its shards. It is not ready while it shuts down.
           readinessProbe:
             httpGet: {path: /readyz, port: admin}
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 3
-          # Only a process that has answered nothing for a minute is killed: to restart a busy one makes it busier.
+          # A process is killed only if it has not answered for a minute, because restarting a busy node adds to its
+          # load.
           livenessProbe:
             httpGet: {path: /healthz, port: admin}
             periodSeconds: 10
@@ -119,7 +121,7 @@ spec:
             failureThreshold: 6
           lifecycle:
             preStop:
-              # Goes on serving until the services have forgotten the pod; then SIGTERM drains the node.
+              # The node keeps serving until the services have removed the pod. Then SIGTERM drains it.
               sleep:
                 seconds: 5
           terminationMessagePolicy: FallbackToLogsOnError

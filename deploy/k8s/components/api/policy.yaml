@@ -1,4 +1,4 @@
-# From pods of all namespaces, and from nowhere else. Restrict it to those of your back ends if you can.
+# Allows pods of all namespaces, and nothing else. If you can, restrict it to the namespaces of your back ends.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

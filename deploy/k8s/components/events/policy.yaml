@@ -1,5 +1,5 @@
-# Where the nodes send events: webhooks at TCP 443, and NATS. Add the port of a receiver in this Kubernetes: that of its pods,
-# not of its service. Restrict it to the receivers' addresses or namespaces if you can ("to").
+# Where the nodes send events: webhooks at TCP 443, and NATS. For a receiver in this Kubernetes cluster, add the port of
+# its pods, not of its service. Restrict the rule to the receivers' addresses or namespaces if you can ("to").
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

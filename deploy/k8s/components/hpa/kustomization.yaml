@@ -1,7 +1,8 @@
-# An example: between 3 and 9 nodes by their CPU. It needs the metrics server. Each change moves shards, and each
-# node that goes tells its clients to reconnect, so it grows quickly and shrinks slowly.
+# An example that scales between 3 and 9 nodes by CPU usage. It needs the metrics server. Each change moves shards, and
+# each removed node makes its clients reconnect, so the cluster grows quickly and shrinks slowly.
 #
-# On a cluster that runs, first have kubectl forget the number of nodes that it applied, or the next apply sets it to 1:
+# On a running cluster, first make kubectl forget the replica count that it applied. Otherwise the next apply sets it to
+# 1:
 #
 #   kubectl -n ringfleet annotate statefulset/ringfleet kubectl.kubernetes.io/last-applied-configuration-
 apiVersion: kustomize.config.k8s.io/v1alpha1
@@ -9,7 +10,7 @@ kind: Component
 resources:
   - hpa.yaml
 patches:
-  # The number of nodes is the autoscaler's from now on.
+  # The autoscaler controls the number of nodes from now on.
   - target:
       kind: StatefulSet
       name: ringfleet

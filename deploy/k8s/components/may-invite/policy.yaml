@@ -1,5 +1,5 @@
-# The nodes may reach TCP 443 anywhere. For a back end in this Kubernetes, add the port of its pods, not of its service.
-# Restrict the rule to the back end's addresses or namespace if you can ("to").
+# The nodes may reach TCP 443 anywhere. For a back end in this Kubernetes cluster, add the port of its pods, not of its
+# service. Restrict the rule to the back end's addresses or namespace if you can ("to").
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

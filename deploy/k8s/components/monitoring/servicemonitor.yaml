@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ringfleet
 spec:
-  jobLabel: app.kubernetes.io/name # job="ringfleet", as the alerts want it
+  jobLabel: app.kubernetes.io/name # job="ringfleet", which the alerts expect
   selector:
     matchLabels:
       app.kubernetes.io/name: ringfleet

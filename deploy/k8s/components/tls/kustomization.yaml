@@ -1,5 +1,6 @@
-# TLS for clients in the nodes themselves, where nothing in front ends it. The secret ringfleet-clients is of the type
-# kubernetes.io/tls, as cert-manager makes it: nodes read it again when it changes, within a minute or two.
+# The nodes terminate the clients' TLS themselves. Use this if no proxy in front of them does. The secret
+# ringfleet-clients has the type kubernetes.io/tls, which cert-manager creates. Nodes reload it within a minute or two
+# of a change.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 configMapGenerator:

@@ -1,6 +1,6 @@
-# Three nodes. First `deploy/k8s/make-secrets deploy/k8s/overlays/default/secrets`: without these files it does
-# not render, and there are no others to be used by mistake. Settings and components belong into an overlay of your own, as
-# "Install on Kubernetes" in docs/operations.md shows.
+# Three nodes. First run `deploy/k8s/make-secrets deploy/k8s/overlays/default/secrets`. The overlay does not render
+# without these files, so that nobody uses default secrets by mistake. Put settings and components into an overlay of
+# your own, as "Install on Kubernetes" in docs/operations.md shows.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ringfleet
@@ -15,7 +15,7 @@ secretGenerator:
     files:
       - keys=secrets/gossip-keys
     options:
-      disableNameSuffixHash: true # nodes read the keys again when they change; the others' names change, which rolls the pods
+      disableNameSuffixHash: true # nodes reload these keys; other secrets get new names, which restarts the pods
   - name: ringfleet-peers
     type: kubernetes.io/tls
     files:
@@ -25,6 +25,6 @@ secretGenerator:
   - name: ringfleet-admin
     files:
       - tokens=secrets/admin-tokens
-  - name: ringfleet-tokens # public keys; those that sign stay with whoever issues tokens
+  - name: ringfleet-tokens # public keys; the signing keys stay with the token issuer
     files:
       - public-keys.pem=secrets/tokens.pem

@@ -1,5 +1,5 @@
-# One node for development, without any secret. It believes every client to be whom it claims to be, so its
-# address for clients is on the pod's loopback, where only this reaches it:
+# One node for development, without any secret. It does not authenticate clients, so its client address is on the pod's
+# loopback, which only port forwarding can reach:
 #
 #   kubectl -n ringfleet-development port-forward statefulset/ringfleet 8080 9090
 #   ringctl demo
@@ -28,7 +28,7 @@ patches:
     target:
       kind: StatefulSet
       name: ringfleet
-  # Nothing but the admin address is to be reached.
+  # Only the operator address must be reachable.
   - patch: |
       $patch: delete
       apiVersion: networking.k8s.io/v1

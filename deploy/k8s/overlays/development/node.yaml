@@ -20,7 +20,7 @@
   path: /spec/template/spec/containers/0/ports
   value:
     - {name: admin, containerPort: 9090, protocol: TCP}
-    # Only for the headless service, which is of no use to one node.
+    # These ports are only for the headless service, which a single node does not need.
     - {name: gossip, containerPort: 7946, protocol: TCP}
     - {name: gossip-udp, containerPort: 7946, protocol: UDP}
     - {name: peers, containerPort: 7947, protocol: TCP}

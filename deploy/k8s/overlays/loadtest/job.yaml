@@ -5,7 +5,7 @@ metadata:
   labels: &labels
     app.kubernetes.io/name: ringfleet-loadtest
 spec:
-  backoffLimit: 0 # a run that failed is to be looked at, not repeated
+  backoffLimit: 0 # a failed run should be examined, not repeated
   activeDeadlineSeconds: 900
   ttlSecondsAfterFinished: 86400
   template:
@@ -17,7 +17,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       restartPolicy: Never
-      terminationGracePeriodSeconds: 120 # three nodes end one after the other
+      terminationGracePeriodSeconds: 120 # three nodes stop one after the other
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -25,7 +25,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       initContainers:
-        # Runs beside the load generator, and is ended when that has.
+        # Runs alongside the load generator, and is stopped when the generator exits.
         - name: nodes
           image: ringfleet
           imagePullPolicy: IfNotPresent

@@ -1,5 +1,5 @@
-# The load generator against three nodes of its own, all in one pod: they talk over its loopback, need no secret,
-# and disturb nobody but their machine.
+# The load generator against three nodes of its own, all in one pod: they talk over its loopback, need no secret, and
+# put load only on their own machine.
 #
 #   kubectl apply -k deploy/k8s/overlays/loadtest
 #   kubectl -n ringfleet-loadtest logs -f job/ringfleet-loadtest

@@ -1,4 +1,4 @@
-# Nothing in, nothing out.
+# No traffic is allowed in either direction.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

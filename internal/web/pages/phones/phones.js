@@ -50,7 +50,7 @@ function cable() {
     },
     set(on) {
       plugged = on;
-      if (on) dispatchEvent(new Event("online")); // as the browser says it: the client comes back at once
+      if (on) dispatchEvent(new Event("online")); // the browser's event: the client reconnects immediately
       else for (const socket of sockets) socket.close();
       sockets.clear();
     },
