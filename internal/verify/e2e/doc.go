@@ -2,8 +2,8 @@
 // tests.
 //
 // Most tests run in synctest bubbles, with fake time and connections in memory. So the timers of the contract are
-// tested exactly and at their real length. What depends on the kernel (readers that stop, abandoned connections) runs
-// over loopback.
+// tested exactly and at their real length. Tests that depend on the kernel (readers that stop, abandoned connections)
+// run over loopback.
 //
 // The files security_*_test.go check the guards of docs/security.md, and run phones that act at random. Package
 // testnode starts the nodes.

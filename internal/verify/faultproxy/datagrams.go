@@ -8,11 +8,11 @@ import (
 
 const (
 	maxDatagram = 64 << 10
-	// maxWaiting is how many datagrams may be under way in a proxy; further ones that are delayed are dropped.
+	// maxWaiting is how many datagrams may be in flight in a proxy. Further delayed datagrams are dropped.
 	maxWaiting = 8_192
 )
 
-// pass passes datagrams on until the door is closed.
+// pass forwards datagrams until the door is closed.
 func (d *door) pass() {
 	buffer := make([]byte, maxDatagram)
 	for {
@@ -21,7 +21,7 @@ func (d *door) pass() {
 			return
 		}
 		if err != nil {
-			continue // that an earlier datagram found nobody; the next read tells more if there is more
+			continue // an earlier datagram had no receiver; the next read reports any other error
 		}
 		from = netip.AddrPortFrom(from.Addr().Unmap(), from.Port())
 		d.proxy.mu.Lock()
@@ -49,7 +49,7 @@ func (p *Proxy) post(sender, receiver *door, data []byte) {
 			p.count(w.Pair, func(s *Stats) { s.Passed, s.Dropped = s.Passed-1, s.Dropped+1 })
 			return
 		}
-		_, _ = out.udp.WriteToUDPAddrPort(data, receiver.target) // nobody there, or closed: lost like any other
+		_, _ = out.udp.WriteToUDPAddrPort(data, receiver.target) // on an error the datagram is simply lost
 		if f.twice {
 			_, _ = out.udp.WriteToUDPAddrPort(data, receiver.target)
 		}

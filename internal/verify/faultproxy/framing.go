@@ -9,36 +9,36 @@ import (
 
 // Framing describes the frames of a stream.
 type Framing struct {
-	// Prefix is what the maker of a connection sends before its first frame, if anything.
+	// Prefix is what the dialer of a connection sends before its first frame, if anything.
 	Prefix []byte
 	// Header is the size of a frame's header, in bytes.
 	Header int
-	// Frame parses a header: the size of the frame after it, and whether the frame may be lost, duplicated and
-	// reordered. known is false if it is no frame: from there on the stream passes unchanged.
+	// Frame parses a header. It returns the size of the frame's body, and whether the frame may be lost, duplicated and
+	// reordered. known is false if the bytes are not a frame header. The rest of the stream then passes unchanged.
 	Frame func(header []byte) (body int, loose, known bool)
 }
 
 const (
 	readBuffer = 64 << 10
-	// piece is about how much of a stream is passed on at once.
+	// piece is the approximate number of bytes of a stream that are forwarded at once.
 	piece = 32 << 10
 )
 
-// framer cuts a stream into pieces, and decides about its frames.
+// framer splits a stream into pieces, and decides what happens to each frame.
 type framer struct {
 	r       *bufio.Reader
-	framing *Framing // nil: there are no frames (any more)
+	framing *Framing // nil if the stream has no frames, or no more frames
 	begun   bool
 	decide  func(size int) fate
-	held    []byte // a frame that is to come after the next one
+	held    []byte // a frame that is held back until after the next frame
 }
 
 func newFramer(r io.Reader, framing *Framing, decide func(int) fate) *framer {
 	return &framer{r: bufio.NewReaderSize(r, readBuffer), framing: framing, decide: decide}
 }
 
-// next returns the next piece of the stream, which is empty when all of it was lost; it is the caller's. With
-// an error there is none.
+// next returns the next piece of the stream, which the caller then owns. The piece is empty if all its frames were
+// dropped. After an error there is no piece.
 func (f *framer) next() ([]byte, error) {
 	if !f.begun {
 		f.begun = true
@@ -64,7 +64,7 @@ func (f *framer) next() ([]byte, error) {
 	return out[:n], err
 }
 
-// prefix takes what the maker of a connection says first, if it is there.
+// prefix reads the prefix that the dialer sends first, if it is present.
 func (f *framer) prefix() []byte {
 	if f.framing == nil {
 		return nil
@@ -72,14 +72,14 @@ func (f *framer) prefix() []byte {
 	for n := range len(f.framing.Prefix) {
 		got, err := f.r.Peek(n + 1)
 		if err != nil || !bytes.Equal(got, f.framing.Prefix[:n+1]) {
-			return nil // the other end's side of the stream, or no such stream
+			return nil // the opposite direction, or a stream with another protocol
 		}
 	}
-	_, _ = f.r.Discard(len(f.framing.Prefix)) // was looked at
+	_, _ = f.r.Discard(len(f.framing.Prefix)) // cannot fail after Peek
 	return bytes.Clone(f.framing.Prefix)
 }
 
-// whole reports whether there is another whole frame in the buffer, so that taking it does not wait.
+// whole reports whether there is another whole frame in the buffer, so that reading it does not block.
 func (f *framer) whole() bool {
 	if f.framing == nil || f.r.Buffered() < f.framing.Header {
 		return false
@@ -92,8 +92,8 @@ func (f *framer) whole() bool {
 	return known && f.r.Buffered() >= len(header)+body
 }
 
-// frame appends the next frame to out, as often as it was decided. Where no frame begins, there is no framing
-// from here on.
+// frame appends the next frame to out: once, twice or not at all, as the rules decide. If the next bytes are not a
+// frame, framing is turned off for the rest of the stream.
 func (f *framer) frame(out []byte) ([]byte, error) {
 	header, err := f.r.Peek(f.framing.Header)
 	if err != nil && (len(header) == 0 || !errors.Is(err, io.EOF)) {

@@ -10,19 +10,19 @@ import (
 	"sync"
 )
 
-// Config configures a [Proxy]. Its zero value knows no senders of connections.
+// Config configures a [Proxy]. With the zero value, the senders of all connections are unknown.
 type Config struct {
 	// Seed of the random decisions. Which datagram gets which decision also depends on the processes' timing.
 	Seed uint64
-	// Who returns the node that has made a connection, by the addresses of its two ends, "" if it is unknown. It is
-	// called once for each connection, from several goroutines at once. The default always returns "".
+	// Who returns the node that has dialed a connection, given the addresses of its two ends, or "" if the node is
+	// unknown. It is called once for each connection, from several goroutines at once. The default always returns "".
 	Who func(maker, door netip.AddrPort) string
 }
 
 // Proxy simulates network faults. Safe for concurrent use.
 type Proxy struct {
 	config  Config
-	ctx     context.Context // ends with Close
+	ctx     context.Context // canceled by Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
@@ -31,18 +31,18 @@ type Proxy struct {
 	rules   map[Pair]Rule
 	changed chan struct{} // closed with each change of the rules
 	stats   map[Pair]*Stats
-	doors   map[string]*door // by the address in front
+	doors   map[string]*door // by listening address
 	senders map[netip.AddrPort]*door
-	waiting int // datagrams that are under way
+	waiting int // datagrams in flight
 }
 
 // Door is an address of the proxy for one address of a node.
 type Door struct {
-	// Node is the name of the node behind the door. There may be several doors for one.
+	// Node is the name of the node behind the door. A node may have several doors.
 	Node string
 	// Kind is the purpose of the door, as the caller names it; see [Rule].Only.
 	Kind string
-	// Listen is the address in front, IP:port, which the node advertises. Port 0 selects a free one.
+	// Listen is the address that the door listens on, IP:port, which the node advertises. Port 0 selects a free port.
 	Listen string
 	// Target is the address of the node, IP:port. The node may start to listen later.
 	Target string
@@ -76,10 +76,10 @@ func New(config Config) *Proxy {
 	return p
 }
 
-// attempts to find a port that is free for both TCP and UDP.
+// attempts is how often to look for a port that is free for both TCP and UDP.
 const attempts = 20
 
-// Open opens a door and returns the address in front. The error says what cannot be listened on.
+// Open opens a door and returns the address that it listens on. The error names the address that could not be opened.
 func (p *Proxy) Open(d Door) (string, error) {
 	target, err := netip.ParseAddrPort(d.Target)
 	if err != nil {
@@ -141,13 +141,13 @@ func (p *Proxy) Shut(front string) {
 
 func (d *door) close() {
 	d.cancel()
-	_ = d.tcp.Close() // nothing to tell
+	_ = d.tcp.Close() // the error does not matter
 	if d.udp != nil {
-		_ = d.udp.Close() // nothing to tell
+		_ = d.udp.Close() // the error does not matter
 	}
 }
 
-// Close closes all doors, resets all connections, and waits until everything has ended.
+// Close closes all doors, resets all connections, and waits until all goroutines have returned.
 func (p *Proxy) Close() {
 	p.cancel()
 	p.mu.Lock()

@@ -2,8 +2,8 @@ package faultproxy
 
 import "time"
 
-// Any stands for all nodes in [Proxy.Set]. The most specific rule applies: that of the pair, then that of the sender to
-// Any, then that of Any to the receiver, then that of Any to Any.
+// Any stands for all nodes in [Proxy.Set]. The most specific rule applies. The order is: the exact pair, the sender to
+// Any, Any to the receiver, and Any to Any.
 const Any = "*"
 
 // Pair is a direction: from one node to another.
@@ -16,24 +16,25 @@ type Rule struct {
 	Only string
 	// Cut blocks all data silently: datagrams are lost, and streams stall.
 	Cut bool
-	// Reset ends the connections between the two, in either direction, with a reset: existing and new ones.
+	// Reset resets the existing and new connections between the two nodes, in either direction.
 	Reset bool
 	// Delay is the latency, with up to Jitter more. Streams stay in order, datagrams may overtake each other.
 	Delay, Jitter time.Duration
 	// Drop, Duplicate and Reorder are the probabilities that a datagram, or a frame with known framing, is lost, comes
-	// twice, or comes after later ones.
+	// twice, or comes after later data.
 	Drop, Duplicate, Reorder float64
 }
 
 // late is the extra delay of a reordered datagram.
 const late = 30 * time.Millisecond
 
-// Stats are counts about a direction since the proxy was made: of datagrams, and of frames or pieces of streams.
+// Stats are the counts for one direction since the proxy was created. They cover datagrams, and frames or pieces of
+// streams.
 type Stats struct {
 	Passed, Bytes                  uint64
 	Dropped, Duplicated, Reordered uint64
-	Connections                    uint64 // that From has made to To
-	Resets                         uint64 // of them, those that a rule has ended
+	Connections                    uint64 // connections that From has dialed to To
+	Resets                         uint64 // connections that a rule has reset
 }
 
 // fate is the decision about one datagram or frame.
@@ -42,7 +43,8 @@ type fate struct {
 	delay                time.Duration
 }
 
-// Set sets the rule for data from one node to another, each a name or [Any], in place of an earlier one.
+// Set sets the rule for data from one node to another, and replaces any earlier rule for that pair. from and to are
+// node names or [Any].
 func (p *Proxy) Set(from, to string, rule Rule) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -54,7 +56,7 @@ func (p *Proxy) Set(from, to string, rule Rule) {
 	p.notifyChange()
 }
 
-// general reports whether there are rules with Any, from which a zero rule is an exception.
+// general reports whether there are rules with Any. If so, a zero rule must be kept as an exception to them.
 func (p *Proxy) general() bool {
 	for pair := range p.rules {
 		if pair.From == Any || pair.To == Any {
@@ -84,7 +86,7 @@ type way struct {
 	kind string
 }
 
-// rule returns the rule of a way, and what is closed when a rule has changed.
+// rule returns the rule of a way, and a channel that is closed when any rule changes.
 func (p *Proxy) rule(w way) (Rule, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -104,7 +106,7 @@ func (p *Proxy) find(w way) Rule {
 	return Rule{}
 }
 
-// fate decides about a datagram or frame at random, and counts it.
+// fate randomly decides what happens to a datagram or frame, and counts it.
 func (p *Proxy) fate(w way, size int) fate {
 	p.mu.Lock()
 	defer p.mu.Unlock()

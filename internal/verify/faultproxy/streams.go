@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// maxPieces is how many pieces of one side of a stream may be under way; then no more is read.
+	// maxPieces is how many pieces may be in flight in one direction of a stream. At this limit the proxy stops reading.
 	maxPieces = 64
 	// dialTimeout bounds how long a node may take to accept.
 	dialTimeout = 5 * time.Second
 )
 
-// accept takes connections until the door is closed.
+// accept accepts connections until the door is closed.
 func (d *door) accept() {
 	for {
 		conn, err := d.tcp.Accept()
@@ -31,19 +31,19 @@ func (d *door) accept() {
 			}
 			continue
 		}
-		d.proxy.running.Go(func() { d.attend(conn.(*net.TCPConn)) }) // a TCP listener makes no others
+		d.proxy.running.Go(func() { d.attend(conn.(*net.TCPConn)) }) // always a TCP connection
 	}
 }
 
 // stream is a connection through a door.
 type stream struct {
 	proxy  *Proxy
-	ctx    context.Context // ends with the stream
+	ctx    context.Context // canceled when the stream ends
 	cancel context.CancelFunc
 	maker  *net.TCPConn
-	node   *net.TCPConn // nil until it is made
-	out    *side        // what the maker says
-	back   *side        // what the node answers
+	node   *net.TCPConn // nil until it is dialed
+	out    *side        // from the dialer to the node
+	back   *side        // from the node to the dialer
 }
 
 // side is one direction of a stream.
@@ -60,7 +60,7 @@ type side struct {
 type part struct {
 	data []byte
 	due  time.Time
-	end  error // io.EOF for an end in order
+	end  error // io.EOF for a clean close
 }
 
 // attend serves a connection until both its sides have ended.
@@ -74,7 +74,7 @@ func (d *door) attend(conn *net.TCPConn) {
 	p.count(s.out.way.Pair, func(st *Stats) { st.Connections++ })
 	var parts sync.WaitGroup
 	defer parts.Wait()
-	defer s.reset() // ends whatever still reads or writes
+	defer s.reset() // stops all remaining reads and writes
 	parts.Go(func() { s.out.read(d.Framing) })
 	if !s.passable() {
 		return
@@ -96,14 +96,14 @@ func (d *door) attend(conn *net.TCPConn) {
 		close(ended)
 	})
 	if s.watch(ended) {
-		_, _ = conn.Close(), s.node.Close() // what was written last may still be on its way
+		_, _ = conn.Close(), s.node.Close() // the last writes may still be in flight
 	}
 }
 
 func addressOf(a net.Addr) netip.AddrPort {
 	address, err := netip.ParseAddrPort(a.String())
 	if err != nil {
-		return netip.AddrPort{} // of no TCP connection
+		return netip.AddrPort{} // not a TCP connection
 	}
 	return netip.AddrPortFrom(address.Addr().Unmap(), address.Port())
 }
@@ -112,8 +112,8 @@ func (s *stream) side(w way, from *net.TCPConn) *side {
 	return &side{stream: s, way: w, from: from, pieces: make(chan part, maxPieces), gone: make(chan struct{})}
 }
 
-// passable waits until nothing is cut between the two, as the segments that open a connection go both ways. false:
-// it came to nothing before.
+// passable waits until neither direction is cut, because the TCP handshake needs both. It returns false if the
+// connection attempt ends first.
 func (s *stream) passable() bool {
 	for {
 		out, changed := s.proxy.rule(s.out.way)
@@ -135,7 +135,7 @@ func (s *stream) passable() bool {
 	}
 }
 
-// watch waits until both sides have ended in order, or something else ends the stream: false.
+// watch waits until both sides have closed cleanly. It returns false if something else ends the stream first.
 func (s *stream) watch(ended <-chan struct{}) bool {
 	for {
 		out, changed := s.proxy.rule(s.out.way)
@@ -154,23 +154,23 @@ func (s *stream) watch(ended <-chan struct{}) bool {
 	}
 }
 
-// reset ends both connections at once; one that has ended in order is not touched by it.
+// reset resets both connections. It does not affect a connection that was already closed cleanly.
 func (s *stream) reset() {
 	s.cancel()
 	for _, conn := range []*net.TCPConn{s.maker, s.node} {
 		if conn != nil {
-			_ = conn.SetLinger(0) // the other end is told by a reset
+			_ = conn.SetLinger(0) // so that the other end receives a reset
 			_ = conn.Close()
 		}
 	}
 }
 
-// read takes what comes, and notes when it is due.
+// read reads incoming data, and records when each piece is due for delivery.
 func (s *side) read(framing *Framing) {
 	defer close(s.gone)
 	defer close(s.pieces)
 	p := s.stream.proxy
-	var longest time.Duration // of the frames in a piece
+	var longest time.Duration // the longest delay of the frames in a piece
 	decided := false          // whether there is such a frame
 	f := newFramer(s.from, framing, func(size int) fate {
 		of := p.fate(s.way, size)
@@ -206,7 +206,7 @@ func (s *side) read(framing *Framing) {
 	}
 }
 
-// write passes on what is due, while it may.
+// write forwards the pieces that are due, as long as the rules allow it.
 func (s *side) write() {
 	for piece := range s.pieces {
 		if !s.wait(piece.due) {
@@ -219,7 +219,7 @@ func (s *side) write() {
 				return
 			}
 		case errors.Is(piece.end, io.EOF):
-			_ = s.to.CloseWrite() // it has ended, too, if that fails
+			_ = s.to.CloseWrite() // if this fails, the connection is closed anyway
 			return
 		default:
 			s.stream.cancel()
@@ -228,7 +228,7 @@ func (s *side) write() {
 	}
 }
 
-// wait waits until a time has come and nothing is cut. false: the stream has ended before.
+// wait waits until due has passed and nothing is cut. It returns false if the stream ends first.
 func (s *side) wait(due time.Time) bool {
 	if d := time.Until(due); d > 0 {
 		timer := time.NewTimer(d)

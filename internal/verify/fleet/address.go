@@ -21,7 +21,7 @@ func loopback() string {
 	return netip.AddrFrom4([4]byte{127, byte(1 + rand.N(254)), byte(rand.N(256)), byte(1 + rand.N(254))}).String()
 }
 
-// attempts to find free ports
+// attempts is how often to look for free ports.
 const attempts = 20
 
 // newAddresses returns the default ports on the node's host or, without a host, free ports on this machine.
@@ -34,7 +34,7 @@ func (n *Node) newAddresses() (a addresses, release func(), err error) {
 }
 
 // newAddresses returns free ports on an IP address for one node. They stay taken until release is called, so that the
-// proxy's listeners on that address get other ones.
+// proxy's listeners on that address get other ports.
 func newAddresses() (a addresses, release func(), err error) {
 	for range attempts {
 		if a, release, err = portsOn(loopback()); err == nil {

@@ -15,9 +15,9 @@
 //
 // # Addresses
 //
-// On Linux each node, and each that moves, takes another address of 127.0.0.0/8, elsewhere all nodes share
-// 127.0.0.1. The ports are free ones, which a node keeps until it moves. Nodes find each other through a file with
-// the gossip addresses of all nodes.
+// On Linux each node takes its own address from 127.0.0.0/8, and takes a new address when it moves. On other systems
+// all nodes share 127.0.0.1. A node uses free ports, and keeps them until it moves. Nodes find each other through a
+// file with the gossip addresses of all nodes.
 //
 // With [Config].Proxied the nodes connect to each other through a [faultproxy.Proxy]. Clients and operators connect
 // directly. The proxy knows the sender of a datagram by its address. A TCP connection comes from any port, so the
@@ -28,9 +28,9 @@
 //
 // # Failure
 //
-// No process outlives the fleet: Close kills them all, and on Linux the kernel does if this process ends without
-// Close. A node's output goes to a file, and its last lines into errors. Nothing is retried: after an error of Add or
-// Start the node does not run.
+// No process outlives the fleet. Close kills them all, and on Linux the kernel kills them if this process exits without
+// calling Close. A node's output goes to a file, and errors include its last lines. Nothing is retried, so the node
+// does not run after Add or Start has returned an error.
 //
 // All types are safe for concurrent use. Starts and stops of the same node happen one after the other.
 package fleet

@@ -22,8 +22,8 @@ type Config struct {
 	Binary string
 	// Dir is the directory of the logs, one file per node. The default is a temporary directory, which Close removes.
 	Dir string
-	// Args and Env are flags and environment variables of all nodes. Settings of nodes in this process's environment
-	// are not passed on.
+	// Args and Env are flags and environment variables of all nodes. Node settings in this process's environment are not
+	// passed on.
 	Args, Env []string
 	// Proxied routes all traffic between nodes through a proxy.
 	Proxied bool
@@ -142,13 +142,13 @@ func (f *Fleet) Live() []*Node {
 	return slices.DeleteFunc(f.Nodes(), func(n *Node) bool { return !n.Running() })
 }
 
-// Partition cuts the connections between the nodes of one side and those of the other, in both directions.
+// Partition cuts the connections between the nodes of one side and the nodes of the other side, in both directions.
 func (f *Fleet) Partition(one, other []*Node) {
 	f.Cut(one, other)
 	f.Cut(other, one)
 }
 
-// Cut drops everything that nodes of one side send to those of the other. The other direction still works.
+// Cut drops everything that nodes of one side send to nodes of the other side. The other direction still works.
 func (f *Fleet) Cut(from, to []*Node) {
 	for _, a := range from {
 		for _, b := range to {
@@ -200,8 +200,8 @@ func checkSettled(ctx context.Context, n *Node, live []*Node) error {
 	return nil
 }
 
-// open opens proxy listeners for the new addresses of a node, closes the earlier ones, and returns the addresses that
-// the other nodes are told.
+// open opens proxy listeners for the new addresses of a node, closes the earlier listeners, and returns the addresses
+// that the other nodes are told.
 func (f *Fleet) open(n *Node, at addresses) (gossip, peer string, err error) {
 	if f.proxy == nil {
 		return at.gossip, at.peer, nil

@@ -35,7 +35,7 @@ type NodeOptions struct {
 type Host interface {
 	// Addr returns its address.
 	Addr() netip.Addr
-	// Enter returns the words before a command that make it run there, with the same process id.
+	// Enter returns the command prefix that makes a command run on the host, with the same process id.
 	Enter() []string
 }
 
@@ -50,8 +50,8 @@ type Node struct {
 	mu       sync.Mutex
 	options  NodeOptions
 	at       addresses
-	gossip   string // as the other nodes are told
-	peer     string // as the other nodes are told
+	gossip   string // the advertised gossip address
+	peer     string // the advertised peer address
 	process  *process
 	launched int // number of starts
 }
@@ -67,7 +67,7 @@ type process struct {
 type Exit struct {
 	// Code is the exit status, -1 after a signal.
 	Code int
-	// Took is the time from the request to end until the end.
+	// Took is the time from the stop request until the process exited.
 	Took time.Duration
 }
 
@@ -80,11 +80,11 @@ func (n *Node) Log() *Log { return n.log }
 // ClientURL returns the URL for clients.
 func (n *Node) ClientURL() string { return "ws://" + n.where().client }
 
-// AdminURL returns the URL of the admin address.
+// AdminURL returns the URL of the operator address.
 func (n *Node) AdminURL() string { return "http://" + n.where().admin }
 
 // GossipAddress and PeerAddress return the addresses that the node listens on. With a proxy the other nodes are told
-// different ones.
+// different addresses.
 func (n *Node) GossipAddress() string { return n.where().gossip }
 
 // PeerAddress returns the address that the node listens on for other nodes.
@@ -111,7 +111,7 @@ func (n *Node) PID() int {
 	return 0
 }
 
-// Running reports whether the process exists. A paused process does.
+// Running reports whether the process exists. A paused process counts as running.
 func (n *Node) Running() bool { return n.running() != nil }
 
 func (n *Node) running() *process {
@@ -130,7 +130,7 @@ func (n *Node) running() *process {
 
 // StartOptions determines how a node is started again.
 type StartOptions struct {
-	// NewAddress gives the node new addresses for gossip and peers. The client and admin addresses stay the same, as
+	// NewAddress gives the node new addresses for gossip and peers. The client and operator addresses stay the same, as
 	// behind a load balancer. The default is to keep all addresses.
 	NewAddress bool
 	// Binary, if set, replaces the program, also for later starts.
@@ -195,7 +195,7 @@ func (n *Node) Launch(o StartOptions) error {
 	n.mu.Lock()
 	n.process = p
 	n.mu.Unlock()
-	go func() { // ends with the process, which Close ends
+	go func() { // returns when the process exits, at the latest after Close
 		_ = command.Wait() // the process state has the exit status
 		p.exit.Code = command.ProcessState.ExitCode()
 		close(p.done)

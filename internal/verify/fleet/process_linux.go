@@ -14,13 +14,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// attributes makes a process end with this one, and keeps signals of the terminal from it.
+// attributes makes a child process die with this process, and shields it from the terminal's signals.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 }
 
-// onProcessor calls start on a thread that is bound to one processor, counted from 1, which the started process
-// inherits; 0: not bound.
+// onProcessor calls start on a thread that is bound to one processor, counted from 1, so that the started process
+// inherits the binding. If cpu is 0, the thread is not bound.
 func onProcessor(cpu int, start func() error) error {
 	if cpu == 0 {
 		return start()

@@ -10,13 +10,13 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/osproc"
 )
 
-// attributes keeps signals of the terminal from a process.
+// attributes shields a child process from the terminal's signals.
 func attributes() *syscall.SysProcAttr { return osproc.Group() }
 
 // onProcessor calls start. Processes cannot be bound here.
 func onProcessor(_ int, start func() error) error { return start() }
 
-// checkProc returns an error, as the owners of connections cannot be found here.
+// checkProc returns an error, because the owners of connections cannot be found here.
 func checkProc() error {
 	return errors.New("fleet: the proxy must know which process has a socket, and can on Linux only")
 }

@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// spawner starts processes on a thread that never ends. On Linux a process that is to be killed with its parent is
-// killed when the thread ends that started it.
+// spawner starts processes on a thread that never exits. Linux sends the parent-death signal when the thread that
+// started a process exits, not when the parent process does.
 var spawner = sync.OnceValue(func() chan<- func() {
 	todo := make(chan func())
 	go func() { // runs until this process ends
@@ -19,7 +19,8 @@ var spawner = sync.OnceValue(func() chan<- func() {
 	return todo
 })
 
-// spawn starts a process that ends with this one, on one processor (counted from 1; 0: any).
+// spawn starts a process that dies with this process. It binds the process to one processor, counted from 1, unless cpu
+// is 0.
 func spawn(command *exec.Cmd, cpu int) error {
 	command.SysProcAttr = attributes()
 	started := make(chan error)

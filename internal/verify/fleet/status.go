@@ -52,13 +52,13 @@ type Member struct {
 // serving is the lifecycle of a member that owns shards.
 const serving = "serving"
 
-// operator is the HTTP client for the admin addresses.
+// operator is the HTTP client for the operator addresses.
 var operator = &http.Client{
 	Timeout:   5 * time.Second,
 	Transport: &http.Transport{DisableKeepAlives: true}, // a kept connection may lead to an earlier process
 }
 
-// get returns the response of the admin address, and its status code.
+// get returns the response of the operator address, and its status code.
 func (n *Node) get(ctx context.Context, path string) ([]byte, int, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.AdminURL()+path, http.NoBody)
 	if err != nil {

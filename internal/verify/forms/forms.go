@@ -26,7 +26,7 @@ func Files() map[string]Form {
 	}
 }
 
-// Values returns the forms of a file with one value, including those of [Files].
+// Values returns the forms of a file with one value, including the forms of [Files].
 func Values() map[string]Form {
 	all := map[string]Form{
 		"quotes":                    func(text string) string { return `"` + strings.TrimSpace(text) + `"` + "\n" },

@@ -64,7 +64,7 @@ type T interface {
 // A Mock is one server for each provider. It is safe for concurrent use.
 type Mock struct {
 	t                                T
-	ctx                              context.Context // ends before the servers close
+	ctx                              context.Context // canceled before the servers close
 	production, sandbox, google, web *httptest.Server
 
 	mu       sync.Mutex
@@ -256,7 +256,7 @@ func (r Response) write(w http.ResponseWriter, body []byte) {
 	_, _ = w.Write(body)
 }
 
-// payload decodes what a device receives, which must be strings apart from Apple's dictionary.
+// payload decodes what a device receives, whose values must be strings, except for Apple's dictionary.
 func (m *Mock) payload(data []byte) push.Payload {
 	var fields map[string]any
 	var p push.Payload

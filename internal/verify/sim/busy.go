@@ -7,7 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// setBusy makes the user busy for a time, on this phone; 0: not busy.
+// setBusy makes the user busy for a time, on this phone. A time of 0 clears the busy state.
 func (p *handset) setBusy(d time.Duration) {
 	p.world.log("%s/%s is busy for %v", p.User, p.Device, d)
 	p.busy, p.busyAt = facts.Busy{Until: p.world.now.Add(d), Response: "later"}, p.world.now

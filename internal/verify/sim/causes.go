@@ -1,6 +1,6 @@
 package sim
 
-// Cause is a known way in which faults and lost messages break a promise. docs/verification.md has how often each
+// Cause is a known way in which faults and lost messages break a promise. docs/verification.md lists how often each
 // occurs.
 type Cause string
 
@@ -22,8 +22,8 @@ const (
 	CalleeHomeAlone  Cause = "a home of the callee did not reach the caller's node, and ended the call by itself"
 )
 
-// causes lists which cause can explain which kind of failure. The checks are in evidence.go; the first one that finds
-// its evidence counts. A new cause must hide no wrong machine (TestMutants).
+// causes lists which cause can explain which kind of failure. The checks are in evidence.go; the first check that finds
+// its evidence wins. A new cause must not hide the bug of a mutant (TestMutants).
 var causes = []struct {
 	kind  Kind
 	cause Cause
@@ -56,7 +56,7 @@ var causes = []struct {
 	{Overwritten, EarlierHome, (*history).endedByEarlierHome},
 }
 
-// explain returns the cause of a failure that has just happened to a phone; "": none is known.
+// explain returns the cause of a failure that has just happened to a phone, or "" if no cause is known.
 func (h *history) explain(k Kind, c *call, p *handset) Cause {
 	for _, known := range causes {
 		if known.kind == k && known.check(h, c, p) {

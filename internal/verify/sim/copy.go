@@ -23,7 +23,7 @@ type layout struct {
 	kind   reflect.Kind // Invalid: the value is the same in all states of a world, and is not encoded
 	size   uintptr
 	len    int  // of an array
-	shared bool // a copy may share everything that the value refers to, as it never changes
+	shared bool // a copy may share everything that the value refers to, because it never changes
 	elem   *layout
 	key    *layout
 	fields []field

@@ -8,7 +8,7 @@ import (
 )
 
 // crossing is two calls between the same phones at the same moment. The apps join them as package client does: the call
-// of the user whose id sorts first continues; the other caller cancels its own call and accepts that one.
+// of the user whose id sorts first continues; the other caller cancels its own call and accepts the first call.
 type crossing struct{ goes, ends *call }
 
 // drawCrossing makes two phones call each other's users.

@@ -160,7 +160,7 @@ func (d *dealing) steadyCallee(w *World) bool {
 	})
 }
 
-// supports reports whether the honest side did what an outcome says of it.
+// supports reports whether the honest side really did what an outcome claims.
 func (d *dealing) supports(w *World, v *invitation.View) bool {
 	if d.caller != nil {
 		return v.Outcome != invitation.Canceled || !d.undisturbed(w)

@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// Mutant breaks a rule of the machines or phones, to show that the simulator finds out. The zero value breaks nothing.
+// Mutant breaks a rule of the machines or phones, to show that the simulator detects it. The zero value breaks nothing.
 type Mutant struct {
 	Message      func(*node, *facts.Message) bool              // called before each message is sent; false drops it
 	ToInvitation func(*node, *home.ToInvitation)               // called for each message from a home to an invitation

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The checks of causes.go. Each is called at the moment of a failure, with its call and its phone, and reports whether
-// the history shows what its comment says.
+// The checks of causes.go. Each check is called at the moment of a failure, with the failure's call and phone. It
+// reports whether the history shows the situation that the check's comment describes.
 
 // endNotTold: the call ended, and the caller's phone sent it to another node before it was told so. The new invitation
 // asked first, as it must.
@@ -37,7 +37,7 @@ func (h *history) offeredByEarlierHome(c *call, p *handset) bool {
 	return last.node.View.Self != offer.From.Node || c.endedAt[c.from] != 0 && c.endedAt[c.from] < last.at
 }
 
-// offerUnderWay: the offer was sent before the end, and was young enough.
+// offerUnderWay: the offer was sent before the end, and was still recent enough to ring.
 func (h *history) offerUnderWay(c *call, p *handset) bool {
 	offer, found := h.offer(c, p)
 	return found && offer.sentAt <= c.overAt && offer.at.Sub(offer.sentAt) < 3*time.Second && !h.endArrived(c, p)
@@ -218,7 +218,7 @@ func (h *history) endedByCalleeHome(c *call, _ *handset) bool {
 }
 
 // endedByEarlierHome: the last event came from a home that the caller's phone had left, and that had no reason to doubt
-// its place.
+// its location.
 func (h *history) endedByEarlierHome(c *call, _ *handset) bool {
 	last := h.world.backEnd.ledger(c.id).last()
 	from := record{Message: &facts.Message{From: facts.Address{Node: last.node.View.Self}}, sentAt: last.at}
@@ -242,10 +242,10 @@ func (h *history) returnedToEarlierHome(c *call, p *handset) bool {
 // reaction is how long a message may take from a home to its invitation or its phone, at most.
 const reaction = 100 * time.Millisecond
 
-// offer returns the youngest offer that a phone's home had when the phone was last sent the call.
+// offer returns the youngest offer that a phone's home had when the call was last sent to the phone.
 func (h *history) offer(c *call, p *handset) (offer record, found bool) {
 	shown := c.shownAt[p]
-	if c.endedAt[p] != 0 && c.endedAt[p] < h.world.now { // it is sent the call again
+	if c.endedAt[p] != 0 && c.endedAt[p] < h.world.now { // the call is sent to it again
 		shown = h.world.now
 	}
 	for _, r := range h.received {

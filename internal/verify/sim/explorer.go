@@ -50,7 +50,7 @@ var smallTimers = invitation.Timers{
 	Linger: 20 * time.Second,
 }
 
-// farAhead is when the explorer ignores deadlines, as homes register again every 10 minutes.
+// farAhead is the distance at which the explorer ignores deadlines, because homes register again every 10 minutes.
 const farAhead = 5 * time.Minute
 
 // Limits of a small world.
@@ -79,7 +79,7 @@ type people struct {
 	did         [maxCalls]did
 }
 
-// did is what the caller has done for a call of the world.
+// did records what the caller has done for a call of the world.
 type did struct {
 	sent     int // index in calls, from 1; 0: not sent
 	canceled bool
@@ -174,7 +174,7 @@ func (x *explorer) post(local bool, a arrival) {
 	}
 }
 
-// load sets the world to the state of the phones and of one node; -1: no node.
+// load sets the world to the state of the phones and of one node. A site of -1 selects no node.
 func (x *explorer) load(s *state, site int8) {
 	w := x.world
 	w.now = s.now
@@ -414,8 +414,8 @@ func (x *explorer) moves(s *state) []move {
 	return x.faultMoves(s, append(all, users...))
 }
 
-// due returns when the next timer is due, rounded up to a microsecond: timers that are due within it race. 0: there is
-// none.
+// due returns when the next timer is due, rounded up to a microsecond, so that timers that are due within that
+// microsecond race. It returns 0 if there is no timer.
 func (x *explorer) due(s *state) (at Time) {
 	for _, number := range s.nodes {
 		if number != 0 {

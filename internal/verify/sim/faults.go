@@ -45,7 +45,7 @@ func (n *node) crash() {
 	}
 }
 
-// drain leaves a node's part of the directory to the others, sends its phones to them, and then ends it.
+// drain hands a node's part of the directory to the other nodes, moves its phones to them, and then stops the node.
 func (w *World) drain(i int) {
 	n := w.nodes[i]
 	if !n.up || n.refuses {

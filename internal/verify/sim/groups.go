@@ -73,8 +73,8 @@ func (w *World) judgeGroup(c *call) {
 // quiet is how long other phones may ring after the caller was told "accepted", if no message is lost.
 const quiet = 200 * time.Millisecond
 
-// judgeQuiet finds phones that ring on after another user of the group has accepted, although nothing prevents them
-// from learning it.
+// judgeQuiet finds phones that keep ringing after another user of the group has accepted, although nothing prevents
+// them from learning it.
 func (w *World) judgeQuiet(c *call) {
 	if w.faults > 0 || w.loss > 0 || w.explorer != nil && w.explorer.Faults > 0 || !accepted(c.parts[c.from]) ||
 		c.from.since > c.sentAt {

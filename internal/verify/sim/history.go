@@ -8,7 +8,7 @@ import (
 )
 
 // history records the messages and connections of a world, so that the causes of its failures can be checked. All its
-// times are those of the world's clock. A nil *history records nothing.
+// times are on the world's clock. A nil *history records nothing.
 type history struct {
 	world          *World
 	sent, received []record
@@ -42,7 +42,7 @@ func (r *record) hasEnd() bool {
 	return r.Sync.Settled || r.Sync.Facts.State().Stage == invitation.Ended
 }
 
-// connection is the begin of a phone's connection.
+// connection is the start of a phone's connection.
 type connection struct {
 	phone *handset
 	node  *node
@@ -87,7 +87,7 @@ func (h *history) connectionAt(d facts.Device, at Time) (last connection) {
 	return last
 }
 
-// numberAt returns the number of a home's place at a time.
+// numberAt returns the epoch of a home's location at a time.
 func (h *history) numberAt(home facts.Address, at Time) (number uint64) {
 	for _, r := range h.sent {
 		if r.Register != nil && r.From == home && r.at < at {

@@ -75,7 +75,7 @@ type call struct {
 	from    *handset
 	to      invitation.User
 	sentAt  Time
-	againAt Time          // when it was sent again, as no node had answered
+	againAt Time          // when it was sent again, because no node had answered
 	limit   time.Duration // the longest time until it ends
 	parts   map[*handset]*judge.Record
 	shownAt map[*handset]Time
@@ -141,8 +141,8 @@ func (w *World) noteEnded(n *node, id invitation.ID) {
 	}
 }
 
-// answered checks how a request was answered. ALREADY_END is always allowed, as the phone may not know the end yet. The
-// nodes may not know the invitation if the caller's app was restarted, or if it has ended for this phone.
+// answered checks how a request was answered. ALREADY_END is always allowed, because the phone may not know the end
+// yet. The nodes may not know the invitation if the caller's app was restarted, or if it has ended for this phone.
 func (w *World) answered(p *handset, r phone.Result) {
 	p.answered = r.Error
 	unknown := slices.ContainsFunc(w.calls, func(c *call) bool { return c.id == r.ID && (c.unknown || c.endedAt[p] != 0) })
@@ -169,8 +169,9 @@ func (w *World) judgeWon(p *handset, r phone.Result) {
 	}
 }
 
-// chosenAgain reports whether an accept may lose although it was answered with OK: the caller's phone has confirmed
-// another user of the group, or has connected to another node, which asked the callee's devices again.
+// chosenAgain reports whether an accept may lose although it was answered with OK. That is the case if the caller's
+// phone has confirmed another user of the group, or has connected to another node, which asked the callee's devices
+// again.
 func (c *call) chosenAgain() bool {
 	l := c.from.outgoing(c.id)
 	return l != nil && l.Lost || c.parts[c.from].Reason == invitation.AnsweredElsewhere || c.from.since > c.sentAt
@@ -231,7 +232,7 @@ func (w *World) judge(p *handset, e *phone.Event) {
 	w.joinCrossings()
 }
 
-// judgeNotice finds invitations that a phone is sent again after their end. n may be nil.
+// judgeNotice finds invitations that are sent to a phone again after their end. n may be nil.
 func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 	if n != nil && n.Side == invitation.Callee && n.Reason == invitation.CalleeBusy {
 		p.missed = append(p.missed, n.ID)
@@ -290,7 +291,7 @@ func (w *World) judgeRang(c *call, p *handset, e *phone.Event) {
 // would be sent for them.
 func (w *World) judgeNobody(n *node, u invitation.User) {
 	if w.cuts > 0 {
-		return // the device may be registered elsewhere, as its node has another view of the members
+		return // the device may be registered elsewhere, because its node has another view of the members
 	}
 	for _, p := range w.phones {
 		if p.User == u && p.Conn != 0 && !p.Over && w.now.Sub(p.since) >= steady && n.View.Members.Has(p.node.View.Self) {
@@ -305,7 +306,7 @@ func (w *World) judgeEnd(p *handset, end invitation.End) {
 		w.fail(OldLogin, "%s/%s: replaced on its only connection", p.User, p.Device)
 	}
 	atOnce := 100 * time.Millisecond
-	if w.faults > 0 { // the nodes may not know how long ago a login was; then wall clocks decide, which differ
+	if w.faults > 0 { // if the nodes lose the login times, their differing wall clocks decide
 		atOnce += maxClockError
 	}
 	if end != invitation.EndRemoteLogin || slices.ContainsFunc(w.phones, func(o *handset) bool {
@@ -323,7 +324,7 @@ const (
 	noticed = 25 * time.Second
 )
 
-// latest returns by when a phone must have been told how a call ended.
+// latest returns the time by which a phone must have been told how a call ended.
 func (w *World) latest(c *call, p *judge.Record) Time {
 	at := max(c.sentAt, c.againAt).Add(c.limit + time.Duration(min(w.faults, 1))*lateness)
 	if p.Reason == invitation.CalleeLost {

@@ -71,7 +71,7 @@ func (l *liar) act() {
 	}
 }
 
-// connect opens a new connection to any node. The earlier node may not notice the end of the last one.
+// connect opens a new connection to any node. The earlier node may not notice the end of the previous connection.
 func (l *liar) connect() {
 	w := l.world
 	n := w.nodes[w.IntN(len(w.nodes))]

@@ -7,9 +7,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Phones whose logins are incomplete: the line breaks before a Welcome arrives, or the Login cannot hold all reports.
+// Phones whose logins are incomplete: the connection breaks before a Welcome arrives, or the Login cannot hold all
+// reports.
 
-// drawBadLine makes a phone lose its connection instead of some Welcomes, and change networks once more.
+// drawBadLine makes a phone lose its connection just before some Welcomes arrive, and change networks once more.
 func (w *World) drawBadLine() {
 	p := w.anyPhone()
 	p.welcomesToMiss = 1 + w.IntN(3)
@@ -57,8 +58,8 @@ func (p *handset) limitLogin(login *invitation.Login) {
 		})
 	}
 	report(w.ms(100, 20_000), rest)
-	// Nobody else may know of a call that has not rung. Clients query such a call after two seconds, and are then asked
-	// for it.
+	// Possibly nobody else knows of a call that has not rung. Clients query such a call after two seconds, and are then
+	// asked for it.
 	report(2*time.Second, slices.DeleteFunc(slices.Clone(rest), func(w invitation.Word) bool {
 		return w.Kind != invitation.WordSent
 	}))

@@ -23,7 +23,7 @@ type node struct {
 	draining   bool      // it has given up its part of the directory
 	cutOff     bool      // it reaches less than half of the members
 	suspended  bool      // its process is paused
-	waiting    []arrival // what arrived while it was suspended
+	waiting    []arrival // the arrivals that came while it was suspended
 	quietUntil Time
 	resumedAt  Time
 	clock      time.Duration // offset of its monotonic clock

@@ -20,9 +20,9 @@ type handset struct {
 	answered   invitation.CallError // the error of the last answer
 	busy       facts.Busy           // as its user has set it
 	busyAt     Time                 // when the user set it; 0: never
-	missed     []invitation.ID      // calls that were refused as the user was busy
+	missed     []invitation.ID      // calls that were refused because the user was busy
 
-	welcomesToMiss int  // how often its connection may still break instead of a Welcome
+	welcomesToMiss int  // how often its connection may still break just before a Welcome
 	smallLogin     bool // its Login holds at most one report
 
 	talker     *talker       // nil: the app uses invitations only
@@ -181,7 +181,8 @@ func (p *handset) awaitsReport() bool {
 	})
 }
 
-// disconnect breaks the connection. The node notices after learns; the phone reconnects after again.
+// disconnect breaks the connection. learns is the delay until the node notices, and again is the delay until the phone
+// reconnects.
 func (p *handset) disconnect(learns, again time.Duration) {
 	w, n, conn := p.world, p.node, p.Conn
 	if n == nil {
@@ -219,7 +220,7 @@ func (p *handset) restart() {
 	w.after(w.ms(20, 3000), w.phone(p.User, p.Device).connect)
 }
 
-// kill ends the app. Its node notices after learns.
+// kill kills the app. learns is the delay until its node notices.
 func (p *handset) kill(learns time.Duration) {
 	w, n, conn := p.world, p.node, p.Conn
 	w.log("%s/%s: the app is killed", p.User, p.Device)

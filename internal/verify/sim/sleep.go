@@ -36,7 +36,7 @@ func (w *World) drawSleep() {
 		p.sleep(lasts)
 		for _, o := range w.phones {
 			if o != p && w.IntN(2) == 0 {
-				w.after(4*time.Second+w.ms(0, int(lasts.Milliseconds())), func() { // after those of drawPhones
+				w.after(4*time.Second+w.ms(0, int(lasts.Milliseconds())), func() { // after the events of drawPhones
 					if !o.Over {
 						o.restart()
 					}
@@ -73,7 +73,8 @@ func (p *handset) sleep(d time.Duration) {
 }
 
 // overslept reports whether the sides of a call may disagree on an accept, because a device was away for longer than
-// the contract allows: the callee's for the grace while its verdict was awaited, or any for the linger.
+// the contract allows. The limit is the grace for the callee's device while its verdict is awaited, and the linger for
+// any device.
 func (w *World) overslept(c *call) bool {
 	limit := config.Timers.Linger
 	if c.parts[c.from].Reason == invitation.CalleeLost {

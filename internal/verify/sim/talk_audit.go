@@ -14,7 +14,7 @@ const (
 	auditEvery = 7 * time.Second
 	// auditsEnd is when nobody can be in a call or busy any longer, except after a sleep.
 	auditsEnd = begin + Time(lastHangUp+5*time.Minute)
-	// idleAsk is how often homes ask each other at least. A home that has missed a change learns of it then.
+	// idleAsk is the longest interval at which homes query each other. A home that has missed a change learns of it then.
 	idleAsk = 35 * time.Second
 	// busyTime is how long the directory keeps a user busy without the home.
 	busyTime = time.Minute
@@ -34,7 +34,7 @@ func (t *talks) audit() {
 	}
 }
 
-// repairTime returns how long homes and devices may take to repeat what a fault or an absence has kept from them.
+// repairTime returns how long homes and devices may take to resend what a fault or an absence has blocked.
 func (t *talks) repairTime() time.Duration {
 	if t.world.loss > 0 {
 		return 3 * time.Minute
@@ -65,7 +65,8 @@ func (t *talks) auditPart(p *part) {
 	}
 }
 
-// goneAt returns since when the part has ended or its app is not connected; never if it is in the call.
+// goneAt returns the time since which the part has been ended or its app disconnected. It returns never if the part is
+// in the call.
 func (p *part) goneAt() Time {
 	at := cmp.Or(p.endedAt, never)
 	if last := p.app.absences[len(p.app.absences)-1]; last.until == never {

@@ -25,7 +25,7 @@ type trouble struct {
 // viewsAgree is how long nodes take to agree on the members after a fault has begun or ended.
 const viewsAgree = 5 * time.Second
 
-// noteTrouble records that a node is suspended or cut off for a time, or with 0 that its members change.
+// noteTrouble records that a node is suspended or cut off for a time. A time of 0 records a change of its members.
 func (t *talks) noteTrouble(n *node, lasts time.Duration, cut bool) {
 	if t != nil {
 		t.troubles = append(t.troubles, trouble{period{t.world.now, t.world.now.Add(lasts + viewsAgree)}, n.name(), cut})
@@ -59,7 +59,7 @@ func (t *talks) mayBeLost(p *part) bool {
 	case other == nil: // the other side has not accepted, or it has no leg and so cannot be lost
 		return slices.ContainsFunc(t.parts, func(o *part) bool { return o.id == p.id && o.side != p.side })
 	}
-	// A home does not take the word of a device that the back end has hung up.
+	// A home does not trust a device's claim that the back end has hung up.
 	return t.wasLost(other) || t.hungUp[p.id] != 0 && !t.undisturbed(p, other)
 }
 
@@ -126,7 +126,7 @@ func (t *talks) atHome(p *part, tr trouble) (periods []period) {
 // mayBeUnrecorded reports whether no home may be left to report the end of an answered part's call: its app has ended,
 // and its last home was lost or never had the answered leg. The other side is checked by itself, if it has a leg.
 func (t *talks) mayBeUnrecorded(p *part) bool {
-	// A home has told the device the end before the answer, and the next home does not take the device's word for it.
+	// A home has told the device the end before the answer, and the next home does not trust the device's claim.
 	if p.endedAt == p.answeredAt && p.End().By != p.side && p.disconnectedInCall() {
 		return true
 	}

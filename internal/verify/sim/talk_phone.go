@@ -44,7 +44,7 @@ type part struct {
 	sawPeer                                          bool // the other side was shown as connected after the answer
 
 	sent     int
-	waitsAt  Time          // when it last sent a text while all earlier ones had arrived, or when one last arrived
+	waitsAt  Time          // when a text last arrived, or was sent while no earlier text was pending
 	received map[*part]int // how many texts, by their sender
 }
 
@@ -97,7 +97,7 @@ func (a *talker) tick(at Time) {
 	}
 }
 
-// receive handles a frame of the node, after the phone has handled it for its invitations.
+// receive handles a frame from the node, after the phone has handled it for its invitations.
 func (a *talker) receive(d *invitation.Down) {
 	switch {
 	case a == nil:
@@ -125,7 +125,7 @@ func (a *talker) disconnected() {
 	}
 }
 
-// onlineSince returns when the app got the first Welcome of its connection; never if it has none.
+// onlineSince returns when the app got the first Welcome of its connection, or never if it has no connection.
 func (a *talker) onlineSince() Time { return a.absences[len(a.absences)-1].until }
 
 func (a *talker) sessionEnded() {

@@ -13,7 +13,7 @@ import (
 // The files talk_*.go add what follows the accept: legs, messages, hang-ups and busy (docs/adr/0018-calls.md). In this
 // package a call is an invitation, so its continuation is named a talk.
 
-// talks is what a world with calls has in addition. A nil *talks records nothing.
+// talks is the additional state of a world with calls. A nil *talks records nothing.
 type talks struct {
 	world   *World
 	config  legs.Config
@@ -43,8 +43,8 @@ const (
 	lastHangUp = 8 * time.Minute
 )
 
-// RunWithCalls is [Run] for a world in which most apps go on after the accept: they send messages, are busy, and hang
-// up. It has more calls, faults and absences of phones during the first minutes.
+// RunWithCalls is [Run] for a world in which most apps continue after the accept: they send messages, are busy, and
+// hang up. It has more calls, faults and absences of phones during the first minutes.
 func RunWithCalls(seed uint64, m Mutant, trace io.Writer) Result {
 	w := draw(seed, m, trace)
 	t := newTalks(w)
@@ -203,7 +203,8 @@ func (p *handset) stayAway(d time.Duration) {
 	p.awayUntil, p.stayedAway = max(p.awayUntil, p.world.now.Add(d)), p.stayedAway+d
 }
 
-// keptAway returns for how long at most the absences and faults of a world with calls have kept a phone out of reach.
+// keptAway returns the maximum time for which the absences and faults of a world with calls have kept a phone out of
+// reach.
 func (t *talks) keptAway(p *handset) (d time.Duration) {
 	if t == nil {
 		return 0

@@ -169,7 +169,7 @@ func (w *World) later(d time.Duration, a arrival) {
 	w.queue.push(event{w.now.Add(max(d, 0)), w.events, a})
 }
 
-// inOrder schedules an arrival after a time, but not before earlier ones between the same two parties.
+// inOrder schedules an arrival after a time, but not before earlier arrivals between the same two parties.
 func (w *World) inOrder(from, to any, d time.Duration, a arrival) {
 	if w.explorer != nil {
 		w.explorer.post(true, a)

@@ -155,7 +155,7 @@ func (p *Postgres) launch(logFile string) {
 	}()
 }
 
-// Stop shuts the server down in order, which closes its connections. It does nothing if the server is stopped.
+// Stop shuts the server down cleanly, which closes its connections. It does nothing if the server is stopped.
 func (p *Postgres) Stop() {
 	if p.server != nil {
 		_ = p.server.Signal(os.Interrupt) // it may have ended

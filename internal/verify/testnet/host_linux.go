@@ -78,8 +78,7 @@ func onOwnThread(do func() error) error {
 // Addr returns the host's address.
 func (h *Host) Addr() netip.Addr { return h.addr }
 
-// Enter returns the words that make a command run on the host, if they are put before it. The command keeps the
-// process id.
+// Enter returns the command prefix that makes a command run on the host. The command keeps the process id.
 func (h *Host) Enter() []string {
 	return []string{"nsenter", fmt.Sprintf("--net=/proc/%d/fd/%d", os.Getpid(), h.namespace.Fd())}
 }

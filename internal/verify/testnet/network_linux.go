@@ -14,7 +14,7 @@ const (
 	maxQueued = 4096 // packets on their way from one host to another; further packets are dropped
 )
 
-// Link describes the way between two hosts. The zero value delivers each packet at once.
+// Link describes the path between two hosts. The zero value delivers each packet at once.
 type Link struct {
 	// RoundTrip is the delay of both directions together.
 	RoundTrip time.Duration

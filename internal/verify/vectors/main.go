@@ -1,7 +1,7 @@
 // Command vectors writes sdk/conformance/machines.json: every step that the device machines of package
 // [github.com/ringfleet/ringfleet/invitation/device] can take, from every state that they can reach. The tests of the
-// other SDKs replay them, so that all languages behave the same. Run it by `go generate
-// ./internal/verify/vectors`; a test fails while the file is not what it would write.
+// other SDKs replay them, so that all languages behave the same. Run it with `go generate ./internal/verify/vectors`. A
+// test fails if the file is out of date.
 package main
 
 //go:generate go run . ../../../sdk/conformance/machines.json
@@ -30,7 +30,7 @@ func main() {
 	}
 }
 
-// render returns the file's text: JSON with one input, state or output a line, so that a change shows what it changes.
+// render returns the file's text: JSON with one input, state or output per line, so that diffs are readable.
 func render() ([]byte, error) {
 	local, err := walkLocal()
 	if err != nil {

@@ -39,7 +39,7 @@ type state struct {
 	Reason   string          `json:"reason,omitempty"`
 	Response string          `json:"response,omitempty"`
 	Settled  bool            `json:"settled,omitempty"`
-	Word     json.RawMessage `json:"word,omitempty"`    // its last word
+	Word     json.RawMessage `json:"word,omitempty"`    // its last report
 	Report   json.RawMessage `json:"report,omitempty"`  // the same for a server that may have lost the invitation
 	Resumed  json.RawMessage `json:"resumed,omitempty"` // what it adds to a repeated Send
 	Steps    [][2]int        `json:"steps"`             // by input: the next state, and the output
@@ -114,8 +114,8 @@ func encodeOutput(out device.Output, callError invitation.CallError) ([]byte, er
 	return json.Marshal(o)
 }
 
-// encodeWord returns the word as it travels; nil for none, and for one on an invitation that has no id yet: the client
-// sends no such word.
+// encodeWord returns the report in its wire format. It returns nil if there is no report, or if the invitation has no
+// id yet, because the client sends no report then.
 func encodeWord(w invitation.Word) (json.RawMessage, error) {
 	if w.Kind == invitation.NoWord || w.ID.IsZero() {
 		return nil, nil

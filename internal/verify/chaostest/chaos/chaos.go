@@ -56,7 +56,7 @@ var noise = faultproxy.Rule{
 	Reorder: 0.005,
 }
 
-// program returns the path of the node's program. It builds it from the checkout, or else returns the installed
+// program returns the path of the node's binary. It builds the binary from the checkout, or else returns the installed
 // ringfleet.
 func (c *chaosRun) program(ctx context.Context) (string, error) {
 	fmt.Fprintln(c.out, "building cmd/node")
@@ -131,12 +131,12 @@ func (c *chaosRun) close() {
 	}
 }
 
-// warmUp is the time without faults at the begin, in which the normal set-up times are measured.
+// warmUp is the time without faults at the start, in which the normal set-up times are measured.
 const warmUp = 10 * time.Second
 
-// injectFaults injects faults until there were --chaos-count, until the next one would not end before end (if that is
-// not zero), or until ctx is done. After the last one it waits for endCalm. If the nodes do not survive a fault as they
-// should, that is an error of the run. It returns true if the run may end before end.
+// injectFaults injects faults until it has injected --chaos-count of them, until the next fault would last beyond end
+// (unless end is zero), or until ctx is done. After the last fault it waits for endCalm. If the nodes do not survive a
+// fault as they should, the run gets an error. It returns true if the run may stop before end.
 func (c *chaosRun) injectFaults(ctx context.Context, r *generator.Run, end time.Time) (over bool) {
 	injector := c.injector(r)
 	injector.Begin()
@@ -281,7 +281,7 @@ func errOr(err error, lines []string) error {
 	return fmt.Errorf("the first is %s", lines[0])
 }
 
-// play makes calls while faults are injected, until there were --chaos-count faults, or --duration is over.
+// play makes calls while faults are injected, until --chaos-count faults have been injected or --duration has passed.
 func (c *chaosRun) play(ctx context.Context, r *generator.Run) {
 	if c.options.hold > 0 {
 		c.held = c.hold(ctx, r)

@@ -25,13 +25,13 @@ type holding struct {
 	chaos  *chaosRun
 	random *rand.Rand
 
-	calls      []generator.Held // invitations that rang when the fault began, and are to be answered
+	calls      []generator.Held // invitations that rang when the fault began, and will be answered
 	faultBegan time.Time        // when the fault began
 
 	mu       sync.Mutex
 	held     []generator.Held // invitations that will be answered
 	expiring []generator.Held // invitations that will expire
-	// for each invitation, the time from the begin of the fault until the node knew it again
+	// for each invitation, the time from the start of the fault until the node knew it again
 	answeredAfter []time.Duration
 	lost          map[string]int64
 }
@@ -41,17 +41,17 @@ type holdResult struct {
 	Invitations int              `json:"invitations"`
 	Pairs       int              `json:"pairs"`
 	Fault       string           `json:"fault"`
-	Ringing     int              `json:"ringing"`        // when the fault began, without those that were to expire
-	Expiring    int              `json:"expiring"`       // that were to expire about then
+	Ringing     int              `json:"ringing"`        // when the fault began, without the expiring invitations
+	Expiring    int              `json:"expiring"`       // due to expire at about that time
 	Told        int              `json:"answers"`        // successful queries of callers
-	Again       stats.Quick      `json:"again_ms"`       // time from the begin of the fault to these answers
+	Again       stats.Quick      `json:"again_ms"`       // time from the start of the fault to these answers
 	Lost        map[string]int64 `json:"lost,omitempty"` // other answers, by text
 }
 
-// Most invitations outlast the fault. The last ones are to expire at about the time of the fault.
+// Most invitations outlast the fault. The last invitations should expire at about the time of the fault.
 const (
-	holdExpire    = 4 * time.Minute // expiry of those that outlast the fault
-	holdRunOut    = 20              // one in this many is to expire
+	holdExpire    = 4 * time.Minute // expiry of the invitations that outlast the fault
+	holdRunOut    = 20              // one in this many should expire
 	leastRunOut   = 3 * time.Second
 	mostRunOut    = 15 * time.Second
 	holdRingsIn   = time.Minute
@@ -189,14 +189,15 @@ func (h *holding) queryUntilKnown(ctx context.Context, c generator.Held) {
 // queryInterval is the time between two queries for an invitation that the node did not know.
 const queryInterval = 100 * time.Millisecond
 
-// query queries an invitation once, and reports whether the node knows it. Any other answer than "it rings, with its
-// deadline" is a violation. While the nodes recover, an answer may name too late a deadline; with well it may not.
+// query queries an invitation once, and reports whether the node knows it. Any answer other than "it rings, with its
+// deadline" is a violation. While the nodes recover, an answer may name a deadline that is too late. If well is set,
+// that is a violation, too.
 func (h *holding) query(ctx context.Context, c generator.Held, well bool) bool {
 	from, until := c.Deadline()
 	asked := time.Now()
 	notice, err := c.Query(ctx)
 	at := time.Now()
-	earliest, latest := asked.Add(notice.Remaining), at.Add(notice.Remaining) // the node answered at some time between
+	earliest, latest := asked.Add(notice.Remaining), at.Add(notice.Remaining) // the node answered between these times
 	tolerance := generator.Slack + h.run.Lag()
 	var lost string
 	switch {

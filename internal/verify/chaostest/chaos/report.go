@@ -27,13 +27,13 @@ type result struct {
 
 // faultResult describes one fault. Its JSON names are stable.
 type faultResult struct {
-	T       float64 `json:"t"` // seconds from the begin of the run
+	T       float64 `json:"t"` // seconds from the start of the run
 	Kind    string  `json:"kind"`
 	Node    string  `json:"node"` // "" for all nodes
 	What    string  `json:"what"`
 	Seconds float64 `json:"seconds"`   // until the fault ended, and its node was started again
 	Settled float64 `json:"settled_s"` // from then until all nodes saw each other and had all their shards
-	// from the begin of the fault until set-up times were normal; missing: not before the next fault
+	// from the start of the fault until set-up times were normal; missing if they were not normal before the next fault
 	Recovered *float64 `json:"recovered_s,omitempty"`
 	Again     *float64 `json:"recovered_after_end_s,omitempty"`
 }

@@ -30,7 +30,7 @@ func (s *setups) add(due time.Time, took time.Duration) {
 	}
 }
 
-// When set-up times count as normal after a fault.
+// The criteria for normal set-up times after a fault.
 const (
 	recoverySlot  = time.Second           // their p99 is computed for each slot
 	recoverySlots = 3                     // after this many normal slots in a row, recovery ended at the first of them
@@ -72,7 +72,8 @@ func (s *setups) normal(begin time.Time, all []faults.Record) time.Duration {
 	return most
 }
 
-// recovery returns how long after from set-up times were normal again; false if they were not before until.
+// recovery returns how long after from set-up times were normal again. It returns false if they were not normal before
+// until.
 func (s *setups) recovery(from, until time.Time, normal time.Duration) (time.Duration, bool) {
 	most := normal + recoveryMore
 	run := 0

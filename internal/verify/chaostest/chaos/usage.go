@@ -26,7 +26,7 @@ type resources struct {
 	collected float64 // time of the last garbage collection, in seconds since 1970
 }
 
-// nodeAfter is what a node has not freed after the run. Its JSON names are stable.
+// nodeAfter describes the resources that a node has not freed after the run. Its JSON names are stable.
 type nodeAfter struct {
 	Node    string    `json:"node"`
 	Before  resources `json:"before"`
@@ -76,8 +76,8 @@ func usageOf(ctx context.Context, n *fleet.Node) (resources, error) {
 	return u, nil
 }
 
-// What a node may use more than before the first user connected: goroutines of connections to other nodes, and memory
-// that it keeps for reuse.
+// How much more a node may use than before the first user connected. The allowance covers the goroutines of connections
+// to other nodes, and memory that the node keeps for reuse.
 const (
 	moreGoroutines = 20
 	moreHeap       = 16 << 20
@@ -116,7 +116,7 @@ const (
 	usageInterval = 500 * time.Millisecond
 )
 
-// awaitCleanNodes waits until all nodes have freed everything, or time is over, and returns what is left. With
+// awaitCleanNodes waits until all nodes have freed everything, or the timeout expires, and returns what is left. With
 // --chaos-idle it waits until every node has collected its garbage, and checks memory, too.
 func (c *chaosRun) awaitCleanNodes(ctx context.Context) []nodeAfter {
 	begin := time.Now()
@@ -137,7 +137,7 @@ func (c *chaosRun) awaitCleanNodes(ctx context.Context) []nodeAfter {
 	return all
 }
 
-// update checks the node again, and reports whether it has freed everything. With heap, its garbage must have been
+// update checks the node again, and reports whether it has freed everything. If heap is set, its garbage must have been
 // collected after everything else was free.
 func (a *nodeAfter) update(ctx context.Context, n *fleet.Node, before resources, after time.Duration, heap bool) bool {
 	if a.done {

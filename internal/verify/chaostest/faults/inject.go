@@ -16,8 +16,8 @@ import (
 type Injector struct {
 	Fleet *fleet.Fleet
 	Log   *Log
-	// Noise is the rule for messages between all nodes when there is no other fault. It needs a proxied fleet, as
-	// faults of the network do.
+	// Noise is the rule for messages between all nodes when there is no other fault. It needs a proxied fleet, just as
+	// network faults do.
 	Noise faultproxy.Rule
 	// Changed, if set, is called when a fault begins and when it has ended.
 	Changed func(Record)
@@ -55,8 +55,8 @@ func (i *Injector) heal() {
 }
 
 // Run injects the faults of a schedule, one after the other, as long as more returns true for the next one. When ctx is
-// done, the current fault ends at once. It returns an error if a node could not be started again or ended by itself, or
-// if the nodes did not form one cluster again.
+// done, the current fault ends at once. It returns an error if a node could not be started again or exited by itself,
+// or if the nodes did not form one cluster again.
 func (i *Injector) Run(ctx context.Context, s *Schedule, more func(Fault) bool) error {
 	for fault := s.Next(); more(fault); fault = s.Next() {
 		if !wait(ctx, fault.Wait) {
@@ -101,8 +101,8 @@ func (i *Injector) Inject(ctx context.Context, fault Fault) error {
 	return nil
 }
 
-// settle waits until all nodes form one cluster, and checks again a little later: at the first check a node may not
-// have processed its latest view.
+// settle waits until all nodes form one cluster, and checks again a little later, because at the first check a node may
+// not have processed its latest view.
 func (i *Injector) settle(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()

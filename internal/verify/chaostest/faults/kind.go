@@ -14,7 +14,7 @@ type Kind uint8
 const (
 	Kill      Kind = iota // kill -9, started again at once under its name
 	Crash                 // kill -9, started again after a while
-	Drain                 // SIGTERM, started again when it has ended
+	Drain                 // SIGTERM, started again when it has exited
 	Pause                 // SIGSTOP, SIGCONT after a while
 	Partition             // cut off from all other nodes for a while
 	OneWay                // cut off in one direction for a while
@@ -30,7 +30,7 @@ type kindFacts struct {
 	weight int
 	// least and most are the range of the duration. Each doubling is equally likely.
 	least, most time.Duration
-	// takeover is how long after the begin of the fault its consequences must have ended (docs/spec.md §7, P2).
+	// takeover is how long after the start of the fault its consequences must have ended (docs/spec.md §7, P2).
 	takeover time.Duration
 	about    string
 }
@@ -65,7 +65,7 @@ type Weights [kinds]int
 // Network reports whether there are faults of the network, which need a proxied fleet.
 func (w Weights) Network() bool { return w[Partition]+w[OneWay]+w[Link] > 0 }
 
-// maxWeight limits a weight, as the length of a round is the sum of the weights.
+// maxWeight limits a weight, because the length of a round is the sum of the weights.
 const maxWeight = 1000
 
 // DefaultWeights returns weights that include every kind.

@@ -10,16 +10,16 @@ import (
 type Record struct {
 	Fault
 	Node    string    // the name of the node; "" for all
-	Began   time.Time // by the clock of this process, as Ended and Settled
+	Began   time.Time // by the clock of this process, like Ended and Settled
 	Ended   time.Time // when the node answers or is reachable again; zero: not yet
 	Settled time.Time // when all nodes see each other and no shard is moving; zero: not yet
 }
 
-// Takeover returns until when the fault may delay events (docs/spec.md §7, P2), without the additional second that the
-// contract allows. For a fault that may not delay any it returns the begin.
+// Takeover returns the time until which the fault may delay events (docs/spec.md §7, P2), without the additional second
+// that the contract allows. For a fault that must not delay events, it returns the start of the fault.
 func (r *Record) Takeover(now time.Time) time.Time {
 	from := r.Began
-	if r.Kind == All { // no node is there to recover before
+	if r.Kind == All { // no node can recover before the fault has ended
 		if from = r.Ended; from.IsZero() {
 			from = now
 		}

@@ -45,9 +45,9 @@ type ScheduleConfig struct {
 	Seed    uint64
 	Nodes   int // 1 or more
 	Weights Weights
-	// Every is the average time without faults between two; it varies from half to one and a half of that.
+	// Every is the average time between two faults. The actual time varies from 0.5 to 1.5 times this value.
 	Every time.Duration
-	// Longest limits the duration of faults; 0: as their kind says.
+	// Longest limits the duration of faults. If it is 0, the range of each kind applies.
 	Longest time.Duration
 }
 

@@ -1,7 +1,7 @@
 // Package host runs the pure machines of one node for tests: homes with their calls, invitations and a part of the
-// directory. It does the host's duties of the packages home and call that are the same in every test: it creates
-// machines, routes inputs to them, carries out their effects, and drops them. Package actors/homes does the same in
-// production.
+// directory. It does the work that the packages home and call require of their host, which is the same in every test:
+// it creates machines, routes inputs to them, carries out their effects, and drops them. Package actors/homes does the
+// same in production.
 //
 // A [Node] has no clock, no network and no goroutine. Its [Environment] decides what time it is and when a message
 // arrives: package sim draws that from a seed or tries every order, and package play follows a script.
@@ -40,7 +40,7 @@ type Observer interface {
 	// AfterHome and AfterInvitation are called after each input of a machine, also after its last input.
 	AfterHome(*Home)
 	AfterInvitation(*Invitation)
-	// DirectoryAnswers is called before the directory sends out in response to in.
+	// DirectoryAnswers is called before the directory sends the message out in response to the message in.
 	DirectoryAnswers(in, out *facts.Message)
 	// Expired is called for each [home.Effect] with Expired.
 	Expired(*invitation.View)
@@ -58,11 +58,11 @@ type Actor[M Machine, K comparable] struct {
 	Key     K
 	Calls   *call.Home // of a home's device; nil: it has none
 	Dropped bool       // the machine is done, and the node has removed it
-	// Timer is free for an environment that sets a timer for each machine instead of calling [Node.Tick].
+	// Timer is reserved for an environment that sets a timer for each machine instead of calling [Node.Tick].
 	Timer invitation.Time
 }
 
-// Deadline returns when the actor needs an update; 0: never.
+// Deadline returns when the actor needs an update, or 0 for never.
 func (a *Actor[M, K]) Deadline() invitation.Time {
 	if a.Calls == nil {
 		return a.Machine.Deadline()

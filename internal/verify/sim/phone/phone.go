@@ -25,7 +25,7 @@ type Phone struct {
 	Conn   uint64          // the current connection; 0: none
 	Over   bool            // its session has ended: it does not reconnect by itself
 	Stamp  uint64          // of its login; 0: it never logged in
-	Now    invitation.Time // of what is to happen next; without it, times are not kept
+	Now    invitation.Time // the time of the next input; if it is unset, times are not tracked
 
 	logins       uint32 // since the last Welcome
 	requests     uint64
@@ -50,7 +50,7 @@ type Line struct {
 	ID    invitation.ID   // zero until the send is answered
 	Key   string          // the caller's send key
 	Send  invitation.Call // the caller's send
-	Until invitation.Time // when its state ends by itself; 0: unknown
+	Until invitation.Time // when its state times out; 0 if unknown
 	Reply string          // what the callee's application responded
 	Lost  bool            // another user of its group has answered
 	// Overdue is set if the phone has slept for longer than the time for a response.
@@ -81,7 +81,7 @@ type Result struct {
 
 // Output is what a phone sends and reports after an input.
 type Output struct {
-	Ups     []invitation.Up // to say, in order, if it is connected
+	Ups     []invitation.Up // messages to send, in order, if it is connected
 	Events  []Event
 	Results []Result
 	Ending  *invitation.Ending // the server ended the connection: the host drops it
@@ -116,8 +116,7 @@ func (p *Phone) Keyed(key string) *Line {
 	return nil
 }
 
-// Login connects and returns what to say first. The calls that are unanswered follow it: see
-// Repeat.
+// Login connects and returns the first message to send. The unanswered requests follow it; see Repeat.
 func (p *Phone) Login(conn uint64) *invitation.Login {
 	p.Conn = conn
 	login := &invitation.Login{
@@ -135,8 +134,8 @@ func (p *Phone) Login(conn uint64) *invitation.Login {
 // Lose loses the connection.
 func (p *Phone) Lose() { p.Conn = 0 }
 
-// Repeat returns the unanswered requests, to be sent again, without the sends of invitations that have ended: these
-// would ring anew.
+// Repeat returns the unanswered requests, to be sent again, without the sends of invitations that have ended, because
+// those sends would ring again.
 func (p *Phone) Repeat() []invitation.Up {
 	p.calls = slices.DeleteFunc(slices.Clone(p.calls), func(c pending) bool {
 		l := p.Keyed(c.key)
@@ -202,7 +201,7 @@ func (p *Phone) Cancel(l *Line) (Output, invitation.CallError) {
 func (p *Phone) Accept(l *Line, response string) (Output, invitation.CallError) {
 	out, err := l.Remote.Accept()
 	if err == invitation.OK {
-		l.Until = 0 // of what it was
+		l.Until = 0 // the deadline belonged to the previous state
 	}
 	return p.reply(l, out.Request, response), err
 }
@@ -229,7 +228,7 @@ func (p *Phone) call(l *Line, call invitation.Call, o *Output) {
 	o.Ups = append(o.Ups, invitation.Up{Call: &call})
 }
 
-// Take takes one thing that the server says.
+// Take handles one message from the server.
 func (p *Phone) Take(d *invitation.Down) Output {
 	var out Output
 	switch {
@@ -371,8 +370,8 @@ func (p *Phone) applyOutput(l *Line, m device.Output, out *Output) {
 	}
 }
 
-// cancelOthers cancels the invitations of a group of which one was confirmed. As a phone confirms none that it has
-// canceled, it confirms one at most.
+// cancelOthers cancels the other invitations of a group after one was confirmed. A phone never confirms an invitation
+// that it has canceled, so it confirms at most one.
 func (p *Phone) cancelOthers(l *Line, out *Output) {
 	for _, o := range slices.Clone(p.lines) {
 		if o.Local == nil || o == l || o.Send.Group != l.Send.Group || o.Lost {

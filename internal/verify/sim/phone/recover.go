@@ -8,7 +8,7 @@ import (
 
 // The recovery of a server that has lost its state.
 
-// remaining returns the time until the state ends by itself, 0 if unknown.
+// remaining returns the time until the state times out, or 0 if unknown.
 func (l *Line) remaining(now invitation.Time) time.Duration {
 	if l.Until == 0 {
 		return 0
@@ -16,7 +16,7 @@ func (l *Line) remaining(now invitation.Time) time.Duration {
 	return max(time.Millisecond, l.Until.Sub(now))
 }
 
-// report returns what the phone says of an invitation when it resumes, or is asked.
+// report returns the report that the phone sends for an invitation when it resumes or is asked.
 func (l *Line) report(now invitation.Time) invitation.Word {
 	if l.Local != nil {
 		return l.Local.Report(l.remaining(now))
@@ -24,7 +24,7 @@ func (l *Line) report(now invitation.Time) invitation.Word {
 	return l.Remote.Report(l.remaining(now), l.Reply)
 }
 
-// resumed returns a call as it is repeated: a send has its state.
+// resumed returns a request in the form in which it is retried. A retried send includes its state.
 func (p *Phone) resumed(c *pending) invitation.Call {
 	call := c.call
 	if l := p.Keyed(c.key); call.Request == invitation.Send && l != nil {
@@ -65,7 +65,8 @@ func (p *Phone) report(id invitation.ID, side invitation.Side, out *Output) {
 	}
 }
 
-// retell says what the phone knows of an invitation that it sent. One that lives it sends again.
+// retell reports what the phone knows about an invitation that it sent. If the invitation is live, the phone sends it
+// again.
 func (p *Phone) retell(r *invitation.Retell, out *Output) {
 	if r.Side != invitation.Caller {
 		p.report(r.ID, r.Side, out)

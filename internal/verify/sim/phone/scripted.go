@@ -75,7 +75,7 @@ func (p *Scripted) Restore(l *Line) {
 	}
 }
 
-// Take handles a message of the server.
+// Take handles a message from the server.
 func (p *Scripted) Take(d *invitation.Down) Output {
 	var out Output
 	n := d.Notice
@@ -96,7 +96,8 @@ func (p *Scripted) Take(d *invitation.Down) Output {
 	return out
 }
 
-// endSession ends the live invitations, except those that the phone has confirmed: the callee decides these.
+// endSession ends the live invitations, except those that the phone has confirmed, because the callee decides their
+// outcome.
 func (p *Scripted) endSession(out *Output) {
 	p.calls = nil
 	for _, l := range slices.Clone(p.lines) {

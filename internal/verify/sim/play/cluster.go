@@ -67,7 +67,8 @@ func (c *Cluster) FromDevice(d facts.Device, conn uint64, up *invitation.Up) {
 	}
 }
 
-// Kill loses a user's node, and with it the connections. The next device of the user that connects starts it again.
+// Kill simulates the loss of a user's node and its connections. The next device of the user that connects starts the
+// node again.
 func (c *Cluster) Kill(u invitation.User) {
 	killed := c.nodeOf(u)
 	c.nodes = slices.DeleteFunc(c.nodes, func(n *node) bool { return n == killed })
@@ -100,7 +101,7 @@ func (c *Cluster) Homes() (all []home.Device) {
 	return all
 }
 
-// Deadline returns when Tick is due; 0: never.
+// Deadline returns when Tick is due, or 0 for never.
 func (c *Cluster) Deadline() (next invitation.Time) {
 	for _, n := range c.nodes {
 		next = invitation.Earliest(next, n.Deadline())
