@@ -93,7 +93,7 @@ func TestSavedToken(t *testing.T) {
 	}
 }
 
-// TestIDsWithADash: an id may begin with -, like those of groups in some messengers.
+// TestIDsWithADash: an id may begin with -, like the ids of groups in some messengers.
 func TestIDsWithADash(t *testing.T) {
 	_, ringctl := apiNode(t)
 	for _, args := range []string{

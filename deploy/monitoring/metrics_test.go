@@ -100,7 +100,7 @@ func (nowhere) Shutdown(context.Context) error { return nil }
 // Deliver implements events.Sink.
 func (nowhere) Deliver(context.Context, []events.Encoded) error { return nil }
 
-// server publishes a key, as one metric exists only if the node fetches keys.
+// server publishes a key, because one metric exists only if the node fetches keys.
 func server(t *testing.T) *httptest.Server {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -112,7 +112,7 @@ func server(t *testing.T) *httptest.Server {
 	return s
 }
 
-// clientTLS returns a certificate, as one metric exists only with TLS.
+// clientTLS returns a certificate, because one metric exists only with TLS.
 func clientTLS(t *testing.T) *ringfleet.TLS {
 	t.Helper()
 	s := httptest.NewTLSServer(nil)

@@ -20,7 +20,7 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// How TestKubernetes judges: by what each pod shows in /status, and by the load generator.
+// This file has the checks of TestKubernetes. They use each pod's /status and the results of the load generator.
 
 const (
 	pollPods       = 500 * time.Millisecond
@@ -32,7 +32,7 @@ type podState struct {
 	name     string
 	restarts int32
 	endpoint bool     // Kubernetes sends clients to it
-	ready    bool     // the node says so, which comes earlier
+	ready    bool     // the node's own readiness, which comes earlier
 	serving  []string // the members that serve, as the node sees them
 }
 
@@ -204,8 +204,8 @@ var (
 		`^  P1 one outcome: (Canceled|Refused|Failure) \w* on the caller's side, (Canceled|Refused|Failure) `)
 )
 
-// fitsOutage reports whether the loss of all nodes explains the calls that were lost. Only those that were in progress
-// may be lost, and those are fewer than begin in three seconds.
+// fitsOutage reports whether the loss of all nodes explains the calls that were lost. Only calls that were in progress
+// may be lost, and there are fewer of them than the calls that start in three seconds.
 func (r loadResult) fitsOutage() bool {
 	for _, line := range violation.FindAllString(r.said, -1) { // the generator prints some violations of each kind
 		if !notRung.MatchString(line) && !twoKinds.MatchString(line) {

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// What TestKubernetes adds to the bare Kubernetes of kubernetes/run: images, DNS and the manifests.
+// This file adds images, DNS and the manifests to the bare Kubernetes of kubernetes/run, for TestKubernetes.
 
 // mustRun runs a command and returns its output.
 func mustRun(t *testing.T, cmd *exec.Cmd) string {

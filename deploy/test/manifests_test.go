@@ -353,7 +353,8 @@ func TestRestricted(t *testing.T) {
 	}
 }
 
-// TestMemory compares GOMEMLIMIT with the memory limits. GOMAXPROCS is not set, as Go follows the container's limit.
+// TestMemory compares GOMEMLIMIT with the memory limits. GOMAXPROCS is not set, because Go follows the container's
+// limit.
 func TestMemory(t *testing.T) {
 	for _, p := range nodes(t) {
 		if p.overlay == loadtest {

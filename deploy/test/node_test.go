@@ -248,7 +248,8 @@ func TestSettings(t *testing.T) {
 		if err := check(); err != nil {
 			t.Errorf("%s: the node refuses its settings: %v", p.overlay, err)
 		}
-		// What Kubernetes adds for a service named ringfleet unless service links are off, as in a pod of one's own.
+		// Kubernetes adds these variables for a service named ringfleet unless service links are off, for example in a pod
+		// that an operator has written.
 		if err := check("RINGFLEET_SERVICE_HOST=10.0.0.1", "RINGFLEET_PORT_8080_TCP=tcp://10.0.0.1:8080"); err != nil {
 			t.Errorf("%s: with service links the node refuses its settings: %v", p.overlay, err)
 		}

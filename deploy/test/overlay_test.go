@@ -159,7 +159,7 @@ func TestAutoscalerTakesOver(t *testing.T) {
 		lastApplied []byte
 		sets        string
 	}{
-		"as it is":          {encode(before), `"replicas":null`}, // which Kubernetes makes 1: the test bites
+		"as it is":          {encode(before), `"replicas":null`}, // Kubernetes turns null into 1, so the test can fail
 		"after the command": {nil, ""},
 	} {
 		patch, err := strategicpatch.CreateThreeWayMergePatch(tt.lastApplied, encode(after), encode(live), schema, true)

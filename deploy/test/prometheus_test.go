@@ -21,8 +21,8 @@ import (
 	"time"
 )
 
-// start starts a program that is ended with the test, and waits for some lines of what it says, one after the other. It
-// returns what their groups match.
+// start starts a program that is stopped when the test ends, and waits for output lines that match the patterns in
+// order. It returns the submatches.
 func start(t *testing.T, lines []*regexp.Regexp, name string, args ...string) []string {
 	t.Helper()
 	cmd := exec.Command(name, args...)
@@ -63,7 +63,7 @@ func start(t *testing.T, lines []*regexp.Regexp, name string, args ...string) []
 }
 
 // TestPrometheus has a real Prometheus scrape three nodes under load, with the alerts: each query of the dashboard and
-// each alert is evaluated without an error, and the queries give something.
+// each alert is evaluated without an error, and the queries return data.
 func TestPrometheus(t *testing.T) {
 	prometheus, err := exec.LookPath("prometheus")
 	if err != nil {
@@ -157,7 +157,7 @@ func (a api) testQueries(t *testing.T) {
 				t.Errorf("panel %s: nothing comes of %s", panel.Title, target.Expr)
 			}
 			numbers := slices.ContainsFunc(data.Result, func(r struct{ Value [2]any }) bool { return r.Value[1] != "NaN" })
-			if len(data.Result) > 0 && !numbers { // a node on which no deadline came, say, has none
+			if len(data.Result) > 0 && !numbers { // for example, a node without an expired deadline has none
 				t.Errorf("panel %s: no number comes of %s", panel.Title, target.Expr)
 			}
 		}

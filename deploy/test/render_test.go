@@ -109,12 +109,12 @@ var tree = sync.OnceValues(func() (string, error) {
 		return dir, err
 	}
 	make := exec.Command("bash", filepath.Join(dir, "make-secrets"), filepath.Join(dir, "overlays", production, "secrets"))
-	make.Env = append(os.Environ(), "KUBECONFIG="+os.DevNull) // it is to ask no cluster of whoever runs this
+	make.Env = append(os.Environ(), "KUBECONFIG="+os.DevNull) // keeps it away from the developer's cluster
 	made, err := make.CombinedOutput()
 	if err != nil {
 		return dir, fmt.Errorf("make-secrets: %w: %s", err, made)
 	}
-	// What make-secrets makes for nodes will do for clients here.
+	// The certificates that make-secrets creates for nodes also serve for clients here.
 	return dir, os.CopyFS(filepath.Join(extra, "secrets"), os.DirFS(filepath.Join(dir, "overlays", production, "secrets")))
 })
 
@@ -236,7 +236,7 @@ func TestKinds(t *testing.T) {
 	}
 }
 
-// TestDecodingBites shows what the decoder refuses.
+// TestDecodingBites checks that the decoder rejects invalid objects.
 func TestDecodingBites(t *testing.T) {
 	good := "apiVersion: v1\nkind: Service\nmetadata:\n  name: s\nspec:\n  clusterIP: None\n"
 	if _, err := decode([]byte(good)); err != nil {

@@ -23,15 +23,15 @@ import (
 
 var rolling = flag.String("rolling", "", "restart real nodes under load: short or full (make rolling-test)")
 
-// TestRolling restarts three nodes one after the other, as a StatefulSet does, while a load outlasts it: no call fails,
-// no promise is broken, and clients are told before they lose a connection. Entrypoint and signal are the Dockerfile's;
-// environment, secrets, probes, grace period and the order of things are those of the rendered overlay. What is not:
-// each pod has an address of its own of 127.0.0.0/8 instead of a network, and the names of the services are resolved by
-// the test.
+// TestRolling restarts three nodes one after the other under load, as a StatefulSet does. No call may fail, no promise
+// may be broken, and clients must be told before they lose a connection. The entrypoint and the signal come from the
+// Dockerfile. The environment, secrets, probes, grace period and order of steps come from the rendered overlay. Two
+// things differ from Kubernetes: each pod has its own address in 127.0.0.0/8 instead of a network, and the test
+// resolves the names of the services.
 //
-// Then the same with SIGKILL in place of preStop and SIGTERM. Calls survive that, too, as their devices bring them
-// back; what is lost is that clients are told. That this test would see a call that fails, nodes show that are killed
-// and whose recovery is broken.
+// The test then repeats the restart with SIGKILL instead of preStop and SIGTERM. Calls survive that too, because their
+// devices restore them, but clients are not told in advance. Finally it kills nodes whose recovery is broken, to show
+// that it would notice a failed call.
 func TestRolling(t *testing.T) {
 	if *rolling != "short" && *rolling != "full" {
 		t.Skip("make rolling-test runs this")
@@ -202,7 +202,7 @@ func (k *kubelet) start(i int) {
 	p.env = map[string]string{}
 	for name, value := range k.pod.env {
 		value = strings.ReplaceAll(value, podName, k.name(i))
-		if strings.HasSuffix(name, "_ADDRESS") { // all addresses of the pod are its one
+		if strings.HasSuffix(name, "_ADDRESS") { // the pod has a single IP address
 			_, port, err := net.SplitHostPort(value)
 			if err != nil {
 				k.Fatal(err)
@@ -227,7 +227,7 @@ func (k *kubelet) start(i int) {
 		k.Fatal(err)
 	}
 	go func() {
-		_ = r.command.Wait() // what it ended with is in its state
+		_ = r.command.Wait() // its state has the exit status
 		_ = log.Close()
 		close(r.ended)
 	}()

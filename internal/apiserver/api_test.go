@@ -201,7 +201,7 @@ func TestDeadlineOfTheCaller(t *testing.T) {
 	}
 }
 
-// TestBodiesThatAreNone: the error for a malformed body has the place of the error, but does not quote the body.
+// TestBodiesThatAreNone: the error for a malformed body has the position of the error, but does not quote the body.
 func TestBodiesThatAreNone(t *testing.T) {
 	const isJSON = "application/json"
 	w := newWorld(t, "", nil)
@@ -289,7 +289,7 @@ func TestRefusals(t *testing.T) {
 	if len(w.backend.to) != 0 {
 		t.Error("the backend was asked")
 	}
-	w.http.Close() // what is logged after an answer is logged
+	w.http.Close() // waits until the requests are logged
 	if got := strings.Count(w.logged(), "msg=api "); got != 10 {
 		t.Errorf("%d of 10 refusals are logged: %s", got, w.logged())
 	}

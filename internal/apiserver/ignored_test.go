@@ -19,7 +19,7 @@ import (
 
 const warning = "Ringfleet-Warning"
 
-// obliging is a backend at which SetUserBusy, SendInvitation and GetUser succeed.
+// obliging is a backend on which SetUserBusy, SendInvitation and GetUser succeed.
 type obliging struct {
 	*backend
 	t *testing.T

@@ -36,7 +36,7 @@ func TestDeadlinesHoldOnTheWay(t *testing.T) {
 				Name: name, Cluster: &ringfleet.ClusterConfig{Link: memory, Members: members},
 			})
 		}
-		time.Sleep(time.Minute) // what the shards had before they were taken is over
+		time.Sleep(time.Minute) // until the shards have finished their takeover
 		callers := make([]*client.Client, 8)
 		for i := range callers {
 			callers[i] = dial(t, nodes["a"], client.Options{User: invitation.User(fmt.Sprint("caller", i)), Device: "d"})

@@ -154,8 +154,8 @@ func TestHangUpNamesTheWrongField(t *testing.T) {
 	}
 }
 
-// TestCallEndedOutlivesItsNode: the back end is down, so the ended of the invitation and the call_ended both wait on the
-// caller's node when that is lost.
+// TestCallEndedOutlivesItsNode: the back end is down, so the events ended and call_ended are both still queued on the
+// caller's node when that node is lost.
 func TestCallEndedOutlivesItsNode(t *testing.T) {
 	callCluster(t, func(t *testing.T, f *fleet, b *backEnd, nodes []*ringfleet.Node) {
 		b.down.Store(true)

@@ -139,7 +139,7 @@ func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 		}
 		<-ringing
 		f.kill("b")
-		time.Sleep(10 * time.Second) // all have taken over what was b's, and the API says so
+		time.Sleep(10 * time.Second) // until the others have taken over from b
 		ask := &apipb.GetInvitationRequest{InvitationId: local.ID().String()}
 		if fail := call(t, a, "InvitationService/GetInvitation", ask,
 			new(apipb.GetInvitationResponse)); fail.Code != "unavailable" {
@@ -151,7 +151,7 @@ func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 			!errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("it stands as %+v, %v", v, err)
 		}
-		refused := 0 // a flood of questions has a bound, and leaves room for others
+		refused := 0 // concurrent queries are bounded, which leaves room for other requests
 		answers := make(chan error)
 		for range 1_500 {
 			go func() {

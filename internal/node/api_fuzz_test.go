@@ -58,7 +58,7 @@ func FuzzAPI(f *testing.F) {
 		r.Header.Set("Content-Type", "application/json")
 		typed(t, handler, r, body)
 		r = httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody)
-		r.URL.RawQuery = body // what is no query, too
+		r.URL.RawQuery = body // even an invalid query
 		typed(t, handler, r, body)
 	})
 }

@@ -47,7 +47,7 @@ func TestAPISendsToGroup(t *testing.T) {
 			names[i] = string(u)
 		}
 		request := &apipb.SendGroupRequest{Caller: string(alice), Key: "order-17", Callees: names[:3], Content: "who drives?"}
-		for _, node := range nodes { // again, elsewhere too: the same
+		for _, node := range nodes { // a retry on any node has the same result
 			out := new(apipb.SendGroupResponse)
 			must(t, node, "GroupService/SendGroup", request, out)
 			if len(out.GetGroup().GetInvitations()) != 3 || len(out.GetNotCalled()) != 0 {

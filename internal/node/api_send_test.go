@@ -65,7 +65,7 @@ func TestAPISends(t *testing.T) {
 			t.Errorf("the callee is shown %q in %q", remote.Content(), remote.ChannelID())
 		}
 		synctest.Wait()
-		for _, node := range nodes { // again, elsewhere too: the same
+		for _, node := range nodes { // a retry on any node has the same result
 			if again, f := send(t, node, request); f.Code != "" || again.GetId() != id ||
 				again.GetStage() != apipb.Stage_STAGE_RINGING {
 				t.Errorf("sent again at %s: %v, %+v", node.Name(), again, f)
@@ -213,8 +213,8 @@ func TestAPISendsBesideThePhone(t *testing.T) {
 	}
 }
 
-// TestNobodyIsOnlineByTheAPI calls a user whose only device is that of the API: the back end receives callee_offline at
-// once, and the caller the failure at the end. A device that connects meanwhile rings.
+// TestNobodyIsOnlineByTheAPI calls a user whose only device is the API's device: the back end receives callee_offline
+// at once, and the caller the failure at the end. A device that connects meanwhile rings.
 func TestNobodyIsOnlineByTheAPI(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &backEnd{}
@@ -254,7 +254,7 @@ func TestNobodyIsOnlineByTheAPI(t *testing.T) {
 	})
 }
 
-// TestAPIOutcomesOfSends has the other outcomes of invitations from the API.
+// TestAPIOutcomesOfSends covers the other outcomes of invitations from the API.
 func TestAPIOutcomesOfSends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})
@@ -277,7 +277,8 @@ func TestAPIOutcomesOfSends(t *testing.T) {
 	})
 }
 
-// TestAPITakesUUIDs: an app that knows a call by its UUID, as CallKit does, can have it looked up and canceled by that.
+// TestAPITakesUUIDs: an app that knows a call by its UUID, as CallKit does, can use the UUID to look the call up and
+// cancel it.
 func TestAPITakesUUIDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})

@@ -20,7 +20,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// dispatch is a back end that calls on behalf of a user whom node b has, in a cluster of a, b and c.
+// dispatch is a back end that calls on behalf of a user whom node b owns, in a cluster of a, b and c.
 type dispatch struct {
 	t      *testing.T
 	f      *fleet

@@ -26,7 +26,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// unlimited is a node whose bounds do not bind.
+// unlimited starts a node whose limits are too high to matter.
 func unlimited(b *testing.B, config ringfleet.Config) *ringfleet.Node {
 	b.Helper()
 	config.Gateway = gateway.Config{FrameRate: 1e6, FrameBurst: 1e6, LoginRate: 1e6}
@@ -94,11 +94,12 @@ func BenchmarkInProcessCall(b *testing.B) {
 	}
 }
 
-// BenchmarkGrowing measures what a call costs while more and more actors live. Users log in, in process, and random
-// pairs of all of them make accepted calls, 256 at once. Run it with -benchtime 1x; ACTORS bounds how many live, by
-// default 1,000,000. cpu-µs/at-1000 is the CPU time of node and clients for each call while 1,000 users are logged in,
-// and so on; ratio is the last of these to the first. gc-ms/at-1000 is the CPU time of one garbage collection then, of
-// which there is one each time that twice what lives was allocated (at GOGC=200), or two minutes have gone.
+// BenchmarkGrowing measures what a call costs as the number of live actors grows. Users log in, in process, and random
+// pairs of them make accepted calls, 256 at once. Run it with -benchtime 1x. ACTORS limits the number of live actors,
+// by default to 1,000,000. cpu-µs/at-1000 is the CPU time of node and clients per call while 1,000 users are logged in,
+// and so on. ratio is the last of these figures divided by the first. gc-ms/at-1000 is the CPU time of one garbage
+// collection at that size. A collection runs whenever twice the live heap has been allocated (at GOGC=200), or after
+// two minutes.
 func BenchmarkGrowing(b *testing.B) {
 	most := 1_000_000
 	if n, err := strconv.Atoi(os.Getenv("ACTORS")); err == nil {
@@ -139,7 +140,7 @@ func BenchmarkGrowing(b *testing.B) {
 	}
 }
 
-// callRandomly makes accepted calls between random clients, so many at once, from and to anybody.
+// callRandomly makes accepted calls between random clients, atOnce at a time.
 func callRandomly(b *testing.B, clients []*client.Client, calls, atOnce int) {
 	b.Helper()
 	var left, failed atomic.Int64

@@ -26,7 +26,7 @@ func TestCrashUnderLoad(t *testing.T) {
 			t.Logf("kill %s: %5d calls in %v", name, c.done.Load()-before, time.Since(start).Round(time.Millisecond))
 		}
 		c.end()
-		time.Sleep(10 * time.Minute) // until all has been forgotten
+		time.Sleep(10 * time.Minute) // until all state has expired
 		for _, n := range f.nodes {
 			s := n.Status()
 			if s.Sessions != 0 || s.Invitations["RINGING"]+s.Invitations["ENDED"] != 0 {
@@ -58,7 +58,7 @@ func TestShortCutsUnderLoad(t *testing.T) {
 			t.Logf("cut %s for %v: %5d calls", name, lasts, c.done.Load()-before)
 		}
 		c.end()
-		time.Sleep(10 * time.Minute) // until all has been forgotten
+		time.Sleep(10 * time.Minute) // until all state has expired
 		f.end()
 	})
 }
@@ -96,7 +96,7 @@ func TestPartitionUnderLoad(t *testing.T) {
 				if late := c.late.Load(); late > c.done.Load()/1_000 {
 					t.Errorf("of %d accepts, %d were not confirmed in time", c.done.Load(), late)
 				}
-				time.Sleep(10 * time.Minute) // until all has been forgotten
+				time.Sleep(10 * time.Minute) // until all state has expired
 				for _, n := range f.nodes {
 					s := n.Status()
 					if s.Sessions != 0 || s.Invitations["RINGING"]+s.Invitations["ENDED"] != 0 || !s.Ready {

@@ -102,7 +102,7 @@ func ms(v *int64) int64 {
 	return *v / 100 * 100
 }
 
-// TestEventsOfCalls has the events of calls with each outcome.
+// TestEventsOfCalls checks the events of calls with each outcome.
 func TestEventsOfCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &backEnd{}
@@ -476,7 +476,7 @@ func callOffline(t *testing.T) (*fleet, *backEnd, *client.Client, *client.LocalI
 	for _, name := range []string{"a", "b", "c"} {
 		f.start(name)
 	}
-	// until then a node may be one that was lost, and keeps what has ended for devices that come back
+	// until then a node assumes that it may replace a lost node, and keeps ended calls for returning devices
 	time.Sleep(time.Minute)
 	alice := dial(t, f, client.Options{User: "alice"})
 	call := alice.NewLocalInvitation("bob")

@@ -15,7 +15,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// groupEnds returns how groups have ended: the callee who counts, the outcome, and that of each callee.
+// groupEnds describes how groups have ended: the deciding callee, the group's outcome, and each callee's outcome.
 func (b *backEnd) groupEnds() (list []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -73,7 +73,7 @@ func TestHalves(t *testing.T) {
 		}
 		t.Logf("of %d calls during the cut, %d were accepted within a second and %d in all; %v after the cut all are again",
 			len(during), prompt, accepted, lastSlow.Sub(mended))
-		time.Sleep(10 * time.Minute) // until all has been forgotten
+		time.Sleep(10 * time.Minute) // until all state has expired
 		f.end()
 	})
 }

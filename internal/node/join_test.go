@@ -35,7 +35,7 @@ func onSockets(t *testing.T, name string, change func(*ringfleet.ClusterConfig))
 	return node
 }
 
-// until waits for a condition, with a deadline that a busy machine keeps.
+// until waits for a condition, with a deadline that is long enough for a busy machine.
 func until(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	tick := time.NewTicker(10 * time.Millisecond)

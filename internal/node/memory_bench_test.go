@@ -44,7 +44,7 @@ func BenchmarkRinging(b *testing.B) {
 				}
 			}
 			call := caller.NewLocalInvitation(callee.User())
-			_ = call.SetContent(fmt.Sprintf("%064d", i)) // of each its own
+			_ = call.SetContent(fmt.Sprintf("%064d", i)) // unique content for each call
 			if err := call.Send(b.Context()); err != nil {
 				b.Fatal(err)
 			}
@@ -53,7 +53,7 @@ func BenchmarkRinging(b *testing.B) {
 		for ringing.Load() < int64(count) {
 			runtime.Gosched()
 		}
-		time.Sleep(4 * time.Second) // until the clients have no timer any more, as while it goes on ringing
+		time.Sleep(4 * time.Second) // until the clients have no timers left, as during steady ringing
 		heapAfter, residentAfter := memory()
 		b.ReportMetric((heapAfter-heap)/float64(count), "B/ringing")
 		b.ReportMetric((residentAfter-resident)/float64(count), "rss-B/ringing")

@@ -24,15 +24,16 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// TestMillion holds many invitations that ring in one process, each with a client of its caller and one of its
-// callee, while calls are made beside them; then it lets all of them expire. It prints what that takes, and fails for
-// what breaks a promise, not for what is slow. It runs only if asked for:
+// TestMillion holds many ringing invitations in one process, each with a caller's client and a callee's client, while
+// other calls are made. Then it lets all of them expire. It prints the cost, and fails if a promise is broken, but not
+// if it is slow. It runs only on request:
 //
 //	GOGC=200 MILLION=1000000 go test -run TestMillion -timeout 30m -v ./internal/node
 //
-// HOLD is how long they are held once all ring (2m), EXPIRE after what time each expires (180s; it has to be longer
-// than it takes to make them, and HOLD), RATE how many calls are made a second (1000), MAKE what time making them takes
-// at least (as little as it can): they expire in the same time, each expiry being told to two clients.
+// HOLD is how long the invitations are held once all ring (2m). EXPIRE is the expiry of each invitation (180s), which
+// must exceed HOLD plus the time to create them. RATE is the number of other calls per second (1000). MAKE is the
+// minimum time for creating the invitations (by default as short as possible). They expire over the same period, and
+// each expiry is reported to two clients.
 func TestMillion(t *testing.T) {
 	count, err := strconv.Atoi(os.Getenv("MILLION"))
 	if err != nil {
@@ -96,14 +97,14 @@ type million struct {
 
 	clients []*client.Client // so that none is collected
 	rang    []atomic.Int64   // when each callee's client was shown the invitation, Unix nanoseconds
-	late    []atomic.Int64   // by how much later than by then and the expiry it was told the end, at least 1
+	late    []atomic.Int64   // how late each client was told of the expiry, at least 1
 	ringing atomic.Int64
 	failed  atomic.Int64
 	odd     atomic.Int64 // events that should not have come
 }
 
-// heard is every callee's OnEvent. A client is shown an invitation before its word makes it ring, so that the time
-// from there to the end is the expiry at least, and longer by as much as the invitation's timer was late.
+// heard is every callee's OnEvent. A client is shown an invitation before its report starts the ringing time. So the
+// time from there to the end is at least the expiry, plus the lateness of the invitation's timer.
 func (m *million) heard(ev client.Event) {
 	if ev.Remote == nil {
 		return
@@ -137,7 +138,7 @@ func (m *million) fill() {
 	pace, began := setting(m.t, "MAKE", 0)/time.Duration(m.count), time.Now()
 	var next atomic.Int64
 	var workers sync.WaitGroup
-	for range 64 * runtime.GOMAXPROCS(0) { // enough that the processors have always something to do
+	for range 64 * runtime.GOMAXPROCS(0) { // enough to keep all cores busy
 		workers.Go(func() {
 			for i := int(next.Add(1)) - 1; i < m.count; i = int(next.Add(1)) - 1 {
 				if due := time.Until(began.Add(time.Duration(i) * pace)); due > 0 {
@@ -159,7 +160,7 @@ func (m *million) fill() {
 	m.await(&m.ringing, time.Minute)
 }
 
-// await waits until n is all of them.
+// await waits until n equals the number of invitations.
 func (m *million) await(n *atomic.Int64, most time.Duration) {
 	for end := time.Now().Add(most); n.Load() < int64(m.count); <-time.After(10 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -214,7 +215,7 @@ func (m *million) call(ctx context.Context, rate int) {
 	}
 }
 
-// expireAll waits until all have expired, and prints how late.
+// expireAll waits until all have expired, and prints how late they were.
 func (m *million) expireAll(began time.Time) {
 	m.await(&m.failed, time.Until(began.Add(2*m.expire+time.Minute)))
 	var late durations
@@ -232,7 +233,7 @@ func (m *million) expireAll(began time.Time) {
 	}
 }
 
-// memory tells what the process takes.
+// memory describes the memory that the process uses.
 func (m *million) memory() string {
 	resident := residentMemory(os.Getpid())
 	var stats runtime.MemStats
@@ -242,7 +243,7 @@ func (m *million) memory() string {
 		stats.GCCPUFraction*osproc.CPUTime().Seconds())
 }
 
-// durations are measured by several at once.
+// durations collects measurements from several goroutines.
 type durations struct {
 	mu  sync.Mutex
 	all []time.Duration
@@ -266,7 +267,7 @@ func (d *durations) String() string {
 	return fmt.Sprintf("p50 %.2f ms, p99 %.2f ms, p99.9 %.2f ms, most %.2f ms", at(0.5), at(0.99), at(0.999), at(1))
 }
 
-// every calls f when it is due, and late rather than not at all, until ctx is done.
+// every calls f at an interval until ctx is done. It makes a late call rather than skipping it.
 func every(ctx context.Context, interval time.Duration, f func(due time.Time)) {
 	for due := time.Now(); ctx.Err() == nil; due = due.Add(interval) {
 		<-time.After(time.Until(due))

@@ -17,8 +17,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// missedCalls returns the reasons of the calls that a device has missed, with their callers, sorted: some end within a
-// millisecond.
+// missedCalls returns the reasons of the calls that a device has missed, with their callers, sorted, because some end
+// within a millisecond.
 func missedCalls(t *testing.T, device *client.Client) (list []string) {
 	t.Helper()
 	calls, err := device.MissedCalls(t.Context())
@@ -39,7 +39,7 @@ func missedCalls(t *testing.T, device *client.Client) (list []string) {
 }
 
 // TestMissedCalls: bob's phone logs in after some calls to him, over WebSockets in both encodings and in process, and
-// asks what it has missed. What it answers itself is not among that, nor are bob's own calls.
+// asks what it has missed. The list has neither the calls that the phone answers nor bob's own calls.
 func TestMissedCalls(t *testing.T) {
 	config := ringfleet.Config{ClientAddress: "127.0.0.1:0", API: &ringfleet.APIConfig{}}
 	config.Session.Policy = session.Multi

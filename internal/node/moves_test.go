@@ -34,7 +34,7 @@ type fleet struct {
 	nodes   []*ringfleet.Node
 	starts  int
 	cuts    bool          // nodes will be cut off
-	drain   time.Duration // over which a node that ends sends its clients away
+	drain   time.Duration // the time over which a stopping node disconnects its clients
 	logins  int           // the limit of each node per second; 0: the default
 	events  events.Config
 	gossips map[string]string  // the gossip address of each node that was started last under a name
@@ -201,7 +201,7 @@ func (f *fleet) kill(name string) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	_ = node.Shutdown(ctx) // it says farewell to nobody
+	_ = node.Shutdown(ctx) // nobody receives its leave message
 	for other := range f.gossips {
 		f.links.Mend(name, other)
 		f.links.Mend(other, name)
@@ -352,7 +352,7 @@ func TestMovesUnderLoad(t *testing.T) {
 					})
 				}
 				c.end()
-				time.Sleep(10 * time.Minute) // until all has been forgotten
+				time.Sleep(10 * time.Minute) // until all state has expired
 				for _, n := range f.nodes {
 					s := n.Status()
 					if s.Sessions != 0 || s.Invitations["RINGING"]+s.Invitations["ENDED"] != 0 {

@@ -45,7 +45,7 @@ func TestBusyElsewhere(t *testing.T) {
 	refused := map[*client.Client]bool{}
 	again, late := time.NewTicker(20*time.Millisecond), time.After(20*time.Second)
 	defer again.Stop()
-	for len(refused) == 0 { // it has to be late for a while
+	for len(refused) == 0 { // the delay must last for a while
 		select {
 		case <-again.C:
 		case <-late:

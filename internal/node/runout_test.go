@@ -39,8 +39,8 @@ func (f *slowFleet) Dial(ctx context.Context, login invitation.Login, receiver c
 	return f.fleet.Dial(ctx, login, receiver)
 }
 
-// TestRunOutWhileAway: invitations whose time is over while the devices of a lost node are away end on both sides as
-// run out, also where messages between the nodes that are left take long, and come in any order.
+// TestRunOutWhileAway: invitations that expire while the devices of a lost node are disconnected end as expired on both
+// sides, even if messages between the remaining nodes are slow and reordered.
 func TestRunOutWhileAway(t *testing.T) {
 	t.Parallel()
 	for name, longest := range map[string]time.Duration{"quick": 2 * time.Millisecond, "slow": 1200 * time.Millisecond} {

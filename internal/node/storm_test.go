@@ -22,14 +22,15 @@ import (
 // with another node's directory, and a third connects to another node. Meanwhile others call each other. LOGIN_RATE
 // sets the nodes' limit of logins. Run it with -benchtime 1x. It reports
 //
-//   - s/notice: from the kill until a living node counts the dead one out,
+//   - s/notice: from the kill until a living node declares the killed node dead,
 //   - s/sessions: from the kill until each user has a session,
 //   - s/recovered: from the kill until each client has a connection, too,
-//   - cpu-µs/user: the CPU time of the process from the kill until then, per session and per connection that was lost,
-//     the clients' and that of the calls beside it included,
+//   - cpu-µs/user: the CPU time of the process from the kill until then, per lost session and connection, including the
+//     clients and the concurrent calls,
 //   - B/user: the memory of the process before the kill, per user, clients included,
 //   - MB/peak: the most memory that the process was seen to have, before and after the kill,
-//   - ms/set-up: how long the slowest of the calls made meanwhile took to be accepted, whomever the loss hit,
+//   - ms/set-up: how long the slowest of the calls made meanwhile took to be accepted, whether or not the loss affected
+//     its users,
 //   - calls-late: of these calls, those that were not accepted, because a side was away for longer than their timers
 //     allow, or the machine too busy; how they ended is printed.
 func BenchmarkRecoveryStorm(b *testing.B) {
@@ -69,7 +70,7 @@ func storm(b *testing.B, users int) {
 		if sessions == 0 && f.sessions() >= users {
 			sessions = time.Since(start)
 		}
-		for back < users && clients[back].Connected() { // who is back stays
+		for back < users && clients[back].Connected() { // a client that has reconnected stays connected
 			back++
 		}
 		if time.Since(start) > 5*time.Minute {
@@ -123,15 +124,15 @@ func closeAll(clients []*client.Client) {
 	}
 }
 
-// sessionsOn counts those of one node.
+// sessionsOn counts the sessions of one node.
 func (f *fleet) sessionsOn(name string) int {
 	i := slices.IndexFunc(f.nodes, func(n *ringfleet.Node) bool { return n.Name() == name })
 	return f.nodes[i].Status().Sessions
 }
 
-// callBeside lets some pairs of clients call each other, one call after the other for each pair, until the function is
-// called that it returns: that tells how many calls there were, how many of them were not accepted, and the longest
-// that one took to be accepted.
+// callBeside makes some pairs of clients call each other, one call after the other for each pair, until the returned
+// function is called. That function returns the number of calls, how many of them were not accepted, and the longest
+// time until an accept.
 func callBeside(b *testing.B, clients []*client.Client) func() (calls, late int, slowest time.Duration) {
 	const pairs = 100
 	var (

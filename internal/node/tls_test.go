@@ -114,7 +114,7 @@ func TestClientTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	bob.OnRemoteInvitation(func(r *client.RemoteInvitation) { _ = r.Accept(ctx, "yes") }) // the call's end tells
+	bob.OnRemoteInvitation(func(r *client.RemoteInvitation) { _ = r.Accept(ctx, "yes") }) // the outcome shows an error
 	call := alice.NewLocalInvitation("bob")
 	if err := errors.Join(call.Send(ctx), call.Wait(ctx)); err != nil || call.State() != invitation.LocalAcceptedByRemote {
 		t.Errorf("the call: %v, %v", call.State(), err)

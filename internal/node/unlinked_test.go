@@ -74,7 +74,7 @@ func (f *firewall) forward(to string) {
 }
 
 // TestNodeThatNobodyConnectsTo: the gossip works, but the other nodes keep no connection to one node, as is the case
-// when they count it as dead. That node is not ready until they connect again. The other nodes stay ready.
+// when they consider it dead. That node is not ready until they connect again. The other nodes stay ready.
 func TestNodeThatNobodyConnectsTo(t *testing.T) {
 	t.Parallel()
 	wall := newFirewall(t)

@@ -38,7 +38,7 @@ func TestConstantComesOnTime(t *testing.T) {
 	}
 }
 
-// TestForEver has as many in each second, however late it is.
+// TestForEver checks that an endless plan has the same number of arrivals in every second, however late.
 func TestForEver(t *testing.T) {
 	s := At(100, Constant, 1).Schedule()
 	for i := range 1_000_000 {
@@ -49,7 +49,7 @@ func TestForEver(t *testing.T) {
 	}
 }
 
-// TestRamp has a quarter of the calls of a ramp from nothing in its first half.
+// TestRamp checks that a ramp from zero has a quarter of its calls in its first half.
 func TestRamp(t *testing.T) {
 	got := all(Plan{Stages: stages(t, "0..200/10s")})
 	if len(got) != 1000 || !slices.IsSorted(got) || got[len(got)-1] >= 10*time.Second {
@@ -64,8 +64,8 @@ func TestRamp(t *testing.T) {
 	}
 }
 
-// TestPoisson compares the draws of a seed with what the process is known by: the mean, a deviation of the times as
-// large as their mean, and as many arrivals in each second as the rate has, with their variance.
+// TestPoisson checks the draws of a seed against the properties of a Poisson process: the mean interval, a standard
+// deviation equal to that mean, and the mean and variance of the arrivals per second.
 func TestPoisson(t *testing.T) {
 	const rate, seconds = 200, 500
 	p := Plan{Process: Poisson, Seed: 42, Stages: []Stage{{From: rate, To: rate, Lasts: seconds * time.Second}}}

@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/stats"
 )
 
-// part is what one generator counted: so many calls of a second each window, which took so long.
+// part returns one generator's result, with the given number of calls per one-second window and the given latency.
 func part(calls int64, took time.Duration, phase string) *Run {
 	h := func() *stats.Histogram {
 		h := &stats.Histogram{}

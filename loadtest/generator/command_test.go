@@ -148,7 +148,7 @@ func TestUnreachableTargetFails(t *testing.T) {
 	}
 }
 
-// TestHelp names every flag, and no seldom one that there is not.
+// TestHelp checks that the help lists every flag, and that every flag in seldom exists.
 func TestHelp(t *testing.T) {
 	var out bytes.Buffer
 	if status := Command(t.Context(), []string{"--help"}, &out, &out); status != exitOK {

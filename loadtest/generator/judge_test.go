@@ -47,7 +47,7 @@ func play(s *scenario, events ...client.Observation) *history {
 	return h
 }
 
-// watch notes a history of events; those of a kind of the callee are the callee's.
+// watch records a history of events. Events of the callee's kinds are attributed to the callee.
 func watch(s *scenario, events ...client.Observation) *history {
 	h := &history{scenario: s, timers: s.timers.Or(invitation.DefaultTimers)}
 	h.noteSent(epoch)
@@ -61,8 +61,8 @@ func watch(s *scenario, events ...client.Observation) *history {
 	return h
 }
 
-// TestJudgeBites shows that each promise is checked: what must pass passes, and each history that
-// breaks a promise is told to break that one.
+// TestJudgeBites shows that each promise is checked. Valid histories pass, and each invalid history is reported with
+// the promise that it breaks.
 func TestJudgeBites(t *testing.T) {
 	const (
 		ringing, accepted, canceled, failed = client.LocalInvitationReceivedByPeer, client.LocalInvitationAccepted,
@@ -78,7 +78,7 @@ func TestJudgeBites(t *testing.T) {
 		name   string
 		s      *scenario
 		events []client.Observation
-		want   string // in what is broken; "" nothing is
+		want   string // part of the violation; "" if there is none
 	}{
 		{"accepted", accept, late(shown, ringing, remoteAccepted, accepted), ""},
 		{"canceled in a race", race, late(shown, ringing, canceled, remoteCanceled), ""},
@@ -245,7 +245,7 @@ func epochEvent(kinds ...client.EventKind) []client.Observation {
 }
 
 func TestParseMix(t *testing.T) {
-	// In a file people and spreadsheets write other signs between names and weights.
+	// In a file, people and spreadsheets use other separators between names and weights.
 	for _, text := range []string{
 		"accept=2\nrefuse=1", "accept: 2\nrefuse: 1", "accept 2\nrefuse 1", "accept,2\r\nrefuse,1\r\n",
 		"accept;2\nrefuse;1;\n", "accept\t2\nrefuse\t1", "Accept = \"2\" # most\n\"refuse\"=1",

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/plan"
 )
 
-// runs runs the command, wants a status, and returns its result and what it said.
+// runs runs the command, checks its exit status, and returns its result and its output.
 func runs(t *testing.T, status int, args ...string) (*figures.Run, string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "result.json")

@@ -37,7 +37,8 @@ func (d *door) Dial(ctx context.Context, login invitation.Login, receiver client
 	return d.node.Dial(ctx, login, receiver)
 }
 
-// close ends the connections and takes no more: as a node that goes, if told, or as one that is cut off.
+// close closes the connections and accepts no new ones. If told is set it acts like a node that shuts down, and
+// otherwise like a node that is cut off.
 func (d *door) close(told bool) {
 	d.bar()
 	d.mu.Lock()
@@ -53,7 +54,7 @@ func (d *door) close(told bool) {
 	}
 }
 
-// bar takes no more connections.
+// bar stops accepting connections.
 func (d *door) bar() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -172,7 +173,7 @@ func homeless(d time.Duration) func(*scene) {
 	}
 }
 
-// TestAwayWithinTheGrace wants every call to end as its scenario has it.
+// TestAwayWithinTheGrace checks that every call ends as its scenario specifies.
 func TestAwayWithinTheGrace(t *testing.T) {
 	t.Parallel()
 	res := perform(t, homeless(4*time.Second), "--allow-reconnects")

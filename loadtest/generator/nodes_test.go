@@ -86,7 +86,7 @@ func TestNodes(t *testing.T) {
 		len(res.Slowest[0].History) < 5 {
 		t.Errorf("%d calls, slowest %+v", res.Calls, res.Slowest)
 	}
-	// the link in memory tells no bytes
+	// the in-memory link counts no bytes
 	if res.CPUPerCall == nil || *res.CPUPerCall <= *res.NodeCPU || res.Bytes != nil || res.Messages != nil {
 		t.Errorf("per call: %v and %v µs CPU, %v bytes, %v messages", res.CPUPerCall, res.NodeCPU, res.Bytes, res.Messages)
 	}
@@ -137,7 +137,7 @@ func addsUp(t *testing.T, res *Result) {
 	}
 }
 
-// TestShares divides what nodes used by calls: of all nodes that tell it.
+// TestShares checks the resources per call, summed over all nodes that report them.
 func TestShares(t *testing.T) {
 	cpu, bytes := []float64{6, 20}, 500.0
 	res := Result{Run: figures.Run{

@@ -14,12 +14,12 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// stalling is the way to a node that takes a millisecond for whatever it is told, and can pause: what is said to
-// it meanwhile it takes when it goes on.
+// stalling is the connection to a node that takes a millisecond for each message, and that can pause. It handles the
+// messages that arrive during a pause when it resumes.
 type stalling struct {
 	door
 
-	from, to time.Time // it stands still
+	from, to time.Time // the pause
 }
 
 // stalled is a connection to it.
@@ -69,7 +69,7 @@ func (l *stalled) carry(node *stalling) {
 	}
 }
 
-// through runs calls for ten seconds, of which the node stands still for two, and returns the result.
+// through runs calls for ten seconds, during which the node pauses for two, and returns the result.
 func through(t *testing.T, args ...string) *figures.Run {
 	var res *Result
 	synctest.Test(t, func(t *testing.T) {
@@ -103,9 +103,9 @@ func above(run *figures.Run, step string, d time.Duration) int {
 	return 0
 }
 
-// TestOmissionIsCorrected lets a node pause for two of ten seconds. At 100 calls a second a fifth of all users
-// wait, a tenth of all for a second or more, and so the open loop must say. The closed loop makes no calls meanwhile,
-// and says that hardly anybody waits: what it cannot see is what the open loop is for.
+// TestOmissionIsCorrected lets a node pause for two of ten seconds. At 100 calls a second, a fifth of all users wait,
+// and a tenth wait for a second or more. The open loop must report that. The closed loop makes no calls during the
+// pause, so it reports that hardly anybody waits. This blind spot is the reason for the open loop.
 func TestOmissionIsCorrected(t *testing.T) {
 	t.Parallel()
 	open := through(t, "--rate", "100")
@@ -133,8 +133,8 @@ func TestOmissionIsCorrected(t *testing.T) {
 	}
 }
 
-// TestLateGeneratorIsCorrected makes a call long after it was due, as a generator that was paused itself: its
-// latencies count from when it was due.
+// TestLateGeneratorIsCorrected makes a call long after it was due, as a paused generator would. The call's latencies
+// count from when it was due.
 func TestLateGeneratorIsCorrected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := &door{node: startNodes(t, []string{"a"}, "")[0]}

@@ -27,7 +27,7 @@ func notice(at time.Duration, side invitation.Side, ringing bool, remaining time
 	return client.Observation{Step: client.StepNoticed, At: epoch.Add(at), ID: firstID, Side: side, Notice: n}
 }
 
-// fault makes one that began and ended at times after the epoch.
+// fault returns a fault that began and ended at times after the epoch.
 func fault(kind faults.Kind, began, ended time.Duration) faults.Record {
 	return faults.Record{
 		Fault: faults.Fault{N: 1, Kind: kind}, Node: "a", Began: epoch.Add(began), Ended: epoch.Add(ended),
@@ -59,7 +59,7 @@ func judged(s *scenario, records []faults.Record, observed ...client.Observation
 }
 
 // TestSurvivalBites shows that what an invitation must keep is checked: its id, its content, its deadlines, and that it
-// can be answered; and that a fault excuses only what the contract has it excuse.
+// can be answered; and that a fault excuses only what the contract allows.
 func TestSurvivalBites(t *testing.T) {
 	const (
 		caller, callee = invitation.Caller, invitation.Callee
@@ -92,7 +92,7 @@ func TestSurvivalBites(t *testing.T) {
 		faults []faults.Record
 		middle []client.Observation
 		end    []client.Observation
-		want   string // in what is broken; "" nothing is
+		want   string // part of the violation; "" if there is none
 		allow  bool   // by a fault
 	}{
 		{
@@ -193,7 +193,7 @@ func TestSurvivalBites(t *testing.T) {
 	}
 }
 
-// TestStalled follows a user whose node stands still, and who notices or does not.
+// TestStalled follows a user whose node pauses, both when the user notices and when it does not.
 func TestStalled(t *testing.T) {
 	at := func(s int) time.Time { return epoch.Add(time.Duration(s) * time.Second) }
 	var a absences

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestStatusLine keeps what is written above the line that is written over, and takes that away at the end.
+// TestStatusLine checks that output appears above the status line, and that the status line is removed at the end.
 func TestStatusLine(t *testing.T) {
 	var out bytes.Buffer
 	s := newScreen(&out, "line")

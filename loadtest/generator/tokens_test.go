@@ -57,7 +57,7 @@ func TestTokens(t *testing.T) {
 		"Ed25519": {
 			"--jwt-key-file", keyFile(t, privatePEM(t, edwards)), "--jwt-audience", "calls", "--jwt-issuer", "us",
 			"--jwt-key-id", "1",
-			// without new ones, connections end 15 s after their login
+			// without renewals, connections are closed 15 s after their login
 			"--jwt-lifetime", "5s", "--duration", "17s", "--rate", "20",
 		},
 		"P-256":  {"--jwt-key-file", keyFile(t, privatePEM(t, curve)), "--calls", "50"},
@@ -71,8 +71,8 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// TestKeyFiles: private keys are read as openssl writes them by any of its commands; what does not sign is refused by
-// name.
+// TestKeyFiles: private keys are read in every format that openssl writes. A key that cannot sign is rejected with an
+// error that names its type.
 func TestKeyFiles(t *testing.T) {
 	curve, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -114,7 +114,7 @@ func TestKeyFiles(t *testing.T) {
 	}
 }
 
-// TestSavedFiles: keys, tokens, mixes, plans and results count alike however they were saved.
+// TestSavedFiles: keys, tokens, mixes, plans and results are read alike however they were saved.
 func TestSavedFiles(t *testing.T) {
 	_, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -176,7 +176,7 @@ func TestSavedFiles(t *testing.T) {
 	}
 }
 
-// TestTokenOfAnotherKey does not get in.
+// TestTokenOfAnotherKey checks that a token signed with another key is rejected.
 func TestTokenOfAnotherKey(t *testing.T) {
 	options := tokenOptions{lifetime: minLifetime, keyFile: keyFile(t, bytes.Repeat([]byte("s"), 32))}
 	if err := options.complete(); err != nil {
@@ -203,7 +203,7 @@ func TestTokenOfAnotherKey(t *testing.T) {
 	}
 }
 
-// TestSharedToken is that of the flag, or what the file has now.
+// TestSharedToken checks that the shared token is the flag's value, or the file's current content.
 func TestSharedToken(t *testing.T) {
 	path := keyFile(t, []byte("first\n"))
 	for _, options := range []tokenOptions{{token: "first", lifetime: minLifetime}, {file: path, lifetime: minLifetime}} {
@@ -219,7 +219,7 @@ func TestSharedToken(t *testing.T) {
 	}
 }
 
-// TestMetricsToken brings the token to nodes whose metrics need one.
+// TestMetricsToken checks that the token is sent to nodes whose metrics need one.
 func TestMetricsToken(t *testing.T) {
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer "+strings.Repeat("m", 32) {

@@ -78,7 +78,7 @@ func TestWholePlan(t *testing.T) {
 	}
 }
 
-// TestStrict wants each mistake to be told with its line and with what would be right.
+// TestStrict checks that each mistake is reported with its line and the expected form.
 func TestStrict(t *testing.T) {
 	for _, test := range []struct{ text, want string }{
 		{"", "empty"},
@@ -160,7 +160,7 @@ func TestReadNamesTheFile(t *testing.T) {
 	}
 }
 
-// TestWhatPeopleType is read as they mean it, or refused with the cause.
+// TestWhatPeopleType checks that typed values are read as they were meant, or rejected with the cause.
 func TestWhatPeopleType(t *testing.T) {
 	p, err := Parse([]byte("version:\u00a01\ncalls: 010\narrivals: POISSON\nscenarios:\n  a:\n    answer: Accept\n"),
 		false)

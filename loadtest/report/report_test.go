@@ -64,7 +64,7 @@ func rendered(t *testing.T, run *figures.Run) string {
 	return b.String()
 }
 
-// TestPageIsSelfContained has nothing loaded, and nothing of the result taken for HTML.
+// TestPageIsSelfContained checks that the page loads nothing, and that no text of the result is interpreted as HTML.
 func TestPageIsSelfContained(t *testing.T) {
 	p := rendered(t, sampleRun())
 	for _, bad := range []string{"http://", "https://", "src=", "<link", "@import", "url(", "<script>alert", "<no end>"} {
@@ -116,7 +116,7 @@ func TestNothingIsDrawnOutside(t *testing.T) {
 	}
 }
 
-// TestPeakIsKept puts one slow second among many, which sharing points must not hide.
+// TestPeakIsKept puts one slow second among many, and checks that merging points does not hide it.
 func TestPeakIsKept(t *testing.T) {
 	run := sampleRun()
 	run.Seconds = 10_000

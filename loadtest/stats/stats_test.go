@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestMerge wants what several histograms counted to have the percentiles of all of it, however it was divided.
+// TestMerge checks that merged histograms have the percentiles of all values, however the values were divided.
 func TestMerge(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var whole, merged Histogram
@@ -90,8 +90,8 @@ func TestCoarse(t *testing.T) {
 	}
 }
 
-// TestPacked wants a copy that is packed to be what it is of, to stay packed while it is merged and sent, and to be no
-// part of what it is of.
+// TestPacked checks that a packed copy equals its original, stays packed while it is merged and encoded, and shares no
+// memory with the original.
 func TestPacked(t *testing.T) {
 	h := Histogram{Digits: Coarse}
 	if p := h.Packed(); p.Count() != 0 || p.Max() != 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/stats"
 )
 
-// result makes a run whose set-ups all took so long.
+// result makes a run whose set-ups all took the given time.
 func result(setup time.Duration, throughput float64) *figures.Run {
 	r := &figures.Run{Calls: 1000, CallsPerS: throughput, Histograms: map[string]*stats.Histogram{}}
 	for _, step := range []string{figures.Ringing, figures.CallerAccepted, figures.CalleeAccepted} {
@@ -153,7 +153,7 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// TestSmallLatenciesMayMove has a change of less than a millisecond, which is no news.
+// TestSmallLatenciesMayMove checks that a change of less than a millisecond does not count as worse.
 func TestSmallLatenciesMayMove(t *testing.T) {
 	if c, text := compare(t, result(100*time.Microsecond, 500), result(300*time.Microsecond, 500)); c.Fails {
 		t.Error(text)

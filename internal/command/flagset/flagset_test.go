@@ -27,7 +27,7 @@ type values struct {
 	config           string
 }
 
-// defaults are those without any source.
+// defaults are the values without any source.
 var defaults = values{text: "t", word: "one", time: time.Second, whole: 1, count: 1, number: 1}
 
 func normalize(args, environ []string) (values, *flagset.Result, error) {
@@ -63,7 +63,7 @@ func conf(t *testing.T, text string) []string {
 	return []string{"--config", path}
 }
 
-// TestValues reads what people write, from a file, the environment and the arguments.
+// TestValues reads values in the forms that people write, from a file, the environment and the arguments.
 func TestValues(t *testing.T) {
 	for _, tt := range []struct {
 		name, value string
@@ -119,7 +119,7 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// TestMistakes says what is right, and where the mistake is.
+// TestMistakes checks that each error shows the right form and the origin of the mistake.
 func TestMistakes(t *testing.T) {
 	for _, tt := range []struct{ name, value, want string }{
 		{"word", "three", "want one or Two"},
@@ -153,7 +153,7 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
-// TestLines refuses lines that say nothing, or something else than they seem to.
+// TestLines checks that lines are rejected if they have no effect or a misleading one.
 func TestLines(t *testing.T) {
 	for text, want := range map[string]string{
 		"a-text":                 "there is no value",
@@ -188,7 +188,7 @@ func TestLines(t *testing.T) {
 	}
 }
 
-// TestQuote reads what it writes.
+// TestQuote checks that a quoted value is read back unchanged.
 func TestQuote(t *testing.T) {
 	for _, value := range []string{
 		"x", "=x", ": x", ":8080", ":=x", "x ; y", "x;", "x // y", "a # b", "#", `"x"`, "'x'", "“x”", "https://a/b",
@@ -199,7 +199,7 @@ func TestQuote(t *testing.T) {
 	}
 }
 
-// TestAllAtOnce has all mistakes of all sources, and those that the caller found, but none twice.
+// TestAllAtOnce checks that the error lists each mistake once, from all sources and from the caller.
 func TestAllAtOnce(t *testing.T) {
 	args := append(conf(t, "time 5\na-text x\n"), "--whole", "x", "--no-such", "1", "--yes", "--count")
 	_, r, err := normalize(args, []string{"APP_NUMBER=x", "APP_TEXT=y", "OTHER=1"})
@@ -221,7 +221,8 @@ func TestAllAtOnce(t *testing.T) {
 	}
 }
 
-// TestPrecedence: an argument wins over a variable, and that over the file, whose line is not even read then.
+// TestPrecedence: an argument overrides a variable, and a variable overrides the file. An overridden line is not even
+// parsed.
 func TestPrecedence(t *testing.T) {
 	args := append(conf(t, "time 2s\nwhole 2\nnumber 2\ncount x\nwhole 3\n"), "--time", "4s", "--count=4")
 	got, r, err := normalize(args, []string{"APP_TIME=3s", "APP_WHOLE=", "APP_NUMBER=3", "APP_NUMBER=7"})
@@ -239,7 +240,7 @@ func TestPrecedence(t *testing.T) {
 	}
 }
 
-// TestArguments are read as package flag reads them.
+// TestArguments checks that arguments are read as package flag reads them.
 func TestArguments(t *testing.T) {
 	for _, tt := range []struct {
 		args []string
@@ -265,7 +266,7 @@ func TestArguments(t *testing.T) {
 			t.Errorf("%s: %v", help, err)
 		}
 	}
-	// What a shell left of quotes belongs to the value, where there are arguments only.
+	// If arguments are the only source, the quotes that the shell has left belong to the value.
 	f := flag.NewFlagSet("", flag.ContinueOnError)
 	text := f.String("a-text", "", "")
 	if r, err := flagset.Parse(f, []string{"--a-text", `"x"`}, flagset.Sources{}); err != nil || r.Err() != nil ||
@@ -274,7 +275,7 @@ func TestArguments(t *testing.T) {
 	}
 }
 
-// TestKubernetes passes over the variables that Kubernetes makes for Services, and over no others.
+// TestKubernetes checks that the variables that Kubernetes sets for Services are ignored, and no others.
 func TestKubernetes(t *testing.T) {
 	for _, service := range []string{"APP", "APP_PEERS", "APP_API_V2"} {
 		var environ []string
@@ -314,7 +315,7 @@ func TestSavedFile(t *testing.T) {
 	}
 }
 
-// TestSynonyms: the source decides which value counts, whichever name it uses.
+// TestSynonyms: the source decides which value wins, whichever name it uses.
 func TestSynonyms(t *testing.T) {
 	for _, tt := range []struct{ args, environ, file string }{
 		{"--old right", "APP_A_TEXT=wrong", "a-text wrong"},

@@ -297,7 +297,7 @@ func keysOf(ctx context.Context, t *testing.T, admin string) string {
 }
 
 // TestKeysFileChanges changes the key of two nodes by writing the file, without a signal. A file without the key in use
-// is ignored, as it would disconnect the nodes.
+// is ignored, because it would disconnect the nodes.
 func TestKeysFileChanges(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)

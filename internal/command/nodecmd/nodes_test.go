@@ -95,7 +95,7 @@ func (f writerFunc) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestNodesTableIsWhole: the table is printed in one write, as the nodes log to the same terminal meanwhile.
+// TestNodesTableIsWhole: the table is printed in one write, because the nodes log to the same terminal meanwhile.
 func TestNodesTableIsWhole(t *testing.T) {
 	t.Setenv(asNode, "1")
 	args := slices.Concat(freePorts, []string{"--name", "n", "--nodes", "2"})

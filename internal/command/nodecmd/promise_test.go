@@ -74,7 +74,7 @@ func TestPromisedSettings(t *testing.T) {
 	for _, sink := range e.Sinks {
 		sinks = append(sinks, fmt.Sprint(sink.Name, sink.Kinds, sink.Batch))
 	}
-	places := map[string][2]any{ // the value in use, and that in the file
+	places := map[string][2]any{ // the value in use, and the value in the file
 		"name": {n.Name, "ring-1"}, "check": {s.check, true}, "nodes": {s.nodes, 0},
 		"client-address": {n.ClientAddress, ":18080"}, "client-advertise": {c.ClientAdvertise, "ring.example.com:443"},
 		"client-tls-cert-file": {n.ClientTLS.Cert, "node.pem"}, "client-tls-key-file": {n.ClientTLS.Key, "node-key.pem"},

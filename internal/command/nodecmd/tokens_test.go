@@ -55,7 +55,7 @@ func (p pair) sign(expires time.Duration) string {
 	return text
 }
 
-// TestKeyRotation changes the token keys in a file and those that an issuer publishes, while a node runs.
+// TestKeyRotation changes the token keys in a file and the keys that an issuer publishes, while a node runs.
 func TestKeyRotation(t *testing.T) {
 	t.Parallel()
 	filed, refiled, first, second, stranger :=

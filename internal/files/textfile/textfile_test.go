@@ -123,11 +123,12 @@ func TestValue(t *testing.T) {
 	}
 }
 
-// TestToken: a token is read as tools print it and people paste it, and what is no token is refused by name.
+// TestToken: a token is read as tools print it and people paste it, and anything else is rejected with an error that
+// says what it is.
 func TestToken(t *testing.T) {
 	for text, want := range map[string]string{
 		"token": "token", " 'token'\n": "token", "Bearer token": "token", `"bearer  token"`: "token",
-		// an authenticator of one's own may want such
+		// a custom authenticator may accept such tokens
 		`Bearer "token"`: "token", "Bearer ": "", "": "", "alice desk": "alice desk",
 	} {
 		if got, err := textfile.Token(text); got != want || err != nil {
@@ -146,7 +147,7 @@ func TestToken(t *testing.T) {
 	}
 }
 
-// TestSecret: what people type is read as they mean it, and random bytes stay what they are.
+// TestSecret: a typed secret is read as the person meant it, and random bytes stay unchanged.
 func TestSecret(t *testing.T) {
 	const secret = "0123456789abcdef0123456789abcdef"
 	for name, data := range map[string][]byte{
@@ -244,8 +245,7 @@ func TestKeyPair(t *testing.T) {
 	}
 }
 
-// TestDamagedPEM: a block that package pem passes over is an error that names its line, so that no key is missing
-// unnoticed.
+// TestDamagedPEM: a block that package pem skips is an error that names its line, so that no key is missing unnoticed.
 func TestDamagedPEM(t *testing.T) {
 	der, _ := certificate(t)
 	block := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))

@@ -41,7 +41,7 @@ func TestPageTokens(t *testing.T) {
 	}
 }
 
-// TestRefusals has the API's error for each reason for which a send fails.
+// TestRefusals checks the API's error for each reason for which a send fails.
 func TestRefusals(t *testing.T) {
 	for err, want := range map[error]connect.Code{
 		errBusy: connect.CodeResourceExhausted, invitation.EndTooMany: connect.CodeResourceExhausted,

@@ -32,7 +32,7 @@ func pair(t *testing.T) (a, b net.Conn) {
 	return a, b
 }
 
-// TestConn: a connection carries more than the socket takes at once, and ends as one of package net does.
+// TestConn: a connection carries more than fits into the socket buffer, and closes like a connection of package net.
 func TestConn(t *testing.T) {
 	a, b := pair(t)
 	sent := bytes.Repeat([]byte("0123456789"), 1<<20)
@@ -63,7 +63,7 @@ func TestConn(t *testing.T) {
 	}
 }
 
-// TestConnDeadline: deadlines end what waits.
+// TestConnDeadline: deadlines interrupt blocked reads and writes.
 func TestConnDeadline(t *testing.T) {
 	a, b := pair(t)
 	if err := a.SetDeadline(time.Now().Add(10 * time.Millisecond)); err != nil {
@@ -78,7 +78,7 @@ func TestConnDeadline(t *testing.T) {
 	_ = b.Close()
 }
 
-// TestTryWrite: a socket that takes no more is no error, and nothing waits for it.
+// TestTryWrite: a full socket is not an error, and TryWrite does not wait for it.
 func TestTryWrite(t *testing.T) {
 	a, b := pair(t)
 	w, ok := a.(rawio.Writer)

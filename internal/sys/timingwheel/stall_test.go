@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// jumpy is a clock that can be set forward, as a process that is stopped sees it.
+// jumpy is a clock that can be set forward, which simulates a paused process.
 type jumpy struct {
 	clock func() invitation.Time
 	ahead atomic.Int64

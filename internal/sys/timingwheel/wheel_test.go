@@ -61,7 +61,7 @@ func checkAgainstFormula(t *testing.T, tick time.Duration) {
 	random := rand.New(rand.NewPCG(1, uint64(tick)))
 	clock := newClock()
 	w := newWheel(clock, tick, never)
-	want := make([]invitation.Time, timers) // when each is to fire; 0: never
+	want := make([]invitation.Time, timers) // when each should fire; 0 means never
 	all := make([]*owned, timers)
 	fired := 0
 	for i := range all {
@@ -127,7 +127,7 @@ func TestWheelSleepsWhileItIsEmpty(t *testing.T) {
 	})
 }
 
-// A process that was paused finds many rounds to do at once.
+// A process that was paused must catch up on many rounds at once.
 func TestWheelCatchesUpAfterAStall(t *testing.T) {
 	fired := map[int64]int{}
 	w := still(never)
@@ -186,7 +186,7 @@ func TestWheelChangesBetweenBatches(t *testing.T) {
 	}
 }
 
-// The wheel lets its owners catch up, which costs time but no timer.
+// The wheel lets its owners catch up, which costs time but loses no timer.
 func TestWheelWaitsForOwnersThatAreBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var behind atomic.Bool
@@ -253,8 +253,8 @@ func TestWheelIsSafeForConcurrentUse(t *testing.T) {
 	})
 }
 
-// A timer that is armed while the wheel finds itself empty and goes to sleep is not slept over: the
-// bubble would deadlock. The wheel's way there is drawn out by ever different times to meet that moment.
+// A timer that is armed just as the empty wheel goes to sleep must still fire, or the bubble would deadlock. The test
+// varies the wheel's delay on its way to sleep in order to hit that moment.
 func TestWheelWakesUp(t *testing.T) {
 	synctest.Test(t, func(*testing.T) {
 		clock := newClock()

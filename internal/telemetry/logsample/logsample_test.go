@@ -79,7 +79,7 @@ func TestCausesAreBounded(t *testing.T) {
 	logsample.New(nil).Log(slog.LevelError, "k", "to nowhere")
 }
 
-// TestSampled: the first hundred lines of a warning are logged, then each power of ten. Info lines and those of
+// TestSampled: the first hundred lines of a warning are logged, then each power of ten. Info lines and lines of
 // Unsampled are always logged.
 func TestSampled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

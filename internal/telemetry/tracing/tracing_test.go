@@ -60,7 +60,7 @@ func open(t *testing.T, c tracing.Config) *tracing.Tracer {
 	return tracer
 }
 
-// TestTraces: all tracers of a ratio choose the same invitations, that many of them, and none without an exporter.
+// TestTraces: all tracers of a ratio choose the same invitations, in that proportion, and none without an exporter.
 func TestTraces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := open(t, tracing.Config{Exporter: new(kept), Ratio: .2}), open(t, tracing.Config{
@@ -102,7 +102,7 @@ func TestSpans(t *testing.T) {
 		b.Invitation(id(1), begin, begin.Add(time.Minute), []tracing.Stage{
 			{Name: "ringing", From: begin, To: begin.Add(time.Second)},
 		})
-		time.Sleep(10 * time.Second) // what is over is ended and sent meanwhile
+		time.Sleep(10 * time.Second) // finished spans are exported meanwhile
 		if names := one.names(); len(names) != 1 {
 			t.Errorf("exported %v, want the connection that knows the end", names)
 		}
@@ -133,7 +133,7 @@ func id1() []byte {
 	return one[:]
 }
 
-// TestBounds: neither those that begin and never end nor a collector that is away do harm.
+// TestBounds: neither spans that never end nor an unreachable collector do harm.
 func TestBounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
@@ -172,7 +172,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestResource: what the spans say of their service is OpenTelemetry's variables, and else the node.
+// TestResource: the service attributes of spans come from OpenTelemetry's variables, or else from the node.
 func TestResource(t *testing.T) {
 	for name, tt := range map[string]struct{ service, attributes, want string }{
 		"nothing set":    {"", "", "service.instance.id=node-1,service.name=ringfleet,service.version=v1"},

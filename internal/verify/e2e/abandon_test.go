@@ -139,7 +139,7 @@ func TestAbandonedConnections(t *testing.T) {
 	w.must(process.Start())
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if strings.TrimSpace(line) != opened {
-		_ = process.Wait() // its error is what it said
+		_ = process.Wait() // the output has the error
 		t.Fatalf("the second process said %q, %v", line, err)
 	}
 	t.Logf("%d connections were opened in %v", n, time.Since(start).Round(time.Millisecond))
@@ -151,7 +151,7 @@ func TestAbandonedConnections(t *testing.T) {
 	w.must(process.Process.Kill())
 	killed := time.Now()
 	_ = process.Wait() // it was killed
-	_ = in.Close()     // as was its other end
+	_ = in.Close()     // its other end is gone
 	before.unharmed(w)
 	t.Logf("%v after the kill nothing was left of them", time.Since(killed).Round(time.Millisecond))
 }

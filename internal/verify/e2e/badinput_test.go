@@ -49,8 +49,8 @@ func sign(t *testing.T, secret []byte, user invitation.User, expires time.Time) 
 	return token
 }
 
-// TestBadInput sends a node all kinds of invalid input. Each gets its answer or ends its connection, and the node works
-// on.
+// TestBadInput sends a node all kinds of invalid input. Each gets its answer or ends its connection, and the node keeps
+// working.
 func TestBadInput(t *testing.T) {
 	w := tokened(t, ringfleet.Config{Session: quick})
 	before := healthOf(w)

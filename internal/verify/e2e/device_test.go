@@ -17,7 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// device speaks the protocol over a WebSocket, and says nothing by itself but pongs.
+// device speaks the protocol over a WebSocket, and sends nothing by itself except pongs.
 type device struct {
 	w      *world
 	conn   net.Conn
@@ -126,7 +126,8 @@ func (d *device) read(r io.Reader) {
 	}
 }
 
-// frame writes a WebSocket frame, masked. The node may have hung up: what it said shows elsewhere.
+// frame writes a WebSocket frame, masked. It ignores errors, because the node may have closed the connection and the
+// reader sees why.
 func (d *device) frame(f ws.Frame) { d.bytes(compile(f)) }
 
 func compile(f ws.Frame) []byte {
@@ -143,7 +144,7 @@ func (d *device) bytes(data []byte) {
 	_, _ = d.conn.Write(data)
 }
 
-// payload writes a message of the kind agreed on.
+// payload writes a message in the negotiated encoding.
 func (d *device) payload(data []byte) {
 	op := ws.OpBinary
 	if d.codec.Text() {
@@ -192,7 +193,7 @@ func (d *device) invite(callee invitation.User) invitation.Call {
 	return invitation.Call{Request: invitation.Send, Key: fmt.Sprint("key-", d.last+1), Callee: callee}
 }
 
-// send sends an invitation that must be taken.
+// send sends an invitation that the node must accept.
 func (d *device) send(callee invitation.User) invitation.ID {
 	d.w.t.Helper()
 	a := d.request(d.invite(callee))

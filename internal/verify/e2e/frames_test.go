@@ -48,7 +48,7 @@ func (c *terminal) types(text string) {
 	c.w.must(err)
 }
 
-// shows compares the next frame with a line of the documents, but for what differs from run to run.
+// shows compares the next frame with a line of the documents, except for the fields that differ from run to run.
 func (c *terminal) shows(want string) {
 	c.w.t.Helper()
 	got := await(c.w, c.lines, want)
@@ -104,8 +104,8 @@ func documented(t *testing.T, name string) []string {
 // spoken matches a line of a conversation: who, the direction, the frame.
 var spoken = regexp.MustCompile(`^(\w*) ?([<>]) (\{.*)$`)
 
-// TestDocumentedCall plays the call that docs/protocol.md tells frame by frame against a real node:
-// what a person types is sent to the letter, and what the node says is compared.
+// TestDocumentedCall replays the call that docs/protocol.md shows frame by frame against a real node. It sends the
+// client's frames verbatim, and compares the node's frames.
 func TestDocumentedCall(t *testing.T) {
 	lines := documented(t, "played: call")
 	bubble(t, ringfleet.Config{}, func(w *world) {
@@ -134,7 +134,7 @@ func TestDocumentedCall(t *testing.T) {
 	})
 }
 
-// TestDocumentedMistakes does the same with what is wrong, each on a connection of its own.
+// TestDocumentedMistakes does the same with the documented mistakes, each on its own connection.
 func TestDocumentedMistakes(t *testing.T) {
 	lines := documented(t, "played: mistakes")
 	bubble(t, ringfleet.Config{}, func(w *world) {

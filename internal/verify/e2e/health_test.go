@@ -27,7 +27,7 @@ func (w *world) run(name string, f func(t *testing.T)) {
 	})
 }
 
-// health is the resources that a node uses. It must not use more after its clients have gone.
+// health describes the resources that a node uses. It must not use more after its clients have gone.
 type health struct {
 	goroutines, files int
 }

@@ -71,7 +71,7 @@ type cutter struct {
 
 	mu   sync.Mutex
 	seen int
-	step client.Step // behind which it cut
+	step client.Step // the step after which it cut
 }
 
 // observe counts the steps of a call, without those of the session.
@@ -239,7 +239,7 @@ func TestSameDeviceReplaces(t *testing.T) {
 }
 
 // TestTwoProgramsWithOneDevice: when a second program logs in as the same device, the first one is told not to
-// reconnect, or to wait. If it reconnects all the same it is accepted, as it may be the only one left. A program that
+// reconnect, or to wait. If it reconnects anyway it is accepted, because it may be the only one left. A program that
 // replaces its own connection may reconnect at once.
 func TestTwoProgramsWithOneDevice(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {

@@ -346,7 +346,7 @@ func (p *randomPhone) restart(ctx context.Context, b *eventBook, rng *rand.Rand)
 	who := p.who()
 	p.locals = nil
 	var mu sync.Mutex
-	rng = rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())) // not shared with p.live, as callbacks run concurrently
+	rng = rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())) // not shared with p.livebecause callbacks run concurrently
 	p.c = client.New(p.net, client.Options{
 		User: p.user, Device: p.device,
 		OnRemoteInvitation: func(r *client.RemoteInvitation) {

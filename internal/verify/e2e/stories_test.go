@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// story is a way for devices to be told codes and reasons. Its shows are some of them: codes and
-// reasons, and whole ends; all must come up when it is played.
+// story is a scenario in which devices receive codes and reasons. Its field shows lists codes, reasons and whole
+// outcomes that must all occur when the story is played.
 type story struct {
 	name   string
 	config ringfleet.Config
@@ -29,7 +29,7 @@ var (
 	remoteExpired = remoteEnd{invitation.RemoteFailure, invitation.RemoteExpire, invitation.Expired}
 )
 
-// both makes the ends of a cancel.
+// canceled returns the outcomes of both sides after a cancel.
 func canceled(reason invitation.Reason) (localEnd, remoteEnd) {
 	return localEnd{State: invitation.LocalCanceled, Reason: reason}, remoteEnd{
 		State: invitation.RemoteCanceled, Reason: reason,
@@ -202,8 +202,8 @@ func acceptNotConfirmed(w *world) {
 	w.wantLocal(localTold(alice), localEnd{invitation.LocalFailure, invitation.LocalExpire, invitation.AcceptNotConfirmed})
 }
 
-// calleeLost has a callee's device that vanishes when it is told the commit: its word is awaited for
-// the grace, from its loss or from the end of the time to confirm.
+// calleeLost has a callee's device that vanishes when it receives the commit. Its verdict is awaited for the grace,
+// counted from its loss or from the end of the accept window.
 func calleeLost(w *world) {
 	alice, bob := w.phone("alice", "phone"), w.online("bob", "tablet")
 	l := w.send(alice, "bob")
@@ -388,7 +388,7 @@ func alreadyEnd(w *world) {
 	bob.word(invitation.Word{
 		ID: id, Side: invitation.Callee, Kind: invitation.WordDone, Remote: invitation.RemoteCanceled,
 	})
-	time.Sleep(time.Minute) // both have concluded: only the id is kept, once the new node counts on having heard everybody
+	time.Sleep(time.Minute) // both have settled; once the new node has heard everybody, only the id is kept
 	w.wantCall(alice.request(first).Error, invitation.AlreadyEnd)
 	w.wantCall(alice.request(invitation.Call{Request: invitation.Query, ID: id}).Error, invitation.AlreadyEnd)
 }

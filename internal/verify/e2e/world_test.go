@@ -36,7 +36,7 @@ func bubble(t *testing.T, config ringfleet.Config, f func(w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, config: config, patience: 20 * time.Minute, seen: map[any]bool{}}
 		w.startPiped()
-		// until nothing is doubted that a node before it may have known
+		// until the node no longer expects invitations from a predecessor
 		time.Sleep(config.Session.Timers.Or(invitation.DefaultTimers).Grace)
 		t.Cleanup(func() { w.stop() })
 		f(w)

@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/faultproxy"
 )
 
-// TestDatagramsPass: they come once, in order, from the door of their sender, so that an answer passes the
+// TestDatagramsPass: datagrams arrive once, in order, from the door of their sender, so that an answer passes the
 // proxy, too.
 func TestDatagramsPass(t *testing.T) {
 	w := newWorld(t)
@@ -27,7 +27,7 @@ func TestDatagramsPass(t *testing.T) {
 	}
 }
 
-// TestDatagramsOneWay: a cut binds one direction between two, nobody else, and ends.
+// TestDatagramsOneWay: a cut affects one direction between two nodes and no other traffic, and it can be removed.
 func TestDatagramsOneWay(t *testing.T) {
 	w := newWorld(t)
 	a, b, c := w.port("a"), w.port("b"), w.port("c")
@@ -98,7 +98,8 @@ func TestDatagramsByChance(t *testing.T) {
 	}
 }
 
-// TestDatagramsLate: a delayed one comes after its delay, and a reordered one after a later one.
+// TestDatagramsLate: a delayed datagram arrives after its delay, and a reordered datagram arrives after a later
+// datagram.
 func TestDatagramsLate(t *testing.T) {
 	w := newWorld(t)
 	a, b := w.port("a"), w.port("b")

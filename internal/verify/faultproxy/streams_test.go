@@ -19,7 +19,7 @@ func asTimeout(err error, timeout *net.Error) bool {
 	return errors.As(err, timeout) && (*timeout).Timeout()
 }
 
-// TestStreamsPass: both directions, a lot of data, an end of one side alone, and the end.
+// TestStreamsPass covers both directions, a lot of data, a half-close and a full close.
 func TestStreamsPass(t *testing.T) {
 	w := newWorld(t)
 	b := w.server("b", nil)
@@ -34,7 +34,7 @@ func TestStreamsPass(t *testing.T) {
 	}
 	answer := strings.Repeat("answer ", 1<<20)
 	go func() {
-		_, _ = node.Write([]byte(answer)) // what does not arrive is missed below
+		_, _ = node.Write([]byte(answer)) // the read below notices an error
 		_ = node.Close()
 	}()
 	got, err := io.ReadAll(maker)
@@ -46,8 +46,7 @@ func TestStreamsPass(t *testing.T) {
 	}
 }
 
-// TestStreamsAreReset: an end out of order is passed on as one, a node that is not there is one, and so is
-// a rule.
+// TestStreamsAreReset: a reset is forwarded as a reset. A missing node and a Reset rule also cause a reset.
 func TestStreamsAreReset(t *testing.T) {
 	w := newWorld(t)
 	b := w.server("b", nil)
@@ -82,7 +81,7 @@ func TestStreamsAreReset(t *testing.T) {
 	}
 }
 
-// TestStreamsStandStill: a cut holds one direction of a stream, its end included, and nothing is lost.
+// TestStreamsStandStill: a cut stalls one direction of a stream, including its close, and nothing is lost.
 func TestStreamsStandStill(t *testing.T) {
 	w := newWorld(t)
 	b := w.server("b", nil)
@@ -102,8 +101,8 @@ func TestStreamsStandStill(t *testing.T) {
 	}
 }
 
-// TestNoStreamsThroughACut: a connection that is made during a cut of either direction arrives after it, unless
-// its maker has given up.
+// TestNoStreamsThroughACut: a connection that is made during a cut of either direction arrives after it, unless its
+// dialer has given up.
 func TestNoStreamsThroughACut(t *testing.T) {
 	w := newWorld(t)
 	b := w.server("b", nil)
@@ -128,7 +127,7 @@ func TestNoStreamsThroughACut(t *testing.T) {
 	}
 }
 
-// TestStreamsAreDelayed: what is delayed comes later, in order.
+// TestStreamsAreDelayed: delayed data arrives later, in order.
 func TestStreamsAreDelayed(t *testing.T) {
 	w := newWorld(t)
 	b := w.server("b", nil)
@@ -146,7 +145,7 @@ func TestStreamsAreDelayed(t *testing.T) {
 	}
 }
 
-// framing is of frames with one byte that says whether they are loose, and one for their length.
+// framing describes frames with one byte that says whether they are loose, and one byte for their length.
 var framing = &faultproxy.Framing{
 	Prefix: []byte("magic"), Header: 2,
 	Frame: func(h []byte) (int, bool, bool) { return int(h[1]), h[0] == 1, h[0] <= 1 },
@@ -156,7 +155,8 @@ func frame(loose byte, number uint32) []byte {
 	return binary.BigEndian.AppendUint32([]byte{loose, 4}, number)
 }
 
-// TestFrames: whole frames are lost, doubled and reordered, others pass, and what is no frame, too.
+// TestFrames: loose frames are dropped, duplicated and reordered whole. Other frames pass, and so does data that is not
+// a frame.
 func TestFrames(t *testing.T) {
 	w := newWorld(t)
 	b := w.server("b", framing)
@@ -173,7 +173,7 @@ func TestFrames(t *testing.T) {
 	go func() {
 		for len(text) > 0 { // in pieces that are no frames
 			n := min(len(text), 777)
-			_, _ = maker.Write(text[:n]) // what does not arrive is missed below
+			_, _ = maker.Write(text[:n]) // the read below notices an error
 			text = text[n:]
 		}
 		_, _ = maker.Write(append([]byte{9}, "no frames any more"...))

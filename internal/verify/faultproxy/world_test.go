@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/faultproxy"
 )
 
-// limit is how long anything may take in these tests; quiet is for how long nothing must come.
+// limit is how long anything may take in these tests; quiet is how long a test waits to see that nothing arrives.
 const (
 	limit = 20 * time.Second
 	quiet = 150 * time.Millisecond
@@ -78,7 +78,7 @@ func (p *port) say(to *port, numbers ...uint32) {
 	}
 }
 
-// hear returns the next number, and the address that it came from; false: nothing comes within a time.
+// hear returns the next number, and the address that it came from. It returns false if nothing arrives in time.
 func (p *port) hear(within time.Duration) (uint32, string, bool) {
 	p.Helper()
 	if err := p.conn.SetReadDeadline(time.Now().Add(within)); err != nil {
@@ -131,7 +131,7 @@ func (s *server) dial(as string) *net.TCPConn {
 	return conn.(*net.TCPConn)
 }
 
-// taken returns the next connection that has reached the node; nil: none comes within a time.
+// taken returns the next connection that has reached the node, or nil if none arrives in time.
 func (s *server) taken(within time.Duration) *net.TCPConn {
 	s.Helper()
 	if err := s.listener.(*net.TCPListener).SetDeadline(time.Now().Add(within)); err != nil {
@@ -145,7 +145,7 @@ func (s *server) taken(within time.Duration) *net.TCPConn {
 	return conn.(*net.TCPConn)
 }
 
-// pair makes a connection and takes it.
+// pair dials a connection and accepts it.
 func (s *server) pair(as string) (maker, node *net.TCPConn) {
 	s.Helper()
 	maker, node = s.dial(as), s.taken(limit)
@@ -162,7 +162,7 @@ func (w *world) write(conn *net.TCPConn, text string) {
 	}
 }
 
-// read wants a text next.
+// read checks that a text arrives next.
 func (w *world) read(conn *net.TCPConn, want string) {
 	w.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(limit)); err != nil {
@@ -174,7 +174,7 @@ func (w *world) read(conn *net.TCPConn, want string) {
 	}
 }
 
-// silent wants nothing to come for a while, no end either.
+// silent checks that no data and no close arrives for a while.
 func (w *world) silent(conn *net.TCPConn) {
 	w.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(quiet)); err != nil {
@@ -187,7 +187,7 @@ func (w *world) silent(conn *net.TCPConn) {
 	}
 }
 
-// ended wants the end of a connection, and returns it.
+// ended waits for the end of a connection, and returns its error.
 func (w *world) ended(conn *net.TCPConn) error {
 	w.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(limit)); err != nil {

@@ -117,7 +117,7 @@ func keepsUsersFree(t *testing.T, way string) {
 	l := s.calls(150, 20, "--allow-reconnects")
 	s.must(s.Node("node-2").Pause())
 	resume := time.Now().Add(10 * time.Second)
-	l.lasts(7 * time.Second) // until the others have given the node up: what they send before, it reads when it continues
+	l.lasts(7 * time.Second) // until the others declare the node dead; it would still read earlier messages
 	if failed := s.setBusy("node-1", users, 0); failed > 0 {
 		t.Errorf("%d users were not set free", failed)
 	}

@@ -64,8 +64,8 @@ func TestBadPeersInPlain(t *testing.T) {
 	badPeers(t, full, nil, secret{}, [][]string{{"does not speak the protocol"}, {"remote state is encrypted"}})
 }
 
-// badPeers starts a cluster with args, and lets all bad peers connect. The nodes must log causes, besides those that
-// are always logged; each is given by parts of its line.
+// badPeers starts a cluster with args, and lets all bad peers connect. The nodes must log each entry of causes, in
+// addition to the causes that are always logged. An entry lists parts of a log line.
 func badPeers(t *testing.T, full bool, args []string, key secret, causes [][]string) {
 	b := startCluster(t, fleet.Config{Args: args}, numbered("node-", 3)...)
 	before := b.epochs()

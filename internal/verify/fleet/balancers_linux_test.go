@@ -114,8 +114,9 @@ func passesHeaders(t *testing.T, way string) {
 	t.Log(resultMark + "checked Host and the address of the client")
 }
 
-// openPages logs five pages in each second, until the returned function is called. That returns the number of pages,
-// and the errors. As in the SDK, a failed upgrade fails the login, and a node's SHUTDOWN leads to another attempt.
+// openPages logs in five pages per second, until the returned function is called. That function returns the number of
+// pages, and the errors. As in the SDK, a failed upgrade fails the login, and a node's SHUTDOWN leads to another
+// attempt.
 func (s *site) openPages() (stop func() (int, []error)) {
 	const attempts = 3
 	ctx, cancel := context.WithCancel(s.Context())

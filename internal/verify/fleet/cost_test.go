@@ -14,7 +14,7 @@ import (
 
 const (
 	idle     = 5 * time.Second // how long idle nodes are measured
-	costRuns = 3               // for each number of nodes, alternating, as other load on the machine changes the results
+	costRuns = 3               // per cluster size, interleaved because other load on the machine changes the results
 )
 
 // TestCost prints the cost of a call for different numbers of nodes at the same load. Compare runs that follow each
@@ -42,7 +42,8 @@ func TestCost(t *testing.T) {
 	}
 }
 
-// costOf prints and returns the CPU time of a call on a number of nodes, in µs. alone is that of one node; 0: unknown.
+// costOf prints and returns the CPU time of a call on a number of nodes, in µs. alone is the CPU time on a single node,
+// or 0 if that is unknown.
 func costOf(t *testing.T, nodes int, alone float64) float64 {
 	t.Helper()
 	b := startCluster(t, fleet.Config{}, numbered("node-", nodes)...)

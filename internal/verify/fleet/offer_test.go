@@ -15,9 +15,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// offer makes calls as cheaply as can be, so that one processor of this machine can ask for more than another can
-// serve: the client's connections and machines without the client between them. Every call is accepted at once. What
-// is refused is not tried again. The load generator, which judges each call, costs more than a node.
+// offer makes calls as cheaply as possible, so that one core can request more calls than another core can serve. It
+// uses the client's connections and state machines without the client itself. Every call is accepted at once, and
+// rejected calls are not retried. The load generator cannot do this job, because judging each call costs more CPU than
+// the node needs.
 type offer struct {
 	users []*subscriber
 

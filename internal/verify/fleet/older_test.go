@@ -51,8 +51,8 @@ func removeOlderPrograms() {
 	}
 }
 
-// TestOlderPrograms runs the programs of each promised commit with a node of this one, and the clients of this commit
-// with a node of that one. The load generators check every call.
+// TestOlderPrograms runs the programs of each promised commit against a node of this commit, and the clients of this
+// commit against a node of the promised commit. The load generators check every call.
 func TestOlderPrograms(t *testing.T) {
 	requireSize(t)
 	for _, commit := range []string{promised, fleet.Promised} {

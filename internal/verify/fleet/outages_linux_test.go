@@ -36,7 +36,7 @@ func mendsDistantNode(t *testing.T, way string) {
 // keepsOutcomesOverPause: a node is paused for 45 s. No event that it sends afterwards replaces a known outcome.
 func keepsOutcomesOverPause(t *testing.T, way string) {
 	s := newSite(t, way)
-	s.idlePhonesLate = way != viaHAProxy // which disconnects them
+	s.idlePhonesLate = way != viaHAProxy // HAProxy disconnects them
 	s.startNodes(3)
 	l := s.calls(600, 60, "--allow-reconnects")
 	s.must(s.Node("node-2").Pause())
@@ -54,7 +54,7 @@ func keepsOutcomesOverPause(t *testing.T, way string) {
 // survivesVanishedMachine: all packets from and to the machine of a node are dropped, and no connection breaks.
 func survivesVanishedMachine(t *testing.T, way string) {
 	s := newSite(t, way)
-	s.idlePhonesLate = way != viaHAProxy // which disconnects them
+	s.idlePhonesLate = way != viaHAProxy // HAProxy disconnects them
 	s.startNodes(3)
 	l := s.calls(150, 15, "--allow-reconnects")
 	l.lasts(5 * time.Second)

@@ -18,9 +18,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestBurst sends a node more calls at once than it takes. It refuses some with a retryable error, completes all others
-// for both sides, and then takes calls again. The node is paused while they are sent, so the speed of the clients does
-// not matter.
+// TestBurst sends a node more calls at once than it can handle. It rejects some with a retryable error, completes all
+// others for both sides, and then accepts calls again. The node is paused while they are sent, so the speed of the
+// clients does not matter.
 func TestBurst(t *testing.T) {
 	if *size != "overload-short" {
 		t.Skip("make overload-smoke runs this")

@@ -125,9 +125,9 @@ func (p *program) signal(send func(*os.Process) error) {
 	}
 }
 
-// TestPhoneThatReadsNothing suspends the phone of a callee, then that of a caller. The back end is told to wake each;
-// and awake, the first rings and answers, and the second learns that its call was accepted. How soon the back end is
-// told, the tests of package ringfleet say, on a clock of their own.
+// TestPhoneThatReadsNothing suspends a callee's phone, and then a caller's phone. The back end is told to wake each of
+// them. Once awake, the callee's phone rings and answers, and the caller's phone learns that its call was accepted. The
+// tests of package internal/node check how soon the back end is told, using a fake clock.
 func TestPhoneThatReadsNothing(t *testing.T) {
 	requireSize(t)
 	ctx := within(t, 3*time.Minute)

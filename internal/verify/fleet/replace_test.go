@@ -102,7 +102,7 @@ func TestReplaceCluster(t *testing.T) {
 		pick(full, "200", "60"),
 		// the new cluster does not know callees who are still connected to the old one
 		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s",
-		// older nodes that all end tell some that run out just then twice
+		// when all older nodes stop, they report some calls that expire just then twice
 		"--mix", "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2,offline=3")
 	l.running()
 	l.phase("older cluster")

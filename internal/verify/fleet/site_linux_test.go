@@ -341,8 +341,8 @@ func (e *endedEvents) last(id string) string {
 	return ""
 }
 
-// replaced returns the outcomes of each invitation for which the last one has replaced "accepted", or is a "forgotten"
-// that has replaced a known outcome.
+// replaced returns the outcomes of each invitation whose last outcome has replaced "accepted", or is a "forgotten" that
+// has replaced a known outcome.
 func (e *endedEvents) replaced() (found [][]string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -8,20 +8,20 @@ import (
 	"testing"
 )
 
-// The import rules of this repository: who may know whom, and why (docs/adr/0001-pure-core.md). The
-// rules are read from the source files rather than asked of the go command, so that Go's test cache
-// sees every file that a result depends on.
+// The import rules of this repository say which packages may import which, and why (docs/adr/0001-pure-core.md). The
+// tests read the imports from the source files instead of running the go command, so that Go's test cache sees every
+// file that a result depends on.
 
-// A rule is about the files of some packages, tests apart. A package is written as a path from the
-// root of the repository, "./gateway"; the root is "."; "/..." adds the packages below. "std" is the
-// standard library, "others" all other modules.
+// A rule applies to the files of some packages, except their tests. A package is written as a path from the root of the
+// repository, "./gateway"; the root is "."; "/..." adds the packages below. "std" is the standard library, "others" all
+// other modules.
 type rule struct {
-	in     []string // the packages that the rule binds
-	except []string // packages or files that it does not
+	in     []string // the packages that the rule applies to
+	except []string // packages or files that are exempt
 	only   []string // if set: what they may import, directly
-	never  []string // what they may not reach, through other packages of this module either
+	never  []string // what they must not import, even through other packages of this module
 	reason string
-	bites  sample // an import that breaks the rule, to show that it does
+	bites  sample // an import that breaks the rule, to show that the rule detects it
 }
 
 type sample struct{ file, imports string }
@@ -31,7 +31,7 @@ const (
 	memberlist = "github.com/hashicorp/memberlist/..."
 )
 
-// serverSide is what no client may know.
+// serverSide lists the packages that no client may import.
 var serverSide = []string{
 	".", "./internal/node/...", "./actors/...", "./cluster/...", "./gateway/...", "./invitation/session",
 	"./invitation/home", "./invitation/facts",
@@ -256,8 +256,8 @@ func TestImportRules(t *testing.T) {
 	}
 }
 
-// TestImportRulesBind looks for what the rules are about: a rule about a package that was renamed
-// protects nothing.
+// TestImportRulesBind checks that the packages in the rules exist, because a rule about a renamed package protects
+// nothing.
 func TestImportRulesBind(t *testing.T) {
 	files := repository(t)
 	exists := func(name string) bool {
@@ -272,7 +272,8 @@ func TestImportRulesBind(t *testing.T) {
 	}
 }
 
-// TestImportRulesBite shows each rule an import that breaks it, and the same import of an import.
+// TestImportRulesBite checks that each rule detects an import that breaks it, both directly and through another
+// package.
 func TestImportRulesBite(t *testing.T) {
 	for _, r := range rules {
 		near := source{path: r.bites.file, imports: []string{r.bites.imports}}
@@ -298,7 +299,7 @@ func (r rule) binds(file source) bool {
 		!matchesAny(r.except, file.pkg()) && !slices.Contains(r.except, file.path)
 }
 
-// breaches lists the imports that break the rule, each with the way there.
+// breaches lists the imports that break the rule, each with its import chain.
 func (r rule) breaches(files []source) []string {
 	imports := map[string][]string{} // by package, of the files that the rule does not except
 	for _, f := range files {
@@ -323,7 +324,7 @@ func (r rule) breaches(files []source) []string {
 	return found
 }
 
-// reach returns a way from an import to one of the forbidden, nil when there is none. It looks at no package twice.
+// reach returns an import chain that leads to a forbidden package, or nil if there is none. It visits no package twice.
 func reach(imports map[string][]string, forbidden []string, from string, seen map[string]bool) []string {
 	if matchesAny(forbidden, from) {
 		return []string{from}
@@ -340,7 +341,7 @@ func reach(imports map[string][]string, forbidden []string, from string, seen ma
 	return nil
 }
 
-// allowed reports whether imported is on the list; an entry that starts with "!" takes away from it.
+// allowed reports whether imported is on the list. An entry that starts with "!" is an exclusion.
 func allowed(list []string, imported string) bool {
 	ok := false
 	for _, pattern := range list {
@@ -374,15 +375,15 @@ func matches(pattern, path string) bool {
 	return path == pattern
 }
 
-// pure is where [TestPure] looks.
+// pure lists the packages that [TestPure] checks.
 var pure = []string{"./invitation/...", "./internal/call/...", "./cluster/placement", "./cluster/directory"}
 
-// timeWords are the words of package time that tell no time.
+// timeWords are the names in package time that do not read the clock.
 var timeWords = []string{
 	"Duration", "Time", "Nanosecond", "Microsecond", "Millisecond", "Second", "Minute", "Hour", "ParseDuration",
 }
 
-// TestPure finds what an import list cannot show: a look at the clock, a goroutine, a channel.
+// TestPure finds what an import list cannot show: reading the clock, starting a goroutine or using a channel.
 func TestPure(t *testing.T) {
 	for _, f := range repository(t) {
 		if f.test || !matchesAny(pure, f.pkg()) {

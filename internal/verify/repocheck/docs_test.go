@@ -230,8 +230,7 @@ var (
 	testPackage  = regexp.MustCompile(`(?: |^)\./([\w/]+)`)
 )
 
-// TestNamedTests compares the tests that documents name, and those that their commands select, with those that there
-// are.
+// TestNamedTests checks that the tests that documents name, or that their commands select, exist.
 func TestNamedTests(t *testing.T) {
 	tests := map[string][]string{} // of each package
 	all := map[string]bool{}

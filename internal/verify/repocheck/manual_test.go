@@ -11,7 +11,7 @@ import (
 
 var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 
-// TestGoBlocks: the lines of each block of Go code in these pages stand in an example that runs, in the same order.
+// TestGoBlocks: the lines of each block of Go code in these pages appear in an example that runs, in the same order.
 func TestGoBlocks(t *testing.T) {
 	for page, example := range map[string]string{
 		"README.md":       "internal/verify/e2e/manual_readme_test.go",
@@ -130,7 +130,7 @@ var (
 	notOurMessage = regexp.MustCompile(`^(make|kubectl|ringctl|systemctl|old,|new,) |^address already in use$`)
 )
 
-// TestQuotedMessages: the log lines and errors that operators are to search for are in the code.
+// TestQuotedMessages: the log lines and errors that operators are told to search for are in the code.
 func TestQuotedMessages(t *testing.T) {
 	var literals strings.Builder
 	for _, f := range repository(t) {

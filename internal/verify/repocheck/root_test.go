@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// atRoot has a test run in the root of the repository. TestMain cannot do that: Go's test cache would not see which
-// files the tests read.
+// atRoot makes a test run in the root of the repository. TestMain cannot do that, because Go's test cache would not see
+// which files the tests read.
 func atRoot(t *testing.T) {
 	t.Helper()
 	t.Chdir(root)

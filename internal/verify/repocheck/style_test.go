@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// TestNoSleep keeps the tests free of the wall clock's luck: a test may sleep in a file that runs its
-// tests in synctest bubbles, where sleeping takes no time and is exact, and a helper of such a package
-// in a file without tests; elsewhere a test waits for what it wants to see, with a deadline. A
-// benchmark may sleep: what idling costs shows in no other way.
+// TestNoSleep keeps tests from depending on real time. A test may sleep in a file whose tests run in synctest bubbles,
+// where sleeping is instant and exact. A helper in such a package may sleep in a file without tests. Any other test
+// must wait for its condition, with a deadline. A benchmark may sleep, because there is no other way to measure the
+// cost of idling.
 func TestNoSleep(t *testing.T) {
 	for _, name := range sleepers(repository(t)) {
 		t.Errorf("%s calls time.Sleep outside a synctest bubble: wait for the event itself, with a deadline", name)
@@ -82,7 +82,7 @@ func measures(f *ast.FuncDecl) bool {
 	})
 }
 
-// TestPackageDocs asks of each package that one file, and only one, says what it is.
+// TestPackageDocs checks that exactly one file of each package has a package comment.
 func TestPackageDocs(t *testing.T) {
 	docs := map[string][]string{}
 	for _, f := range repository(t) {

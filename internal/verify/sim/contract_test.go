@@ -152,8 +152,8 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-// TestQueryAfterLoss: devices that ask for a call as soon as they are back from a lost node are answered as soon as the
-// caller's one has sent it again.
+// TestQueryAfterLoss: devices that query a call right after they have reconnected from a lost node get their answer as
+// soon as the caller's device has resent the call.
 func TestQueryAfterLoss(t *testing.T) {
 	w := quietWorld()
 	alice, bob := w.open(0, "alice", "a", invitation.Login{}), w.open(0, "bob", "b", invitation.Login{})
@@ -217,8 +217,8 @@ func TestRequestAfterForgottenEnd(t *testing.T) {
 	}
 }
 
-// TestKeyIsUsedAgain: a send with the key of a call that is over rings nobody, though the caller's node was lost: the
-// callee's remembers the call.
+// TestKeyIsUsedAgain: a send with the key of a call that is over rings nobody, even if the caller's node was lost,
+// because the callee's node remembers the call.
 func TestKeyIsUsedAgain(t *testing.T) {
 	for _, refused := range []bool{false, true} {
 		w := quietWorld()
@@ -425,7 +425,7 @@ func TestSearchForCallerEndsInTime(t *testing.T) {
 	}
 }
 
-// TestLogins: who may be logged in beside whom.
+// TestLogins checks which devices of a user may be logged in at the same time.
 func TestLogins(t *testing.T) {
 	w := quietWorld()
 	var devices []*scripted
@@ -448,7 +448,8 @@ func TestLogins(t *testing.T) {
 	}
 }
 
-// TestStranger: who names an invitation that another device sends, before or after it does, changes nothing of it.
+// TestStranger: a device that names another device's invitation has no effect on it, before or after that invitation is
+// sent.
 func TestStranger(t *testing.T) {
 	w := quietWorld()
 	alice, eve := w.open(0, "alice", "a", invitation.Login{}), w.open(0, "eve", "e", invitation.Login{})
@@ -513,8 +514,8 @@ func TestAgent(t *testing.T) {
 	}
 }
 
-// TestGarbledMessages: whatever is missing in what another node sends, no machine panics. What comes of the calls is
-// another matter.
+// TestGarbledMessages: whatever is missing in what another node sends, no machine panics. The outcomes of the calls are
+// not checked.
 func TestGarbledMessages(*testing.T) {
 	for seed := range uint64(300) {
 		Run(seed, Mutant{Message: func(n *node, m *facts.Message) bool {
@@ -548,8 +549,8 @@ func TestGarbledMessages(*testing.T) {
 	}
 }
 
-// TestInventedReports: a device may report invitations that nobody knows, because its node was lost. Of those that it
-// makes up the node keeps few, and for the grace at most.
+// TestInventedReports: a device may report invitations that nobody knows, because its node was lost. The node keeps
+// only a few of the invitations that a device makes up, and at most for the grace.
 func TestInventedReports(t *testing.T) {
 	w := quietWorld()
 	liar := w.open(0, "liar", "l", invitation.Login{})
@@ -575,8 +576,8 @@ func TestInventedReports(t *testing.T) {
 	}
 }
 
-// TestNonsense: requests of no kind are refused, reports of no kind change nothing, and what comes over a connection
-// that is not the device's present one counts for nothing.
+// TestNonsense: requests without a kind are rejected, reports without a kind change nothing, and messages on a
+// connection other than the device's current connection are ignored.
 func TestNonsense(t *testing.T) {
 	w := quietWorld()
 	alice, bob := w.open(0, "alice", "a", invitation.Login{}), w.open(1, "bob", "b", invitation.Login{})

@@ -74,7 +74,7 @@ type happening struct {
 	mishap
 }
 
-// way is how a call goes on that alice makes to bob.
+// way describes the course of a call from alice to bob.
 type way struct {
 	what   string
 	late   bool // bob connects a second after the call
@@ -138,8 +138,8 @@ func callWith(way *way, happen []happening, trace io.Writer) (messages int, f Fa
 	return messages, w.failure
 }
 
-// TestEverywhere has each mishap happen at each message of a call, and each pair of them with -homes.mishaps 2. So it
-// does not depend on luck whether a rare moment is tried.
+// TestEverywhere injects each mishap at each message of a call, and each pair of mishaps with -homes.mishaps 2. So rare
+// moments are covered without relying on luck.
 func TestEverywhere(t *testing.T) {
 	start, calls := time.Now(), 0
 	for i := range everyWay {

@@ -24,8 +24,8 @@ var (
 	carol     = SmallPhone{User: "carol", Name: "c", Node: 2}
 )
 
-// fault is what happens in a small world, at any moment, and once if it does not say more. Alice calls from node 0, bob
-// is connected to node 1.
+// fault is what may happen in a small world at any moment. It happens once unless it specifies more. Alice calls from
+// node 0, and bob is connected to node 1.
 type fault struct {
 	name string
 	set  func(*Small)
@@ -43,7 +43,7 @@ var (
 	calleeMoves = fault{"callee's connection", func(s *Small) { s.Faults, s.Break, s.Back = 1, []int{1}, []int{2} }}
 )
 
-// lost has a node be lost. Phones connect to the last one of the others.
+// lost returns the fault in which a node is lost. Phones reconnect to the last of the remaining nodes.
 func lost(node int) func(*Small) {
 	return func(s *Small) {
 		back := s.Nodes - 1

@@ -40,8 +40,8 @@ func lateOffer(seed uint64, delay time.Duration) (w *World, bob *handset, c *cal
 	return w, bob, c
 }
 
-// TestLateOffer: after an offer that is a little late the phone rings for a moment only. After a later one it does not
-// ring.
+// TestLateOffer: after an offer that is a little late the phone rings for a moment only. After a much later offer it
+// does not ring.
 func TestLateOffer(t *testing.T) {
 	for seed := range uint64(50) {
 		w, bob, c := lateOffer(seed, 400*time.Millisecond)

@@ -28,7 +28,8 @@ func twoAnswerAtOnce(w *World) {
 	}
 }
 
-// TestTwoAnswerAtOnce: one is told that this counts, and all others that somebody else has answered.
+// TestTwoAnswerAtOnce: one callee is told that its accept has won, and all others are told that somebody else has
+// answered.
 func TestTwoAnswerAtOnce(t *testing.T) {
 	for seed := range uint64(500) {
 		w := newWorld(seed, 4, Mutant{}, nil)

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// loseOnce returns a world's mutant that loses the first message for which is returns true.
+// loseOnce returns a world's mutant that loses the first message that matches the predicate.
 func loseOnce(is func(*facts.Message) bool) Mutant {
 	lost := false
 	return Mutant{Message: func(_ *node, m *facts.Message) bool {
@@ -23,8 +23,8 @@ func loseOnce(is func(*facts.Message) bool) Mutant {
 	}}
 }
 
-// TestNewsOfLoginIsLost: bob connects while alice calls him, and the message is lost that tells her invitation so. His
-// phone rings all the same.
+// TestNewsOfLoginIsLost: bob connects while alice calls him, and the message that tells her invitation about it is
+// lost. His phone still rings.
 func TestNewsOfLoginIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, loseOnce(func(m *facts.Message) bool {
@@ -43,9 +43,9 @@ func TestNewsOfLoginIsLost(t *testing.T) {
 	}
 }
 
-// TestAcceptedIsLost: bob's phone was away while it rang, so that alice's invitation was told that he is offline. It is
-// not told that he is back, on the same node, and then it is lost that he has accepted. Alice is told so soon all the
-// same.
+// TestAcceptedIsLost: bob's phone disconnects while it rings, so alice's invitation is told that he is offline. The
+// invitation is not told that he is back on the same node, and the message that he has accepted is lost, too. Alice
+// still learns of the accept soon.
 func TestAcceptedIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		back, accepted := false, false
@@ -75,7 +75,7 @@ func TestAcceptedIsLost(t *testing.T) {
 
 // TestAnswerOfAwayHomeIsLost: a call has expired while alice's phone was away. She cancels it as the phone comes back,
 // on another node, and only the home of bob's phone, which is away by then, knows the end. Its first answer is lost.
-// Alice is told what bob was.
+// Alice gets the same outcome as bob.
 func TestAnswerOfAwayHomeIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		back := false
@@ -103,8 +103,8 @@ func TestAnswerOfAwayHomeIsLost(t *testing.T) {
 	}
 }
 
-// TestNewsOfMoveIsLost: alice changes networks, which her first node does not notice, and the message is lost that
-// tells it so. Her home there ends all the same.
+// TestNewsOfMoveIsLost: alice changes networks, which her first node does not notice, and the message that tells that
+// node about it is lost. Her home on that node still stops.
 func TestNewsOfMoveIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, loseOnce(func(m *facts.Message) bool {
@@ -184,8 +184,8 @@ func TestRaisedNumberIsLost(t *testing.T) {
 }
 
 // TestOlderNumber: bob starts his app again, and it connects to a node whose wall clock is behind. It loses that
-// connection before it has received a number above that of its first login, and comes back to the first node, which has
-// not noticed that the first connection is gone. It gets in.
+// connection before it has received a number above its first login's number, and comes back to the first node, which
+// has not noticed that the first connection is gone. The login succeeds.
 func TestOlderNumber(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -211,9 +211,9 @@ func TestOlderNumber(t *testing.T) {
 	}
 }
 
-// TestLoginAfterLoss: a user may be logged in on one device. The login on the first one got its number from a clock
+// TestLoginAfterLoss: a user may be logged in on one device. The login on the first device got its number from a clock
 // that was ahead, and all nodes were lost since, so that nobody knows when it was. The first device is away, or not,
-// when the user logs in on a second one. That one stays.
+// when the user logs in on a second device. The second device stays logged in.
 func TestLoginAfterLoss(t *testing.T) {
 	for seed := range uint64(50) {
 		w := oneDevice(seed, time.Hour)
@@ -236,8 +236,9 @@ func TestLoginAfterLoss(t *testing.T) {
 	}
 }
 
-// TestBothMoveAtAccept: bob accepts on one of two devices. When the other one has been told so, alice's phone and his
-// change networks at once, so that for a moment only the other one knows of the call. It is accepted all the same.
+// TestBothMoveAtAccept: bob accepts on one of two devices. When his other device has been told, alice's phone and the
+// accepting phone change networks at once, so for a moment only the other device knows of the call. The call is still
+// accepted.
 func TestBothMoveAtAccept(t *testing.T) {
 	for seed := range uint64(200) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -264,8 +265,8 @@ func TestBothMoveAtAccept(t *testing.T) {
 }
 
 // TestWelcomeIsLost: while it rings, alice's phone changes networks, to the node that has her part of the directory.
-// That is lost before the phone has received the number of its connection, so the next one has the same. Bob accepts,
-// and both are told so.
+// That node is lost before the phone has received the number of its connection, so the next connection gets the same
+// number. Bob accepts, and both are told so.
 func TestWelcomeIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -291,8 +292,8 @@ func TestWelcomeIsLost(t *testing.T) {
 	}
 }
 
-// TestLateAnswer: while alice calls bob, his part of the directory is lost. An answer of the lost one comes late, when
-// the next one does not know yet who calls. Bob's phone connects elsewhere, and he can accept.
+// TestLateAnswer: while alice calls bob, his part of the directory is lost. An answer from the lost owner arrives late,
+// when the new owner does not know yet who is calling. Bob's phone connects elsewhere, and he can accept.
 func TestLateAnswer(t *testing.T) {
 	for seed := range uint64(50) {
 		apart := false

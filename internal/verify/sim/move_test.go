@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// TestMove: a phone that is sent to another node rings for a call that comes while it is on its way; one that knows of
-// a call is not sent away.
+// TestMove: a phone that is sent to another node rings for a call that comes while it is moving. A phone that knows of
+// a call is not moved.
 func TestMove(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)

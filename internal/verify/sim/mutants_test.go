@@ -201,13 +201,13 @@ func runScene(seed uint64, scene func(*World), m Mutant) []Finding {
 	return w.history.findings
 }
 
-// firstSeeds are where the search begins for what random worlds find rarely. It goes on as usual where other worlds
-// come of these seeds.
+// firstSeeds are the seeds at which the search starts for failures that random worlds rarely find. If these seeds no
+// longer produce the failure, the search continues as usual.
 var firstSeeds = map[string]uint64{
 	"only a fresh offer makes a phone ring": 1128,
 }
 
-// TestMutants shows that the simulator finds out what each rule is for, and that no known cause hides it.
+// TestMutants shows that the simulator detects the absence of each rule, and that no known cause hides the failure.
 func TestMutants(t *testing.T) {
 	const most = 1500 // seeds
 	for _, m := range mutants {

@@ -10,9 +10,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// TestWorkAfterLoss: a node is lost that 60 callers are connected to, and the callees may be, too. Where one side's
-// phone is back at once and the other one's after 20 s, because the nodes that are left have much to do, what is
-// repeated meanwhile is little, or they would have ever more to do. Each call can be accepted then.
+// TestWorkAfterLoss: a node with 60 callers, and possibly their callees, is lost. One side's phone reconnects at once,
+// and the other side's phone after 20 s because the remaining nodes are busy. Little may be retransmitted meanwhile,
+// because otherwise the load would keep growing. Afterwards each call can be accepted.
 func TestWorkAfterLoss(t *testing.T) {
 	for _, test := range []struct {
 		what        string

@@ -30,7 +30,7 @@ func (w *World) heal() {
 }
 
 // TestLoginsInAPartition: bob is logged in on one half of the nodes, and logs in on the other one. Each half has a
-// directory. When they reach each other again it is as if they always had.
+// directory. When they reach each other again the result is the same as without the partition.
 func TestLoginsInAPartition(t *testing.T) {
 	for _, single := range []bool{false, true} { // whether a user may be logged in on one device
 		for seed := range uint64(50) {
@@ -80,9 +80,9 @@ func TestMoveInAPartition(t *testing.T) {
 	}
 }
 
-// TestAnsweredInAPartition: two devices of bob ring, one on each half of the nodes, and he answers on that which
-// reaches alice. The other one is told when the halves reach each other again. A third one, which was away, is shown
-// nothing.
+// TestAnsweredInAPartition: two devices of bob ring, one on each half of the nodes, and he answers on the half that
+// reaches alice. The other device is told when the halves reach each other again. A third device, which was away, is
+// shown nothing.
 func TestAnsweredInAPartition(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)

@@ -56,7 +56,7 @@ func TestExpiryIsRepeated(t *testing.T) {
 }
 
 // TestEarlierHomeIsAsked: bob's phone leaves a home that has not shown it the call, and accepts at another one. The
-// earlier home has not noticed that, and does not take the accept for that of a program which is gone.
+// earlier home has not noticed that, and does not mistake the accept for an accept from a program that has exited.
 func TestEarlierHomeIsAsked(t *testing.T) {
 	for _, knowsPlace := range []bool{false, true} {
 		w := quietWorld()
@@ -103,7 +103,7 @@ func TestLoggedOutDeviceIsNotAwaited(t *testing.T) {
 	}
 }
 
-// TestEndedLoginFindsCallers: a device comes back with an accept to report after another login has ended its own. The
+// TestEndedLoginFindsCallers: a device comes back with an accept to report after another login has logged it out. The
 // caller learns where it is.
 func TestEndedLoginFindsCallers(t *testing.T) {
 	w := quietWorld()

@@ -10,7 +10,7 @@ import (
 
 // Scenes in which one rule matters more often than in random worlds. Times and places are random.
 
-// anyone returns a user of whom any node may have the directory's entry.
+// anyUser returns a user whose directory entry may be on any node.
 func (w *World) anyUser() invitation.User { return invitation.User(fmt.Sprint("u", w.IntN(1000))) }
 
 // callOffline has alice call bob, who is offline, from the first node.
@@ -44,8 +44,8 @@ func callerMovesWhileItRings(w *World) {
 	bob.answer(c, false)
 }
 
-// callerMovesFromSuspended: alice changes networks while her node is suspended, and cancels. That is forgotten with the
-// directory of bob, who connects then.
+// callerMovesFromSuspended: alice changes networks while her node is suspended, and cancels. Bob's part of the
+// directory is lost together with the record of the cancel, and then bob connects.
 func callerMovesFromSuspended(w *World) {
 	alice, bob, c := w.callOffline()
 	w.suspend(0, w.ms(4000, 6000))
@@ -167,7 +167,7 @@ func (w *World) bothAnswer(refuse bool) {
 	second.answer(c, refuse)
 }
 
-// confirmAtTheLast: alice is back, and confirms, as the time to do so ends.
+// confirmAtTheLast: alice reconnects and confirms just as the accept window closes.
 func confirmAtTheLast(w *World) {
 	alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
 	alice.connectTo(w.nodes[0])

@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// told returns a mutant whose phones are sent other notices.
+// told returns a mutant whose phones receive altered notices.
 func told(change func(p *handset, n *invitation.Notice)) Mutant {
 	return Mutant{Phone: func(p *handset, d *invitation.Down) phone.Output {
 		c := *d
@@ -30,8 +30,8 @@ func told(change func(p *handset, n *invitation.Notice)) Mutant {
 	}}
 }
 
-// phones returns a mutant in which phones do something else. n is what they were sent of an invitation, and l what they
-// knew before.
+// phones returns a mutant in which phones behave differently. n is the notice that they received about an invitation,
+// and l is what they knew before.
 func phones(change func(p *handset, n *invitation.Notice, l phone.Line, out *phone.Output)) Mutant {
 	return Mutant{Phone: func(p *handset, d *invitation.Down) phone.Output {
 		n, before := d.Notice, phone.Line{}
@@ -51,7 +51,7 @@ func phones(change func(p *handset, n *invitation.Notice, l phone.Line, out *pho
 	}}
 }
 
-// synced returns a mutant in which machines send each other other facts of invitations.
+// synced returns a mutant in which machines send each other altered facts about invitations.
 func synced(change func(n *node, m *facts.Message, f *facts.Facts)) Mutant {
 	return Mutant{Message: func(n *node, m *facts.Message) bool {
 		if m.Sync != nil {
@@ -80,7 +80,7 @@ func sender(m *facts.Message, f *facts.Facts) (r facts.Recipient, fromCallee boo
 	return f.Recipient(m.From.Device.Name), m.Sync.Side == invitation.Caller && m.From.Device.Name != ""
 }
 
-// smallMutants are wrong machines, each in a world in which it shows.
+// smallMutants are wrong machines, each with a world that exposes its bug.
 var smallMutants = []struct {
 	name   string
 	breaks Kind
@@ -267,14 +267,14 @@ var smallMutants = []struct {
 	{"who has lost in a group is not told", Late, answers(3, carol), loserNotTold},
 }
 
-// loserNotTold has a phone's cancels get lost of the calls of a group that it does not need any longer.
+// loserNotTold drops the cancels that a phone sends for the losing calls of a group.
 var loserNotTold = Mutant{ToInvitation: func(_ *node, m *home.ToInvitation) {
 	if up := m.FromDevice; up != nil && up.Call != nil && up.Call.Elsewhere {
 		m.FromDevice = nil
 	}
 }}
 
-// forgetsTime has nobody tell when an invitation ends by itself: the time begins again.
+// forgetsTime drops the remaining time of an invitation from all messages, so its timer restarts.
 var forgetsTime = Mutant{
 	Message: synced(func(n *node, _ *facts.Message, f *facts.Facts) {
 		if at := &f.Deadlines[invitation.Ringing]; *at != 0 {

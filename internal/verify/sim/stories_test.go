@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// story is a call from alice to bob on three nodes, told 50 times with other places and delays.
+// story is a call from alice to bob on three nodes, played 50 times with different locations and delays.
 type story struct {
 	what   string
 	do     func(w *World, alice, bob *handset, c *call)
@@ -168,7 +168,7 @@ func TestStories(t *testing.T) {
 }
 
 // TestSuspendedUntilAfterTheEnd: the node of the caller's phone is paused, the phone connects elsewhere, and bob
-// accepts. When the node continues, the time to answer is over, and it finds no other end.
+// accepts. When the node continues, the time to answer is over, and the node produces no second outcome.
 func TestSuspendedUntilAfterTheEnd(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -317,8 +317,8 @@ func TestBackBeforeDeadline(t *testing.T) {
 	}
 }
 
-// TestColdStart: the only node is killed while it rings, and is started again. Alice is back first, who has canceled,
-// or to whom the call is over. Bob is told the same.
+// TestColdStart: the only node is killed while it rings, and is started again. Alice reconnects first, and has either
+// canceled or already seen the call end. Bob gets the same outcome.
 func TestColdStart(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 1, Mutant{}, nil)
@@ -447,7 +447,7 @@ func TestRefusedAndLost(t *testing.T) {
 }
 
 // TestCalleeGoneForGood: all nodes are lost while alice confirms bob's accept, and so is bob's phone. His other device
-// is there, which knows nothing of that. Alice is told how it ended.
+// is connected, but knows nothing of the accept. Alice is told how it ended.
 func TestCalleeGoneForGood(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -503,8 +503,8 @@ func TestBackAtEarlierHome(t *testing.T) {
 	}
 }
 
-// TestBackAfterUnheardCancel: bob's phone changes networks while it rings, which its first node does not learn, nor
-// that alice cancels. When the phone is back there, nothing is shown that it has ended.
+// TestBackAfterUnheardCancel: bob's phone changes networks while it rings, and its first node learns neither of that
+// nor of alice's cancel. When the phone returns to that node, the ended call is not shown again.
 func TestBackAfterUnheardCancel(t *testing.T) {
 	for seed := range uint64(50) {
 		moved := false
@@ -563,7 +563,7 @@ func TestToldOneSide(t *testing.T) {
 }
 
 // TestAcceptAfterTheEnd: bob accepts as alice cancels, and loses his connection before that is answered. When he is
-// back nobody knows of the call any more. He is told that he was late, not that there was none.
+// back nobody knows of the call any more. He is told that he was late, not that the call does not exist.
 func TestAcceptAfterTheEnd(t *testing.T) {
 	for seed := range uint64(200) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -584,8 +584,8 @@ func TestAcceptAfterTheEnd(t *testing.T) {
 	}
 }
 
-// saysWhatPhoneSaid reports whether a message brings on that a device shows the invitation, or that the caller's has
-// confirmed the accept.
+// saysWhatPhoneSaid reports whether a message carries the news that a device shows the invitation, or that the caller's
+// device has confirmed the accept.
 func saysWhatPhoneSaid(sync *facts.Sync) bool {
 	r := sync.Facts.Recipient("b0")
 	if sync.Side == invitation.Caller {
@@ -594,7 +594,7 @@ func saysWhatPhoneSaid(sync *facts.Sync) bool {
 	return sync.Facts.State().Stage == invitation.Confirmed
 }
 
-// TestCost holds the number of messages between nodes for an accepted call to what docs/adr/0015-homes.md says.
+// TestCost checks that an accepted call takes as many messages between nodes as docs/adr/0015-homes.md says.
 func TestCost(t *testing.T) {
 	for _, c := range []struct {
 		nodes, devices int

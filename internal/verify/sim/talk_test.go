@@ -156,7 +156,7 @@ func takesAnyNumber(a *talker, t *invitation.Talk) bool {
 	return true
 }
 
-// TestCallMutants shows that worlds with calls find out what each rule is for.
+// TestCallMutants shows that worlds with calls detect the absence of each rule.
 func TestCallMutants(t *testing.T) {
 	const most = 3000 // seeds
 	for _, m := range talkMutants {

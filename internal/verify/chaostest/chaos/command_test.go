@@ -12,7 +12,7 @@ import (
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// TestRecoveryTime finds when set-ups were as before.
+// TestRecoveryTime checks how the return to normal set-up times is detected.
 func TestRecoveryTime(t *testing.T) {
 	var s setups
 	for i := range 400 { // ten each second

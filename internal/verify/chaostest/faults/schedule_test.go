@@ -16,7 +16,8 @@ func list(config ScheduleConfig, n int) []Fault {
 	return all
 }
 
-// TestScheduleIsItsSeeds draws the same schedule twice, and another one for everything else that it is drawn from.
+// TestScheduleIsItsSeeds checks that the same configuration gives the same schedule, and that each change of it gives a
+// different schedule.
 func TestScheduleIsItsSeeds(t *testing.T) {
 	config := ScheduleConfig{Seed: 7, Nodes: 3, Weights: DefaultWeights(), Every: 10 * time.Second}
 	first := list(config, 100)
@@ -94,7 +95,7 @@ func TestParseWeights(t *testing.T) {
 	}
 }
 
-// TestLog shows which faults are found about a time, and what each allows.
+// TestLog checks which faults are found for a period, and what each fault allows.
 func TestLog(t *testing.T) {
 	at := func(s int) time.Time { return time.Unix(1_000_000+int64(s), 0) }
 	l := &Log{}
