@@ -3,6 +3,7 @@ package conformance
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -218,6 +219,14 @@ func cancelBeforeConfirm(s *scene) {
 	alice.do(command{Do: "cancel", Ref: "a"})
 	alice.net().Release()
 	between(alice, "a", bob, in).outcomes(canceled)
+	alice.roundTrip()
+	// The Cancel has reached the node first, so only the frames show a confirm that must not be there.
+	s.require(!slices.ContainsFunc(alice.log.Events(), alice.confirms), "alice has confirmed an accept after her cancel")
+}
+
+// confirms reports whether an event is a frame in which the phone confirms an accept.
+func (p *phone) confirms(e event) bool {
+	return matcher(sends("word"))(e) && p.clientFrame(e).GetWord().GetConfirmed() != nil
 }
 
 // cancelAfterConfirm has the caller cancel after its device has confirmed, and before it knows the outcome.
@@ -226,11 +235,10 @@ func cancelAfterConfirm(s *scene) {
 	in := alice.invite("a", bob)
 	bob.net().Hold()
 	bob.do(command{Do: "accept", Ref: in})
-	alice.awaitFunc(0, "the report confirmed", func(e event) bool {
-		return matcher(sends("word"))(e) && alice.clientFrame(e).GetWord().GetConfirmed() != nil
-	})
+	alice.awaitFunc(0, "the report confirmed", alice.confirms)
 	alice.do(command{Do: "cancel", Ref: "a"})
 	alice.roundTrip()
+	alice.never(0, sends("cancel"))
 	bob.net().Release()
 	between(alice, "a", bob, in).outcomes(accepted)
 }
