@@ -161,7 +161,7 @@ func (c *ClusterConfig) check(name string) error {
 	return errors.Join(errs...)
 }
 
-// peers translates c for the node called name, whose start is numbered boot.
+// peers translates c into the cluster settings of the node called name. boot identifies this start of the node.
 func (c ClusterConfig) peers(name string, boot uint64) *peers.Cluster {
 	c = c.withDefaults()
 	return &peers.Cluster{

@@ -128,8 +128,8 @@ func (call *Call) dropOthersTexts() {
 	})
 }
 
-// cross cancels the call's invitations, so that the call can continue with other, the crossing invitation from own's
-// callee. It returns false if it is too late for that.
+// cross cancels the call's invitations, so that the call can continue with the invitation other. That is the crossing
+// invitation, which comes from the callee of the branch own. cross returns false if it is too late to cancel.
 func (call *Call) cross(own *branch, other *RemoteInvitation) bool {
 	if call.crossing != nil || call.hungUp || !own.inv.local.supersede() {
 		return false
@@ -139,7 +139,7 @@ func (call *Call) cross(own *branch, other *RemoteInvitation) bool {
 	return true
 }
 
-// join accepts the crossing invitation in the place of the call's own.
+// join accepts the crossing invitation, which replaces the call's outgoing invitations.
 func (call *Call) join() {
 	b := call.crossing
 	call.main, call.branches, call.crossing, b.inv.branch = b, []*branch{b}, nil, b
@@ -266,7 +266,7 @@ func (b *branch) answer() Answer {
 	return a
 }
 
-// end returns the CallEnd of a call whose result this branch has decided.
+// end returns the call's CallEnd. It is called on the branch that has decided the call's result.
 func (b *branch) end() CallEnd {
 	e, a := b.leg.End(), b.answer()
 	end, by := CallEnd{Reason: e.Reason, Text: e.Text, Talk: e.Talk}, e.By

@@ -11,7 +11,8 @@ type busy struct {
 	until    time.Duration // on the client's clock
 	response string
 	sent     bool // sent to the node, or part of the login that is under way
-	// explicitZero is set by SetBusy(0). That needs a frame of its own, because the 0 in a login releases no other device.
+	// explicitZero is set by SetBusy(0). That call needs a frame of its own, because a zero duration in a login does not
+	// clear the busy state of the user's other devices.
 	explicitZero bool
 }
 

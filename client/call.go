@@ -22,7 +22,7 @@ type Call struct {
 	c *Client // its mutex guards the other fields
 
 	branches []*branch // one for each invitation that may still be accepted; after the answer only main
-	main     *branch   // the branch with the user who has accepted; the first one until then
+	main     *branch   // the branch of the user who accepted; until an accept, the first branch
 	decider  *branch   // the branch whose invitation gives the Answer; nil: the call is not answered yet
 	crossing *branch   // the other user's invitation, which replaces the branches once they are canceled; nil: none
 
@@ -51,7 +51,7 @@ type CallState uint8
 // The states.
 const (
 	CallSending   CallState = iota // no device of the callee rings yet
-	CallRinging                    // here, or at the callee
+	CallRinging                    // the call rings on this device or on a device of the callee
 	CallAccepting                  // this device has accepted, and waits for the caller to confirm
 	CallActive                     // both sides have accepted
 	CallEnding                     // this side has hung up, and waits for the node
@@ -88,7 +88,7 @@ func (s PeerState) String() string {
 type Answer struct {
 	Outcome  invitation.Outcome // NoOutcome if the node has rejected the invitation
 	Reason   invitation.Reason  // such as CalleeBusy
-	Response string             // the callee's
+	Response string             // the callee's response
 }
 
 // Accepted reports whether both sides have accepted.

@@ -12,9 +12,9 @@ import (
 // This file has the rules for several calls of one client: a repeated call rings once, two calls that cross become one,
 // and a user in a call refuses others.
 
-// refuseAfter is how long an invitation that arrives during a call waits before it is refused. The node itself refuses
-// invitations to a busy user, so an offer suggests that the call is over. The client may not know that yet, because
-// after a reconnect the offers arrive before the call's end.
+// refuseAfter is how long an invitation that arrives during a call waits before it is refused. The node refuses
+// invitations to a busy user without offering them, so the arrival of an offer suggests that the call is over. The
+// client may not know that yet, because after a reconnect the offers arrive before the call's end.
 const refuseAfter = 2 * time.Second
 
 // Call calls a user, and returns when the node has accepted the invitation. It returns the same errors as
@@ -145,7 +145,8 @@ func (c *Client) Calls() []*Call {
 	return nil
 }
 
-// add returns a new call of one incoming invitation, or of the outgoing ones to a user or a team.
+// add creates a call and returns it. The call consists of one incoming invitation, or of the outgoing invitations to a
+// user or a team.
 func (p *phone) add(invitations ...*common) *Call {
 	call := &Call{c: p.c, branches: make([]*branch, len(invitations))}
 	for i, inv := range invitations {
@@ -212,7 +213,7 @@ func (p *phone) arrived(r *RemoteInvitation) {
 	}
 }
 
-// crossedBy returns the branch of a call that rings the caller of r; nil if there is none.
+// crossedBy returns the branch of an outgoing call that is ringing the user who sent r, or nil if there is none.
 func (p *phone) crossedBy(r *RemoteInvitation) *branch {
 	for inv := p.c.live.first; inv != nil && len(p.calls) > 0; inv = inv.next {
 		if inv.local != nil && inv.branch != nil && inv.peer == r.peer && inv.unanswered() {

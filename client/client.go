@@ -47,8 +47,9 @@ type Options struct {
 	// OnCall and OnMessage set the same callbacks as the methods with these names.
 	OnCall    func(*Call)
 	OnMessage func(Message)
-	// CallWaiting lets others ring while the user is in a [Call], and lets the device have several calls. Without it
-	// the user is busy from the accept to the end of a call, and other invitations that ring are refused at the accept.
+	// CallWaiting lets others ring while the user is in a [Call], and lets the device have several calls. Without it, the
+	// user is busy from the accept until the end of the call, and the accept also refuses any other invitations that are
+	// ringing.
 	CallWaiting bool
 
 	// HTTPClient requests the links of a push; see [Client.Expect]. The default is [http.DefaultClient].
@@ -96,8 +97,8 @@ type Client struct {
 	mu sync.Mutex // guards everything below, and all invitations
 
 	// The clock (sleep.go).
-	epoch    time.Duration // when the client was made, since origin, less the time that it has slept
-	wallLead time.Duration // at the last comparison of the clocks
+	epoch    time.Duration // when the client was created, measured from origin, minus the time it has slept
+	wallLead time.Duration // the result of wallLead at the last comparison of the clocks
 
 	phase      phase
 	canResume  bool  // the next login resumes the session
@@ -111,7 +112,7 @@ type Client struct {
 	// The connection (connect.go).
 	conn  *connection
 	lazy  *lazyState // nil: all zero
-	stamp uint64     // of the Welcome
+	stamp uint64     // the stamp of the last Welcome
 	dials uint32     // number of connection attempts
 
 	undelivered int32 // events of the batch in delivery that were not delivered yet
@@ -267,8 +268,8 @@ func (c *Client) Connected() bool {
 // OnRemoteInvitation sets the function that is called for each invitation that rings on this device. See the package's
 // doc for where callbacks run; f may Accept or Refuse.
 //
-// The first function that is set also gets the invitations that already wait, so it may be set after Login. Until the
-// client has this function, OnCall, OnEvent or Events, it holds offers back, and their callers are not told that it
+// The first function that is set also gets the invitations that arrived earlier, so it may be set after Login. Until
+// the client has this function, OnCall, OnEvent or Events, it holds offers back, and their callers are not told that it
 // rings.
 func (c *Client) OnRemoteInvitation(f func(*RemoteInvitation)) {
 	c.mu.Lock()
@@ -296,9 +297,9 @@ func (c *Client) OnEvent(f func(Event)) {
 	c.showKeptOffers()
 }
 
-// Events returns a channel of the client's events from the first call on; each call returns the same channel. The
-// caller must keep reading until Close closes the channel, because no event is dropped and callbacks wait while the
-// channel is full.
+// Events returns a channel that receives all events of the client after the first call of Events. Each call returns the
+// same channel. The caller must keep reading until Close closes the channel, because no event is dropped and callbacks
+// wait while the channel is full.
 func (c *Client) Events() <-chan Event {
 	c.mu.Lock()
 	defer c.unlockAndFlush()

@@ -18,8 +18,8 @@ const (
 	firstBackoff    = 250 * time.Millisecond // doubled with each failure
 	steadyAfter     = 10 * time.Second       // a connection that lasted this long resets the backoff
 	lateAttemptTime = time.Minute            // how long after it was abandoned an attempt may still reach the node
-	freshAttempt    = time.Second            // Reconnect does not replace an attempt that is younger
-	maxRefusals     = 8                      // rejections of new tokens in a row; the last one ends the session
+	freshAttempt    = time.Second            // Reconnect replaces only attempts that are older than this
+	maxRefusals     = 8                      // the session ends when this many new tokens in a row are rejected
 )
 
 // connection is the client's end of one connection.
@@ -53,7 +53,7 @@ type attempt struct {
 	cancel   context.CancelFunc
 	began    time.Duration
 	err      error // why there is no Welcome
-	newToken bool  // the carrier has asked the application for the token, so the next attempt may have another one
+	newToken bool  // the token came from the application, so the next attempt may get a different token
 }
 
 // Receive implements [Receiver].
@@ -194,7 +194,7 @@ func (c *Client) connect(ctx context.Context, a *attempt) error {
 	c.mu.Lock()
 	if c.phase != connecting && (c.phase != away || errors.Is(ctx.Err(), context.Canceled)) {
 		c.unlockAndFlush()
-		return ErrClosed // or Reconnect has replaced this goroutine
+		return ErrClosed // Close was called, or Reconnect has replaced this goroutine
 	}
 	c.checkClock()
 	a.cancel, a.began = cancel, c.now()
@@ -335,7 +335,7 @@ func (c *Client) loseConnection(conn *connection, err error) {
 		c.endSession(invitation.EndLoggedOut)
 		return
 	case end.End == invitation.EndReplaced && c.replacedItself():
-		end.RetryAfter = 0 // the time is meant for another program
+		end.RetryAfter = 0 // the retry time is meant for another program
 	case hasEnd && !end.End.Reconnect():
 		c.endSession(err)
 		return
@@ -395,9 +395,9 @@ func (c *Client) Reconnect() {
 	}
 }
 
-// replacedItself reports whether the connection may have been replaced by an abandoned attempt of this client that
-// reached the node late, not by another program. In a cluster that was partitioned such an attempt may arrive more than
-// once.
+// replacedItself reports whether the connection may have been replaced by this client itself instead of by another
+// program. That happens when an abandoned attempt to connect reaches the node late. After a partition of the cluster,
+// such an attempt may arrive more than once.
 func (c *Client) replacedItself() bool {
 	at := c.readLazy().gaveUpAt
 	return at != 0 && c.now()-at < lateAttemptTime
@@ -419,8 +419,9 @@ func (c *Client) reconnect(ctx context.Context, end EndError, atOnce bool) {
 	}
 }
 
-// survivesRefusal handles a reconnect that the node has rejected with err. The session goes on if the application may
-// return a better token next time, for example because a cache had an expired one. Otherwise it is ended.
+// survivesRefusal handles a reconnect that the node has rejected with err. The session continues if the application may
+// return a valid token next time, for example because the rejected token came from a cache and had expired. Otherwise
+// it is ended.
 func (c *Client) survivesRefusal(ctx context.Context, a *attempt, err error) bool {
 	c.mu.Lock()
 	defer c.unlockAndFlush()

@@ -15,8 +15,8 @@ const crossingTime = 2 * time.Second
 // JoinCrossing merges two calls into one accepted call when this user and another user call each other at the same
 // time. The call of the user whose id sorts first continues, and on that user's side it is accepted like any other
 // call. The second user's client cancels its own call and accepts the incoming call. That client calls joined once the
-// incoming call is accepted and own has ended as canceled. own is canceled with the reason ANSWERED_ELSEWHERE, so it is
-// not a missed call.
+// incoming call is accepted and its outgoing call, the argument own, has ended as canceled. The reason of that cancel
+// is ANSWERED_ELSEWHERE, so it is not listed as a missed call.
 //
 // If own belongs to a [GroupInvitation], the whole group's call is canceled in that way. If a callee has already taken
 // that call, or if the group is open, nothing is canceled, and the other user's call is shown like any other.
@@ -87,7 +87,8 @@ func (l *LocalInvitation) supersede() bool {
 	return true
 }
 
-// joinCrossing accepts call in the place of own, once own is canceled. The node's timers bound how long both take.
+// joinCrossing waits until the outgoing invitation own is canceled, and then accepts the incoming invitation call. The
+// node's timers bound both steps.
 func (c *Client) joinCrossing(call *RemoteInvitation, own *LocalInvitation, canceled *waiter) {
 	ctx := context.Background()
 	var err error
@@ -108,7 +109,7 @@ func (c *Client) joinCrossing(call *RemoteInvitation, own *LocalInvitation, canc
 	}
 }
 
-// showCrossing shows the application a call that was withheld, unless it was answered or has ended.
+// showCrossing passes a withheld call to the application, unless the call was answered or has ended.
 func (c *Client) showCrossing(call *RemoteInvitation) {
 	c.mu.Lock()
 	defer c.unlockAndFlush()

@@ -13,9 +13,9 @@ const (
 	maxRepeatedDials = 4
 )
 
-// open opens a WebSocket to the node that answers first. It tries each URL once. For an urgent client it repeats URLs
-// while dials get no answer, because a load balancer may choose another node. The error is the most useful one of all
-// dials.
+// open opens a WebSocket to the node that answers first. It tries each URL once. If the client is urgent, open dials
+// the same URLs again while no dial is answered, because a load balancer may then choose another node. The error is the
+// most useful one of all dials.
 func (s *WebSocket) open(ctx context.Context, receiver Receiver, urgent bool) (*socket, error) {
 	type result struct {
 		socket *socket

@@ -93,13 +93,13 @@ func (e *RefusedError) Unwrap() error { return e.Code }
 // As finds the [*invitation.Refusal].
 func (e *RefusedError) As(target any) bool { return refusalAs(e.Refusal, target) }
 
-// refused returns the text of an error with a refusal. It ends with the advice for the cause, or with the argument do
-// if this version does not know the cause.
+// refused returns the text of an error with a refusal. It ends with the advice for the cause, or with the advice in the
+// argument `do` if this version does not know the cause.
 func refused(code string, r *invitation.Refusal, do string) string {
 	if row := r.Cause.Row(); row.Do != "" {
 		do = row.Do
 	}
-	// nodes repeat the code in the text
+	// Nodes repeat the code in the text.
 	refusal := invitation.Refusal{Cause: r.Cause, Message: strings.TrimPrefix(r.Text(), code+": ")}
 	text := "ringfleet: " + code + ": " + refusal.Error()
 	if do != "" {

@@ -106,8 +106,8 @@ func (c *Client) emit(inv *common, e device.Event) {
 	c.queueEvent(inv, Event{Kind: kind, At: time.Now(), Local: inv.local, Remote: inv.remote})
 }
 
-// queueEvent queues an event, of inv if that is not nil. An event without a handler is skipped unless other events are
-// queued, because their callbacks may set a handler.
+// queueEvent queues an event. inv is the event's invitation, or nil. An event without a handler is skipped unless other
+// events are queued, because their callbacks may set a handler.
 func (c *Client) queueEvent(inv *common, ev Event) {
 	c.observeEvent(inv, ev)
 	on, onRemote, onEvent, channel := c.handlers(ev)

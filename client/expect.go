@@ -15,13 +15,15 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
-// An invitation is expected from its push until the node's first notice of it (docs/protocol.md). The node may not
-// know it yet, so the client sends nothing about it on the connection. The links of the push are used instead.
+// An invitation is "expected" from the arrival of its push until the node sends the first notice of it
+// (docs/protocol.md). The node may not know it yet, so the client sends nothing about it on the connection. The links
+// of the push are used instead.
 
 const (
 	pollInterval = 2 * time.Second
 	linkTimeout  = 4 * time.Second
-	// minPushRing is the minimum time that a push rings, unless its link says otherwise, because the clock may be wrong.
+	// minPushRing is the minimum time that a call announced by a push rings, because the device's clock may be wrong. Only
+	// the response of the signed link can end the ringing earlier.
 	minPushRing = 5 * time.Second
 	maxLinkBody = 4 << 10
 )
@@ -172,7 +174,8 @@ func (r *RemoteInvitation) resolveRequests() {
 	}
 }
 
-// poll reports that the call rings, and ends it when the link or the time says so. It returns when ctx is done.
+// poll reports through the signed link that the call rings. It ends the call when the link's response says that the
+// call is over, or when the time has run out. It returns when ctx is done.
 func (r *RemoteInvitation) poll(ctx context.Context, p *push.Payload) {
 	method, link := http.MethodPost, p.RingingURL
 	if link == "" {

@@ -20,7 +20,7 @@ import (
 type GroupInvitation struct {
 	c       *Client
 	name    string
-	members []*LocalInvitation // without those that the node rejected
+	members []*LocalInvitation // excludes the invitations that the node rejected
 	open    bool
 	sent    bool
 	over    bool
@@ -172,8 +172,8 @@ func (g *GroupInvitation) Send(ctx context.Context) error {
 }
 
 // Add calls one more user, as Send does. It leaves out the caller, and a user who is being called. After the end of the
-// call, and when a callee has taken it, the error is ALREADY_END. An open group in which somebody has accepted does not
-// end in that sense: Add continues it, and Done and Wait then wait for the new invitation.
+// call, and when a callee has taken it, the error is ALREADY_END. That error does not apply to an open group in which
+// somebody has accepted. Add continues such a group, and Done and Wait then wait for the new invitation.
 func (g *GroupInvitation) Add(ctx context.Context, callee invitation.User) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -303,8 +303,9 @@ func (g *GroupInvitation) Cancel(ctx context.Context) error {
 	return result
 }
 
-// cancelOthers cancels the other invitations of a group in which l was confirmed, or was canceled for a crossing call.
-// A device does not confirm an invitation that it has canceled, so it confirms at most one invitation of the group.
+// cancelOthers cancels the other invitations of l's group. It is called after l was confirmed, or after l was canceled
+// for a crossing call. A device does not confirm an invitation that it has canceled, so it confirms at most one
+// invitation of the group.
 func (g *GroupInvitation) cancelOthers(l *LocalInvitation) {
 	for _, o := range g.members {
 		if o != l && !o.answeredElsewhere {

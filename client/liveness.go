@@ -20,7 +20,7 @@ const (
 	maxPongTimeout  = 10 * time.Second // for an active client; also the default of WebSocket.PongTimeout
 	pongRoundTrips  = 4
 
-	// The timeout is doubled for each connection in a row that was dropped because it was silent, until a connection has
+	// The timeout doubles each time a connection is dropped because it was silent. It is reset when a connection has
 	// lasted for silenceMemory. So a client on a bad network, or on a busy node, does not reconnect again and again.
 	maxSilences   = 2
 	silenceMemory = time.Minute
@@ -62,8 +62,9 @@ func (conn *connection) urgent() bool {
 	return conn.c.active()
 }
 
-// active reports whether the client waits for the node: a request, a message or a hang-up is unanswered, an invitation
-// is live, or one has ended within the grace and the node may still lack the final report.
+// active reports whether the client is waiting for the node. That is so while a request, a message or a hang-up is
+// unanswered, and while an invitation is live. It is also so for the grace after an invitation has ended, if the node
+// may still lack the final report.
 func (c *Client) active() bool {
 	if c.live.n > 0 || c.pending.len() > 0 || c.loggingOut || c.readLazy().queries > 0 || c.readLazy().phone.waits() {
 		return true
@@ -117,7 +118,7 @@ func (c *Client) checkLiveness(now time.Duration) {
 type liveness struct {
 	opened    time.Time
 	heardAt   atomic.Int64 // when bytes arrived last
-	pingedAt  atomic.Int64 // when the client sent a ping after which nothing has arrived; 0: there is none
+	pingedAt  atomic.Int64 // when the client sent the unanswered ping; 0: there is none
 	roundTrip atomic.Int64 // the longest recent round trip: it rises at once, and falls by an eighth with each ping
 }
 

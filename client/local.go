@@ -14,8 +14,8 @@ import (
 type LocalInvitation struct {
 	common
 	machine           device.Local
-	timers            *invitation.Timers // nil: the deployment's
-	key               string             // of the last Send
+	timers            *invitation.Timers // nil: the node's defaults apply
+	key               string             // the send key of the last Send
 	cancel            *pending           // the unanswered cancel
 	resumedSend       *pending           // the unanswered send of resumeSend
 	group             *GroupInvitation   // nil: none
@@ -217,7 +217,7 @@ func (l *LocalInvitation) limits() invitation.Timers {
 	return *l.timers
 }
 
-// checkSend makes the checks of Send that need no node.
+// checkSend performs the checks of Send that the client can do without the node.
 func (c *Client) checkSend(l *LocalInvitation) error {
 	if c.phase == closed {
 		return ErrClosed
@@ -293,15 +293,15 @@ func (l *LocalInvitation) withdraw(elsewhere bool) invitation.CallError {
 // sendDeferredCancel sends a cancel that waited for the invitation's id.
 func (c *Client) sendDeferredCancel(inv *common) {
 	p := inv.local.cancel
-	if p == nil || p.call.RequestID != 0 { // no cancel, or sent before
+	if p == nil || p.call.RequestID != 0 { // there is no cancel, or it was already sent
 		return
 	}
 	p.call.ID = inv.id()
 	c.startRequest(p)
 }
 
-// resolveDeferredCancel ends a cancel that still waits for the invitation's id, when the invitation ends. A cancel that
-// was sent gets its answer from the node.
+// resolveDeferredCancel is called when the invitation ends. It resolves a cancel that was not sent because the
+// invitation had no id yet. A cancel that was sent gets its answer from the node.
 func (c *Client) resolveDeferredCancel(inv *common) {
 	if inv.local == nil || inv.local.cancel == nil || inv.local.cancel.call.RequestID != 0 {
 		return

@@ -28,9 +28,9 @@ type UnansweredLink interface {
 	Unanswered(ctx context.Context) ([]invitation.MissedCall, error)
 }
 
-// MissedCalls returns the most recent calls to the user that have ended and that this device did not answer. Either no
-// device answered, another device of the user did, or the user was busy. The newest call comes first, and there are at
-// most [invitation.MaxMissedCalls]. Calls that rang on this device are included.
+// MissedCalls returns the user's most recent incoming calls that ended without an answer from this device. Either no
+// device answered, another device of the user answered, or the user was busy. The newest call comes first, and there
+// are at most [invitation.MaxMissedCalls]. Calls that rang on this device are included.
 //
 //	for _, call := range missed {
 //		fmt.Println(call.Caller, "has called at", call.Ended, call.Reason)

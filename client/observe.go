@@ -115,8 +115,8 @@ func (c *Client) observeViolation(inv *common, v Violation, n *invitation.Notice
 	}
 }
 
-// violation checks a notice before the machine handles it. It excuses a node that has lost the invitation, and one that
-// disagrees with an outcome that the client decided alone.
+// violation checks a notice before the machine handles it. It reports no violation if the node has lost the invitation,
+// or if the node contradicts an outcome that the client decided alone.
 func (inv *common) violation(n *invitation.Notice) Violation {
 	if inv.endedLocally || n.Settled && n.Reason == invitation.OutcomeForgotten {
 		return NoViolation

@@ -60,7 +60,7 @@ func (p *phone) apply(s *side.Step) {
 	}
 }
 
-// input gives the machine an input that needs nothing but the time.
+// input passes an input to the machine. It is for inputs whose only argument is the time.
 func (p *phone) input(to func(*side.Device, *side.Step)) {
 	if p != nil {
 		s := p.newStep()

@@ -160,9 +160,9 @@ func (c *Client) receiveOffer(n *invitation.Notice) {
 }
 
 // receiveUnknownLocal handles a notice of an invitation that this device sent and the client does not know. Either an
-// earlier process with the same device id sent it, or the client has dropped it. The client acknowledges its outcome,
-// because the node would otherwise repeat it for the whole linger. If a send is unanswered, the notice may be about
-// that send.
+// earlier process with the same device id sent it, or the client has dropped it. The client acknowledges the
+// invitation's outcome, because the node would otherwise repeat it for the whole linger. If a send is unanswered, the
+// notice may be about that send.
 func (c *Client) receiveUnknownLocal(n *invitation.Notice) {
 	if n.Settled || n.ID.IsZero() {
 		return
@@ -276,7 +276,7 @@ func (c *Client) receiveInvitationAnswer(p *pending, a *invitation.Answer) {
 	inv, code := p.inv, a.Error
 	switch {
 	case code == invitation.AlreadyEnd && p.call.Request == invitation.Query && c.ignoreNotFound(inv):
-		// the notice with the outcome may be on its way
+		// The notice with the outcome may still arrive.
 		c.resolve(p, nil)
 		inv.awaitsNotice = true
 		c.scheduleAudit()

@@ -15,7 +15,7 @@ const (
 	reportPause       = time.Second
 	reportBatch       = 50              // reports after each pause
 	maxLoginResponses = 32 << 10        // bytes of responses in a login's reports; a node limits a login's size
-	recoveryTime      = 5 * time.Second // how long NOT_FOUND is not final after the node asked for the invitation
+	recoveryTime      = 5 * time.Second // NOT_FOUND is not final for this long after the node asks for a report
 )
 
 // stateReport returns the report for a node that may have lost the invitation. It returns NoWord if there is nothing to
@@ -65,7 +65,8 @@ func (c *Client) loginReports() (reports []invitation.Word, more bool) {
 			all = append(all, inv)
 		}
 	}
-	// The carrier may also cut the list to the node's frame size, and nodes of earlier versions do not ask for the rest.
+	// The carrier may also cut the list to the node's frame size, and older nodes do not ask for the rest. So the most
+	// urgent reports come first.
 	slices.SortStableFunc(all, func(a, b *common) int { return b.urgency() - a.urgency() })
 	room := maxLoginResponses
 	for _, inv := range all {
@@ -192,7 +193,7 @@ func (c *Client) resumeSend(l *LocalInvitation) {
 }
 
 // recoveryReport returns the report to send instead of w. A node that repeats an offer may have lost the time at which
-// ringing began, or an accept that it had recorded. The report then includes them.
+// ringing began, or an accept that it had recorded. In that case the report includes that time or that accept.
 func (c *Client) recoveryReport(inv *common, w invitation.Word) invitation.Word {
 	switch {
 	case w.Kind != invitation.WordSeen || inv.remote == nil:
@@ -244,8 +245,8 @@ func (c *Client) receiveResumedAnswer(p *pending, a *invitation.Answer) {
 	}
 }
 
-// ignoreNotFound reports whether NOT_FOUND may be premature for inv, because it is the first such answer. After a
-// partition, a node is slow to learn about invitations that were sent during the partition.
+// ignoreNotFound reports whether a NOT_FOUND for inv should be ignored. The first such answer may be premature, because
+// after a partition a node is slow to learn about invitations that were sent during the partition.
 func (c *Client) ignoreNotFound(inv *common) bool {
 	if inv.list == &c.live && (inv.recoveringSince == 0 || c.now()-inv.recoveringSince > recoveryTime+maxRetryInterval) {
 		inv.recoveringSince = max(c.now(), 1)

@@ -32,7 +32,7 @@ func (r *refusal) read(status int, _ []byte, answer io.Reader) {
 	r.status = status
 	buffered := bufio.NewReader(io.LimitReader(answer, maxRefusal))
 	text := textproto.NewReader(buffered)
-	if _, err := text.ReadLine(); err != nil { // the status
+	if _, err := text.ReadLine(); err != nil { // skip the status line
 		return
 	}
 	header, err := text.ReadMIMEHeader()

@@ -20,8 +20,8 @@ type renewal struct {
 const renewAnswerTimeout = 15 * time.Second
 
 // receiveTokenState handles what the node sends about the connection's token: the answer to a renewal, or a warning
-// that the token expires soon. After a warning renew runs, in a goroutine that exists until the node has accepted a new
-// token, the old one has expired, or the connection is lost.
+// that the token expires soon. A warning starts renew in a goroutine. That goroutine runs until the node has accepted a
+// new token, the old token has expired, or the connection is lost.
 func (l *socket) receiveTokenState(state wire.TokenState) {
 	r := &l.renewal
 	if r.answers != nil {

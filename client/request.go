@@ -28,7 +28,7 @@ type pending struct {
 	retryAt     time.Duration        // when it is repeated, on the client's clock
 	sentAt      time.Duration        // when it was sent last
 	interval    time.Duration        // between retryAt and the repetition after it
-	retryCode   invitation.CallError // the last answer, if that said "try again" and the request was not repeated since
+	retryCode   invitation.CallError // the last answer's code, if it said "try again" and no retry followed yet
 	refusal     *invitation.Refusal  // with retryCode
 }
 
@@ -109,8 +109,8 @@ func (c *Client) resend(p *pending) {
 	c.sendRequest(p)
 }
 
-// maybeReceived returns the invitation of a send that the node may have received, or that is overdue; nil if p is no
-// such send.
+// maybeReceived returns the invitation of p if p is a send that is overdue or that the node may have received.
+// Otherwise it returns nil.
 func (p *pending) maybeReceived() *LocalInvitation {
 	switch {
 	case p.call.Request != invitation.Send:
@@ -380,8 +380,8 @@ func (c *Client) scheduleRingCheck(inv *common) {
 	}
 }
 
-// scheduleRefusalCheck schedules a repeat of a refusal's report until the invitation is settled, because only this
-// device knows of the refusal if the node is lost.
+// scheduleRefusalCheck schedules the next repetition of the report of a refusal. The report is repeated until the
+// invitation is settled, because if the node is lost, only this device knows of the refusal.
 func (c *Client) scheduleRefusalCheck(inv *common) {
 	if inv.remote != nil && inv.remote.machine.State() == invitation.RemoteRefused {
 		inv.checks = 0

@@ -58,7 +58,8 @@ func (c *Client) checkClock() {
 }
 
 // scheduleClockCheck schedules a comparison of the clocks while invitations are live. A connection that is not a
-// WebSocket cannot be probed, so there the comparison waits for the next message, or for the loss of the connection.
+// WebSocket cannot be probed, so on such a connection the comparison waits for the next message, or for the loss of the
+// connection.
 func (c *Client) scheduleClockCheck() {
 	if c.live.n > 0 && (c.phase == away || c.conn != nil && c.conn.socket != nil) {
 		c.armTimer(c.now() + clockCheckInterval)
@@ -124,9 +125,9 @@ func (c *Client) endOverslept() {
 	}
 }
 
-// resumed returns the state for a repeated send. A send without an answer has no remaining time, so a node would give
-// it the whole time again. If it is overdue, it is therefore resumed as sent, with no time left. The node then
-// continues the call if it still rings, and otherwise ends it without ringing.
+// resumed returns the state for a repeated send. An unanswered send normally states no remaining time, so a node would
+// restart the timer. To prevent that, an overdue send is reported as already sent, with 1 ms left. The node continues a
+// call that still rings, and ends any other call without ringing.
 func (l *LocalInvitation) resumed() *invitation.Resumed {
 	if l.overdue && l.machine.State() == invitation.LocalIdle {
 		return &invitation.Resumed{Local: invitation.LocalSentToRemote, Remaining: time.Millisecond}

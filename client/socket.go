@@ -24,7 +24,7 @@ const (
 	maxUnwritten = 16 << 20         // limit of unwritten bytes; a connection that exceeds it is closed
 	keptBuffer   = 16 << 10         // larger buffers are freed after a burst
 	writeTimeout = 10 * time.Second // how long a write may take
-	closeTimeout = time.Second      // the same for the close frame
+	closeTimeout = time.Second      // how long writing the close frame may take
 )
 
 // socket is a [Link] over one WebSocket connection.
@@ -297,7 +297,7 @@ func (l *socket) received(message []byte) error {
 	frame, err := wire.DecodeDown(l.codec, message)
 	switch {
 	case errors.Is(err, wire.ErrUnknownFrame):
-		return nil // of a newer node
+		return nil // a frame that only newer nodes send
 	case err != nil:
 		return fmt.Errorf("client: decode a frame of the node: %w", err)
 	case frame.Down.Welcome != nil && frame.Info.Version != wire.ProtocolVersion:

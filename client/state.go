@@ -37,7 +37,7 @@ type common struct {
 	list            *list // the list that has it
 	next, prev      *common
 	endedAt         time.Duration
-	recoveringSince time.Duration // when the node last asked for it, having lost it; 0: never
+	recoveringSince time.Duration // when the node last asked for it after losing it; 0: never
 	checkAt         time.Duration // when to check it; 0: never
 	slept           time.Duration // how long the client may have slept since it last had a working connection
 
@@ -178,9 +178,9 @@ func (c *Client) moveToEnded(inv *common) {
 	c.trimEnded()
 }
 
-// trimEnded drops ended invitations above MaxEnded, and invitations older than the linger. It keeps up to
-// MaxInvitations more while the oldest is one that this device has accepted, because the caller's outcome depends on
-// that report.
+// trimEnded drops ended invitations above MaxEnded, and invitations older than the linger. It does not drop the oldest
+// invitation if this device has accepted it, because the caller's outcome depends on that report. The list may then
+// exceed MaxEnded by up to MaxInvitations.
 func (c *Client) trimEnded() {
 	for inv := c.ended.first; inv != nil; inv = c.ended.first {
 		limit := c.options.MaxEnded

@@ -116,9 +116,9 @@ func (s *WebSocket) codec() wire.Codec {
 	return wire.Binary
 }
 
-// Dial implements [Carrier]. If a node cannot be reached or rejects the connection for now, Dial tries the next at
+// Dial implements [Carrier]. If a node cannot be reached or rejects the connection for now, Dial tries the next node at
 // once. If a node does not answer within 2 s, Dial tries the next as well, and logs in on the connection that opens
-// first. Its error is the most useful one of all nodes.
+// first. If all nodes fail, Dial returns the most useful of their errors.
 func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver Receiver) (Link, error) {
 	s.once.Do(s.prepare)
 	if s.urlError != nil {

@@ -3,7 +3,7 @@ package engine
 // actors holds the live actors of a shard by key. It is a hash table that chains the actors themselves. Compared with a
 // map it takes a third of the memory, and does not hash the key again. The zero value is empty.
 type actors[K comparable] struct {
-	chains []*activation[K] // a power of two in number; indexed by the hash bits above the shard's bits
+	chains []*activation[K] // its length is a power of two; indexed by the hash bits above the shard's bits
 	count  int
 }
 

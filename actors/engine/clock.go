@@ -12,8 +12,9 @@ type Clock interface {
 	Now() invitation.Time
 }
 
-// startTime is the time of a new clock. It is so large that events on other nodes before this node started still have a
-// positive time. It is a whole number of the usual ticks, so that tests can expect exact deadlines.
+// startTime is the time of a new clock. It is large, so that events that happened on other nodes before this node
+// started still have a positive time. It is a whole number of the usual ticks, so that tests can expect exact
+// deadlines.
 const startTime = 10_000 * time.Hour
 
 // NewClock returns a clock that follows the process's monotonic clock, so that a step of the wall clock does not change

@@ -131,10 +131,10 @@ func (d *Directory[K]) tell(key K, msg any, limited bool) error {
 	return err
 }
 
-// post puts msg into the mailbox of the actor of key. It returns true if the actor neither exists nor is created.
+// post puts msg into the mailbox of the actor of key. It returns true if the key has no actor and none is created.
 func (d *Directory[K]) post(key K, msg any, limited bool) (missed bool, err error) {
 	defer d.sys.recoverPanic("directory")
-	err = ErrPanic // the result unless the function returns normally
+	err = ErrPanic // returned if the function panics
 	s, hash := d.shard(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -27,7 +27,7 @@ const (
 // these methods.
 type mailbox struct {
 	system, user atomic.Pointer[item] // posted, newest first
-	systemNext   *item                // popped from the stack, oldest first; this and the fields below are the consumer's
+	systemNext   *item                // oldest first; only the consumer uses this and the fields below
 	userNext     *item
 	invoker      actor.MessageInvoker
 	pool         *pool

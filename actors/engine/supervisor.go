@@ -25,7 +25,7 @@ func (s *System) decide(reason any) (directive actor.Directive) {
 		return actor.StopDirective
 	}
 	s.reportPanic("behavior", p.recovered, p.stack)
-	directive = actor.StopDirective // the result unless OnPanic returns normally
+	directive = actor.StopDirective // returned if OnPanic panics
 	defer s.recoverPanic("behavior")
 	p.context.behavior.OnPanic(p.context, p.recovered, p.stack, p.msg)
 	return actor.ResumeDirective

@@ -125,7 +125,7 @@ func (s *System) Hold() {}
 // Deprecated: see [System.Hold].
 func (s *System) Release() {}
 
-// Enqueue calls f after the actors that are waiting for a worker now have run, for example to measure how long that
+// Enqueue calls f after all actors that currently wait for a worker have run, for example to measure how long that
 // takes. Enqueue does not block. After Stop, f may never be called.
 func (s *System) Enqueue(f func()) { s.pool.submit(funcTask(func() { s.Contain("enqueue", f) })) }
 

@@ -41,7 +41,7 @@ type (
 type calls struct {
 	call.Home
 
-	counted call.Counts // its part of Host.talking
+	counted call.Counts // this home's share of the counts in Host.talking
 }
 
 // talking counts the legs of a node that are in an answered call.
@@ -88,7 +88,7 @@ func (h *Host) HangUp(ctx context.Context, d facts.Device, id invitation.ID, tex
 // full.
 func (h *Host) ReceiveCall(e *call.Envelope) {
 	switch user := e.To.Device.User; {
-	case e.To.Node != h.options.Self: // for an earlier process of this node
+	case e.To.Node != h.options.Self: // the envelope is for an earlier process of this node
 	case e.Route == facts.Lookup:
 		for _, next := range call.Forward(h.view.Load(), h.Places(user), h.Presence(user), e) {
 			h.sendCall(next)
@@ -98,7 +98,8 @@ func (h *Host) ReceiveCall(e *call.Envelope) {
 	}
 }
 
-// BroadcastCall sends an envelope for a device to each member, for a node that cannot ask the directory.
+// BroadcastCall sends an envelope for a device to every member. It is used when the node cannot ask the directory where
+// the device is.
 func (h *Host) BroadcastCall(e *call.Envelope) {
 	for _, member := range h.view.Load().Members {
 		next := *e
@@ -116,7 +117,8 @@ func (h *Host) sendCall(e *call.Envelope) {
 	}
 }
 
-// step passes an input to the home, and then to the device's calls if it has any or msg is about one.
+// step passes an input to the home. It then passes the input to the device's calls, if the device has calls or if msg
+// is about a call.
 func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 	options := a.host.options.Calls
 	if a.calls == nil && (options == nil || !aboutCalls(msg)) {

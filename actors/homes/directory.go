@@ -22,7 +22,7 @@ type directoryPart struct {
 	mu      sync.Mutex
 	table   *directory.Table
 	out     []*facts.Message // messages that wait until earlier ones are sent
-	spare   []*facts.Message // empty: space for out
+	spare   []*facts.Message // an empty slice that is reused for out
 	sending bool             // a goroutine is sending out
 }
 

@@ -42,8 +42,8 @@ type Options struct {
 	// time allowed for that has passed. returned reports whether it is connected to this node. It must not block. It may
 	// be nil.
 	MoveDone func(returned bool)
-	// Expired is called with an outcome that perhaps only a callee's home knows, at most once for each device; see
-	// [home.Effect]. It must not block. It may be nil.
+	// Expired is called with the outcome of an invitation if the callee's home may be the only one that knows it. It is
+	// called at most once for each device; see [home.Effect]. It must not block. It may be nil.
 	Expired func(*invitation.View)
 	// Query is called when a device asks for an invitation that its home does not know, and gets the answer NOT_FOUND as
 	// an argument. It must send that answer or a better one, and must not block. If Query is nil, the host sends
@@ -143,7 +143,7 @@ func (h *Host) SetView(v home.View) {
 	h.members = v
 	h.viewMu.Unlock()
 	if slices.ContainsFunc(before.Members, func(m facts.Member) bool { return !v.Members.Has(m) }) {
-		h.directory.membersChanged() // before the directory sees the view. A new member only takes users over from this node
+		h.directory.membersChanged() // before the directory sees the view; a new member only takes users from this node
 	}
 	h.updateView()
 	h.updateAll()
@@ -163,8 +163,8 @@ func (h *Host) updateView() {
 // count as offline instead of unknown.
 func (h *Host) ClusterStarted() { h.directory.started() }
 
-// BeforeTakeover must be called before this node's part of the directory gets more users, because it joins a cluster or
-// another node gives up its part. The devices of those users have not registered here yet.
+// BeforeTakeover must be called before this node's part of the directory gets more users. That happens when this node
+// joins a cluster, or when another node gives up its part. The devices of those users have not registered here yet.
 func (h *Host) BeforeTakeover() { h.directory.membersChanged() }
 
 // updateAll makes every machine look at the new view. If a mailbox is full, that machine sees the view with its next
@@ -206,7 +206,7 @@ func (h *Host) Release(d facts.Device) { _ = h.homes.TellAlways(d, leave{}) }
 // Receive handles a message from another node.
 func (h *Host) Receive(m *facts.Message) error {
 	if m.To.Node != h.options.Self {
-		return nil // for an earlier process of this node
+		return nil // the message is for an earlier process of this node
 	}
 	return h.receive(m, h.homes.Tell, h.invitations.Tell)
 }

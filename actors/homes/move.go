@@ -7,7 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// move asks a home to send its device to another node, if the function may allows that for the connection.
+// move asks a home to send its device to another node. The home does so only if the callback `may` returns true for the
+// device's connection.
 type move struct {
 	may   func(conn uint64) bool
 	reply chan bool // buffered

@@ -57,7 +57,7 @@ func (a *invitationActor) observe(now invitation.Time) {
 			o.StageReached(stage)
 		}
 	}
-	if first || s.View.Stage != w.stage || w.asking { // no device is late while the invitation asks for the facts
+	if first || s.View.Stage != w.stage || w.asking { // no device counts as late while the facts are requested
 		w.stage, w.reached, w.asking = s.View.Stage, now, s.Asking
 	}
 	a.emitEvents(&s, now)
@@ -125,8 +125,8 @@ func (a *invitationActor) delaysSent(s *home.Summary, now invitation.Time) bool 
 	return a.host.options.DelaySent && undecided && now < a.reported.reached.Add(answerTimeout)
 }
 
-// unreachable returns why the awaited device does not answer. That is the callee's device before it rings, and the
-// caller's device after an accept.
+// unreachable returns why the device that the invitation waits for does not answer. Before the invitation rings, it
+// waits for the callee's device. After an accept, it waits for the caller's device.
 func (a *invitationActor) unreachable(s *home.Summary, now invitation.Time) invitation.Reason {
 	late := now >= a.reported.reached.Add(answerTimeout)
 	switch {

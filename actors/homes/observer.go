@@ -21,7 +21,7 @@ type Stage struct {
 	Recovered bool            // the invitation was recreated after the loss of a node, and its time of sending is unknown
 	Guessed   bool            // another node has reported the true outcome, which this node must not replace
 
-	// For [Events] only.
+	// EventCalleeOffline was sent, here or perhaps by another node
 	Unreachable  invitation.Reason // with EventCalleeOffline and EventCallerOffline: why the device does not answer
 	OfflineKnown bool              // with EventClose: EventCalleeOffline was sent, or a lost node may have sent it
 	SentEnded    bool              // with EventClose: the invitation had already ended at its EventSent
@@ -54,7 +54,7 @@ type Events interface {
 	// that still apply (Stage.Recovered).
 	//
 	// The last event is EventEnded with final set. An EventEnded without final may precede it. That is a provisional
-	// outcome, which is reported before any device receives it. Only the outcome "accepted" can follow a final one, and
-	// correct it.
+	// outcome, which is reported before any device receives it. A final outcome can be corrected only by the outcome
+	// "accepted".
 	Happened(kind invitation.EventKind, s Stage, final bool)
 }

@@ -23,7 +23,7 @@ type (
 	}
 	disconnect struct{ conn uint64 }
 	leave      struct{}
-	update     struct{} // an input of invitations, too
+	update     struct{} // invitations receive it too
 )
 
 // acknowledge is the input of an invitation for [Host.Acknowledge].

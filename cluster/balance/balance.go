@@ -36,7 +36,7 @@ type Balancer struct {
 	due      float64 // devices to send away, including fractions
 	moved    int     // devices of the current sample
 	returned int
-	pause    time.Duration // the last one; 0: most devices of the last sample stayed away
+	pause    time.Duration // length of the last pause; 0: most devices of the last sample stayed away
 	resumeAt time.Time
 }
 

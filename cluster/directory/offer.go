@@ -32,7 +32,8 @@ func (r *request) offer() {
 	// as the caller's device did.
 	recreated := sync.WantReply && !sync.Ring
 	offline := !online && (r.now >= r.table.completeAt || r.table.started && !recreated) &&
-		// otherwise another node is the owner, and homes register here only after this node has noticed the change
+		// Otherwise another node owns the shard, and homes register here only after this node has noticed the change of
+		// owner.
 		r.owner(r.in.To.Device.User) == r.in.To.Node
 	// Send the device locations to the invitation actor if the forwarded message may have been lost, if no device is
 	// connected, or if the user is busy.
@@ -62,7 +63,7 @@ func (r *request) refuseIfBusy(f, places *facts.Facts) bool {
 	if !b.Refuses(r.now, f) {
 		return false
 	}
-	// stands for a user without devices
+	// the Agent stands in for a user without devices
 	p := facts.Recipient{Name: invitation.Agent, Place: facts.Place{Lost: true, Empty: true}}
 	if len(places.Recipients) > 0 {
 		// A home of an older node informs only this device of the call, so a connected device is preferred.

@@ -26,13 +26,13 @@ func (r *request) register() {
 	before, newer := d.place, in.Place.Compare(d.place) > 0
 	switch {
 	case !newer && before != in.Place && !in.Place.Lost && in.ConnectedAt > d.connectedAt:
-		// the later connection has the lower number
+		// The later connection has the lower number.
 		r.sendRegistered(r.in.From, &facts.Registered{
 			Number: in.Place.Number, Place: before, RaisedFrom: d.raisedFrom, Raise: true,
 		})
 		return
 	case newer && !before.Lost && in.ConnectedAt < d.connectedAt && before.Node != in.Place.Node:
-		// the earlier connection has the higher number
+		// The earlier connection has the higher number.
 		r.sendHome(d, facts.Registered{Place: in.Place, RaisedFrom: in.RaisedFrom, Raise: true})
 		return
 	}
@@ -149,7 +149,8 @@ func (r *request) noCallers() bool {
 	return r.table.Complete(r.now) && !slices.ContainsFunc(r.entry.callers, mayRing)
 }
 
-// sendCallers sends recipients to callers of the user, with the facts of [facts.Facts.Reply].
+// sendCallers sends the given recipients to each of the callers. The message has the facts that [facts.Facts.Reply]
+// returns.
 func (r *request) sendCallers(callers []*caller, recipients []facts.Recipient) {
 	for _, c := range callers {
 		if c.until <= r.now {
