@@ -65,7 +65,7 @@ func (conn *connection) Receive(down invitation.Down) {
 		return
 	}
 	c.checkClock()
-	if c.readLazy().sleep != nil && conn.socket == nil && down.Ending == nil { // such a carrier has no probe
+	if c.readLazy().sleep != nil && conn.socket == nil && down.Ending == nil { // only a WebSocket can be probed
 		c.ignoreSleep()
 	}
 	switch {

@@ -31,7 +31,7 @@ func (s *WebSocket) open(ctx context.Context, receiver Receiver, urgent bool) (*
 	running := 0
 	dial := func() {
 		i := s.nextIndex()
-		for len(tried) < len(s.urls) && slices.Contains(tried, i) { // other clients take turns, too
+		for len(tried) < len(s.urls) && slices.Contains(tried, i) { // the counter is shared, so an index can repeat
 			i = (i + 1) % len(s.urls)
 		}
 		tried = append(tried, i)

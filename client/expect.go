@@ -22,8 +22,8 @@ import (
 const (
 	pollInterval = 2 * time.Second
 	linkTimeout  = 4 * time.Second
-	// minPushRing is the minimum time that a call announced by a push rings, because the device's clock may be wrong. Only
-	// the response of the signed link can end the ringing earlier.
+	// minPushRing is the minimum ringing time of a call that a push announces, because the device's clock may be wrong. A
+	// response of the signed link can still end the ringing earlier.
 	minPushRing = 5 * time.Second
 	maxLinkBody = 4 << 10
 )

@@ -178,9 +178,9 @@ func (c *Client) moveToEnded(inv *common) {
 	c.trimEnded()
 }
 
-// trimEnded drops ended invitations above MaxEnded, and invitations older than the linger. It does not drop the oldest
-// invitation if this device has accepted it, because the caller's outcome depends on that report. The list may then
-// exceed MaxEnded by up to MaxInvitations.
+// trimEnded drops ended invitations above MaxEnded, and invitations older than the linger. If the oldest invitation is
+// one that this device has accepted, the limit is higher by MaxInvitations, because the caller's outcome depends on
+// this device's report.
 func (c *Client) trimEnded() {
 	for inv := c.ended.first; inv != nil; inv = c.ended.first {
 		limit := c.options.MaxEnded

@@ -71,14 +71,15 @@ type header struct {
 	hops    uint8
 	shard   invitation.Shard
 	node    string
-	age     time.Duration // the delay up to the last node that has forwarded it, in whole microseconds
+	age     time.Duration // the delay before it reached the last forwarding node, in whole microseconds
 	batched bool          // not encoded: not urgent, see Batcher
 }
 
 // size returns the largest size of the encoded header.
 func (h *header) size() int { return fixedHeader + len(h.node) }
 
-// append appends the encoded envelope up to the payload, which has size bytes and must follow.
+// append appends the part of the encoded envelope that precedes the payload. The caller must append the payload next.
+// size is the payload's length in bytes.
 func (h *header) append(b []byte, size int) []byte {
 	number := func(field protowire.Number, n uint64) {
 		if n != 0 {
@@ -97,8 +98,8 @@ func (h *header) append(b []byte, size int) []byte {
 	return protowire.AppendVarint(b, uint64(size))
 }
 
-// encode encodes an envelope into buf, which it may replace by a larger buffer. The payload is written first, behind
-// enough room for the header, whose length depends on it.
+// encode encodes an envelope into buf, which it may replace by a larger buffer. The header's length depends on the
+// payload, so the payload is written first, with enough room left before it for the header.
 func (h *header) encode(buf []byte, codec Codec, payload any) (envelope, grown []byte, err error) {
 	room := h.size()
 	if cap(buf) < room {

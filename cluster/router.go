@@ -221,8 +221,8 @@ func (r *Router) encodeAndSend(s *state, to *Member, h *header, payload any) err
 	return err
 }
 
-// transmit passes an envelope to the link. If its member is unreachable and no node has forwarded the envelope yet, it
-// is sent to another member, which may have a connection.
+// transmit passes an envelope to the link. If the destination is unreachable and no node has forwarded the envelope
+// yet, transmit sends the envelope to another member, which may have a connection to the destination.
 func (r *Router) transmit(s *state, to *Member, h *header, envelope []byte) error {
 	if len(envelope) > r.config.MaxEnvelope {
 		r.counts.tooLarge.Add(1)

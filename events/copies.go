@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// copyInterval is the least time between two batches that tell a node which copies to drop.
+	// copyInterval is the minimum time between two batches that tell a node which copies to drop.
 	copyInterval = 100 * time.Millisecond
 	// deliveredKeep is how long a node remembers that it has dropped a copy, in case a retry of the copy arrives later.
 	deliveredKeep = 10 * time.Second
@@ -34,10 +34,10 @@ type replicator interface {
 // nodes. It implements replica.Endpoint.
 type copies struct {
 	config *Config
-	// own has this node's outcomes, by copyID. Its tombstones have the name of the backup appended to the id, so
-	// that a backup which was replaced while it was paused is told to drop its copy when it comes back.
+	// own has this node's outcomes, by copyID. The key of a tombstone is the id followed by the name of the backup node.
+	// So if a backup was replaced while it was paused, it is still told to drop its copy when it comes back.
 	own *replica.Table[*ownCopy]
-	// kept has the outcomes of other nodes, by copyID and the name of that node.
+	// kept has the outcomes of other nodes. The key is the copyID and the name of the node that sent the copy.
 	kept    *replica.Table[*keptCopy]
 	locks   [64]sync.Mutex // each guards the read-and-update of some invitations' entries in own
 	dropped atomic.Uint64
@@ -60,8 +60,8 @@ type keptCopy struct {
 	since time.Time // when it was first queued
 }
 
-// isCopied reports whether another node keeps a copy of an event, because no device can make a node send it again.
-// This file calls these events outcomes.
+// isCopied reports whether another node keeps a copy of an event. That is so for the events that a node cannot recreate
+// from the reports of devices. This file calls these events outcomes.
 func isCopied(e *invitation.Event) bool {
 	return e.Kind == invitation.EventEnded || e.Kind == invitation.EventCallEnded
 }
@@ -146,9 +146,9 @@ func (s *Stream) Early(e *invitation.Event) {
 	s.copies.replicate(&queued{event: e, since: time.Now()}, true)
 }
 
-// replicate sends a copy of an outcome to another node. A weaker outcome never replaces a stronger one. If the stronger
-// outcome is already queued, replicate returns false. If the stronger outcome is an early one, it replaces the event in
-// q.
+// replicate sends a copy of an outcome to another node. An outcome never replaces one that has precedence over it. If
+// the outcome with precedence is already queued, replicate returns false. If it is an early outcome, it replaces the
+// event in q.
 func (c *copies) replicate(q *queued, early bool) bool {
 	if c.config.Peers == nil {
 		return true
@@ -190,7 +190,7 @@ func (c *copies) release(id invitation.ID, node string) {
 	}
 }
 
-// update calls change with the lock of an invitation, if its outcome has an entry.
+// update calls change while it holds the invitation's lock. It does nothing if the invitation's outcome has no entry.
 func (c *copies) update(id invitation.ID, change func(*ownCopy)) {
 	mu := c.lockOf(id)
 	mu.Lock()

@@ -33,7 +33,7 @@ type Data struct {
 	Group        string `json:"group,omitempty"`         // the same in all invitations of one call to several users
 	ChannelID    string `json:"channel_id,omitempty"`
 	Content      string `json:"content,omitempty"`  // with Config.Content only
-	Response     string `json:"response,omitempty"` // likewise
+	Response     string `json:"response,omitempty"` // with Config.Content only
 
 	// RemainingMs is the time until the state times out. It is set in sent, callee_offline, ringing and caller_offline
 	// events.

@@ -23,8 +23,8 @@ const DeclinePath = "/v1/decline/"
 // RingingPath is the path of the signed links that acknowledge an invitation for a device without a connection.
 const RingingPath = "/v1/ringing/"
 
-// linkGrace is how long a link is valid after its offer has timed out, so that a device with a late push learns that it
-// is over. It also covers the longest ringing time, which a link of [Links.RingingURL] may start.
+// linkGrace is how long a link is valid after its offer has timed out, so that a device with a late push learns that
+// the invitation is over. It also covers the longest ringing time, which a link of [Links.RingingURL] may start.
 const linkGrace = 10 * time.Minute
 
 // Links makes and checks signed links, which need no login. A link is for one invitation and one purpose: to get its
@@ -67,15 +67,15 @@ func (l *Links) signature(p linkPurpose, id string, expires int64) []byte {
 	return mac.Sum(nil)
 }
 
-// URL returns the link to the status of an invitation that times out at ends.
+// URL returns the link to the status of an invitation. The argument ends is when the invitation times out.
 func (l *Links) URL(id invitation.ID, ends time.Time) string { return l.link(forStatus, id, ends) }
 
-// DeclineURL returns the link to refuse that invitation.
+// DeclineURL returns the link that refuses an invitation. The arguments are as for [Links.URL].
 func (l *Links) DeclineURL(id invitation.ID, ends time.Time) string {
 	return l.link(forDecline, id, ends)
 }
 
-// RingingURL returns the link with which a device reports that it shows that invitation. A POST counts as the callee's
+// RingingURL returns the link with which a device reports that it shows an invitation. A POST counts as the callee's
 // acknowledgement: the caller sees that it rings, and the ringing time begins.
 func (l *Links) RingingURL(id invitation.ID, ends time.Time) string {
 	return l.link(forRinging, id, ends)
@@ -93,17 +93,17 @@ var (
 	ErrExpired = errors.New("events: the link has expired: the invitation is over")
 )
 
-// Check returns the invitation of a request to a link of [Links.URL].
+// Check verifies a request for a link that [Links.URL] has made, and returns the invitation's id.
 func (l *Links) Check(r *http.Request, now time.Time) (invitation.ID, error) {
 	return l.checkLink(forStatus, r, now)
 }
 
-// CheckDecline returns the invitation of a request to a link of [Links.DeclineURL].
+// CheckDecline verifies a request for a link that [Links.DeclineURL] has made, and returns the invitation's id.
 func (l *Links) CheckDecline(r *http.Request, now time.Time) (invitation.ID, error) {
 	return l.checkLink(forDecline, r, now)
 }
 
-// CheckRinging returns the invitation of a request to a link of [Links.RingingURL].
+// CheckRinging verifies a request for a link that [Links.RingingURL] has made, and returns the invitation's id.
 func (l *Links) CheckRinging(r *http.Request, now time.Time) (invitation.ID, error) {
 	return l.checkLink(forRinging, r, now)
 }

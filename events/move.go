@@ -7,9 +7,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Rest removes the undelivered events, and returns them grouped by the node that should deliver them when this node
-// shuts down. It omits ended and call_ended, because other nodes have copies of them. It also omits group_ended,
-// because the API has that result.
+// Rest is for a node that shuts down. It removes the undelivered events, and returns them grouped by the node that
+// should deliver them instead. It omits ended and call_ended, because other nodes have copies of them. It also omits
+// group_ended, because the API has that result.
 func (s *Stream) Rest() map[string][]*Undelivered {
 	rest := map[string][]*Undelivered{}
 	s.removeEvents(func(e *invitation.Event) bool {
@@ -46,7 +46,8 @@ func (s *Stream) removeEvents(match func(*invitation.Event) bool, add func(*Unde
 	}
 }
 
-// moved notes that another node delivers an event to this number of sinks.
+// moved notes that another node has taken over the delivery of an event. sinks is the number of sinks to which that
+// applies.
 func (s *Stream) moved(q *queued, sinks int) {
 	finished := make([]*queued, sinks)
 	for i := range finished {

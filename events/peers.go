@@ -8,8 +8,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Peers are the other nodes of a cluster. For each outcome one of them keeps a copy until it was delivered. The methods
-// send messages. Losing a message does no harm, because the stream retries. The methods must not block.
+// Peers are the other nodes of a cluster. For each outcome, one of these nodes keeps a copy until the outcome is
+// delivered. The methods send messages. Losing a message does no harm, because the stream retries. The methods must not
+// block.
 type Peers interface {
 	// Backup returns the node that should keep the copy of an invitation's outcome, "" if there is no other node.
 	Backup(e *invitation.Event) string

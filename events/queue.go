@@ -212,8 +212,8 @@ func (q *queue) delivered(batch []*entry) {
 	}
 }
 
-// failed schedules the retry of a batch, each event after the time that wait returns for its number of attempts. With
-// single, events are retried one by one.
+// failed schedules the retry of a batch. The function wait returns the delay of each event from its number of attempts.
+// If single is set, the events are retried one by one.
 func (q *queue) failed(batch []*entry, now time.Time, single bool, wait func(attempts int) time.Duration) {
 	for _, e := range batch {
 		c := e.chain

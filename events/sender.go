@@ -169,7 +169,7 @@ func (n *sender) maxInFlight() int { return max(n.config.Parallel>>min(n.failure
 // next returns when run must continue, unless it is woken earlier. The zero time means never.
 func (n *sender) next(now time.Time) time.Time {
 	var at time.Time
-	if !n.disabled && n.inFlight < n.maxInFlight() { // else enable, or the end of a delivery, wakes it
+	if !n.disabled && n.inFlight < n.maxInFlight() { // otherwise enable or the end of a delivery wakes run
 		at = n.queue.nextTime(now)
 		for _, not := range []time.Time{n.pausedUntil, n.fullBatchesUntil} {
 			if !at.IsZero() && at.Before(not) {
@@ -284,8 +284,8 @@ func (n *sender) enable() bool {
 	return was
 }
 
-// forget drops all events except outcomes, because other nodes have taken over the invitations. An outcome is right
-// whichever node delivers it.
+// forget drops all events except outcomes, because other nodes have taken over the invitations. Outcomes are kept,
+// because they are correct no matter which node delivers them.
 func (n *sender) forget() {
 	n.mu.Lock()
 	var all []*entry

@@ -124,7 +124,7 @@ func Verify(secrets []Secret, header http.Header, body []byte, now time.Time) er
 	for given := range strings.FieldsSeq(header.Get(HeaderSignature)) {
 		encoded, ok := strings.CutPrefix(given, "v1,")
 		if !ok {
-			continue // of another version
+			continue // a signature of another version of the scheme
 		}
 		signature, err := base64.StdEncoding.DecodeString(encoded)
 		if err != nil {

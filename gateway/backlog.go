@@ -11,8 +11,8 @@ import (
 // show that the device reads slowly. The frames are not encoded yet, so they share their texts with the invitations.
 type backlog struct{ frames []wire.ServerFrame }
 
-// mustWaitLocked reports whether a frame goes to the backlog. A pong never does, because the client measures its
-// connection with it.
+// mustWaitLocked reports whether a frame goes to the backlog. A pong never does, because the client uses pongs to check
+// its connection.
 func (c *conn) mustWaitLocked(f *wire.ServerFrame) bool {
 	return c.g.config.Backlog > 0 && f.Pong == nil && (c.backlog != nil || c.halfFullLocked())
 }

@@ -23,8 +23,8 @@ type heldFrame struct {
 	received invitation.Time
 }
 
-// forwardBusy passes a Busy frame to the backend: at once if the user's rate allows it, otherwise later or replaced by
-// a later frame.
+// forwardBusy passes a Busy frame to the backend. If the user is over the rate, the frame waits, and a later Busy frame
+// may replace it meanwhile.
 func (c *conn) forwardBusy(busy *invitation.Busy) {
 	held, now := &c.g.heldBusy, c.g.now()
 	held.mu.Lock()

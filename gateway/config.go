@@ -180,7 +180,8 @@ type Scheduler interface {
 	DeliverAndRun(deliver func())
 	// Enqueue calls f after the actors that are waiting now have run. It does not block.
 	Enqueue(f func())
-	// WillFlush reports whether [Gateway.Flush] will be called soon, and will write all that was queued before this call.
+	// WillFlush reports whether [Gateway.Flush] will be called soon. That Flush will write all that was queued before the
+	// call of WillFlush.
 	WillFlush() bool
 }
 

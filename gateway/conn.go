@@ -29,7 +29,7 @@ type conn struct {
 	g  *Gateway
 	id uint64
 
-	// The socket: either nc, with a goroutine that reads, or poll and fd.
+	// The socket. It is either nc, which a goroutine reads, or the descriptor fd, which the poller in poll reads.
 	nc   net.Conn
 	poll *poller
 	fd   int32
@@ -245,8 +245,8 @@ func (c *conn) finish(e invitation.Ending, text string) {
 	c.closeLocked(ws.StatusCode(e.End), e.End.String())
 }
 
-// endRefusal returns the refusal of an ending. Its message begins with the name of the close code, followed by text, if
-// that is set.
+// endRefusal returns the [invitation.Refusal] that is sent with a disconnect. Its message is the name of the close
+// code, followed by text if text is not empty.
 func endRefusal(e invitation.Ending, text string) *invitation.Refusal {
 	r := invitation.Refusal{Message: text}
 	if e.Refusal != nil {

@@ -59,16 +59,17 @@ func appendHeader(b []byte, op ws.OpCode, n int) []byte {
 // for larger ones the payload moves.
 const headerRoom = 4
 
-// frameAround writes the header of the frame at start. Its payload is the end of b, from headerRoom bytes after start.
+// frameAround writes the header of a frame at b[start]. The frame's payload begins headerRoom bytes after start, and
+// extends to the end of b.
 func frameAround(b []byte, start int, op ws.OpCode) []byte {
 	payload := b[start+headerRoom:]
 	var room [10]byte
 	header := appendHeader(room[:0], op, len(payload))
 	switch {
-	case len(header) < headerRoom: // short: the payload moves up
+	case len(header) < headerRoom: // the header is short, so the payload moves toward the start
 		copy(b[start+len(header):], payload)
 		b = b[:start+len(header)+len(payload)]
-	case len(header) > headerRoom: // long: it moves back
+	case len(header) > headerRoom: // the header is long, so the payload moves toward the end
 		b = append(b, room[headerRoom:len(header)]...)
 		copy(b[start+len(header):], payload)
 	}
@@ -84,8 +85,9 @@ func appendClose(b []byte, code ws.StatusCode, reason string) []byte {
 	return append(b, reason...)
 }
 
-// closeReply returns the code for the answer to a client's close frame: the client's own, 1000 if it has none, 1002 if
-// it is not valid in a close frame (RFC 6455 §7.4).
+// closeReply returns the close code with which to answer a client's close frame. That is normally the client's own
+// code. It is 1000 if the client sent no code, and 1002 if the client's code is not allowed in a close frame (RFC 6455
+// §7.4).
 func closeReply(payload []byte) ws.StatusCode {
 	if len(payload) == 0 {
 		return ws.StatusNormalClosure

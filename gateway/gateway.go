@@ -76,7 +76,7 @@ func New(config Config, backend Backend) (*Gateway, error) {
 		log:        config.Logger,
 		sampledLog: logsample.New(config.Logger),
 		originLog:  logsample.New(config.Logger),
-		started:    time.Now().Add(-time.Second), // so that no time is the zero Time, "never"
+		started:    time.Now().Add(-time.Second), // so that now never returns 0, which means "never"
 		timing:     newTiming(),
 		flushers:   make([]flusher, min(runtime.GOMAXPROCS(0), 16)),
 		admission: admission{

@@ -212,11 +212,12 @@ func (c *conn) handleUp(up invitation.Up, over time.Duration) func() {
 	return nil
 }
 
-// maxPendingHooks is how many Sends of a connection may wait for MayInvite while the connection is read.
+// maxPendingHooks is how many Sends of a connection may wait for MayInvite before the gateway stops reading from that
+// connection.
 const maxPendingHooks = 32
 
-// checkPermission calls MayInvite for a Send, in its own goroutine. If too many are waiting already, it returns the
-// work instead.
+// checkPermission calls MayInvite for a Send, in its own goroutine. If too many Sends are already waiting, it starts no
+// goroutine, and returns the check as a function for the reader to call.
 func (c *conn) checkPermission(up invitation.Up) func() {
 	judge := func() {
 		if a := c.g.mayInvite(c.user, up.Call.Callee); a.Error != invitation.OK {

@@ -196,6 +196,6 @@ func addressKey(a netip.Addr) netip.Prefix {
 
 // remoteAddress is the default of Config.ClientAddress.
 func remoteAddress(r *http.Request) netip.Addr {
-	p, _ := netip.ParseAddrPort(r.RemoteAddr) // a pipe has none
+	p, _ := netip.ParseAddrPort(r.RemoteAddr) // a pipe has no address
 	return p.Addr().Unmap()
 }

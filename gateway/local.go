@@ -17,9 +17,9 @@ type Local struct {
 	id     uint64
 	user   invitation.User
 	device invitation.Device
-	closed atomic.Pointer[invitation.End] // why; nil while open
+	closed atomic.Pointer[invitation.End] // the close code; nil while the connection is open
 
-	mu       sync.Mutex // one call of receiver at a time
+	mu       sync.Mutex // serializes the calls of receiver
 	receiver Receiver
 
 	welcomed bool         // it has received a Welcome; guarded by mu

@@ -19,7 +19,7 @@ type rejection struct {
 	detail error // for the log; nil if the ending says everything
 }
 
-// reject returns a rejection with a cause of the public table.
+// reject returns a rejection with one of the causes that package invitation defines.
 func reject(end invitation.End, cause invitation.Cause) *rejection {
 	r := &rejection{ending: invitation.Ending{End: end}}
 	if cause != "" {

@@ -11,8 +11,8 @@ import (
 // and find must return within seconds.
 //
 // Lookups have the same limits as presence queries, but are counted separately. Each WebSocket user has a rate limit,
-// at most 256 lookups run at once, and none start while the node is overloaded. Above a limit, find is not called and
-// the answer is UNAVAILABLE, after which the SDKs repeat the Query.
+// at most 256 lookups run at once, and none start while the node is overloaded. If a limit is exceeded, find is not
+// called and the answer is UNAVAILABLE, after which the SDKs repeat the Query.
 func (g *Gateway) LookUp(
 	conn uint64, user invitation.User, notFound *invitation.Answer, find func() *invitation.Answer,
 ) {

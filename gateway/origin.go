@@ -187,8 +187,8 @@ func parseOrigins(settings []string) (list []origin, all bool) {
 	return list, all
 }
 
-// AllowsOrigin reports whether [Config.Origins] allows the page that has sent a request, and logs a rejection. Without
-// this check any web page could make calls through a development node on the visitor's machine.
+// AllowsOrigin reports whether [Config.Origins] allows the page that has sent a request. If not, it logs the rejection.
+// Without this check any web page could make calls through a development node on the visitor's machine.
 func (g *Gateway) AllowsOrigin(r *http.Request) bool {
 	text := r.Header.Get("Origin")
 	if text == "" || g.anyOrigin {

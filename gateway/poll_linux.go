@@ -14,8 +14,8 @@ import (
 // connection costs only its conn and a map entry, while a goroutine that waits in a read costs 3 KiB
 // (docs/adr/0006-websocket-library.md). The poller owns the file descriptors.
 //
-// Each socket is registered once, edge-triggered, for input, output and hang-up. An event for a connection that has a
-// reader or a writer already is noted in conn.readable and conn.writableAgain.
+// Each socket is registered once, edge-triggered, for input, output and hang-up. If a connection already has a reader
+// or a writer, its event is only noted in conn.readable and conn.writableAgain.
 type poller struct {
 	g    *Gateway
 	fd   int      // the epoll instance
@@ -108,7 +108,7 @@ func (p *poller) watch(c *conn) bool {
 	return syscall.EpollCtl(p.fd, syscall.EPOLL_CTL_ADD, int(c.fd), &event) == nil
 }
 
-// duplicate returns -1 if the process has too many open files.
+// duplicate returns a copy of the descriptor fd, or -1 if the process has too many open files.
 func duplicate(fd int) int {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
@@ -123,7 +123,7 @@ func duplicate(fd int) int {
 // stop stops the poller without waiting for it. All its connections must have ended.
 func (p *poller) stop() { _ = p.file.SetReadDeadline(time.Unix(1, 0)) }
 
-// run polls at once and after each event, until stop is called.
+// run polls once at the start and again after each event, until stop is called.
 func (p *poller) run() {
 	raw, _ := p.file.SyscallConn()    // fails only for a nil file
 	_ = raw.Read(func(uintptr) bool { // a single Read, because each new Read would lose an event that came during poll

@@ -11,15 +11,15 @@ import (
 // go out in one write. It is well below the 2 s after which a client with an unsettled invitation pings.
 const maxPostponed = 250 * time.Millisecond
 
-// onlyFreesMemory reports whether a notice tells a device nothing except that it may forget an invitation. An accepted
-// invitation is settled only after both devices have reported their outcome. The notice of any other outcome may be
-// news.
+// onlyFreesMemory reports whether a notice tells a device nothing except that it may forget an invitation. That holds
+// only for an accepted invitation, which is settled after both devices have reported their outcome. For any other
+// outcome, the notice may be the first that the device learns of it.
 func onlyFreesMemory(n *invitation.Notice) bool {
 	return n != nil && n.Settled &&
 		(n.Local == invitation.LocalAcceptedByRemote || n.Remote == invitation.RemoteAccepted)
 }
 
-// postponed lists the connections with such a frame, each at most once.
+// postponed lists the connections that have a frame that only frees memory. Each connection is listed at most once.
 type postponed struct {
 	mu    sync.Mutex
 	conns []*conn

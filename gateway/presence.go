@@ -22,8 +22,9 @@ const (
 	hookTimeout  = time.Second     // for one call, unless Config.HookTimeout is shorter
 	hooksTimeout = 5 * time.Second // for all calls of one query; SDKs wait 10 s for the answer
 	maxHooks     = 32              // concurrent calls for one query
-	// maxPresenceHooks bounds the concurrent calls for all queries. Package permission has twice as many connections, so
-	// the call for a Send never waits behind queries. If that call timed out, Config.AllowUndecided would let it ring.
+	// maxPresenceHooks bounds the concurrent calls for all queries. Package permission allows twice as many connections,
+	// so the call of MayInvite for a Send never waits behind queries. If that call timed out, Config.AllowUndecided would
+	// let the invitation ring.
 	maxPresenceHooks = 128
 )
 
@@ -150,7 +151,7 @@ func (g *Gateway) invitable(
 				}
 				mu.Unlock()
 				if decision == hookTimedOut {
-					return // so that a back end that hangs costs one timeout, not one for each round
+					return // so that a hanging back end costs one timeout, not one for each round
 				}
 			}
 		})

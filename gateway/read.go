@@ -10,7 +10,7 @@ import (
 // socket is closed with unread input, the client may not receive the close frame.
 const (
 	maxDiscard = 1 << 20      // after the close frame was written
-	maxUnread  = 2 * maxLarge // before that
+	maxUnread  = 2 * maxLarge // before the close frame was written
 )
 
 // A partialMessage holds the received part of an incomplete message.
@@ -67,9 +67,10 @@ func (c *conn) workSafely(work func()) {
 	work()
 }
 
-// feed handles the frames in data, together with the incomplete frame before it, and keeps an incomplete frame at the
-// end. It does not block. If handling a frame may block, feed returns that work and keeps the input after the frame.
-// The caller then does the work and calls feed again. feed overwrites data. Only the reader calls it.
+// feed handles the frames in data, continuing any incomplete frame from the previous call. If data ends with an
+// incomplete frame, feed stores it. It does not block. If handling a frame may block, feed returns that work and keeps
+// the input after the frame. The caller then does the work and calls feed again. feed overwrites data. Only the reader
+// calls it.
 func (c *conn) feed(data []byte) (work func()) {
 	if c.discarding {
 		c.discard(len(data))
@@ -95,7 +96,7 @@ func (c *conn) feed(data []byte) (work func()) {
 	return work
 }
 
-// keepRest stores an incomplete frame. If raw is not nil, rest is its end.
+// keepRest stores the incomplete frame rest. If raw is not nil, rest is a suffix of raw.
 func (c *conn) keepRest(raw *buffer, rest []byte) {
 	switch {
 	case c.discarding:

@@ -16,8 +16,8 @@ func (c *conn) startReading(over bool) bool {
 	return true
 }
 
-// stopReading gives up the caller's role as the reader, and reports whether it did. It does not if an event has
-// reported more input meanwhile.
+// stopReading gives up the caller's role as the reader, and returns true. If an event has reported more input
+// meanwhile, the caller stays the reader, and stopReading returns false.
 func (c *conn) stopReading() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

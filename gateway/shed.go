@@ -21,8 +21,8 @@ type shedder struct {
 	sentAt     atomic.Int64 // when the last probe was sent
 	returnedAt atomic.Int64 // when the last probe returned
 	delay      atomic.Int64 // of the last probe that returned
-	lateSince  atomic.Int64 // since when all probes were over the limit; 0: the last one was not
-	shedUntil  atomic.Int64 // until then shedAfter does not apply
+	lateSince  atomic.Int64 // since when every probe was over the limit; 0: the last probe was in time
+	shedUntil  atomic.Int64 // until this time, sends are rejected without waiting for shedAfter
 
 	rejected atomic.Uint64
 }
@@ -33,7 +33,8 @@ const (
 	// shedAfter is how long the delay has to be over the limit before sends are rejected. A garbage collection or a short
 	// burst is not an overload.
 	shedAfter = 100 * time.Millisecond
-	// recently is how long a measured delay stays valid, and how long after a rejection shedAfter does not apply.
+	// recently is how long a measured delay stays valid. For the same time after a rejection, further sends are rejected
+	// without waiting for shedAfter.
 	recently = time.Second
 )
 

@@ -29,7 +29,7 @@ func (g *Gateway) Shutdown(ctx context.Context) error {
 	if err == nil {
 		err = g.waitEmpty(ctx)
 	}
-	for _, c := range g.conns.all() { // none, unless ctx is done
+	for _, c := range g.conns.all() { // there are none left, unless ctx is done
 		c.abort()
 	}
 	g.pollMu.Lock()

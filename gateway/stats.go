@@ -67,8 +67,8 @@ func (s *stats) countUpgradeRefusal(name string) {
 	}
 }
 
-// answerCodes is the number of codes of answers: those below ownFrom, and those that start at firstOwn. The codes
-// between have no meaning, and no counter.
+// answerCodes is the number of answer codes that have a counter. These are the codes below ownFrom and the codes from
+// firstOwn upward. The codes in between are unused.
 const (
 	ownFrom     = int(invitation.AlreadySent) + 1
 	firstOwn    = int(invitation.LimitExceeded)

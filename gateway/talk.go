@@ -59,8 +59,8 @@ func needsAck(t *invitation.Talk) bool {
 // flood from another user cannot close a connection.
 func droppable(t *invitation.Talk) bool { return t != nil && t.View == nil && t.Error == nil }
 
-// talk checks a Talk of a device and passes it to the backend. hooks counts the connection's waits for MayInvite, of
-// which maxHooks are allowed.
+// talk checks a Talk of a device and passes it to the backend. hooks is the number of the connection's messages that
+// wait for MayInvite, and maxHooks is the limit of that number.
 func (g *Gateway) talk(c talker, user invitation.User, t *invitation.Talk, hooks *atomic.Int32, maxHooks int32) {
 	if t.Message != nil && t.Message.Seq == 0 {
 		t.Message.Text = ""
@@ -106,8 +106,8 @@ func (g *Gateway) checkMessage(user invitation.User, t *invitation.Talk) invitat
 	return invitation.Answer{}
 }
 
-// mayMessage asks MayInvite whether one of two users may invite the other, because a callee must be able to answer a
-// caller whom it may not call.
+// mayMessage asks MayInvite whether one of two users may invite the other. Either direction suffices, because a callee
+// must be able to reply to a caller whom the callee may not call.
 func (g *Gateway) mayMessage(from, to invitation.User) invitation.Answer {
 	a := g.mayInvite(from, to)
 	if a.Error != invitation.Forbidden {

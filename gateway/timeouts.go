@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// timeoutTick is the most that a timeout may be late.
+// timeoutTick is the resolution of timeouts. A timeout may be this much late.
 const timeoutTick = 100 * time.Millisecond
 
 // checkDue checks the connections whose timer has expired. The wheel calls it without its lock, because a check may

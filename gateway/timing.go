@@ -36,7 +36,7 @@ const (
 	slotCount = ways * (1 << 12) // 256 KiB: 16,384 requests at once
 )
 
-// A login is measured as loginRequest with the id loginID. No call has these.
+// A login is measured as a request of the kind loginRequest with the id loginID. No real request has these values.
 const (
 	loginRequest = invitation.NoRequest
 	loginID      = 0

@@ -74,7 +74,7 @@ func (a *invitationActor) stage(s *home.Summary, now invitation.Time) Stage {
 // emitEvents sends the events that are due, each once and in order.
 func (a *invitationActor) emitEvents(s *home.Summary, now invitation.Time) {
 	e, w, v := a.host.options.Events, &a.reported, &s.View
-	corrects := v.Outcome == invitation.Accepted && w.outcome != invitation.Accepted // a confirm outranks every decision
+	corrects := v.Outcome == invitation.Accepted && w.outcome != invitation.Accepted // a confirm overrides other outcomes
 	if e == nil || w.sentKinds>>invitation.EventEnded&1 != 0 && !corrects {
 		return
 	}

@@ -210,7 +210,7 @@ func (d *device) compareLogin(o *device) (order int, known bool) {
 	return 0, false
 }
 
-// tooMany ends the login of d if the user has more devices than allowed and d is the latest.
+// tooMany ends the login of d if the user has more devices than allowed and d has logged in last.
 func (r *request) tooMany(d *device) bool {
 	earlier := 0
 	for _, o := range r.entry.devices {

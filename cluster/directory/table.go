@@ -16,7 +16,7 @@ type Config struct {
 	Single       bool // a user may have one device, so each login logs the earlier devices out
 	MaxDevices   int  // the limit of connected devices of a user
 	MaxCallers   int  // the limit of invitations to a user who is offline
-	MaxPerCaller int  // the limit of these from one caller
+	MaxPerCaller int  // the limit of such invitations from a single caller
 	// Busy returns a user's do-not-disturb, which applies in addition to what the user's devices report. If Busy is nil,
 	// no user has one.
 	Busy func(invitation.User) facts.Busy
@@ -36,10 +36,11 @@ type Table struct {
 	completeAt Time // when all connected devices have registered
 	started    bool // the cluster has just started
 
-	out []*facts.Message // empty: the space of the last result of Receive
+	out []*facts.Message // an empty slice that reuses the array of the last result of Receive
 }
 
-// slot has the time beside the pointer, so that Expire reads only the entries that are due.
+// slot keeps the time of the next sweep beside the pointer to the entry, so that Expire reads only the entries that are
+// due.
 type slot struct {
 	*entry
 	sweepAt Time // when to look for devices and callers that were not renewed
@@ -62,7 +63,7 @@ type device struct {
 	raisedFrom   uint64       // see facts.Register
 	registeredAt Time
 	busy         *facts.Busy // nil: the user takes calls
-	busyRound    uint64      // the round of the Register with busy
+	busyRound    uint64      // the round of the Register message that set busy
 	busyReleased bool        // busy is valid only while the device is connected; see [Table.ReleaseBusy]
 }
 
@@ -70,12 +71,12 @@ type device struct {
 type caller struct {
 	id      invitation.ID
 	home    facts.Address
-	number  uint64 // of the caller's place
+	number  uint64 // the epoch of the caller's location
 	until   Time
-	cancel  invitation.Reason // as of its last message
+	cancel  invitation.Reason // the reason of the cancel, according to its last message
 	waiting bool              // no device was connected at its last offer
 
-	counts bool // it counts for the user's limits: it waits, and no device's home has counted it since
+	counts bool // it counts for the user's limits: it is waiting, and no home has counted it since
 }
 
 // New returns an empty table.
@@ -177,8 +178,9 @@ func (s *slot) sweep(now Time) {
 	s.sweepAt = max(next, now.Add(sweepEvery))
 }
 
-// Receive handles a message to the directory and returns the messages to send. The next call reuses their slice.
-// members are the members that the node reaches, and owner returns the member that has a user's part of the directory.
+// Receive handles a message to the directory and returns the messages to send. The next call reuses the returned slice.
+// The argument members lists the members that this node reaches. The function owner returns the member that has a
+// user's part of the directory.
 func (t *Table) Receive(
 	now Time, members facts.Members, owner func(invitation.User) facts.Member, m *facts.Message,
 ) []*facts.Message {

@@ -27,7 +27,7 @@ func (s *Stream) accept() {
 		conn, err := s.listener.Accept()
 		if s.ctx.Err() != nil {
 			if err == nil {
-				_ = conn.Close() // accepted while the link was closed
+				_ = conn.Close() // it was accepted while the link was closing
 			}
 			return
 		}
@@ -263,7 +263,7 @@ func (a *inboundBatch) deliver() {
 		} else {
 			a.stream.counts.received.Add(1)
 			a.stream.receive(a.from, body, a.ages.age(now))
-			// a ping waits behind all undelivered envelopes
+			// A ping waits behind all undelivered envelopes, so a pong is sent without waiting for the ping.
 			if now-a.ponged > ticks(a.stream.config.Timeout/2/time.Microsecond) {
 				a.err = a.pong(now)
 			}

@@ -20,9 +20,9 @@ const (
 	// tolerance is subtracted from the measured delay, so that no deadline comes early. It exceeds the errors of the
 	// stamps and of the clock offset.
 	tolerance = 50 * time.Millisecond
-	// window is the minimum time for which a difference is remembered. The maximum is two windows. So clocks may drift
-	// apart by 300 ppm before messages seem older than they are, and messages that were delayed by less than a window age
-	// correctly.
+	// window is the minimum time for which a difference is remembered. The maximum is two windows. With this value, clocks
+	// may drift apart by 300 ppm before messages seem older than they are. The age of a message is correct if its delay is
+	// shorter than a window.
 	window = time.Minute
 )
 

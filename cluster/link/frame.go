@@ -93,7 +93,7 @@ func (f *frameReader) ready() bool {
 	if rest < frameHeader {
 		return false
 	}
-	b, _ := f.r.Peek(f.skip + frameHeader) // is there
+	b, _ := f.r.Peek(f.skip + frameHeader) // cannot fail: the bytes are buffered
 	word := binary.BigEndian.Uint32(b[f.skip:])
 	return frameType(word>>24).batched() && frameHeader+int(word&maxFrame) <= rest
 }

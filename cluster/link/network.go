@@ -30,7 +30,7 @@ type NetworkOptions struct {
 type Fate struct {
 	Lost  bool
 	Twice bool
-	Delay time.Duration // over 0: later envelopes may overtake it
+	Delay time.Duration // if positive, later envelopes may overtake this envelope
 }
 
 // Network is a network in memory, for several nodes in one process and for tests with faults. Envelopes are encoded as

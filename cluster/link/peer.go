@@ -27,14 +27,14 @@ type peer struct {
 
 	mu          sync.Mutex
 	waiting     blocks       // frames
-	since       ticks        // when the first of these frames was queued, or the connection was made if that was later
+	since       ticks        // when the first of these frames was queued or, if later, when it connected
 	urgent      bool         // some of these frames must not wait for a batch
 	down        bool         // the last attempt to connect has failed: Send returns ErrUnreachable
 	up          bool         // connected
 	maxEnvelope int          // the largest envelope that the member accepts, in bytes
 	nonBlocking rawio.Writer // the connection, if it supports writing without blocking
 	writing     bool         // a goroutine is writing batch
-	handedOver  bool         // flush has left the rest of batch to run
+	handedOver  bool         // flush has left the rest of batch for the goroutine in run
 	writeErr    error        // the error of the last flush
 
 	roundTrip time.Duration // how long the answer to the last hello took
@@ -86,9 +86,10 @@ func (p *peer) send(envelope []byte, later bool) error {
 	return nil
 }
 
-// tooSlowLocked reports whether the peer reads more slowly than this node sends. If messages arrived much too late,
-// their senders would have repeated them by then, which would keep the peer overloaded. The time to connect does not
-// count, and neither does one round trip, because a full TCP window opens no sooner than that.
+// tooSlowLocked reports whether the peer reads more slowly than this node sends. Such a peer gets no further messages
+// for now, because the senders of very late messages repeat them, which would keep the peer overloaded. The time to
+// connect does not count as delay. Neither does one round trip, because a full TCP window needs that long to open
+// again.
 func (p *peer) tooSlowLocked() bool {
 	return p.up && p.waiting.bytes > 0 && p.stream.now().sub(p.since) > maxQueueTime+p.roundTrip
 }

@@ -59,7 +59,8 @@ type StreamConfig struct {
 type Scheduler interface {
 	// DeliverAndRun calls deliver, which passes on envelopes that came together, and then may run actors for a while.
 	DeliverAndRun(deliver func())
-	// WillFlush reports whether [Stream.Flush] will be called soon, and will write all that was sent before this call.
+	// WillFlush reports whether [Stream.Flush] will be called soon. That Flush will write all that was sent before the
+	// call of WillFlush.
 	WillFlush() bool
 }
 
@@ -68,14 +69,16 @@ const (
 	defaultMaxPeers = 1_024
 	largestEnvelope = 8 << 20
 	batchDelay      = 20 * time.Millisecond // the longest delay of SendBatched
-	// the longest time that envelopes may wait for a slow peer before Send returns ErrBusy
+	// maxQueueTime is how long envelopes may wait for a slow peer before Send returns ErrBusy.
 	maxQueueTime = time.Second
-	// the size of the kernel buffers of a connection on each side, which do not count as waiting
+	// kernelBuffer is the size of the kernel's buffer on each side of a connection. Bytes in these buffers do not count as
+	// queued.
 	kernelBuffer  = 256 << 10
 	maxHandshakes = 64 // the limit of connections that have not sent their hello
 	firstBackoff  = 50 * time.Millisecond
 	lastBackoff   = time.Second
-	// for TCP's handshake, plus the measured round trip; TLS and the hello have StreamConfig.Timeout
+	// dialTimeout limits the TCP handshake; the measured round trip is added to it. StreamConfig.Timeout limits the TLS
+	// handshake and the hello.
 	dialTimeout  = 2 * time.Second
 	maxRoundTrip = time.Second // the longest round trip that timeouts adapt to
 )
@@ -138,7 +141,7 @@ type Stream struct {
 	peers        atomic.Pointer[map[string]*peer] // by name; replaced as a whole, under mu
 	flushPending atomic.Bool                      // Flush has something to write
 	batchPending atomic.Bool                      // batchTimer is armed
-	batchSince   atomic.Int64                     // since when, in ticks
+	batchSince   atomic.Int64                     // when batchTimer was armed, in ticks
 	batchTimer   *time.Timer                      // calls onBatchTimer
 	counts       streamCounts
 	clockStart   time.Time // the origin of the clock for stamps

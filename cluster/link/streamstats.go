@@ -5,11 +5,11 @@ import "sync/atomic"
 // StreamStats are the counts of a [Stream] since it was made.
 type StreamStats struct {
 	Peers     int    // members to connect to
-	Connected int    // connected ones of these
+	Connected int    // how many of those members are connected
 	Inbound   int    // peers that are connected to this node
 	Queued    int    // bytes that are queued for all peers
 	Sent      uint64 // envelopes written
-	Writes    uint64 // system calls for them
+	Writes    uint64 // system calls that wrote those envelopes
 	Bytes     uint64 // bytes written
 	Received  uint64 // envelopes
 	Dropped   uint64 // envelopes that were queued when a connection broke or a peer left

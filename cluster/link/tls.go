@@ -25,7 +25,7 @@ type TLS struct {
 	Name string
 
 	mu     sync.Mutex
-	stamps [3]stamp // the versions of the files in read
+	stamps [3]stamp // the versions of the files when they were last read
 	read   *material
 }
 

@@ -7,10 +7,10 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Gossip repeats news for less than a second, so a short outage makes a node miss it. Until the next Timing.Sync that
-// node would disagree with the others about who owns a shard, and calls would not find some of its users. So each
-// answer to a probe has a checksum of the sender's member list, and a node whose own checksum differs compares lists
-// with the sender at once.
+// Gossip repeats news for less than a second, so a short outage makes a node miss it. Until the next periodic
+// comparison of member lists (Timing.Sync), that node would disagree with the others about who owns a shard, and calls
+// would not find some of its users. So each answer to a probe has a checksum of the sender's member list, and a node
+// whose own checksum differs compares lists with the sender at once.
 
 // catchUpInterval is the shortest time between two of these comparisons.
 const catchUpInterval = time.Second
@@ -32,7 +32,7 @@ func (a *acks) NotifyPingComplete(other *memberlist.Node, _ time.Duration, check
 
 // compareChecksum starts a comparison of lists with the node at an address if its checksum differs from this node's.
 func (m *Membership) compareChecksum(address string, checksum []byte) {
-	if len(checksum) == 0 || bytes.Equal(checksum, (*acks)(m).AckPayload()) { // earlier releases send none
+	if len(checksum) == 0 || bytes.Equal(checksum, (*acks)(m).AckPayload()) { // earlier releases send no checksum
 		return
 	}
 	select {

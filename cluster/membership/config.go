@@ -50,7 +50,8 @@ const (
 	firstJoin = 200 * time.Millisecond
 	// viewDelay is how long changes are collected before a new view.
 	viewDelay = 20 * time.Millisecond
-	// reprobeInterval is how often this node probes a member again that it has found dead but that is still in the gossip.
+	// reprobeInterval is the time between two probes of a member that this node has found dead but that is still in the
+	// gossip.
 	reprobeInterval = time.Second
 )
 
@@ -88,7 +89,7 @@ type Config struct {
 	// Keys encrypt the gossip: 16, 24 or 32 bytes each. The first one encrypts, all of them decrypt. The
 	// default is none: the gossip is neither secret nor authenticated.
 	Keys [][]byte
-	// OnView is called with each new view. The first call happens before Start returns. It should be fast.
+	// OnView is called with each new view. The first call happens before Start returns. It should return quickly.
 	OnView func(cluster.View)
 	// OnConflict is called when another node of this name, which started earlier, is alive. This node is in no view then,
 	// and should stop. The default is to log only.

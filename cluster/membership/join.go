@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// maxTargets is how many addresses are joined at once, and in one round if other nodes serve.
+	// maxTargets is how many addresses are joined in parallel. If other nodes already serve, it also limits the addresses
+	// that one round tries.
 	maxTargets = 5
 	// lookup is the timeout for looking up all seeds.
 	lookup = 5 * time.Second
@@ -82,7 +83,7 @@ func (m *Membership) rejoinInterval() time.Duration {
 	return max(wait, longest/10)
 }
 
-// othersServe reports whether another member serves. Its list has all other members.
+// othersServe reports whether another member serves. Such a member's list has all other members.
 func (m *Membership) othersServe() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -68,7 +68,7 @@ func (w *logWriter) Write(line []byte) (int, error) {
 	message := string(text[:min(len(text), most)])
 	switch {
 	case isOwnRefusal(text):
-		// NotifyAlive and NotifyMerge have logged it.
+		// NotifyAlive and NotifyMerge have already logged the rejection.
 	case level == slog.LevelDebug:
 		w.logger.LogAttrs(context.Background(), slog.LevelDebug, "gossip",
 			renamed.WithOldKeys(slog.String("detail", message))...)

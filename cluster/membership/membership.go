@@ -47,7 +47,7 @@ type Membership struct {
 	asked       uint64               // the number of the last probe request
 	helping     int                  // other nodes' probe requests in progress
 	conflict    bool                 // OnConflict was called
-	nameTakenAt time.Time            // when an earlier node with this node's name first answered
+	nameTakenAt time.Time            // when an older node with this node's name first answered a probe
 	seeds       Seeds
 	left        bool
 	stats       Stats
@@ -227,7 +227,7 @@ func (m *Membership) publish() {
 	m.mu.Lock()
 	members, contested := m.roster.members()
 	if m.roster.self.Lifecycle == cluster.Joining && !slices.Contains(members, m.roster.self) {
-		// This node's name is in use. If it connected to the members, it would replace the connections of the name's owner.
+		// Another node has this node's name. If this node connected to the members, it would replace that node's connections.
 		members = nil
 	}
 	same := m.stats.Views > 0 && slices.Equal(members, m.view.Members)
@@ -281,7 +281,7 @@ var ErrStopped = errors.New("membership: this node has left")
 const (
 	// updateTimeout is how long a change of this node may take to be sent to others.
 	updateTimeout = 500 * time.Millisecond
-	// leaveTimeout is the same for leaving.
+	// leaveTimeout is how long the news that this node leaves may take to be sent to others.
 	leaveTimeout = 3 * time.Second
 )
 

@@ -103,7 +103,7 @@ func (m *Membership) answerPing(ping *peerpb.Ping) {
 		return
 	}
 	if _, _, err := splitAddress("the sender", ping.GetFromAddress()); err != nil {
-		return // a host name would be looked up
+		return // the address is a host name, which would need a DNS look-up
 	}
 	m.mu.Lock()
 	pong := &peerpb.Pong{

@@ -85,8 +85,8 @@ func (m *Membership) probe(gossip, address string) bool {
 func (m *Membership) probeOnce(gossip, address string, pong <-chan struct{}) (alive bool, timeout time.Duration) {
 	number, answers, asked, furthest := m.askHelpers(gossip, address)
 	defer m.removeQuestion(number)
-	// The request travels to the helper and back. The helper's own ping takes at most as long as the way through this
-	// node.
+	// The request travels to the helper and back. The helper's own ping is assumed to take no longer than a detour through
+	// this node would.
 	timeout = 2*m.config.Timing.ProbeTimeout + 2*furthest + m.roundTripTo(gossip)
 	late := time.NewTimer(timeout)
 	defer late.Stop()
@@ -146,7 +146,7 @@ func (m *Membership) finishProbe(gossip string, alive bool, cause error) {
 	case changed:
 		m.stats.Verdicts++
 	}
-	var owner cluster.Member // of a contested name
+	var owner cluster.Member // the member that holds a contested name
 	if e := m.roster.others[gossip]; e != nil && alive && errors.Is(cause, errContested) {
 		owner = e.member
 	}
@@ -303,7 +303,7 @@ func (m *Membership) answerProbe(p *peerpb.Probe) {
 	m.helping++
 	m.running.Go(func() {
 		reached := address != "" && m.ping(p.GetGossipName(), address, m.nextPong(p.GetGossipName()))
-		// if it is lost, the sender has other helpers
+		// If the answer is lost, the sender still has other helpers.
 		_ = m.send(to, &peerpb.GossipMessage{Message: &peerpb.GossipMessage_ProbeAnswer{
 			ProbeAnswer: &peerpb.ProbeAnswer{Number: p.GetNumber(), Reached: reached},
 		}})

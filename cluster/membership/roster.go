@@ -171,7 +171,7 @@ func (r *roster) members() (members []cluster.Member, contested []string) {
 	return members, contested
 }
 
-// checksum returns a checksum of the nodes in the gossip and their lifecycles. The results of this node's own probes
+// checksum returns a checksum of the nodes in the gossip and of their lifecycles. The results of this node's own probes
 // are left out, because comparing lists does not change them.
 func (r *roster) checksum() []byte {
 	of := func(m cluster.Member) uint32 {

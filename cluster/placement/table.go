@@ -155,7 +155,8 @@ type Move struct {
 	From, To string // "": none
 }
 
-// Moves yields the shards that have a different owner in the table called after, in ascending order. O(shards).
+// Moves yields the shards whose owner in the table `after` differs from their owner in this table, in ascending order.
+// O(shards).
 func (t *Table) Moves(after *Table) iter.Seq[Move] {
 	return func(yield func(Move) bool) {
 		for shard := range invitation.Shard(invitation.Shards) {

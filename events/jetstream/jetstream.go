@@ -76,7 +76,8 @@ func New(config Config) (*Sink, error) {
 	if err != nil {
 		return nil, fmt.Errorf("jetstream: %w", err)
 	}
-	// Without a timeout, events that no stream acknowledges would stay pending for ever, and at most 4,000 may be pending.
+	// Without a timeout, events that no stream acknowledges would stay pending for ever, and the client allows only 4,000
+	// pending events.
 	stream, err := jetstream.New(conn, jetstream.WithPublishAsyncTimeout(config.AckTimeout))
 	if err != nil {
 		conn.Close()

@@ -25,7 +25,7 @@ const (
 	JWKSTimeout = 4 * time.Second
 	// JWKSInterval is the least time between the starts of two fetches.
 	JWKSInterval = 5 * time.Second
-	// JWKSRetry is the time until a failed fetch is repeated, while the old keys are still valid.
+	// JWKSRetry is the time until a failed fetch is repeated, if the old keys are still valid.
 	JWKSRetry = 30 * time.Second
 )
 
@@ -47,11 +47,11 @@ type JWKSConfig struct {
 	Logger *slog.Logger
 }
 
-// JWKS has the keys that an issuer publishes. Only tokens start fetches, and at most one fetch starts per
-// [JWKSInterval]. The first token and a token with an unknown key start a fetch and wait for it. When the keys are
-// older than Refresh, any token starts a fetch but does not wait for it. While the issuer is unavailable, the last keys
-// stay valid for Keep; for tokens with other keys the error is [ErrKeysAway]. Make it with [NewJWKS]; it is safe for
-// concurrent use.
+// JWKS has the keys that an issuer publishes. It fetches them only when a token must be verified, and at most one fetch
+// starts per [JWKSInterval]. The first token and a token with an unknown key start a fetch and wait for it. When the
+// keys are older than Refresh, any token starts a fetch but does not wait for it. While the issuer is unavailable, the
+// last keys stay valid for Keep; for tokens with other keys the error is [ErrKeysAway]. Make it with [NewJWKS]; it is
+// safe for concurrent use.
 type JWKS struct {
 	config   JWKSConfig
 	shownURL string // without a password

@@ -66,7 +66,8 @@ func NewJWT(c JWTConfig) (*JWT, error) {
 	}
 	c.Keys = slices.Clone(c.Keys)
 	registerEd25519()
-	// candidates checks that the key is for the algorithm, and identity checks the claims.
+	// The parser leaves two checks to this package: the type candidates checks that a key fits the algorithm, and the
+	// method identity checks the claims.
 	return &JWT{
 		config: c, parser: jwt.NewParser(jwt.WithValidMethods(names), jwt.WithJSONNumber(), jwt.WithoutClaimsValidation()),
 	}, nil
@@ -191,7 +192,7 @@ func (c *candidates) mayBeNew(err error) bool {
 		(errors.Is(err, ErrNoKey) || errors.Is(err, jwt.ErrTokenSignatureInvalid))
 }
 
-// fetch returns the candidates of the JWKS, and fetches the key set if necessary.
+// fetch returns the keys of the JWKS that may have signed the token. It fetches the key set if necessary.
 func (c *candidates) fetch(ctx context.Context) (any, error) {
 	keys, err := c.j.config.JWKS.find(ctx, c.match)
 	if err != nil {

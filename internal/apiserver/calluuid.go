@@ -43,8 +43,8 @@ const warningHeader = "Ringfleet-Warning"
 // callUUIDHint explains why no invitation was found for an id that satisfies looksLikeCallUUID.
 const callUUIDHint = "this looks like a call_uuid, which cannot be converted back to an id: pass the invitation's id"
 
-// looksLikeCallUUID reports whether text has the version and the variant of a call_uuid. One uuid in 64 has them, too,
-// so such a text must still be looked up.
+// looksLikeCallUUID reports whether text has the version and the variant of a call_uuid. One in 64 values of the field
+// uuid has the same version and variant by chance, so such a text must still be looked up.
 func looksLikeCallUUID(text string) bool {
 	id, err := invitation.ParseUUID(text)
 	return err == nil && id.UUID() == id.CallUUID()

@@ -12,9 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// codec encodes and decodes messages. It turns a malformed body into a message that has the field number unread, so
-// that the guard still counts and logs the request and answers with an API error. It removes unknown fields (see
-// markIgnored). An empty JSON body decodes to an empty message.
+// codec encodes and decodes messages. For a malformed body it returns no error. Instead it marks the message with the
+// field whose number is the constant unread, so that the guard still counts and logs the request, and answers with an
+// API error. It removes unknown fields (see markIgnored). An empty JSON body decodes to an empty message.
 type codec struct {
 	name string
 	json bool
@@ -83,7 +83,7 @@ var (
 
 // placeOf returns the position in the body that an error refers to, if the error names one.
 func placeOf(err error) string {
-	if strings.HasSuffix(err.Error(), io.ErrUnexpectedEOF.Error()) { // protobuf does not wrap it
+	if strings.HasSuffix(err.Error(), io.ErrUnexpectedEOF.Error()) { // protobuf does not wrap this error
 		return `: it ends too early, or has half of a character, as \ud83d`
 	}
 	place := jsonPlace.FindStringSubmatch(err.Error())
@@ -100,7 +100,7 @@ func placeOf(err error) string {
 // readable returns an error if the message was decoded from a malformed body. The error does not quote the body.
 func readable(message any) error {
 	m, ok := message.(proto.Message)
-	if ok && len(m.ProtoReflect().GetUnknown()) > 0 { // only unread is left after takeIgnored
+	if ok && len(m.ProtoReflect().GetUnknown()) > 0 { // after takeIgnored, the only possible unknown field is `unread`
 		_, _, tag := protowire.ConsumeTag(m.ProtoReflect().GetUnknown())
 		place, _ := protowire.ConsumeString(m.ProtoReflect().GetUnknown()[tag:])
 		return invalid("the body is not a %s, see the schema%s", m.ProtoReflect().Descriptor().Name(), place)

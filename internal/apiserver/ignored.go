@@ -70,7 +70,8 @@ func isNested(field protoreflect.FieldDescriptor) bool {
 	return field.Message() != nil && field.Cardinality() != protoreflect.Repeated
 }
 
-// markIgnored stores the paths of ignored fields in a message, as a short list in ASCII that fits into a header.
+// markIgnored stores the paths of ignored fields in a message. The paths form a short ASCII list that fits into a
+// header.
 func markIgnored(m proto.Message, paths []string) {
 	if len(paths) == 0 {
 		return

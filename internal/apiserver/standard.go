@@ -104,7 +104,7 @@ func (s *Server) untilStopped(ctx context.Context) (context.Context, context.Can
 // limitedStream is a stream with a write deadline for each response.
 type limitedStream struct {
 	connect.StreamingHandlerConn
-	ctx context.Context //nolint:containedctx // of the stream's handler, which it does not outlive
+	ctx context.Context //nolint:containedctx // the context of the stream's handler
 }
 
 // Send implements connect.StreamingHandlerConn.

@@ -96,7 +96,7 @@ func (h *refusal) write(r *http.Request) *connect.Error {
 	h.Header().Del("Content-Length")
 	plain := r.Clone(r.Context())
 	plain.Method, plain.Header = http.MethodPost, http.Header{"Content-Type": {"application/json"}}
-	// a client that has gone needs no answer
+	// A client that has gone needs no answer.
 	_ = connect.NewErrorWriter().Write(withStatus{h.ResponseWriter, status}, plain, made)
 	return made
 }

@@ -10,14 +10,14 @@ import (
 const (
 	// unsupportedAfter is how long after the answer the other side may take to open its leg.
 	unsupportedAfter = 15 * time.Second
-	// ownExtraGrace is how much longer than the grace a home waits for its own device. The device may be connected to
-	// another node, so the other side's home, which would know that, decides first.
+	// ownExtraGrace is how much longer than the grace a home waits for its own device. The device may have connected to
+	// another node. The other side's home would know that, so that home must decide first.
 	ownExtraGrace = 15 * time.Second
 )
 
-// abandoned reports whether the leg must be dropped without an end, because its device has stayed disconnected. A
-// device that returns while the invitation rings opens the leg again. The devices of a node that is cut off were sent
-// to other nodes.
+// abandoned reports whether the leg must be dropped without ending the call, because its device has stayed
+// disconnected. A device that returns while the invitation rings opens the leg again. The devices of a node that is cut
+// off were sent to other nodes.
 func (l *leg) abandoned(s *Step) bool {
 	return l.end == nil && (!l.answered || s.View.CutOff) && l.deviceLost(s)
 }
@@ -27,8 +27,8 @@ func (l *leg) deviceLost(s *Step) bool {
 	return l.awayAt != 0 && l.reached(s.Now, l.awayAt.Add(s.Config.Grace+ownExtraGrace))
 }
 
-// decide ends a leg whose other side has ended, or one of whose devices is gone. Before the answer it ends no leg,
-// because the invitation has its own timers and its outcome makes the device end the leg.
+// decide ends a leg if the other side has ended or if either device is gone. It does nothing before the call is
+// answered. Until then the invitation's timers apply, and the device ends the leg when it learns the outcome.
 func (l *leg) decide(s *Step) {
 	p := &l.peers[0]
 	if l.end != nil || l.peerDevice == "" && !l.answered {
@@ -87,7 +87,7 @@ func (l *leg) settled(s *Step) bool {
 	if !l.deviceDone || l.owesEvent() {
 		return false
 	}
-	if !l.answered && l.end.Reason == invitation.CallNotAccepted { // the invitation tells the other side
+	if !l.answered && l.end.Reason == invitation.CallNotAccepted { // the other side learns the end from the invitation
 		return true
 	}
 	return !slices.ContainsFunc(l.peers, func(p peer) bool {

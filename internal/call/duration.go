@@ -6,11 +6,11 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A home measures a call from the moment when its device reports the answer. A home to which the device connects later
-// has only the device's report, until the other side's home tells it more.
+// A home measures a call from the moment when its device reports the answer. If the device moves to a new home during
+// the call, that home knows only the duration that the device reports, until it hears from the other side's home.
 
 const (
-	// maxReportedTalk bounds the time of a call that a device reports to a home that has not measured it.
+	// maxReportedTalk bounds the duration that a device may report for a call that the home has not measured itself.
 	maxReportedTalk = 24 * time.Hour
 	// talkTolerance is the largest allowed difference between the durations that two homes have for one call.
 	talkTolerance = 5 * time.Second
@@ -45,8 +45,8 @@ func (l *leg) mergeBegin(now Time, in *Sync) {
 	}
 }
 
-// mergeTalk makes the device's duration match the event's, if the call has ended at both homes and the other home emits
-// the event.
+// mergeTalk gives the device the same duration that the event has. It applies if the call has ended at both homes and
+// the other home emits the event.
 func (l *leg) mergeTalk(p *peer) {
 	otherEmits := p.end != nil && p.answered && (p.emitted || l.side == invitation.Callee)
 	if l.end != nil && !l.emitted && otherEmits && (p.end.Talk-l.end.Talk).Abs() <= talkTolerance {
@@ -54,7 +54,8 @@ func (l *leg) mergeTalk(p *peer) {
 	}
 }
 
-// plausibleTalk returns the duration in the other side's end, or this home's own if the two cannot both be true.
+// plausibleTalk returns the duration that the other side has reported with its end. If that contradicts this home's own
+// measurement, it returns this home's measurement instead.
 func (l *leg) plausibleTalk(s *Step, reported time.Duration) time.Duration {
 	own, longest := l.talk(s.Now), talkTolerance
 	if l.answered {

@@ -31,13 +31,14 @@ type Version struct {
 // Sync is the state of a leg, for the home of the other side.
 type Sync struct {
 	ID        invitation.ID
-	Side      invitation.Side // the sender's
+	Side      invitation.Side // the sender's side
 	LegID     uint32
 	Version   Version
-	Seen      Version // the latest version of the receiver's leg that the sender has; it is the acknowledgement
+	Seen      Version // the acknowledgement: the latest version of the receiver's leg that the sender has
 	WantReply bool
 	Permitted bool // the caller may invite the callee
-	// Gone is the answer of a home whose device has no such leg. Only ID, Side and Version.Number are set with it.
+	// Gone is the answer of a home whose device has no such leg. If it is set, the only other fields that are set are ID,
+	// Side and Version.Number.
 	Gone bool
 
 	Answered bool

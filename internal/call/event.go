@@ -7,15 +7,15 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The event of an end is emitted by the home that receives the end, because that home knows whether its own side has
-// ended the call, too. No home forgets a leg before it has emitted the event, or has been told that the other home has
-// emitted it.
+// When one side ends a call, the other side's home emits the event, because only that home knows whether its own side
+// has ended the call, too. No home forgets a leg before it has emitted the event, or has been told that the other home
+// has emitted it.
 
 // eventDelay is how long the home where a call has ended waits for the other side's home to emit the event.
 const eventDelay = 2 * time.Second
 
-// owesEvent reports whether the back end may not know the end yet. An end that the device repeats from an earlier home
-// is left to the other side, because this home cannot verify it.
+// owesEvent reports whether the back end may not know the end yet. If the device only repeats an end that an earlier
+// home told it, this home cannot verify the end, and leaves the event to the other side's home.
 func (l *leg) owesEvent() bool {
 	return l.end != nil && l.answered && !l.denied && l.origin != endedBefore && !l.emitted && !l.peers[0].emitted
 }
@@ -26,7 +26,7 @@ func (l *leg) emitIfDue(s *Step) {
 		return
 	}
 	p := &l.peers[0]
-	endedAtBoth := p.end != nil && l.side == invitation.Caller // the callee's home waits in that case
+	endedAtBoth := p.end != nil && l.side == invitation.Caller // in that case the callee's home waits for the caller's
 	// The device gets the back end's hang-up at once. If it then moves, its next home cannot verify who hung up.
 	cannotWait := p.missingSince(s.Now) != 0 || l.end.By == 0
 	if l.origin == endedByPeer || endedAtBoth || cannotWait || l.reached(s.Now, l.endedAt.Add(eventDelay)) {

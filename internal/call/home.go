@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// settleTime is how long a home ends no call after its device has connected, or after the node was cut off or
-	// suspended. What the home knows about the other side may be outdated until then.
+	// settleTime is how long a home refrains from ending calls after its device has connected, or after the node was cut
+	// off or suspended. What the home knows about the other side may be outdated until then.
 	settleTime = 5 * time.Second
 	// busyTime is how long the directory keeps a user busy for a call. So it is also how long the user stays busy after
 	// the home is lost. The home renews the state after half of that time.
@@ -217,7 +217,8 @@ func (h *Home) remove(l *leg) {
 	h.legs = slices.Delete(h.legs, i, i+1)
 }
 
-// count replaces a leg's part of the counts.
+// count updates the home's counts after a leg's contribution to them has changed. The argument now is the new
+// contribution.
 func (h *Home) count(l *leg, now Counts) {
 	h.counts.Callers += now.Callers - l.counted.Callers
 	h.counts.Callees += now.Callees - l.counted.Callees
@@ -262,10 +263,10 @@ func (h *Home) Counts() Counts { return h.counts }
 // Summary is a call in progress, for the API.
 type Summary struct {
 	ID            invitation.ID
-	Side          invitation.Side // the device's
+	Side          invitation.Side // the device's side
 	Peer          facts.Device    // its name is "" if it is not known
 	Talk          time.Duration
-	Connected     bool // the device is
+	Connected     bool // the device is connected
 	PeerConnected bool
 	Unsupported   bool // the other side uses invitations only
 }

@@ -22,7 +22,8 @@ type leg struct {
 	// peerDevice is the one device of the other side that the leg pairs with. A caller's leg has none while the
 	// invitation rings, and pairs with each device of the callee.
 	peerDevice invitation.Device
-	// peers has at least one entry. While no leg of the other side is known, that entry stands for the search.
+	// peers has at least one entry. While no leg of the other side is known, the only entry is a placeholder that tracks
+	// the search for one.
 	peers    []peer
 	peerSeen bool // peerDevice has had a leg, here or at an earlier home of the device
 
@@ -97,7 +98,7 @@ func (l *leg) report(s *Step, r *invitation.Leg) {
 	if l.peerDevice == "" && r.PeerDevice != "" {
 		l.name(s.Now, r.PeerDevice)
 	}
-	if l.peerDevice == "" && r.Answered { // a broken device: a call that was answered has two sides only
+	if l.peerDevice == "" && r.Answered { // a faulty device: an answered call must name the other device
 		l.name(s.Now, l.peers[0].device)
 	}
 	l.peerSeen = l.peerSeen || r.PeerSeen && l.peerDevice != ""
@@ -188,7 +189,7 @@ func (l *leg) sessionChanged(s *Step, before home.Session) {
 	case now.Conn == 0:
 		l.awayAt = s.Now
 		l.changed()
-	case now.Number != l.version.Number: // the directory has raised it
+	case now.Number != l.version.Number: // the directory has increased the epoch
 		l.version.Number = now.Number
 		l.changed()
 	}
@@ -197,7 +198,7 @@ func (l *leg) sessionChanged(s *Step, before home.Session) {
 	}
 }
 
-// loginEnded ends the leg of a program that is not going to report it again.
+// loginEnded ends the leg after the device's login has ended, because that program will not report the leg again.
 func (l *leg) loginEnded(now Time, why invitation.CallEndReason) {
 	if !l.deviceDone {
 		l.endHere(invitation.CallEnd{Reason: why, By: l.side, Talk: l.talk(now)})
@@ -241,8 +242,8 @@ func (l *leg) permit(permitted bool) {
 	l.denied = !l.permitted
 }
 
-// askPermission asks the host if no home is going to know the permission. A caller's new leg does not ask, because
-// the callee's home is about to tell it.
+// askPermission asks the host whether the caller may invite the callee, if neither home will otherwise learn that. A
+// caller's new leg does not ask, because the callee's home is about to send it the answer.
 func (l *leg) askPermission(s *Step) {
 	if l.permitted || l.denied || l.side == invitation.Caller && !l.answered {
 		return
@@ -280,7 +281,7 @@ func (l *leg) advance(s *Step) (over bool) {
 	return over
 }
 
-// reached reports whether a time has come. If it has not, advance is called then.
+// reached reports whether the time at has come. If it has not, reached schedules a call of advance for that time.
 func (l *leg) reached(now, at Time) bool {
 	if now < at {
 		l.wakeAt(at)
@@ -301,7 +302,8 @@ func (l *leg) show(s *Step, settled bool) {
 			p.shown, l.viewDue = now, true
 		}
 	}
-	// The device's own end is shown when the other home knows it. From then on neither user is busy.
+	// If this device has ended the call, it gets the view of that end only after the other home has acknowledged the end.
+	// From then on neither user is busy.
 	acked := !slices.ContainsFunc(l.peers, func(p peer) bool { return !p.acked && !p.done })
 	showEnd := l.end != nil && (l.endShown || settled || !l.deviceDone || acked)
 	if l.awayAt != 0 || !l.viewDue && !settled && showEnd == l.endShown {

@@ -19,10 +19,10 @@ type peer struct {
 
 	answered bool
 	end      *invitation.CallEnd // nil: the leg goes on
-	done     bool                // its device needs no end from this side
+	done     bool                // its device no longer needs to be told of this side's end
 	emitted  bool                // see Sync.Emitted
 
-	// The three ways in which the other side can be missing. Each is 0 while it does not apply.
+	// The other side can be missing in three ways. Each field is the time when that began, or 0 if it does not apply.
 	awayAt     Time // its home has said that the device is not connected
 	nodeLostAt Time // its node has left the members
 	askedAt    Time // a question to its home is unanswered
@@ -60,7 +60,8 @@ func (p *peer) missingSince(now Time) Time {
 	return since
 }
 
-// toShow returns how the leg appears in a view. expected is set if the device knows it from an earlier home.
+// toShow returns how the leg appears in a view. expected is set if the device already knows the leg from an earlier
+// home.
 func (p *peer) toShow(now Time, expected bool) shown {
 	missing := p.missingSince(now) != 0
 	switch {
@@ -83,7 +84,7 @@ func (p *peer) membersChanged(s *Step) {
 	}
 }
 
-// merge stores the state in a Sync that is not older than what p has.
+// merge copies the state from a Sync into p. The Sync must not be older than p's state.
 func (p *peer) merge(now Time, from facts.Member, in *Sync) {
 	p.node, p.legID, p.version = from, in.LegID, in.Version
 	p.awayAt, p.nodeLostAt, p.askedAt, p.heardAt, p.tries = 0, 0, 0, now, 0

@@ -93,11 +93,12 @@ func (h *Home) receiveReceipt(s *Step, e *Envelope) {
 }
 
 const (
-	// maxUnanswered is how many frames are sent to a device while it answers none, counted with
-	// [invitation.MessageFrames]. A flood would otherwise fill the socket of a device that has paused, and the gateway
-	// would close its connection.
+	// maxUnanswered limits the frames that are sent to a device that answers none of them. [invitation.MessageFrames] says
+	// how many frames a text counts as. A flood would otherwise fill the socket of a device that has paused, and the
+	// gateway would close its connection.
 	maxUnanswered = 128
-	// trickle is how often such a device still gets a message, because the gateway may have dropped the earlier ones.
+	// trickle is the interval at which a device that has reached maxUnanswered still gets one message, because the gateway
+	// may have dropped the earlier messages.
 	trickle = time.Second
 	// inboxTime is how long an inbox is kept after the last message.
 	inboxTime = 15 * time.Second

@@ -17,7 +17,8 @@ type Config struct {
 	Linger   time.Duration // how long an end is kept for a device that is not connected
 	MaxLegs  int           // of a device, ended ones included
 	MaxPeers int           // legs of the callee's devices that a caller's leg pairs with
-	// Restricted is set if the deployment decides who may invite whom. Without it there is no effect Check.
+	// Restricted is set if the deployment decides who may invite whom. If it is not set, the home never produces a Check
+	// effect.
 	Restricted bool
 }
 

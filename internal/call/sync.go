@@ -12,7 +12,7 @@ import (
 const (
 	retryFirst = 300 * time.Millisecond // for a change that is not acknowledged; doubles with each try
 	retryLast  = 4 * time.Second        // the longest such interval, while the call depends on an answer
-	askMissing = 10 * time.Second       // while the other device is missing: it may have a new home, without the leg
+	askMissing = 10 * time.Second       // while the other device is missing; its new home may lack the leg
 	// askIdle is for all other cases, because the other home may be gone although its node is not. The callee's home waits
 	// silentAfter longer, so that usually only the caller's home asks.
 	askIdle = 30 * time.Second
@@ -35,7 +35,7 @@ func (l *leg) receive(s *Step, e *Envelope) bool {
 	switch {
 	case p == nil:
 	case in.Version.Number < p.version.Number:
-		if in.WantReply { // it learns from Seen that its device has a later home
+		if in.WantReply { // the reply's Seen tells the sender that its device has a later home
 			s.send(&Envelope{From: l.home.address(s), To: e.From, Sync: l.sync(s.Now, p)})
 		}
 	case in.Version.Number == p.version.Number && in.Version.Round < p.version.Round && e.From.Node == p.node:
@@ -134,7 +134,7 @@ func (l *leg) inform(s *Step, last bool) {
 
 // askAt returns when to ask the home of a leg of the other side; 0: never.
 func (l *leg) askAt(s *Step, p *peer) Time {
-	if p.done || !l.permitted { // a leg that may be made up is sent only when it changes
+	if p.done || !l.permitted { // a leg that may be forged is sent only when it changes
 		return 0
 	}
 	if p.askedAt != 0 || !p.acked {

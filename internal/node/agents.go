@@ -26,8 +26,8 @@ func (c agentCluster) Replicate(config replica.Config[*apihandlers.Record]) *rep
 	}, config)
 }
 
-// holders returns the caller's owner and the node that would take over from it. A third holder would be wrong, because
-// its acknowledgement does not show that the next owner has the record.
+// holders returns the node that owns the caller's shard, and the node that would take the shard over. A third holder
+// would be wrong, because its acknowledgement does not show that the next owner has the record.
 func (c agentCluster) holders(e *replica.Entry[*apihandlers.Record]) []string {
 	if e.Value == nil { // the record had already expired when it was sent
 		return nil

@@ -14,7 +14,7 @@ type schema struct {
 	services []*protogen.Service
 	methods  []*protogen.Method  // without streams
 	messages []*protogen.Message // all messages that the methods and their errors use, even imported ones
-	enums    []*protogen.Enum    // likewise
+	enums    []*protogen.Enum    // all enums that they use, even imported ones
 
 	// The outputs use short names, so names must be unique across services and packages.
 	names     map[protoreflect.Name]protoreflect.FullName

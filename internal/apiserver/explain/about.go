@@ -7,8 +7,9 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// About explains what a person has typed: an invitation's id or UUID, or a user. A user id can have the same form, so a
-// text that names no known invitation is explained as a user. ask calls DiagnosisService/Explain.
+// About returns the explanation for a text that a person has typed: an invitation's id or UUID, or a user. A user id
+// can have the same form, so a text that names no known invitation is explained as a user. ask calls
+// DiagnosisService/Explain.
 func About(
 	text string, ask func(*apipb.ExplainRequest) (*apipb.ExplainResponse, error),
 ) (*apipb.ExplainResponse, error) {

@@ -15,9 +15,9 @@ type Device struct {
 	online      bool          // the device is connected to a node that knows calls
 	unsupported bool          // the node of the last Welcome does not know calls
 	hangingUp   int32         // legs that wait for the node's view of their own hang-up
-	grace       time.Duration // of the last node that knew calls
+	grace       time.Duration // the call grace of the last node that knew calls
 	maxMessage  int
-	offlineAt   Time // when online became false; 0: it is true, or never was
+	offlineAt   Time // when online became false; 0 while online, and before the first connection
 
 	rate   rate
 	stream uint32 // see [invitation.PeerMessage]
@@ -123,7 +123,7 @@ func (d *Device) Tick(s *Step) {
 func (d *Device) Deadline() Time { return invitation.Earliest(d.due, d.mail.deadline()) }
 
 // HangingUp reports whether the node may still regard two users as busy after the app has hung up their call. That
-// lasts for 1 s at most, and an event Ended follows.
+// lasts for 1 s at most, and is followed by the event Ended.
 func (d *Device) HangingUp() bool { return d.hangingUp > 0 }
 
 // MaxMessage returns the largest [invitation.MessageSize] of a text.

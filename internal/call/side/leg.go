@@ -35,7 +35,7 @@ type stage uint8
 const (
 	ringing   stage = iota // the invitation has not ended
 	talking                // it has ended as accepted
-	hangingUp              // the leg has ended by the app's hang-up, and waits for the node's view of that
+	hangingUp              // the app has hung up, and the leg waits for the node to confirm that
 	ended                  // the app has received the end
 )
 
@@ -56,13 +56,13 @@ type Leg struct {
 	busy        bool
 	reported    bool // the leg was sent to a node
 	settled     bool // no node needs the leg any more
-	unsupported bool // by the last view
+	unsupported bool // the last view says that the other side does not know calls
 	peerState   PeerState
 
 	answeredAt Time // 0: the invitation has not ended as accepted
 	endedAt    Time
-	// end is the first end that the device has. While the invitation rings it is only kept, because a leg ends after its
-	// invitation.
+	// end is the first end that the device has. While the invitation rings, the end is stored but does not take effect,
+	// because a leg ends only after its invitation.
 	end *invitation.CallEnd
 
 	texts texts
@@ -183,7 +183,7 @@ func (l *Leg) receiveView(s *Step, v *invitation.LegView) {
 		l.receivePeers(s, v.Peers)
 	case v.End == nil:
 	case l.stage == hangingUp:
-		end := *l.end // a frame has l.end, and frames do not change
+		end := *l.end // a copy, because a sent frame points to l.end and must not change
 		end.Talk = v.End.Talk
 		l.end = &end
 		l.tellEnd(s)

@@ -10,7 +10,8 @@ import (
 const (
 	// giveUpAfter is how long a text without a call is repeated.
 	giveUpAfter = 10 * time.Second
-	// maxSenders is the minimum number of senders whose last numbers a device remembers, to drop their repeats.
+	// maxSenders is the minimum number of senders for which a device remembers the last sequence number, so that it can
+	// drop repeated texts.
 	maxSenders = 4096
 )
 
@@ -32,7 +33,7 @@ type mail struct {
 	seq     uint32
 	letters []letter // by seq
 	backlog Backlog
-	// The last number of each sender. When recent is full it replaces older.
+	// The last sequence number of each sender. When the map recent is full, it replaces the map older.
 	recent, older map[sender]uint32
 }
 

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// A stream has at most window texts without an acknowledgement, and windowBytes beyond the first of them.
+	// A stream has at most `window` unacknowledged texts in flight. Not counting the first of them, they have at most
+	// windowBytes bytes.
 	window      = 32
 	windowBytes = 64 << 10
 	// maxStreams bounds the legs of the other side that a leg remembers. Each restart of a ringing app adds one.
@@ -16,18 +17,18 @@ const (
 
 // texts are the messages of a leg. All streams carry the same texts with the same numbers, so there is one log.
 type texts struct {
-	log     []string // the texts after the first dropped ones
+	log     []string // the texts that were sent, except for the oldest `dropped` ones
 	dropped uint32
-	// replayed is how many texts a caller had sent when the call was answered. It keeps them until a later text is
-	// acknowledged, because the app that has accepted may have been restarted while it rang, and then needs them all
-	// again.
+	// replayed is how many texts a caller had sent when the call was answered. The caller keeps these texts until a later
+	// text is acknowledged. The reason is that the accepting app may have been restarted while the call rang, and then
+	// needs all of them again.
 	replayed uint32
 	acked    uint32 // see Leg.Acknowledged
 	unread   Backlog
 	streams  []stream
 }
 
-// stream has the numbers for one leg of the other side.
+// stream has the sequence numbers of the texts that are exchanged with one leg of the other side.
 type stream struct {
 	device    invitation.Device
 	legID     uint32
@@ -35,7 +36,7 @@ type stream struct {
 	acked     uint32 // the highest number that it has acknowledged
 	received  uint32 // the highest of its numbers that was handed to the app
 	repeater  repeater
-	listed    bool // by the last view
+	listed    bool // the last view lists that leg
 	connected bool
 }
 
@@ -50,8 +51,8 @@ func (l *Leg) Acknowledged() uint32 { return l.texts.acked }
 // new leg when two calls cross.
 func (l *Leg) CopyTexts(from *Leg) { l.texts.log = slices.Clone(from.texts.log) }
 
-// Read notes that the app has taken a text of an event Received. While too many are unread, no further text is
-// acknowledged.
+// Read notes that the app has consumed the text of a Received event. While too many texts are unread, no further text
+// is acknowledged.
 func (l *Leg) Read(text string) { l.texts.unread.Remove(text) }
 
 // backlog returns the texts that wait for the other side. While the invitation rings, all texts wait, because another
@@ -76,7 +77,7 @@ func (l *Leg) send(s *Step, text string) {
 	}
 }
 
-// transmit sends the texts after a number to a leg of the other side, as far as the window allows.
+// transmit sends the texts with numbers above `after` to a leg of the other side, as far as the window allows.
 func (l *Leg) transmit(s *Step, to *stream, after uint32) {
 	t := &l.texts
 	if !l.device.online || !to.connected || l.Over() || to.acked < t.dropped {
@@ -223,7 +224,8 @@ func (l *Leg) receiveError(s *Step, e *invitation.MessageError) {
 	}
 }
 
-// answered makes a caller use only the legs of one device, and reports whether a view has listed one.
+// answered restricts a caller's leg to the legs of the device that has answered. It reports whether a view has listed
+// such a leg.
 func (t *texts) answered(device invitation.Device) bool {
 	t.replayed = t.dropped + uint32(len(t.log))
 	t.streams = slices.DeleteFunc(t.streams, func(o stream) bool { return o.device != device })

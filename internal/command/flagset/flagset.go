@@ -31,7 +31,7 @@ type Sources struct {
 	// Synonyms maps alternative names of settings to the names of their flags. Synonyms are valid in every source.
 	// [Result] and its errors use the flag's name.
 	Synonyms map[string]string
-	// Lists names the settings whose value is a comma-separated list, for [Result.Warnings].
+	// Lists has the names of the settings whose value is a comma-separated list. It is used for [Result.Warnings].
 	Lists []string
 	// IsWord reports whether an argument that begins with - and is not a flag is a positional argument, such as the id
 	// -100123. Flag parsing stops there, as it does at any positional argument. By default no such argument is positional.
@@ -92,7 +92,7 @@ func Parse(f *flag.FlagSet, args []string, s Sources) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := f.Parse(append([]string{"--"}, rest...)); err != nil { // f.Args are the rest
+	if err := f.Parse(append([]string{"--"}, rest...)); err != nil { // so that f.Args returns the remaining arguments
 		return nil, err
 	}
 	if s.Prefix != "" {
@@ -150,7 +150,7 @@ func (r *Result) arguments(args []string, s Sources) (rest []string, err error) 
 			}
 			r.add("there is no %s --%s%s", what, name, look(name, names(r.flags)))
 			if !given && len(args) > 0 && !strings.HasPrefix(args[0], "-") {
-				args = args[1:] // probably its value
+				args = args[1:] // skip the next argument, which is probably the flag's value
 			}
 			continue
 		}

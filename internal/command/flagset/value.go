@@ -114,7 +114,7 @@ var (
 
 // Duration returns text in the form of time.ParseDuration, or an error with the right form.
 func Duration(text string) (string, error) {
-	joined := strings.ToLower(strings.Join(strings.Fields(text), "")) // 30 S
+	joined := strings.ToLower(strings.Join(strings.Fields(text), "")) // accepts forms such as "30 S"
 	if _, err := time.ParseDuration(joined); err == nil {
 		return joined, nil
 	}

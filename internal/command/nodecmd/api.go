@@ -23,7 +23,7 @@ type apiSettings struct {
 const (
 	// auto lets the node choose the API address; see --help.
 	auto = "auto"
-	// apiAddress is auto's first choice.
+	// apiAddress is the address that the setting auto tries first.
 	apiAddress = "127.0.0.1:9190"
 )
 

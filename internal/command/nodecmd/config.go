@@ -52,7 +52,8 @@ type settings struct {
 	origins *flagset.Result // where each value is from
 }
 
-// usage is the help. NODE and RINGCTL stand for the commands, CLUSTER for a page.
+// usage is the help text. NODE and RINGCTL are replaced by the commands, and CLUSTER by the location of a page of the
+// manual.
 const usage = `ringfleet: makes phones ring.
 
 Without any setting it serves clients on 127.0.0.1:8080 and its operator on

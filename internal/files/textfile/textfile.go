@@ -206,7 +206,7 @@ func Token(text string) (string, error) {
 	return token, nil
 }
 
-// CheckBearer returns an error for a [Token] that cannot be sent in a headerbecause it contains spaces.
+// CheckBearer returns an error for a [Token] that cannot be sent in a header because it contains spaces.
 func CheckBearer(token string) error {
 	if strings.ContainsFunc(token, unicode.IsSpace) {
 		return ErrTokenWords

@@ -45,7 +45,7 @@ type agent struct {
 	carrier *showCarrier
 	gate    *gate
 	ready   chan struct{} // closed when the login has succeeded or failed
-	err     error         // the result of the login; not written once ready is closed
+	err     error         // the result of the login; it is set before the channel `ready` is closed
 	resumed bool          // it started with the calls of an earlier agent
 
 	ctx     context.Context //nolint:containedctx // the life of the agent; the goroutines of its calls end with it
@@ -159,8 +159,8 @@ func (of *agent) logout(ctx context.Context) {
 	of.cancel()
 }
 
-// Close rejects new calls, and waits until the existing calls have moved to other nodes or have ended, or until
-// patience is done. Then it cancels the remaining calls, and waits for that until ctx is done.
+// Close rejects new calls. It waits for the existing calls to end or to move to other nodes, until the context patience
+// is done. Then it cancels the remaining calls, and waits for them to end until ctx is done.
 func (h *Handlers) Close(ctx, patience context.Context) {
 	a := &h.agents
 	left := make(chan struct{})

@@ -18,7 +18,7 @@ import (
 type answer struct {
 	accept bool
 	done   chan struct{} // closed when the invitation has ended, or the answer has failed
-	err    error         // not written once done is closed
+	err    error         // set before the channel `done` is closed
 }
 
 // answer answers an invitation for a user in this node's part of the directory.
@@ -72,7 +72,7 @@ func (a *agents) answer(r *peerpb.AnswerRequest) (*answer, error) {
 	a.answers[id] = begun
 	of.answers++
 	go func() {
-		// the agent was stopped, and the next one answers
+		// The agent was stopped, so the next agent answers.
 		if begun.err = of.answer(id, r); begun.err != nil && of.gate.isShut() {
 			begun.err = apierror.Moved()
 		}
@@ -108,8 +108,8 @@ func (of *agent) answer(id invitation.ID, r *peerpb.AnswerRequest) error {
 	return i.Wait(ctx)
 }
 
-// showCarrier is a carrier that can show its client an invitation to answer. The node itself offers no invitations to
-// agents.
+// showCarrier is a carrier through which the node can hand its client an invitation that the client should answer. It
+// is needed because homes offer no invitations to agents.
 type showCarrier struct {
 	client.Carrier
 	mu       sync.Mutex
@@ -150,7 +150,8 @@ func (s *showCarrier) show(n *invitation.Notice) *client.RemoteInvitation {
 	}
 }
 
-// onShown is the client's callback for a new invitation. It passes the invitation to show.
+// onShown is the client's callback for a new invitation. It hands the invitation to the method show, which waits for
+// it.
 func (s *showCarrier) onShown(i *client.RemoteInvitation) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -38,7 +38,7 @@ type call struct {
 	local *client.LocalInvitation // nil for a group
 	group *client.GroupInvitation // nil for a single invitation
 	sent  chan struct{}           // closed when the first Send has returned
-	err   error                   // the result of that Send; not written once sent is closed
+	err   error                   // the result of the first Send; it is set before the channel `sent` is closed
 
 	changed  chan struct{} // wakes run
 	resuming atomic.Bool   // it was restored, and the node has not answered about it yet
@@ -47,7 +47,7 @@ type call struct {
 	held []heldMessage // messages that wait until the call is saved
 	over bool          // run has returned, so nothing is held any more
 
-	// A conference can continue after its last invitation has ended, but only until run has seen the call as ended.
+	// A callee can be added to a conference after its last invitation has ended, but only until run notices that end.
 	adding int  // calls of add in progress; guarded by mu
 	ended  bool // guarded by mu
 
@@ -196,7 +196,7 @@ func (c *call) awaitSent(ctx context.Context) error {
 		return apierror.Moved()
 	case c.admitted():
 		return nil
-	case c.err == nil: // an earlier agent sent it and had no answer yet
+	case c.err == nil: // an earlier agent sent the call, and had not received the answer yet
 		return apierror.Moved()
 	}
 	return refused(c.err)
@@ -321,8 +321,8 @@ func confirms(up invitation.Up) bool {
 		up.Call != nil && up.Call.Resumed != nil && up.Call.Resumed.Confirmed != ""
 }
 
-// copied waits until another node has the saved state, if a node needs it, and reports whether this node still has the
-// call.
+// copied waits until another node has stored the saved state, if a replica is needed. It reports whether this node
+// still has the call.
 func (c *call) copied(ctx context.Context) bool {
 	a := c.agent.agents
 	return a.records.await(ctx, c.key) == nil && !c.superseded() && !a.config.Cluster.CutOff()

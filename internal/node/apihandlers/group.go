@@ -96,7 +96,7 @@ func notCalled(err error) (list []*apipb.NotCalled) {
 
 func (h *Handlers) getGroup(ctx context.Context, r *apipb.GetGroupRequest) (*apipb.GetGroupResponse, error) {
 	devices := h.config.Users.User
-	// the API has made the call, so the user's phones do not matter
+	// The API has made the call, so the user's phones do not matter.
 	if h.agents.records.get(groupKey(r.GetCaller(), r.GetKey())) != nil {
 		devices = h.config.Users.Agent
 	}
@@ -120,7 +120,7 @@ func (h *Handlers) findGroup(
 	}
 	if len(callees) > 0 && record == nil {
 		lost, err := h.config.Users.Lost(ctx, caller, key, usersOf(callees))
-		if err != nil && !h.config.Cluster.AllResume() { // otherwise it takes two lost nodes to lose a call
+		if err != nil && !h.config.Cluster.AllResume() { // otherwise a call is lost only if two nodes are lost
 			return nil, err
 		}
 		known.Add(lost)
@@ -277,7 +277,7 @@ func (h *Handlers) cancelGroup(ctx context.Context, r *apipb.CancelGroupRequest)
 		_, err = h.cancelGroupHere(ctx, r)
 	}
 	found, findErr := h.findGroup(ctx, h.config.Users.Agent, caller, r.GetKey())
-	// an earlier request may have canceled the group
+	// An earlier request may have canceled the group.
 	if err == nil || found.GetLocalState() == clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_CANCELED {
 		err = findErr
 	}
