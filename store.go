@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/store"
 )
 
-// minRetention rejects a retention that is probably a mistaken unit.
+// minRetention is the shortest retention that is accepted. A shorter one is probably a mistake in the unit.
 const minRetention = time.Minute
 
 // checkStore returns the errors in the settings of the store.

@@ -29,7 +29,7 @@ type Data struct {
 	Caller       string `json:"caller"`
 	CallerDevice string `json:"caller_device"`
 	Callee       string `json:"callee"`
-	CalleeDevice string `json:"callee_device,omitempty"` // that answered; "" in sent, callee_offline and ringing
+	CalleeDevice string `json:"callee_device,omitempty"` // that answered; "" in the events sent, callee_offline, ringing
 	Group        string `json:"group,omitempty"`         // the same in all invitations of one call to several users
 	ChannelID    string `json:"channel_id,omitempty"`
 	Content      string `json:"content,omitempty"`  // with Config.Content only

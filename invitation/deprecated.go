@@ -51,7 +51,7 @@ func (k MessageKind) String() string {
 type Message struct {
 	Kind      MessageKind
 	ID        ID
-	User      User   // who says so: an arbiter believes only its caller and its callee
+	User      User   // the sender: an arbiter believes only its caller and its callee
 	Device    Device // whose word or request it is
 	RequestID uint64 // start, cancel, accept, refuse: 0 for one that wants no answer
 

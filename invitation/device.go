@@ -22,7 +22,7 @@ type Login struct {
 
 	// MoreWords is set if the device keeps more invitations than Words has room for.
 	MoreWords bool
-	// MissedWelcomes is how many logins the device has sent with this Stamp before, without receiving a Welcome.
+	// MissedWelcomes is how many earlier logins with this Stamp the device has sent without receiving a Welcome.
 	MissedWelcomes uint32
 
 	// Age is how long the login was delayed on nodes and between them, as far as they can measure it.

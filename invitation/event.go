@@ -44,7 +44,7 @@ type Event struct {
 	ChannelID    string
 	Group        string // the group of the invitation; "": none
 	Content      string // "" if the deployment omits it from events
-	Response     string // ended; "" like Content
+	Response     string // ended; like Content, "" if the deployment omits it
 
 	Remaining time.Duration // sent, ringing, both offline kinds: until that state expires
 

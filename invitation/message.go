@@ -66,7 +66,7 @@ func (r Request) String() string {
 type Call struct {
 	Request   Request
 	RequestID uint64 // not 0; unique per device, also across reconnects
-	ID        ID     // all but send: the invitation
+	ID        ID     // the invitation; set for all requests except send
 	Response  string // accept, refuse
 	Elsewhere bool   // cancel: another callee of the group has answered; see Group
 

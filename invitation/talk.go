@@ -35,14 +35,15 @@ type Leg struct {
 	LegID uint32 // not 0; chosen at random, so that a restarted app has another leg for the same invitation
 	Side  Side   // this device's
 	Peer  User
-	// PeerDevice is, for the caller, the device whose accept it has confirmed, and is set together with Answered. For the
-	// callee it is the device that a LegView has listed. It is "" while the device is not known.
+	// PeerDevice is the other side's device. For the caller it is the device whose accept the caller has confirmed, and it
+	// is set together with Answered. For the callee it is the device that a LegView has listed. It is "" while the device
+	// is not known.
 	PeerDevice Device
 	PeerSeen   bool          // a LegView has listed PeerDevice
 	Answered   bool          // the invitation has ended as accepted on this device
 	Busy       bool          // new invitations to this user are refused until the leg ends
 	Talk       time.Duration // with Answered: the time since then, or until the end
-	End        *CallEnd      // the device's own end, or the end from a LegView; nil: the call continues
+	End        *CallEnd      // the end that this device caused or got from a LegView; nil: the call continues
 }
 
 // CallEndReason is why a call has ended.
@@ -78,7 +79,7 @@ type LegView struct {
 	Peers []PeerLeg // a caller has one for each device that rings, until it names one
 	// Unsupported is set if the other side uses invitations only. The call continues until this device ends it.
 	Unsupported bool
-	End         *CallEnd // the device's own end is here once the other side's node knows it; nil: the call goes on
+	End         *CallEnd // nil: the call goes on. The device's own end appears once the other node knows it
 	Settled     bool     // both devices know the end: forget the leg
 }
 

@@ -36,11 +36,11 @@ func Left(end, now Time) time.Duration { return max(minRemaining, end.Sub(now)) 
 // Timers are the time limits of one invitation (docs/spec.md §6). In a request a zero field stands
 // for the deployment's value.
 type Timers struct {
-	NoResponse   time.Duration // send accepted → callee's ack; default 30 s
-	Expire       time.Duration // ack recorded → cancel, accept, refuse; default 60 s
-	AcceptWindow time.Duration // accept recorded → commit reaches the callee's device; default 15 s
-	Grace        time.Duration // a device's connection lost → it is back; default 30 s
-	Linger       time.Duration // outcome → both sides have acknowledged it; default 5 min
+	NoResponse   time.Duration // from the accepted send to the callee's ack; default 30 s
+	Expire       time.Duration // from the ack to a cancel, accept or refuse; default 60 s
+	AcceptWindow time.Duration // from the accept until the callee has the commit; default 15 s
+	Grace        time.Duration // how long a device may stay disconnected; default 30 s
+	Linger       time.Duration // how long an unacknowledged outcome is kept; default 5 min
 }
 
 // DefaultTimers are the contract's default timers.

@@ -57,7 +57,7 @@ type View struct {
 	Response string  // the response of that device
 	Outcome  Outcome // when Ended
 	Reason   Reason  // when Ended, the finer explanation of the outcome
-	Verdict  bool    // when Ended: a callee's device has said "accepted", or none can any more
+	Verdict  bool    // when Ended: a callee's device has said "accepted", or none still can
 	Settled  bool    // when Ended: both sides have acknowledged, so devices may forget their reports
 	Permit   uint64  // Deprecated: not set.
 	Heard    uint64  // Deprecated: not set.

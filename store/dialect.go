@@ -30,8 +30,8 @@ func (d Dialect) expand(statement string) string {
 	return strings.NewReplacer("{key}", `TEXT COLLATE "C"`, "{bytes}", "BYTEA").Replace(statement)
 }
 
-// txOptions overrides a server's default isolation, because a statement that follows a lock must see what the previous
-// holder has committed.
+// txOptions overrides a server's default isolation, because a statement that runs after a lock was acquired must see
+// what the lock's previous holder has committed.
 func (d Dialect) txOptions() *sql.TxOptions {
 	if d == SQLite {
 		return nil
@@ -119,8 +119,8 @@ func isCorruptFile(err error) bool {
 	return sqliteCode(err) == sqliteCorrupt || sqliteCode(err) == sqliteNotADB
 }
 
-// isDamage reports whether the error of a correct statement shows that the database does not match its recorded
-// migrations.
+// isDamage reports whether an error shows that the database does not match its recorded migrations. It assumes that the
+// failed statement itself is correct.
 func isDamage(err error) bool {
 	switch sqlState(err) {
 	case "42P01", "42703", "42P07", "XX001", "XX002": // no such table or column, the table exists, corrupt data or index

@@ -19,7 +19,7 @@ type Record struct {
 	Caller       invitation.User
 	CallerDevice invitation.Device
 	Callee       invitation.User
-	CalleeDevice invitation.Device // that answered; "" if none did
+	CalleeDevice invitation.Device // the device that answered; "" if none did
 	ChannelID    string
 	Group        string // of a call to several users; "": none
 	Outcome      invitation.Outcome
@@ -93,7 +93,8 @@ func (q Query) sql() (query string, args []any) {
 		args = append(args, value)
 		return "$" + strconv.Itoa(len(args))
 	}
-	// One upper bound stands for Until and After, because SQLite uses only one in an index. No id is below "".
+	// Until and After are combined into one upper bound, because SQLite uses only one bound in an index. No id sorts below
+	// "".
 	ended, id := upperBound(q.Until), ""
 	if !q.After.Ended.IsZero() && q.After.Ended.UnixMilli() < ended {
 		ended, id = q.After.Ended.UnixMilli(), q.After.ID.String()

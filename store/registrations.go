@@ -33,7 +33,8 @@ func (s *Store) PutRegistration(ctx context.Context, r push.Registration) error 
 		if err != nil {
 			return err
 		}
-		// The new row stays even if other nodes' clocks are ahead, because its registration will be acknowledged.
+		// The new row is never deleted here, even if other nodes' clocks make it seem the oldest, because the device will be
+		// told that its registration was stored.
 		_, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_registrations WHERE user_id = $1 AND id <> $2 AND id NOT IN (
 			SELECT id FROM ringfleet_registrations WHERE user_id = $1 AND id <> $2 AND NOT (device = $3 AND app = $4)
 			ORDER BY registered_at DESC, id LIMIT $5)`,

@@ -36,7 +36,8 @@ const (
 	maxBulk = 4
 	// prepareTimeout bounds the inspection and the migrations, which take long for a large database.
 	prepareTimeout = 10 * time.Minute
-	// retryFailed and retryRefused are how long a failed preparation's error is returned without another attempt.
+	// retryFailed and retryRefused are the times for which the error of a failed preparation is returned before the
+	// preparation is tried again.
 	retryFailed  = 250 * time.Millisecond
 	retryRefused = 30 * time.Second
 	// writeAttempts bounds the attempts of a transaction that conflicts with other transactions.

@@ -93,7 +93,7 @@ func (m *Membership) sendPing(to memberlist.Address) {
 		SentUs: uint64(time.Since(m.started).Microseconds()),
 	}
 	m.mu.Unlock()
-	_ = m.send(to, &peerpb.GossipMessage{Message: &peerpb.GossipMessage_Ping{Ping: ping}}) // the same as a lost packet
+	_ = m.send(to, &peerpb.GossipMessage{Message: &peerpb.GossipMessage_Ping{Ping: ping}}) // an error is like packet loss
 }
 
 // answerPing sends a pong. It also answers a node that is not in the gossip here, because that node may have just
@@ -111,7 +111,7 @@ func (m *Membership) answerPing(ping *peerpb.Ping) {
 	}
 	m.mu.Unlock()
 	to := memberlist.Address{Addr: ping.GetFromAddress(), Name: ping.GetFromName()}
-	_ = m.send(to, &peerpb.GossipMessage{Message: &peerpb.GossipMessage_Pong{Pong: pong}}) // the same as a lost packet
+	_ = m.send(to, &peerpb.GossipMessage{Message: &peerpb.GossipMessage_Pong{Pong: pong}}) // an error is like packet loss
 }
 
 // receivePong measures the round trip, and wakes the probes that wait for the node.

@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// legsPerInvitation is how many legs a device may have for each invitation that its user may have. It is more than one
-// because calls outlast their invitations.
+// legsPerInvitation is the factor between a user's limit of invitations and a device's limit of legs. It is more than
+// one because calls outlast their invitations.
 const legsPerInvitation = 4
 
 // callOptions connects the calls of this node's devices to its other parts; see docs/adr/0018-calls.md.

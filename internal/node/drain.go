@@ -38,7 +38,7 @@ func (n *Node) checkDrain() error {
 	switch {
 	case !n.peers.Changeable():
 		return peers.ErrNotClustered
-	case n.peers.AnotherServes() || n.drained.Load(): // or a drain has already begun
+	case n.peers.AnotherServes() || n.drained.Load(): // the second condition: a drain has already begun
 		return nil
 	}
 	return ErrLastNode

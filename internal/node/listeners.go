@@ -94,7 +94,7 @@ func (n *Node) listen() error {
 		var config *tls.Config
 		if cert := n.listeners.clientCert; cert != nil {
 			config = cert.ServerConfig()
-			// no HTTP/2: it cannot be upgraded to a WebSocket
+			// HTTP/2 is disabled, because its connections cannot be upgraded to a WebSocket.
 			srv.TLSNextProto = map[string]func(*http.Server, *tls.Conn, http.Handler){}
 		}
 		n.listeners.serve("client", listener, srv, config)

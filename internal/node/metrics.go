@@ -15,7 +15,7 @@ import (
 // metrics are the metrics of a node, and the registries that have them.
 type metrics struct {
 	registry    *prometheus.Registry
-	process     *prometheus.Registry // of the Go runtime and the process
+	process     *prometheus.Registry // the metrics of the Go runtime and the process
 	invitations *observe.Invitations
 	calls       *observe.Calls
 	recent      *observe.Recent

@@ -19,8 +19,9 @@ type observer struct {
 }
 
 // announcesLocations reports whether the node tells the owner of each invitation's shard that the invitation is here.
-// That adds a small cost to each call, so a node does it only if back ends can query invitations. Fixed members always
-// announce locations, because they cannot tell each other which members do.
+// That adds a small cost to each call, so a node does it only if back ends can query invitations. In a cluster with
+// fixed members every node announces locations, because without gossip the members cannot tell each other whether they
+// do.
 func (n *Node) announcesLocations() bool {
 	c := &n.config
 	return c.Cluster != nil && (c.API != nil || c.Events.Links != nil || c.Cluster.Fixed())

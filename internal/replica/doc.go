@@ -16,8 +16,8 @@
 // # Bounds
 //
 // A table has at most [Config.Max] entries, and each entry expires. That includes the entries that wait to be sent, so
-// a holder that does not answer costs no further memory than one list element for each entry. At most 512 KiB are
-// unacknowledged for each holder, not counting the entries of [Table.PutNow].
+// a holder that does not answer costs only one list element for each entry. At most 512 KiB are unacknowledged for each
+// holder, not counting the entries of [Table.PutNow].
 //
 // # Use
 //

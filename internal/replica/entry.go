@@ -16,9 +16,9 @@ type Entry[V any] struct {
 	Deleted bool
 	// Expires is when the value becomes invalid. A tombstone does not use it.
 	Expires time.Time
-	// Keep is when the table forgets the version. An entry whose value has expired stays until then as a tombstone.
-	// The table raises Keep to Expires, and to the Keep of every other entry with this key, unless it has a
-	// [Config.ShortMemory] or a [Config.Order].
+	// Keep is when the table forgets the version. An entry whose value has expired stays until then as a tombstone. The
+	// table raises Keep to at least Expires. It also raises Keep to the Keep of every other entry with this key, unless
+	// the table has a [Config.ShortMemory] or a [Config.Order].
 	Keep time.Time
 	// Written is set in the entries for [Config.Send] that this node has just written. It is not set when an entry is
 	// sent because the members have changed.

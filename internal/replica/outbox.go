@@ -25,7 +25,7 @@ const (
 type outbox[V any] struct {
 	node      string
 	waiting   list.List // of *transfer[V]
-	sent      list.List // likewise, the oldest first
+	sent      list.List // of *transfer[V], the oldest first
 	sentBytes int
 	nextBatch time.Time // the earliest time of the next batch
 	full      bool      // entries wait because the window is full
@@ -37,7 +37,7 @@ type transfer[V any] struct {
 	record  *record[V]
 	box     *outbox[V]
 	element *list.Element
-	size    int       // in outbox.sentBytes, while it is sent
+	size    int       // its share of outbox.sentBytes while it is in flight
 	sentAt  time.Time // zero: it is in outbox.waiting
 	written bool      // see Entry.Written
 }
@@ -66,7 +66,7 @@ type sendMode uint8
 const (
 	sendHandOver sendMode = iota // with the next batch, because a holder may lack it
 	sendWritten                  // with the next batch, because this node has written it
-	sendNow                      // by the caller, who has written it
+	sendNow                      // at once, by the goroutine that has written it
 )
 
 // enqueue starts the transfer of a record to a node, unless it is this node or the transfer is in progress.
@@ -83,7 +83,7 @@ func (t *Table[V]) enqueue(r *record[V], node string, mode sendMode, now time.Ti
 	p.element = box.waiting.PushBack(p)
 	r.pending = append(r.pending, p)
 	if mode == sendNow {
-		p.markSent(0, now) // outside the window, or a steady stream would keep the batches waiting
+		p.markSent(0, now) // not counted in the window, or a steady stream would block the batches
 		t.wakeBy(now.Add(box.timeout()))
 	} else if !box.full {
 		t.wakeBy(later(box.nextBatch, now))

@@ -44,7 +44,8 @@ const (
 	// settleTime is how long a node keeps an entry of which it is not a holder, after the holders have acknowledged it.
 	// Its view of the members may be out of date, and then it has to send the entry to other holders.
 	settleTime = 10 * time.Second
-	// recentTime is how long the node that wrote an entry may take to reach all holders and then to be found lost.
+	// recentTime is how long an entry counts as recent. Within that time, the node that wrote it has either reached all
+	// holders or has been detected as lost.
 	recentTime = 15 * time.Second
 	// expiryStep is the least time between two wake-ups for expired entries.
 	expiryStep = time.Second
@@ -356,7 +357,7 @@ func (t *Table[V]) Rebalance(lost []string) {
 	t.mu.Lock()
 	all := slices.Concat(t.values, t.tombstones)
 	t.mu.Unlock()
-	for part := range slices.Chunk(all, 256) { // actors wait for the lock
+	for part := range slices.Chunk(all, 256) { // in chunks, because actors wait for the lock
 		now := time.Now()
 		t.mu.Lock()
 		for _, r := range part {

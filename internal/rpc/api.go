@@ -11,8 +11,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// This file has the rules for API requests that both of two nodes need: the node that checks a back end's request, and
-// the node that handles it.
+// This file has the rules for API requests that two nodes share: the node that checks a back end's request, and the
+// node that handles it.
 
 // MaxPage is the largest size of a page.
 const MaxPage = 100

@@ -163,7 +163,7 @@ const hashPrefix = "sha256:"
 // semicolon, as spreadsheets write it.
 func parse(line string, known []string) ([]entry, error) {
 	fields := strings.Fields(textfile.Unquote(line))
-	for i := 3; i < len(fields); i++ { // a token may begin with #, a comment follows it
+	for i := 3; i < len(fields); i++ { // a token may begin with #, so a comment can only start after it
 		if strings.HasPrefix(fields[i], "#") {
 			fields = fields[:i]
 		}
@@ -180,7 +180,7 @@ func parse(line string, known []string) ([]entry, error) {
 	}
 	for i, scope := range grant.Scopes {
 		if scope != All && !slices.Contains(known, scope) {
-			// The error does not show the scope: if the scopes are missing, it is the token.
+			// The error does not show the scope, because if the line lacks its scopes, this word is the token.
 			return nil, fmt.Errorf("scope number %d of %s is not known: want %s or %s", i+1, grant.Name,
 				strings.Join(known, ", "), All)
 		}
@@ -198,7 +198,7 @@ func parse(line string, known []string) ([]entry, error) {
 			MinToken)
 	}
 	entries := []entry{{sha256.Sum256([]byte(token)), grant}}
-	if token != fields[2] { // a client that reads the same file may send all of it
+	if token != fields[2] { // a client that reads the same file may send the token with its quotes
 		entries = append(entries, entry{sha256.Sum256([]byte(fields[2])), grant})
 	}
 	return entries, nil

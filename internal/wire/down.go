@@ -117,7 +117,7 @@ func endingFrame(m *clientpb.Ending) (ServerFrame, error) {
 	e := &invitation.Ending{End: invitation.End(m.GetCode()), RetryAfter: duration(m.GetRetryAfterMs())}
 	text := m.GetMessage()
 	if text == endText(e.End) {
-		text = "" // the code says as much
+		text = "" // the close code already says that
 	}
 	e.Refusal = refusal(m.GetCause(), text)
 	return ServerFrame{Down: invitation.Down{Ending: e}}, nil

@@ -14,9 +14,9 @@ const (
 type Outline struct {
 	codec Codec
 	kept  []byte
-	lost  bool // it does not fit
+	lost  bool // the outline has exceeded its limit
 
-	// Of JSON:
+	// These fields are used for JSON only.
 	inText  bool
 	text    int // where in kept the current text begins, behind its quote
 	skips   bool

@@ -47,7 +47,7 @@ func sanitizeBinary(message protoreflect.MessageDescriptor, data []byte) (found 
 			return found
 		}
 		if field := message.Fields().ByNumber(number); field != nil && kind == protowire.BytesType {
-			value, _ := protowire.ConsumeBytes(data[tag : tag+size]) // was consumed before
+			value, _ := protowire.ConsumeBytes(data[tag : tag+size]) // cannot fail: it was parsed above
 			switch {
 			case field.Kind() == protoreflect.MessageKind:
 				found = sanitizeBinary(field.Message(), value) || found
@@ -97,14 +97,14 @@ func sanitizeJSON(message protoreflect.MessageDescriptor, data json.RawMessage) 
 				list[i], changed = sanitizeValue(field, list[i])
 				found = found || changed
 			}
-			values[name], _ = json.Marshal(list) // was read as JSON
+			values[name], _ = json.Marshal(list) // cannot fail: it was read as JSON
 		default:
 			changed := false
 			values[name], changed = sanitizeValue(field, value)
 			found = found || changed
 		}
 	}
-	clean, _ = json.Marshal(values) // the same
+	clean, _ = json.Marshal(values) // cannot fail either
 	return clean, found
 }
 

@@ -296,7 +296,7 @@ func EncodeUp(buf []byte, codec Codec, f ClientFrame) ([]byte, error) {
 		return buf, errors.New("wire: encode an empty client frame")
 	}
 	out, err := codec.append(buf, &m)
-	if err != nil { // the one cause that is left
+	if err != nil { // invalid UTF-8 is the only remaining cause
 		return buf, fmt.Errorf("wire: encode a text that is not UTF-8: %w", invitation.InvalidArgument)
 	}
 	return out, nil
@@ -377,8 +377,8 @@ func resumedMessage(r *invitation.Resumed) *clientpb.Resumed {
 	}
 }
 
-// requestTimers returns nil for the deployment's timers. A negative timer becomes 1 ms, which is out of bounds, too. 0
-// would select the deployment's timer.
+// requestTimers returns nil for the deployment's timers. A negative timer is encoded as 1 ms, which the node also
+// rejects as out of bounds. Encoding it as 0 would select the deployment's timer.
 func requestTimers(t invitation.Timers) *clientpb.Timers {
 	if t == (invitation.Timers{}) {
 		return nil

@@ -272,7 +272,7 @@ func localEnd(l *Local, n *invitation.Notice, _ invitation.CallError) (Output, i
 	l.state, l.code, l.reason = n.Local, invitation.LocalError(n.Code), n.Reason
 	l.response, l.settled = n.Response, n.Settled
 	if l.state == invitation.LocalAcceptedByRemote && l.response == "" {
-		// the node that reported the response was lost, and the next one may only know that the invitation was accepted
+		// The node that reported the response was lost, and the next node may know only that the invitation was accepted.
 		l.response = l.acceptResponse
 	}
 	return Output{Event: localEvents[l.state], Word: l.Word()}, invitation.OK
@@ -285,8 +285,8 @@ var localEvents = [invitation.LocalStates]Event{
 	invitation.LocalFailure:          Failed,
 }
 
-// localSendRejected handles a rejected send. The invitation was not sent, so it can be sent again. ALREADY_END means
-// that it was sent before, and that its outcome is lost.
+// localSendRejected handles a rejected send. The invitation was not sent, so it can be sent again. The exception is
+// ALREADY_END, which means that it was sent before, and that its outcome is lost.
 func localSendRejected(l *Local, _ *invitation.Notice, err invitation.CallError) (Output, invitation.CallError) {
 	if err == invitation.AlreadyEnd {
 		return l.fail(invitation.LocalExpire, invitation.OutcomeForgotten), invitation.OK

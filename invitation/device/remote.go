@@ -31,9 +31,9 @@ func (i RemoteInput) String() string {
 	}[i]
 }
 
-// Remote is an invitation on one device of the callee. It keeps that device's verdict, which is either "accepted"
-// (after a commit, if it has asked to accept) or "failed", never both. The zero value is an unknown invitation, in
-// IDLE.
+// Remote is an invitation on one device of the callee. It keeps that device's verdict, which is either "accepted" or
+// "failed", never both. The verdict is "accepted" if the device has asked to accept and has then received the commit.
+// The zero value is an unknown invitation, in IDLE.
 type Remote struct {
 	id       invitation.ID
 	state    invitation.RemoteState
@@ -168,7 +168,7 @@ var remoteTable = func() (t [invitation.RemoteStates][RemoteInputs]remoteRule) {
 		RemoteRefuse:         {move, nil, remoteRefuse},
 		RemoteOffered:        {repeat, nil, remoteWord},
 		RemoteAcceptRecorded: {ignore, nil, remoteIgnore},
-		RemoteCommitted:      {repeat, nil, remoteWord}, // not requested: the word stays "seen"
+		RemoteCommitted:      {repeat, nil, remoteWord}, // no accept was requested: the report stays "seen"
 		RemoteEnded:          {move, states{refused, canceled, failure}, remoteEnd},
 		RemoteRejected:       {move, states{failure}, remoteRejected},
 		RemoteForget:         {move, states{failure}, remoteForget},

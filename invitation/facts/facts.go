@@ -37,15 +37,17 @@ type Recipient struct {
 
 	Skipped bool // the device's home did not show the invitation to it, and will not
 	Full    bool // with Skipped: the user's limit of incoming invitations was reached
-	// HomeReason is the reason with which the device's home has ended the invitation by itself, because the caller's node
-	// was silent. With Skipped, it is the reason why the invitation had already ended. CalleeBusy means that the user
-	// takes no calls. The home sends this outcome to the device at once, before the invitation actor has decided. So
-	// nothing that the device itself reports may be stored here.
+	// HomeReason is the reason with which the device's home has ended the invitation by itself. A home does that when the
+	// caller's node is silent, or with CalleeBusy when the user takes no calls. If Skipped is set, HomeReason is instead
+	// the reason why the invitation had already ended. The home sends this outcome to the device at once, before the
+	// invitation actor has decided. Because of that, this field must never hold a value that the device itself has
+	// reported.
 	HomeReason invitation.Reason
 }
 
-// Decision is the part of the outcome that no device reports. Only the invitation writes it. While nodes cannot reach
-// each other the invitation can exist twice. The decision for the caller's later connection then wins.
+// Decision is the part of the outcome that no device reports. Only the invitation actor writes it. While nodes cannot
+// reach each other, that actor can exist on two nodes. The decision of the actor with the caller's later connection
+// then wins.
 type Decision struct {
 	Number   uint64            // the number of the caller's connection
 	Answerer invitation.Device // the recipient whose accept or refuse has won
@@ -90,8 +92,8 @@ func (f *Facts) Set(r Recipient) {
 }
 
 // Trim removes the recipients above limit, which must be at least 3, and returns their names. It removes disconnected
-// recipients first, and then the recipients with the earliest logins. It keeps own, the answerer and the confirmed
-// recipient.
+// recipients first, and then the recipients with the earliest logins. It never removes the device named by own, the
+// answerer or the confirmed recipient.
 func (f *Facts) Trim(limit int, own invitation.Device) (removed []invitation.Device) {
 	for len(f.Recipients) > limit {
 		others := f.with(func(r Recipient) bool {
@@ -105,9 +107,9 @@ func (f *Facts) Trim(limit int, own invitation.Device) (removed []invitation.Dev
 	return removed
 }
 
-// Reply returns the facts of a message to the invitation from a sender that keeps no copy. The message may reach the
-// caller's next home, which does not have the invitation. So the message repeats which login has sent the invitation,
-// and whether it was canceled.
+// Reply returns the facts for a message to the invitation actor. It is for senders that keep no copy of the invitation.
+// The message may reach the caller's next home, which does not have the invitation. So the message repeats which login
+// has sent the invitation, and whether it was canceled.
 func (f *Facts) Reply(recipients []Recipient) Facts {
 	return Facts{Caller: f.Caller, Cancel: f.Cancel, Recipients: recipients}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Address is the address of a device's home on a node, or, without a device name, of the user's entry in the directory
-// there.
+// Address is the address of a device's home on a node. Without a device name, it is the address of the user's entry in
+// that node's part of the directory.
 type Address struct {
 	Node   Member
 	Device Device
@@ -76,13 +76,13 @@ type Registered struct {
 	Place   Place  // the device's location; with End, the location of the device whose login ended this one
 	Round   uint64 // the round of the Register that this answers; 0: not an answer
 	LoginAt Time   // 0: unknown
-	// Raise asks the home to take an epoch above Place.Number, because the home's connection is the later one. With End,
-	// it is the home's login that is later.
+	// Raise asks the home to take an epoch above Place.Number, because the home's connection is the later one. If End is
+	// set too, the reason is that the home's login is the later one.
 	Raise bool
 	End   invitation.End // the login has ended: EndRemoteLogin or EndTooMany
-	// RaisedFrom is the login number of Place before it was raised. It is 0 if the login was not raised, or if Place is
-	// another device's. A device that has missed the Welcome with the raised number resumes with that login, and is still
-	// the same program.
+	// RaisedFrom is the login number that Place had before it was raised. It is 0 if the login was not raised, or if Place
+	// belongs to another device. It is needed because a device may miss the Welcome with the raised number. That device
+	// resumes with the old number, but is still the same program.
 	RaisedFrom uint64
 	Callers    []invitation.ID // invitations that wait for the user. The home asks again for those that do not arrive
 	// NoCallers is set if the directory is sure that no invitation to the user is in progress. Older nodes never set it.
@@ -93,7 +93,7 @@ type Registered struct {
 // with the directory.
 type Sync struct {
 	ID    invitation.ID
-	Side  invitation.Side // the receiver's. Caller: the invitation; Callee: a recipient's home, or the directory
+	Side  invitation.Side // the receiver's side. Caller: the invitation; Callee: a home or the directory
 	Facts Facts
 
 	WantReply     bool // the receiver must answer, even without news

@@ -8,7 +8,7 @@ type State struct {
 	Answerer invitation.Device  // the recipient whose accept or refuse has won; none before Accepting
 	Outcome  invitation.Outcome // when Ended
 	Reason   invitation.Reason  // when Ended, the finer explanation of the outcome
-	Final    bool               // when Ended: a recipient has reported "accepted", or none can any more
+	Final    bool               // when Ended: a recipient has reported "accepted", or none still can
 	Deadline Time               // when the stage expires; 0: it does not
 }
 

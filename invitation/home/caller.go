@@ -20,8 +20,8 @@ func (v *Invitation) report(w *invitation.Word) {
 	}
 }
 
-// request handles a request of the device's user. senders is set if the home has not counted a send toward the send
-// rate.
+// request handles a request of the device's user. The argument senders is not nil if the request is a send that the
+// home has not counted toward the send rate.
 func (v *Invitation) request(s *Step, call *invitation.Call, senders *Senders) {
 	switch call.Request {
 	case invitation.Send:
@@ -100,7 +100,7 @@ func (v *Invitation) send(now Time, call *invitation.Call) {
 	case v.sentHere:
 	case skipRecovery:
 		f.Cancel = invitation.CallerGone
-	case call.Resumed == nil: // the device does not say so, but the callee's side knows the invitation already
+	case call.Resumed == nil: // the device sends it as new, but the callee's side already knows it
 		v.resume(now, &invitation.Resumed{})
 	default:
 		v.resume(now, call.Resumed)

@@ -13,7 +13,7 @@ type Session struct {
 	Device      facts.Device
 	Conn        uint64 // 0: the device is not connected here
 	ConnectedAt Time   // when its last connection here was opened
-	Number      uint64 // of its place
+	Number      uint64 // the epoch of the device's location
 	LoggedOut   bool
 	Left        bool // the device is connected to another node, and the home is done
 	Replaced    bool // with Left: the device has a different login there
@@ -44,12 +44,13 @@ type calls struct {
 	busyUntil Time // 0: no call makes the user busy
 }
 
-// SetCalls tells the home whether the device has calls, and until when they make its user busy. A busyUntil of 0 means
-// that they do not. A home with calls is not Done while its device is disconnected, and is not moved.
+// SetCalls tells the home whether the device has calls, and until when these calls make its user busy. A busyUntil of 0
+// means that the user is not busy because of a call. A home with calls is not Done while its device is disconnected,
+// and is not moved.
 //
 // accepting is set while the device has accepted a call that is not answered yet. The home then refuses new
-// invitations, but does not tell the directory. The caller's node may not know yet that the accepted invitation rings,
-// and the directory would refuse its next offer.
+// invitations, but does not tell the directory. The reason is that the caller's node may not know yet that the accepted
+// invitation rings. It would repeat its offer, and the directory would refuse it.
 func (h *Home) SetCalls(s *Step, hasCalls, accepting bool, busyUntil Time) {
 	before, now := h.readLazy().calls, calls{hasCalls, accepting, busyUntil}
 	if now == before {

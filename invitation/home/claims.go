@@ -9,16 +9,17 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// claims are statements of the caller's device about the callee's side that the callee's side has not corroborated yet.
-// An honest device makes them after it has changed nodes, but any device can invent them. So they are kept apart from
-// the facts, and neither the callee's devices nor the back end learn of them.
+// claims are what the caller's device says about the callee's side, as long as the callee's side has not said the same.
+// An honest device makes claims after it has moved to another node, but any device can invent them. So they are kept
+// apart from the facts, and neither the callee's devices nor the back end learn of them.
 type claims struct {
 	// confirmed is the device whose accept the caller's device says it has confirmed. It becomes a fact when that device
 	// is known to have accepted. Until then the invitation asks the callee's side, for at most the grace.
 	confirmed invitation.Device
 	asked     bool // the invitation has begun to ask about confirmed
 
-	// rang is set while only the caller's device says that a phone has shown the invitation.
+	// rang is set if the caller's device says that a phone has shown the invitation, and the callee's side has not said so
+	// yet.
 	rang bool
 
 	// senders is set while the send has not counted toward the user's send rate. The caller's device says that another
@@ -92,7 +93,7 @@ func (v *Invitation) checkClaims(s *Step) {
 	}
 }
 
-// charge tries to count the send toward the send rate, if an attempt is due, and reports whether it has.
+// charge tries to count the send toward the send rate, if an attempt is due. It reports whether the send was counted.
 func (v *Invitation) charge(now Time) bool {
 	c := v.claims
 	if now < c.chargeAt {
@@ -103,7 +104,8 @@ func (v *Invitation) charge(now Time) bool {
 	return ok
 }
 
-// checkConfirm turns a claimed confirm into a fact, begins to ask about it, or gives it up after the grace.
+// checkConfirm handles a claimed confirm. It turns the claim into a fact, begins to ask the callee's side about it, or
+// drops it after the grace.
 func (v *Invitation) checkConfirm(s *Step) {
 	c, f := v.claims, &v.facts
 	switch {
@@ -134,7 +136,8 @@ func (v *Invitation) checkConfirm(s *Step) {
 	}
 }
 
-// forgotten is the decision for an invitation that only the caller's device claims was accepted.
+// forgotten is the decision for an invitation if the caller's device claims that it was accepted, and no device of the
+// callee supports that claim.
 var forgotten = facts.Decision{Outcome: invitation.Forgotten, Reason: invitation.OutcomeForgotten}
 
 // awaitsAccept reports whether the invitation waits for the device that the caller's device claims to have confirmed.
@@ -146,8 +149,8 @@ func (v *Invitation) awaitsAccept() bool {
 // uncounted reports whether the send has not yet been counted toward the user's send rate.
 func (v *Invitation) uncounted() bool { return v.readClaims().senders != nil }
 
-// supportedFacts returns the facts for the callee's side. If only the caller's device says that a phone rings, the
-// invitation is still being offered there, so that a busy user refuses it.
+// supportedFacts returns the facts for the callee's side. If only the caller's device says that a phone rings, these
+// facts show the invitation as still being offered, so that a busy user refuses it.
 func (v *Invitation) supportedFacts() facts.Facts {
 	f := v.facts
 	if v.readClaims().rang {

@@ -53,9 +53,9 @@ func (v *Invitation) decide(s *Step) bool {
 	return true
 }
 
-// holdTime is how long an invitation waits after a pause of the process if the connection of its caller's device has
-// ended. During that time it may learn that the device is connected to another node. This node may have to join the
-// cluster again first.
+// holdTime is how long an invitation delays its end after a pause of the process, if the caller's device is no longer
+// connected here. During that time the invitation may learn that the device is connected to another node. The time is
+// long because this node may first have to rejoin the cluster.
 const holdTime = 10 * time.Second
 
 // holdUntil returns the time until which the invitation must not end, unless its caller cancels. While the process was
@@ -97,7 +97,8 @@ func (v *Invitation) cause() (facts.Decision, bool) {
 	case f.CallerEnd != invitation.LocalIdle: // the device has ended the invitation by itself
 		return canceled(invitation.CallerGone), true
 	case v.readClaims().confirmed != "":
-		// The claimed device has reported another outcome, and the caller's device will confirm no other device.
+		// The device that the caller claims to have confirmed has reported another outcome, and the caller's device will
+		// confirm no other device.
 		return forgotten, true
 	case v.full():
 		return facts.Decision{Outcome: invitation.Undelivered, Reason: invitation.NoResponse}, true
@@ -122,7 +123,8 @@ func refuses(r facts.Recipient) bool {
 	return refused || r.HomeReason == invitation.CalleeBusy
 }
 
-// refused returns the decision "refused" if a recipient matches: it has refused, or its user is busy.
+// refused returns the decision "refused" if the function has matches a recipient. The function selects the recipients
+// that have refused, or whose user is busy.
 func (v *Invitation) refused(has func(facts.Recipient) bool) (facts.Decision, bool) {
 	i := slices.IndexFunc(v.facts.Recipients, has)
 	if i < 0 {
@@ -174,10 +176,11 @@ func (v *Invitation) reportedEnd() (facts.Decision, bool) {
 	return facts.Decision{Outcome: facts.OutcomeOf(why), Reason: why}, ended
 }
 
-// unfounded reports whether a device reports an outcome that, as far as this invitation knows, the caller has not
-// caused. Either the device lies, or the caller's device has continued at another node, and that node decides.
+// unfounded reports whether a device of the callee has reported an outcome for which this invitation knows no cause on
+// the caller's side. Either the device lies, or the caller's device has continued at another node, and that node
+// decides.
 //
-// A home that remembers the outcome of an earlier call with this id sends it without Seen.
+// If a home remembers the outcome of an earlier call with the same id, it sends that outcome without setting Seen.
 func (v *Invitation) unfounded(r *facts.Recipient) bool {
 	canceled := r.End == invitation.RemoteCanceled && r.HomeReason == invitation.NoReason
 	return r.Seen && (r.End == invitation.RemoteAccepted || canceled && v.sentHere)

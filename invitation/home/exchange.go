@@ -69,7 +69,8 @@ func (e *exchange) isRepeat(c *invitation.Call) bool {
 	return e.firstID == 0 || e.firstID == c.RequestID
 }
 
-// answer answers the pending requests for which judge returns true, with the error that judge returns.
+// answer calls judge for each pending request. If judge returns true, the request is answered with the error that judge
+// returns.
 func (e *exchange) answer(
 	s *Step, conn uint64, n *invitation.Notice, judge func(invitation.Request) (invitation.CallError, bool),
 ) {
@@ -82,7 +83,7 @@ func (e *exchange) answer(
 			continue
 		}
 		s.answer(conn, &invitation.Answer{Request: request, RequestID: e.requestIDs[i], Error: err, ID: n.ID}, n)
-		if e.requestIDs[i] != 0 { // 0 is a request of the API: the device still gets a notice
+		if e.requestIDs[i] != 0 { // id 0 marks a request of the API; the device still gets a notice
 			e.last = digestOf(n)
 		}
 		e.requests[i] = invitation.NoRequest
@@ -97,7 +98,8 @@ func (e *exchange) show(s *Step, conn uint64, n *invitation.Notice) {
 	}
 }
 
-// answerNow answers a request at once, with or without an error. It fills in which request a answers.
+// answerNow answers a request at once, with or without an error. It sets the fields of the argument a that identify the
+// request.
 func answerNow(s *Step, conn uint64, c *invitation.Call, a invitation.Answer) {
 	a.Request = c.Request
 	a.RequestID = c.RequestID

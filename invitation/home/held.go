@@ -60,7 +60,7 @@ func (h *Home) hold(s *Step, call *invitation.Call) {
 	l := h.writeLazy()
 	switch {
 	case slices.ContainsFunc(l.held, func(r heldRequest) bool { return r.call.RequestID == call.RequestID }):
-		// a repetition
+		// The request is a repetition.
 	case len(l.held) >= maxHeld:
 		h.askToRepeat(s, call)
 	default:

@@ -48,8 +48,8 @@ type Home struct {
 	// whose deadline is due. Setting it to nil makes the next Update visit all.
 	view       *View
 	outgoing   []outgoing  // the invitations that the device has sent, by id
-	live       int32       // how many of outgoing have not ended; part of senders
-	unanswered int32       // the weighted number of incoming that were offered to the device and are unanswered
+	live       int32       // how many of outgoing have not ended; also counted in senders
+	unanswered int32       // the weighted count of offers in incoming that the device has not answered
 	tombstones *tombstones // nil: none
 	lazy       *lazyState  // nil: all zero
 }
@@ -59,16 +59,16 @@ type outgoing struct {
 	id        invitation.ID
 	live      bool // see [ToHome.Live]
 	awaitsEnd bool // see [ToHome.AwaitsEnd]
-	// reportedOnly is set if the record was made for a report of an outcome. The device did not need a send for it, so it
-	// counts towards the records of the home until the invitation is removed.
+	// reportedOnly is set if the record was made for a report of an outcome. No send was needed to create such a record,
+	// so it counts toward the home's limit of records until the invitation is removed.
 	reportedOnly bool
 }
 
 const (
 	// reportTime is how long a device may take after its login to report all its invitations.
 	reportTime = 5 * time.Second
-	// replacedWait is the reconnect delay of a program when another program uses the same device name. Without the delay
-	// the two would replace each other many times a second.
+	// replacedWait is how long a program must wait before it reconnects, after another program has connected with the same
+	// device name. Without the delay the two would replace each other many times a second.
 	replacedWait = 20 * time.Second
 	// maxStampAhead is how far ahead of this node's clock the login number of a device may be. Without this limit, a
 	// forged number would replace all later logins.
@@ -137,8 +137,8 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 	h.placeChanged(s)
 }
 
-// lastLogin returns the login that a connecting device had before. If the device has missed the Welcome with a raised
-// number, that is the raised login.
+// lastLogin returns the login that a connecting device had before. If the directory has raised that login's number and
+// the device has missed the Welcome with the new number, lastLogin returns the new number.
 func (h *Home) lastLogin(login *invitation.Login) uint64 {
 	last := facts.Place{Number: login.Stamp}.Login()
 	if last != 0 && last == h.readLazy().raised {
@@ -154,7 +154,8 @@ func (h *Home) nextNumber(wallClock uint64, login *invitation.Login) uint64 {
 	// Nodes may have given numbers to the connections whose Welcome the device has missed.
 	number := login.Stamp + 1 + uint64(min(login.MissedWelcomes, maxMissedWelcomes))
 	if h.connection() != 0 && h.lastLogin(login) < current {
-		// This is another program, or its last node's clock was behind. It still replaces the open connection.
+		// Either this is another program, or the clock of the device's last node was behind. In both cases the new connection
+		// must replace the open one.
 		number = facts.LoginNumber(current + 1)
 	}
 	forged := number > facts.LoginNumber(wallClock+uint64(maxStampAhead/time.Millisecond))
@@ -197,7 +198,8 @@ const (
 	// moveAfter is how long a device stays connected before it may be sent to another node. It is longer than the
 	// 10 s after which the SDKs reset their backoff.
 	moveAfter = 30 * time.Second
-	// moveWait is the largest reconnect delay of such a device, and moveTime is how long it may take to connect.
+	// moveWait is the longest reconnect delay of a device that is sent to another node. moveTime is how long the device
+	// may take to connect there.
 	moveWait = 100 * time.Millisecond
 	moveTime = time.Second
 )
@@ -235,8 +237,8 @@ func (h *Home) placeChanged(s *Step) {
 	h.Update(s)
 }
 
-// cancelAll cancels the invitations that the device has sent, because its login has ended. end is recorded as the last
-// report of a device that cannot send one. LocalIdle means that the device will still report.
+// cancelAll cancels the invitations that the device has sent, because its login has ended. If the device can no longer
+// report, the argument end is recorded as its last report. If the device will still report, end is LocalIdle.
 func (h *Home) cancelAll(s *Step, end invitation.LocalState) {
 	for _, o := range h.outgoing {
 		h.toInvitation(s, &ToInvitation{ID: o.id, Facts: &facts.Facts{Cancel: invitation.CallerLoggedOut, CallerEnd: end}})

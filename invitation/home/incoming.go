@@ -30,8 +30,8 @@ type incoming struct {
 	unanswered int32 // this copy's part of Home.unanswered
 	settled    bool  // all devices have reported the outcome
 	closed     bool  // Home.finish replaces the copy with a tombstone
-	// acceptKnown is set once the invitation has shown that it knows this device's report "accepted". A copy that closes
-	// without it reports the outcome to the back end itself; see reportAccepted.
+	// acceptKnown is set once a message shows that the invitation actor has received this device's report "accepted". If
+	// the copy closes before that, it reports the outcome to the back end itself; see reportAccepted.
 	acceptKnown bool
 	unreported  bool // the device may have the invitation, and was asked for its report; see checkReported
 
@@ -47,13 +47,14 @@ type incoming struct {
 }
 
 const (
-	// expiryMargin is how much later than the invitation a home ends it for its device, so that the home acts only if the
-	// caller's side is silent. After the device reconnects, the other parties have the same time to report the outcome.
+	// expiryMargin is how long after the invitation's own deadline a home ends the invitation for its device. With this
+	// margin, the home acts only if the caller's side is silent. It is also the time that the other parties get to report
+	// the outcome after the device has reconnected.
 	expiryMargin = 5 * time.Second
 	// maxOfferAge is the largest age of an offer that makes a phone ring. Older offers come from a suspended process.
 	maxOfferAge = 3 * time.Second
-	// maxFirstOfferAge is how long before the copy was created an offer may have been sent. The call of an older offer may
-	// have ended meanwhile, so the home asks for another offer.
+	// maxFirstOfferAge is how old an offer may be when the copy is created. The call of an older offer may have ended
+	// meanwhile, so the home asks for another offer.
 	maxFirstOfferAge = 500 * time.Millisecond
 )
 
@@ -136,13 +137,13 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 	f.Merge(&theirs)
 	f.Trim(maxRecipients(c.home.config), own.Name)
 	if f.Caller.Number == theirs.Caller.Number && !s.View.Members.Has(f.Caller.Node) {
-		f.Caller = theirs.Caller // the caller missed the Welcome of that lost node, so the number was given twice
+		f.Caller = theirs.Caller // the caller missed a lost node's Welcome, so two nodes gave out this epoch
 	}
 	c.update(s, m)
 }
 
-// update completes the handling of each input. It takes every action that the facts call for. in is the message that
-// has changed the facts, or nil.
+// update completes the handling of each input. It takes every action that the facts call for. The argument in is the
+// message that has changed the facts, or nil.
 func (c *incoming) update(s *Step, in *facts.Message) {
 	switch {
 	case c.closed:
@@ -309,8 +310,8 @@ func (c *incoming) deadline() Time {
 	return invitation.Earliest(c.retry.at, at)
 }
 
-// inform sends the device's new facts to the invitation, and repeats what was not answered. in is the message that
-// caused it, or nil.
+// inform sends the device's new facts to the invitation, and repeats what was not answered. The argument in is the
+// message that caused this call, or nil.
 func (c *incoming) inform(s *Step, in *facts.Message) {
 	f, h := &c.facts, c.home
 	ringing := c.remoteState() == invitation.RemoteInvitationReceived
@@ -330,7 +331,8 @@ func (c *incoming) inform(s *Step, in *facts.Message) {
 		c.reported = f.Find(r.Name)
 		c.reportedTo = f.Caller.Number
 		sync := facts.Sync{ID: c.id, Side: invitation.Caller, Facts: *f, WantReply: repeat || firstRequest}
-		// The invitation knows the terms, unless it was recreated. Then it needs them together with the outcome.
+		// The invitation actor knows the terms, unless it was recreated. A recreated actor needs the terms together with the
+		// outcome.
 		if !callerMoved && !asked && r.End == invitation.RemoteIdle {
 			sync.Facts.Invite = nil
 		}
@@ -383,16 +385,17 @@ func (c *incoming) repeatDue(s *Step, r *facts.Recipient, ringing, needsOffer bo
 	return false
 }
 
-// connectedAfterAccept reports whether the device has connected here after the accept, so that it would have reported
-// it. Otherwise it may have accepted on a later connection, of which this home knows nothing.
+// connectedAfterAccept reports whether the device has connected here after the accept. In that case its login would
+// have reported the accept. Otherwise the device may have accepted on a later connection, of which this home knows
+// nothing.
 func (c *incoming) connectedAfterAccept() bool {
 	end := c.facts.Deadlines[invitation.Accepting]
 	return end != 0 && end.Add(-c.facts.Invite.Timers.AcceptWindow) < c.home.connectedAt
 }
 
-// pollDue reports whether to ask the invitation for its state while the device shows it. The home normally asks rarely.
-// It asks often in the last seconds before it would end the invitation itself. An invitation on this node is asked only
-// in those seconds, because its messages are never lost.
+// pollDue reports whether it is time to ask the invitation actor for its state while the device shows the call. The
+// home normally asks rarely. It asks often in the last seconds before it would end the invitation itself. An invitation
+// on this node is asked only in those seconds, because its messages are never lost.
 func (c *incoming) pollDue(s *Step) bool {
 	now := s.Now
 	end, _ := c.expiry()

@@ -53,7 +53,7 @@ func (v *Invitation) topic(r *facts.Recipient, mayRing bool) topic {
 	return aboutOffer
 }
 
-// awaited reports whether the answer of a recipient to a topic is missing.
+// awaited reports whether a recipient has yet to answer a message with the given topic.
 func (v *Invitation) awaited(s *Step, t topic, r *facts.Recipient) bool {
 	switch t {
 	case aboutQuestion:
@@ -101,8 +101,8 @@ func (v *Invitation) mayRing(s *Step) bool {
 	return !v.facts.Caller.Lost && !s.View.Quiet && !v.uncounted() && !v.resumedTooLate(s.Now)
 }
 
-// resumedTooLate reports whether the invitation was resumed with no time left. A device reports that as one
-// millisecond, which is long enough for an offer to reach a home on the same node.
+// resumedTooLate reports whether the invitation was resumed with no time left. A device reports "no time left" as one
+// millisecond. Without this check, that millisecond would be long enough for an offer to reach a home on the same node.
 func (v *Invitation) resumedTooLate(now Time) bool {
 	if v.sentHere {
 		return false
@@ -127,8 +127,8 @@ func (v *Invitation) allReported(s *Step) bool {
 	return !slices.ContainsFunc(f.Recipients, func(r facts.Recipient) bool { return v.awaited(s, aboutEnd, &r) })
 }
 
-// inform sends the new facts to the callee's side, and repeats what was not answered. in is the message that caused it,
-// or nil.
+// inform sends the new facts to the callee's side, and repeats what was not answered. The argument in is the message
+// that caused this call, or nil.
 func (v *Invitation) inform(s *Step, in *facts.Message) {
 	mayRing := v.mayRing(s)
 	offers := v.state.Stage <= invitation.Ringing && !v.asking()
@@ -152,8 +152,8 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 	v.informDirectory(s, &sync, repeat)
 }
 
-// wantsReply reports whether in asks for a message to a recipient's home. The directory asks for all recipients. in may
-// be nil.
+// wantsReply reports whether the received message, the argument in, asks for a reply to a recipient's home. A request
+// from the directory asks for a reply to all recipients. The message may be nil.
 func wantsReply(in *facts.Message, recipient invitation.Device) bool {
 	return in != nil && in.Sync.WantReply && (in.From.Device.Name == recipient || fromDirectory(in))
 }
@@ -197,9 +197,9 @@ func (v *Invitation) informDirectory(s *Step, sync *facts.Sync, repeat bool) {
 	c.directory = directory.Node
 }
 
-// followDirectory starts again with the directory if another member owns the callee's part of it. It also starts again
-// if an offline callee is being called while ringing is suspended (View.Quiet), because the node may have missed that
-// the callee has connected.
+// followDirectory restarts the exchange with the directory if another member now owns the callee's part of the
+// directory. It also restarts the exchange if an offline callee is being called while ringing is suspended
+// (View.Quiet), because the node may have missed that the callee has connected.
 func (v *Invitation) followDirectory(s *Step, offers bool) {
 	c := &v.callee
 	moved := c.directory != (facts.Member{}) && c.directory != s.View.Owner(v.facts.Invite.Callee)

@@ -34,11 +34,11 @@ type Invitation struct {
 	left bool
 	// awaitedAway is set if the confirmed device is disconnected or has logged out; see updateWait.
 	awaitedAway bool
-	// endedFirst is set if the caller's device had already reported its outcome when the callee's side brought the terms.
-	// Another node has decided the outcome then, and this one can only guess it; see [Summary.Guessed].
+	// endedFirst is set if the caller's device had already reported its outcome when the terms arrived from the callee's
+	// side. In that case another node has decided the outcome, and this node can only guess it; see [Summary.Guessed].
 	endedFirst bool
 	// rangByPush is set if Acknowledge has begun the stage Ringing, so there may be no recipient that shows the
-	// invitation. A recreated invitation never sets it, because it cannot know that.
+	// invitation. It is never set for a recreated invitation, which cannot know how the stage began.
 	rangByPush bool
 
 	sentStatus homeStatus // the status that was last sent to the caller's home
@@ -133,7 +133,8 @@ func (v *Invitation) FromHome(s *Step, m *ToInvitation) {
 
 // changeOwner handles a message from a second device that names this invitation, and reports whether the invitation now
 // belongs to that device. Only a send proves whose invitation it is, because the id is derived from the sender. Until a
-// send has arrived, the device that came last takes over, and is asked for its send.
+// send has arrived, the invitation belongs to the last device that has named it, and that device is asked to repeat its
+// send.
 func (v *Invitation) changeOwner(s *Step, m *ToInvitation) bool {
 	dismiss := func(d facts.Device) {
 		s.Out = append(s.Out, Effect{ToHome: &ToHome{ID: v.id, Device: d, Done: true, Rejected: true}})
@@ -220,8 +221,8 @@ func (v *Invitation) receiveHome(m *facts.Message) {
 // Update does what is due. Call it at Deadline, and when the members have changed.
 func (v *Invitation) Update(s *Step) { v.update(s, nil) }
 
-// update completes the handling of each input. It takes every action that the facts call for. in is the message that
-// has changed the facts, or nil.
+// update completes the handling of each input. It takes every action that the facts call for. The argument in is the
+// message that has changed the facts, or nil.
 func (v *Invitation) update(s *Step, in *facts.Message) {
 	switch {
 	case v.facts.Invite == nil:
@@ -277,8 +278,9 @@ type homeStatus struct{ live, awaitsEnd, done, rejected bool }
 // firstStatus is what a home assumes until it receives a status.
 var firstStatus = homeStatus{live: true, awaitsEnd: true}
 
-// reasonsByCallerEnd is the reason for the callee's devices if only the caller's terminal state is known. The caller's
-// device alone cannot make them believe that their user has answered.
+// reasonsByCallerEnd maps the caller's terminal state to the reason that the callee's devices get if nothing else is
+// known. It has no reason that says that their user has answered, because a report of the caller's device alone is not
+// trusted for that.
 var reasonsByCallerEnd = map[invitation.LocalState]invitation.Reason{
 	invitation.LocalAcceptedByRemote: invitation.CallerGone,
 	invitation.LocalRefusedByRemote:  invitation.CallerGone,

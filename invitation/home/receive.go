@@ -66,9 +66,9 @@ func (h *Home) receiveSync(s *Step, m *facts.Message) {
 	sync := m.Sync
 	switch p := sync.Facts.Recipient(h.device.Name).Place; {
 	case p.Login() == h.place.Login() && p.Number > h.place.Number:
-		return // only the home of the later connection speaks for the device
+		return // only the home with the later connection may report for the device
 	case p.Number == h.place.Number && !s.View.Members.Has(p.Node):
-		// the device missed the Welcome of that lost node, so the number was given twice
+		// The device missed the Welcome of that lost node, so two nodes have given out the same epoch.
 		h.raise(s, &facts.Registered{Place: p})
 	}
 	if l := h.lazy; l != nil {
@@ -105,7 +105,7 @@ func (h *Home) receiveSync(s *Step, m *facts.Message) {
 func (h *Home) reply(s *Step, m *facts.Message, r facts.Recipient) {
 	r.Name = h.device.Name
 	r.Place = h.place
-	f := m.Sync.Facts // including the user's other devices: the sender has to await them, too
+	f := m.Sync.Facts // with the user's other devices, because the sender must await them too
 	f.Set(r)
 	s.sendSync(h.address(s), m.From, &facts.Sync{ID: m.Sync.ID, Side: invitation.Caller, Facts: f})
 }
@@ -136,7 +136,8 @@ func (h *Home) full(id invitation.ID, caller invitation.User) bool {
 func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	sync := m.Sync
 	end, remembered := h.tombstones.find(sync.ID)
-	// A device may report its own call as if it were the callee. That tombstone says nothing about the caller's outcome.
+	// A device may report its own call as if it were the callee. The resulting tombstone says nothing about the caller's
+	// outcome.
 	ofIncoming := end.end != invitation.RemoteIdle || end.skipped
 	over := remembered && !ofIncoming
 	if !over {
@@ -145,7 +146,7 @@ func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	_, known := h.findOutgoing(sync.ID)
 	switch {
 	case known: // it is about to be created or removed: the sender asks again
-	case sync.Facts.Caller.Number > h.place.Number: // only the home of the later connection speaks for the device
+	case sync.Facts.Caller.Number > h.place.Number: // only the later connection's home may report
 	case !over && h.awaitsReports(s.Now):
 		h.askReport(s, sync.ID, invitation.Caller)
 	case !over && (h.place.Lost || s.Now < h.since.Add(reportTime)): // the device may still report it
@@ -161,8 +162,8 @@ func (h *Home) receiveForOutgoing(s *Step, m *facts.Message) {
 	}
 }
 
-// canceledElsewhere returns the reason why an invitation was canceled that the device has sent but this home has never
-// had. It returns NoReason if the reason is unknown.
+// canceledElsewhere is for an invitation that the device has sent but that this home has never had. It returns the
+// reason why that invitation was canceled, or NoReason if the reason is unknown.
 func (h *Home) canceledElsewhere(f *facts.Facts) invitation.Reason {
 	if login := f.Caller.Login(); f.Cancel == invitation.NoReason && login != 0 && login < h.place.Login() {
 		return invitation.CallerGone // an earlier login has sent it

@@ -144,7 +144,8 @@ func (c *incoming) answerPending(s *Step, conn uint64, n invitation.Notice) {
 	})
 }
 
-// The limits on the unanswered invitations that are offered to a device at once, so that its connection can carry them.
+// These constants limit how many unanswered invitations are offered to a device at once, so that its connection can
+// carry them.
 const (
 	maxUnanswered = 200
 	contentUnit   = 512 // bytes of content that count as another invitation
@@ -214,8 +215,8 @@ func (c *incoming) callerSearchEnd() Time {
 	return until
 }
 
-// endUnawaited ends an invitation that the caller's side has removed without waiting for this device. theirs is what
-// that side still knows.
+// endUnawaited ends an invitation that the caller's side has removed without waiting for this device. The argument
+// theirs has the facts that the caller's side still knows.
 func (c *incoming) endUnawaited(s *Step, theirs *facts.Facts) {
 	r := c.recipient()
 	why := cmp.Or(endReason(theirs.State(), r.Name), endReason(c.state, r.Name))

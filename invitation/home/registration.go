@@ -12,9 +12,9 @@ import (
 // devices for that long.
 const registrationInterval = 10 * time.Minute
 
-// recheckAfter is how long after a change of members or a pause a home with outgoing invitations registers once more.
-// The directory cannot inform a home whose node it does not list yet, so the home may have missed that its device has
-// connected elsewhere.
+// recheckAfter is the delay of one extra registration, which a home with outgoing invitations sends after a change of
+// members or a pause. The directory cannot inform a home whose node it does not list yet, so the home may have missed
+// that its device has connected elsewhere.
 const recheckAfter = 3 * time.Second
 
 // registration keeps the directory informed of a home's location. Each event after which the directory may disagree
@@ -23,8 +23,8 @@ type registration struct {
 	round     uint32
 	confirmed uint32       // the latest round that the directory has answered
 	owner     facts.Member // the member that owns the user's part of the directory
-	// findCallers is set while the home knows of invitations whose callers have not sent them. Each Register then asks
-	// the directory to make these callers send their invitations here.
+	// findCallers is set while the home has heard of invitations, but has not received them from their callers. Each
+	// Register then asks the directory to make these callers send their invitations here.
 	findCallers bool
 	callArrived bool // an invitation has arrived since the last Register, so the backoff starts again
 	verifying   bool // ringing is suspended, and a round was started to verify the location
@@ -107,7 +107,7 @@ func (h *Home) receiveRegistered(s *Step, m *facts.Registered) {
 	case m.Place.Node != h.place.Node && m.Place.Compare(h.place) > 0:
 		h.leave(s, h.sameProgram(m))
 		return
-	case m.Round == 0 && m.Place == h.place: // an earlier login has not ended yet, but the callers were sent the place
+	case m.Round == 0 && m.Place == h.place: // an earlier login is not over, but callers have the location
 		h.expectOffers(s.Now, m)
 	case m.Place == h.place:
 		h.expectOffers(s.Now, m)
@@ -153,11 +153,12 @@ func unregister(s *Step, d facts.Device, number uint64) {
 	}))
 }
 
-// raise increases the epoch of this connection or login above the epoch of an earlier one. The epoch was too low
-// because this node's wall clock is behind, or because the device has not received its last epoch.
+// raise increases the epoch of this connection or login, so that it exceeds the epoch of an earlier connection or
+// login. The epoch was too low because this node's wall clock is behind, or because the device has not received its
+// last epoch.
 func (h *Home) raise(s *Step, m *facts.Registered) {
 	sameLogin := h.place.Login() == m.Place.Login()
-	loginsTie := m.End != 0 && sameLogin // another device's login has the same number, so a higher connection is no use
+	loginsTie := m.End != 0 && sameLogin // another device's login has the same number, so the login must be raised
 	highEnough := h.place.Compare(m.Place) > 0 && !loginsTie
 	switch {
 	case h.place.Lost, highEnough:

@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// lingerFactor is how many invitations a home keeps, including ended ones, as a multiple of the limit of live
-// invitations.
+// lingerFactor limits how many invitations a home keeps, including ended ones. That limit is lingerFactor times the
+// limit of live invitations.
 const lingerFactor = 4
 
 // canAddIncoming reports whether the home can keep another incoming invitation. At the limit it first removes the
@@ -27,7 +27,7 @@ func (h *Home) canAddIncoming() bool {
 	return len(h.incoming) < limit
 }
 
-// canAddOutgoing is the same for the invitations that the device has sent.
+// canAddOutgoing is like canAddIncoming, but for the invitations that the device has sent.
 func (h *Home) canAddOutgoing() bool {
 	limit := lingerFactor * h.config.MaxOutgoing
 	if len(h.outgoing) >= limit {

@@ -22,8 +22,8 @@ type retry struct {
 	intervalMs int32 // of the last call of due
 }
 
-// due reports whether it is time to repeat a message. It restarts the timer with the interval, which may be backoff, if
-// the timer has expired, was stopped, or was running with another interval.
+// due reports whether it is time to repeat a message. It restarts the timer if the timer has expired, was stopped, or
+// was running with another interval. The interval may be the special value backoff.
 func (r *retry) due(now Time, interval time.Duration) bool {
 	due := r.at != 0 && r.at <= now
 	ms := int32(interval.Milliseconds())

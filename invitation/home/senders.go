@@ -59,7 +59,7 @@ func (s *Senders) live(u invitation.User) int {
 	return s.users[u].live
 }
 
-// addLive adds to that number.
+// addLive adds n to the number of a user's live outgoing invitations.
 func (s *Senders) addLive(u invitation.User, n int) {
 	if s == nil || n == 0 {
 		return

@@ -2,6 +2,7 @@
 
 package home
 
-// skipRecovery is a deliberate bug that the chaos tests must find: an invitation that the caller's phone sends again
-// after the loss of its node is canceled. Nodes built with -tags brokenrecovery have it.
+// skipRecovery enables a deliberate bug that the chaos tests must find. If the caller's phone sends an invitation again
+// after the loss of its node, the bug cancels the invitation. It is true in nodes that are built with -tags
+// brokenrecovery.
 const skipRecovery = false

@@ -31,8 +31,8 @@ type View struct {
 	ResumedAt Time
 }
 
-// Redirect sends a message for a home on an unreachable node to the directory instead. The host calls it for each
-// message before it sends it, including the messages of the directory.
+// Redirect readdresses a message to the directory if the message is for a home on an unreachable node. The host calls
+// it before sending each message, including the messages of the directory.
 func (v *View) Redirect(m *facts.Message) {
 	syncToHome := m.Sync != nil && m.Route == facts.Direct && m.To.Device.Name != ""
 	if syncToHome && !v.Members.Has(m.To.Node) {
@@ -86,8 +86,9 @@ type Effect struct {
 	ToInvitation *ToInvitation
 	ToHome       *ToHome
 
-	// Expired is an outcome that perhaps only a callee's home knows. Either the home has ended the invitation because the
-	// caller's node is lost, or the invitation was accepted and the caller's side has not acknowledged that.
+	// Expired is the outcome of an invitation, if the callee's home may be the only one that knows it. Either the home has
+	// ended the invitation because the caller's node is lost, or the invitation was accepted and the caller's side has not
+	// acknowledged that.
 	Expired *invitation.View
 }
 
@@ -122,8 +123,8 @@ type ToHome struct {
 	AwaitsEnd bool
 	Done      bool // the invitation was removed
 	Rejected  bool // with Done: the send was rejected
-	// Reason is set with Done. It is the reason that a device of the callee gets if it reports later. NoReason stands for
-	// OUTCOME_FORGOTTEN.
+	// Reason is set with Done. If a device of the callee reports the invitation later, that device gets this reason.
+	// NoReason stands for OUTCOME_FORGOTTEN.
 	Reason invitation.Reason
 }
 

@@ -10,7 +10,7 @@ import (
 
 // Summary is the state of an invitation, for metrics, events and the API.
 type Summary struct {
-	View   invitation.View // Terms is nil until the send is known, counts for the send rate, and cannot be rejected
+	View   invitation.View // Terms is nil until the send is known, was counted, and can no longer be rejected
 	First  bool            // the device sent it to this home first
 	Asking bool            // it was recreated, and waits for the facts of the callee's side
 	Final  bool            // the outcome can no longer change
@@ -56,8 +56,9 @@ func (v *Invitation) calleeOffline() bool {
 // calleeSilent reports whether the callee's side has not answered yet.
 func (v *Invitation) calleeSilent() bool { return len(v.facts.Recipients) == 0 && !v.callee.offline }
 
-// final reports whether the invitation has ended and its outcome can no longer change. An accept that the caller's
-// device may have confirmed can still be reported, until that device or the accepting device has reported its outcome.
+// final reports whether the invitation has ended and its outcome can no longer change. If the caller's device may have
+// confirmed an accept, the outcome can still change to "accepted" until that device or the accepting device has
+// reported its outcome.
 func (v *Invitation) final(s *facts.State) bool {
 	if s.Stage != invitation.Ended || v.asking() {
 		return s.Outcome == invitation.Accepted

@@ -2,8 +2,8 @@ package home
 
 import "github.com/ringfleet/ringfleet/invitation"
 
-// tombstones are the last invitations that have ended, so that late messages do not recreate them. The zero value is
-// empty.
+// tombstones remember the last invitations that have ended, so that late messages do not recreate them. The zero value
+// is empty.
 type tombstones struct {
 	list []tombstone
 	next int // the index of the oldest one, once the list is full

@@ -7,8 +7,8 @@ import (
 )
 
 // If an invitation is missing from a Login, the home normally assumes that the device does not have it. But a Login has
-// a size limit. After an incomplete Login the home does not assume this until the grace is over, and it asks the device
-// for each report that it needs.
+// a size limit. So after an incomplete Login, the home makes that assumption only when the grace is over. Until then it
+// asks the device for each report that it needs.
 
 // unreportedWait is how long a device waits before it repeats a request about an invitation that it has not reported.
 const unreportedWait = time.Second

@@ -19,10 +19,11 @@ type Record struct {
 	key      callKey
 	claim    claim
 	state    recordState
-	admitted bool // set for an ended call whose send the node had accepted, so the key is used
+	admitted bool // for an ended call: the node had accepted its send, so the key is taken
 
-	// The remaining times in call are measured from the moment that lies the duration lasts before the record expires.
-	// Nodes agree on that moment without wall clocks, because each replica is sent with the time until its expiry.
+	// The remaining times in the field call are measured from one moment: the record's expiry minus the duration in the
+	// field lasts. Nodes agree on that moment without wall clocks, because each replica is sent with the time until its
+	// expiry.
 	call  client.Saved
 	lasts time.Duration
 }
@@ -68,7 +69,7 @@ func (r *Record) sameState(o *Record) bool {
 		})
 }
 
-// at returns the call with its remaining times, given that the record expires after left.
+// at returns the call with its remaining times as of now. The argument left is the time until the record expires.
 func (r *Record) at(left time.Duration) client.Saved {
 	call := r.call
 	call.Invitations = slices.Clone(call.Invitations)
@@ -105,7 +106,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 			Confirmed: string(i.Confirmed), Cancel: uint32(i.Cancel),
 		})
 	}
-	return proto.Marshal(m) //nolint:wrapcheck // the caller names the table
+	return proto.Marshal(m) //nolint:wrapcheck // the caller adds the table's name
 }
 
 var errMalformedRecord = errors.New("methods: malformed record of a call")

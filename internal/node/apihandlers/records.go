@@ -18,7 +18,7 @@ const (
 	// recordMargin is how long after the deadline of its call a record expires, in addition to the call's own grace. Until
 	// then another node can resume the call to report its outcome.
 	recordMargin = 2 * time.Minute
-	// settleRetry is the delay before another attempt for a user whose calls cannot be resumed yet.
+	// settleRetry is how long settle waits before it tries again for a user whose calls cannot be resumed yet.
 	settleRetry = time.Second
 )
 
@@ -58,8 +58,8 @@ func (s *records) get(key callKey) *Record {
 	return e.Value
 }
 
-// put writes a new record, and returns when it expires. The record does not expire before until, so that it outlasts
-// the call's earlier records.
+// put writes a new record, and returns when it expires. The record does not expire before the time `until`, so that it
+// outlasts the call's earlier records.
 func (s *records) put(r *Record, until time.Time) time.Time {
 	for i := range r.call.Invitations {
 		r.lasts = max(r.lasts, r.call.Invitations[i].Remaining)

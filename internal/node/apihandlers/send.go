@@ -72,8 +72,8 @@ func keyUsed() error {
 		"this key was used for an invitation to another callee, or with another content or channel id: use another key")
 }
 
-// atOlderAgent calls a method on the node of a user's agent, if that node is too old to hand its calls over to this
-// node. Otherwise it returns nil, nil.
+// atOlderAgent calls a method on the node of a user's agent, if that node runs a version that is too old to hand its
+// calls over to this node. Otherwise it returns nil, nil.
 func (h *Handlers) atOlderAgent(
 	ctx context.Context, user invitation.User, method string, request proto.Message,
 ) (proto.Message, error) {

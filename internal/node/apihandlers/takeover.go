@@ -60,9 +60,9 @@ func (h *Handlers) MembersChanged() {
 	}()
 }
 
-// Suspended must be called when the process resumes after a pause. It stops the agents, which then continue only the
-// calls that another node confirms are still theirs. Otherwise they could report an outcome for a call that has a
-// different outcome elsewhere.
+// Suspended must be called when the process resumes after a pause. It stops the agents. Afterwards they continue a call
+// only if another node confirms that the call still belongs to them. Otherwise they could report an outcome for a call
+// that has a different outcome elsewhere.
 func (h *Handlers) Suspended(pause time.Duration) {
 	a := &h.agents
 	if pause < stalePause {
@@ -110,8 +110,8 @@ func (a *agents) resumable(user invitation.User) []*Record {
 	return slices.DeleteFunc(a.records.of(user), func(r *Record) bool { return !a.mayResume(r, owns) })
 }
 
-// mayResume reports whether no other agent can have a call. If the user's owner is too old to resume calls, the calls
-// stay on their node.
+// mayResume reports whether this node may resume a call, which requires that no other agent can still have it. If the
+// user's owner is too old to resume calls, the calls stay on their node.
 func (a *agents) mayResume(r *Record, owns bool) bool {
 	switch cluster := a.config.Cluster; {
 	case r.claim.holder == a.config.Self:
@@ -147,7 +147,7 @@ func (a *agents) claim(user invitation.User) (claimed []replica.Entry[*Record]) 
 		}
 		next := *known
 		next.state = running
-		// a node that resumes its own call must lose if another node has taken it over meanwhile
+		// If a node resumes its own call, its claim must lose against a node that has taken the call over meanwhile.
 		if known.claim.holder != a.config.Self {
 			next.claim = a.nextClaim(known)
 		}
@@ -194,7 +194,8 @@ func (a *agents) stopSoon(of *agent) {
 	}
 }
 
-// beginStop begins to stop an agent, which gets up to wait to finish its answers. The caller holds mu.
+// beginStop begins to stop an agent. The argument wait limits how long the agent may take to finish its answers. The
+// caller holds mu.
 func (a *agents) beginStop(of *agent, wait time.Duration) {
 	if !of.stopping {
 		of.stopping = true

@@ -91,9 +91,9 @@ func (u *Users) copyBusy(_ context.Context, r *apipb.SetUserBusyRequest) (*apipb
 	return &apipb.SetUserBusyResponse{}, nil
 }
 
-// CutOff is called when this node is cut off from its cluster. Older members will not tell it whose do-not-disturb they
-// cleared in the meantime, so it forgets all busy users if the cluster has older members. They resend the busy users
-// when this node rejoins.
+// CutOff is called when this node is cut off from its cluster. If the cluster has older members, this node forgets all
+// busy users, because those members will not tell it whose do-not-disturb they clear in the meantime. They resend the
+// busy users when this node rejoins.
 func (u *Users) CutOff() {
 	if !u.group.MixedWithin(time.Minute) {
 		return

@@ -65,7 +65,8 @@ func (u *Users) Start() {
 	}
 }
 
-// Lost is called when members have left or were lost. They may have had unsaved changes, of which this node has copies.
+// Lost is called when members have left or were lost. Those members may not have saved their last changes, so this node
+// must save its copies of them.
 func (u *Users) Lost() {
 	if s := u.saver; s != nil {
 		s.setSuspect(true)
@@ -176,7 +177,7 @@ func (s *saver) nextBatch() (batch []store.DoNotDisturb) {
 	return batch
 }
 
-// reconcile merges the rows into the table, and queues the entries that are newer than their rows. The first time, it
+// reconcile merges the rows into the table, and queues the entries that are newer than their rows. On its first run it
 // loads the rows of all users, because the members may not have found each other yet. The table then hands the entries
 // over to their holders.
 func (s *saver) reconcile(ctx context.Context) error {

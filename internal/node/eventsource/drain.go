@@ -28,7 +28,8 @@ const (
 	moveBytes = 32 << 10
 )
 
-// limited returns a context that is done after d, or after half of the time until the deadline of ctx.
+// limited returns a context that is done after d or after half of the time until the deadline of ctx, whichever comes
+// first.
 func limited(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {
 		d = min(d, time.Until(deadline)/2)
@@ -91,7 +92,7 @@ func (s *Source) moveTo(ctx context.Context, node string, rest []*events.Undeliv
 	}
 }
 
-// fitting returns how many of the first events fit into one request.
+// fitting returns how many events from the start of the list fit into one request.
 func fitting(list []*events.Undelivered) (n int) {
 	for size := 0; n < min(len(list), peerwire.MaxMovedEvents) && size < moveBytes; n++ {
 		size += len(list[n].Content) + len(list[n].Response)

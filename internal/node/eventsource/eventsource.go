@@ -20,7 +20,8 @@ type Config struct {
 	Self   string // this node's name
 	Events events.Config
 	// WakeOthers adds links to sent events, so that a back end can wake further devices of a callee who is online. It
-	// needs users with several devices, because otherwise the login of the woken device would log the other device out.
+	// requires that users may have several devices, because otherwise the login of the woken device would log the other
+	// device out.
 	WakeOthers bool
 	// Outcomes says that the nodes serve the API. The event for a group needs the API's lookup of outcomes.
 	Outcomes bool

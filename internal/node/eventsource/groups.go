@@ -15,7 +15,7 @@ import (
 const (
 	groupDelay   = time.Second // most invitations of a group end at the same time
 	groupRetry   = 2 * time.Second
-	groupRetries = 30 // after the loss of a node, the answer may be unavailable for the length of the grace
+	groupRetries = 30 // after a node is lost, the lookup may fail for as long as the grace
 )
 
 // groups are the calls to several users with a pending lookup.

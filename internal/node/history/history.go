@@ -110,7 +110,7 @@ func (h *History) sendToOlder(node string, entries []entry) {
 
 // remember sends outcomes to an older member, and reports whether it has stored them.
 func (h *History) remember(node string, sides []outcomes.Outcome) bool {
-	// DoAt has a timeout
+	// DoAt has its own timeout.
 	response, _ := h.nodes.DoAt(context.Background(), node, rpc.Remember, peerwire.OutcomesMessage(sides))
 	return response != nil
 }

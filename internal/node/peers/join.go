@@ -12,8 +12,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 )
 
-// A node owns shards only when it can serve them. Without connections to the others it would take over users that it
-// cannot reach, or form a second cluster.
+// A node owns shards only when it can serve them. Without connections to the other nodes, it would take over users that
+// it cannot reach, or form a second cluster.
 
 // ErrJoining means that a node does not serve yet.
 var ErrJoining = errors.New("ringfleet: the node is joining its cluster")
@@ -23,8 +23,9 @@ const pollInterval = 20 * time.Millisecond
 
 const (
 	// maxWaitAsOnlySeed caps JoinTimeout while the only addresses to join are this node's own. A DNS answer that contains
-	// this node is recent, so every node that starts later finds this node. An answer without this node may come from a
-	// cache, and may hide nodes that are starting at the same time.
+	// this node is recent, so every node that starts later will find this node, and a short wait is enough. An answer
+	// without this node may come from a cache and hide nodes that are starting at the same time, so the cap does not apply
+	// to it.
 	maxWaitAsOnlySeed = 10 * time.Second
 	// maxWaitForName caps JoinTimeout while this node waits for another node with the same name to stop.
 	maxWaitForName = time.Minute
@@ -125,11 +126,12 @@ func (p *Peers) obstacle(waited time.Duration) string {
 	return obstacle(p.config.Self.Name(), p.router.View(), seeds, connected, late)
 }
 
-// obstacle is [Peers.obstacle] for a node called self. late says that it has waited long enough to serve alone.
+// obstacle is [Peers.obstacle] for a node called self. The argument late says that the node has waited long enough to
+// serve alone.
 //
 // If other nodes serve, the node needs connections to at least half of them. Messages to the rest are relayed. If no
-// node serves yet, the node starts to serve when its view contains more nodes than have rejected it. So when a whole
-// cluster starts, its larger part serves.
+// node serves yet, the node starts to serve when the nodes in its view outnumber the nodes that have rejected it. So
+// when a whole cluster starts, its larger part serves.
 func obstacle(self string, view cluster.View, seeds membership.Seeds, connected func(string) bool, late bool) string {
 	if _, ok := view.Member(self); !ok {
 		return waitsForName

@@ -36,9 +36,10 @@ type Link interface {
 // Config is what [New] needs. All fields are required.
 type Config struct {
 	Self facts.Member // this node, as its homes know it
-	// Cluster is how the other members are found and reached. nil: the node is alone, and the callbacks are not called.
+	// Cluster says how the other members are found and reached. If it is nil, the node is alone, and the callbacks are not
+	// called.
 	Cluster *Cluster
-	Homes   *homes.Host // they receive each view of the members
+	Homes   *homes.Host // receives each view of the members
 	Logger  *slog.Logger
 	// Unused are the features of this build that the node does not announce in the gossip, because of its settings.
 	Unused cluster.Features
@@ -90,7 +91,7 @@ type Peers struct {
 	changed broadcast // signals a change of the view
 	dropped atomic.Uint64
 
-	acceptAlone atomic.Bool            // an operator has accepted that this node serves without the addresses to join
+	acceptAlone atomic.Bool            // an operator allows this node to serve without reaching a seed
 	waitReason  atomic.Pointer[string] // why this node has not joined yet
 	joined      atomic.Bool            // this node serves, and its view of the members says so
 	cancelJoin  context.CancelFunc     // stops join and watchLinks
@@ -238,7 +239,8 @@ func (p *Peers) Drain(ctx context.Context) error {
 func (p *Peers) Leave(ctx context.Context) {
 	if g := p.gossip.Load(); g != nil {
 		if err := g.Leave(ctx); err != nil && !errors.Is(err, membership.ErrStopped) {
-			// This is expected when all nodes stop at the same time. Otherwise the other nodes detect the loss by themselves.
+			// The failure is expected when all nodes stop at the same time. In any other case, the other nodes detect by
+			// themselves that this node is gone.
 			p.config.Logger.Info("no other node has received the notice that this one leaves", "error", err)
 		}
 	}

@@ -23,8 +23,8 @@ var ErrNotClustered = errors.New("ringfleet: the node is in no cluster, or in on
 // serving, except the members that left cleanly.
 type quorum struct{ names map[string]bool }
 
-// acceptAfter is the time after which missing members are dropped from the quorum, if the node sees the majority all
-// that time.
+// acceptAfter is the time after which missing members are dropped from the quorum, provided that the node has seen a
+// majority during all of that time.
 const acceptAfter = time.Minute
 
 // update updates the quorum for a new view, and reports whether the view has fewer than half of the quorum's members. A

@@ -27,7 +27,7 @@ type start struct {
 	boot uint64
 }
 
-// unlinked counts, for each member, the consecutive checks at which it had no connections to and from this node.
+// unlinked counts, for each member, how many checks in a row have found a connection to or from that member missing.
 type unlinked map[start]int
 
 // has reports whether a member has failed too many checks.

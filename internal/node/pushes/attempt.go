@@ -67,8 +67,8 @@ func (p *Pushes) try(ctx context.Context, a *attempt, host string) result {
 	return result{verdict: v, record: p.answered(a.subject, a.number, v, now.Sub(start))}
 }
 
-// saveVerdict queues the change of a registration that follows from a verdict. A change that is lost is made after the
-// next push, because the provider then gives the same answer.
+// saveVerdict queues the change of a registration that follows from a verdict. Losing the change does no harm, because
+// after the next push the provider gives the same answer.
 func (p *Pushes) saveVerdict(row push.Registration, v provider.Verdict, now time.Time) {
 	var result push.Result
 	switch {

@@ -37,12 +37,13 @@ type call struct {
 	targets []*target
 
 	looking     bool      // a lookup is queued or running
-	lookAfter   time.Time // after a failed lookup
+	lookAfter   time.Time // the earliest time of the next lookup, after a lookup has failed
 	storeFailed bool      // the last lookup has failed
 	left        atomic.Bool
 }
 
-// The answers to a call's tasks. They name their call, because a later actor of the same invitation may receive them.
+// These messages are the results of a call's tasks. Each names its call, because a later actor of the same invitation
+// may receive them.
 type (
 	lookedUp struct {
 		call *call
@@ -286,8 +287,8 @@ func (c *call) expire(now time.Time) {
 	}
 }
 
-// advance starts a lookup if a push is due. It returns the time when it must be called again. If that time is zero,
-// active says whether a task will still answer.
+// advance starts a lookup if a push is due. It returns the time when it must be called again. If that time is zero, the
+// result active says whether the result of a task is still outstanding.
 func (c *call) advance(now time.Time) (next time.Time, active bool) {
 	if !c.chosen {
 		next = now
@@ -300,7 +301,7 @@ func (c *call) advance(now time.Time) (next time.Time, active bool) {
 	}
 	switch {
 	case next.IsZero() && c.end == nil:
-		// The stage Ringing may begin until the ring expires.
+		// The stage Ringing may begin at any time until the ring push expires.
 		if last := c.ring.expires.Add(c.terms.Timers.Expire + closeMargin); now.Before(last) {
 			return last, active
 		}

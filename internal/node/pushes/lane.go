@@ -13,7 +13,7 @@ import (
 type task struct {
 	// run makes the request in a goroutine of its own. It must return soon after ctx is done.
 	run func(ctx context.Context)
-	// fail is called instead of run if the queue is full, and after run if run has panicked. It must not block.
+	// fail is called instead of run if the queue is full. It is also called after run has panicked. It must not block.
 	fail func(why reason)
 }
 

@@ -52,8 +52,8 @@ type Config struct {
 	// Links signs the links in payloads. WallClock is the clock by which nodes check them.
 	Links     *events.Links
 	WallClock func() time.Time
-	// AllDevices wakes all devices of a callee, even while one of them rings. It needs users with several devices, because
-	// otherwise the login of a woken device would log the ringing device out.
+	// AllDevices wakes all devices of a callee, even while one of them rings. It requires that users may have several
+	// devices, because otherwise the login of a woken device would log the ringing device out.
 	AllDevices bool
 	Logger     *slog.Logger
 	// Open returns the provider of an app. The default is [apps.Open].

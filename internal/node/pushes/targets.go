@@ -9,12 +9,13 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
-// A target is a registration that a [call] may push.
+// A target is a registration to which a [call] may send pushes.
 type target struct {
 	row push.Registration // from the latest lookup
 	app *app
-	// alert is set for a VoIP registration, and is the alert registration of the same iPhone. It rings only if the VoIP
-	// push fails, and it receives the missed call, because a close must not be a VoIP push.
+	// alert is set for a VoIP registration, and is the alert registration of the same iPhone. The alert registration rings
+	// only if the VoIP push fails. It also receives the close push for a missed call, because a close must not be a VoIP
+	// push.
 	alert *target
 
 	kind     push.Kind    // the kind of the push that is due or running, or was sent last
@@ -24,8 +25,8 @@ type target struct {
 	rung     bool         // a ring may have reached the device
 }
 
-// choose returns the targets among a callee's registrations, which are sorted with the newest first. The targets that
-// must ring are due. skip is called for each registration that is left out.
+// choose returns the targets among a callee's registrations, which are sorted with the newest first. It marks the
+// targets that must ring as due. skip is called for each registration that is left out.
 func (p *Pushes) choose(
 	rows []push.Registration, seen []invitation.Device, now time.Time, skip func(push.Registration, reason),
 ) []*target {

@@ -49,7 +49,7 @@ func New(self string, p *peers.Peers, logger *slog.Logger) *Group {
 func (g *Group) Receive(m *peerwire.Replicas) {
 	t := g.tables[m.Table]
 	switch {
-	case t == nil: // this node stores no outcomes or has no sinks; without acknowledgements the sender would retry forever
+	case t == nil: // the node has no such table; it still acknowledges, or the sender would retry forever
 		g.acknowledge(m.From, m.Table, acksOf(m.Entries))
 	case len(m.Acks) > 0:
 		t.endpoint().Acknowledge(m.From, m.Acks)

@@ -24,8 +24,8 @@ type Spec[V any] struct {
 	// AckDelay is how long acknowledgements are collected, for a table whose entries are sent one by one. If it is 0, each
 	// batch is acknowledged at once.
 	AckDelay time.Duration
-	// Fenced makes an acknowledgement mean that the holder has no value that replica.Config.Order prefers. A holder that
-	// has such a value answers with that value instead. Fenced works only with [NewTable].
+	// Fenced changes what an acknowledgement means. A holder acknowledges an entry only if it has no better value,
+	// according to replica.Config.Order. Otherwise it answers with its better value. Fenced works only with [NewTable].
 	Fenced bool
 	// Older sends entries to an older member, in the messages that it knows, and acknowledges them to the table. It must
 	// not block. If it is nil, older members do not need the entries.
@@ -130,8 +130,8 @@ func (l *Link[V]) receive(m *peerwire.Replicas) {
 	l.acknowledge(m.From, l.fence(m.From, entries, acksOf(m.Entries)))
 }
 
-// fence sends to a node the local entries that win over the entries it has sent. It returns the acknowledgements for
-// the remaining entries.
+// fence handles entries that a node has sent. If a local entry wins over one of them, fence sends the local entry back
+// to that node. It returns the acknowledgements for the remaining entries.
 func (l *Link[V]) fence(node string, entries []replica.Entry[V], acks []replica.Ack) []replica.Ack {
 	if l.better == nil {
 		return acks

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// maxLocations bounds the locations on a node. They are the locations of its own invitations, and of the invitations
-	// that its users have sent.
+	// maxLocations bounds the locations on a node. A node has the locations of its own invitations, and of the invitations
+	// whose callers are in its part of the directory.
 	maxLocations = 1 << 21
 	// locationInterval is the minimum time between two batches. A lookup of a new invitation may wait for that long.
 	locationInterval = time.Second / 4

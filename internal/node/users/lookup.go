@@ -207,7 +207,7 @@ func (u *Users) Agent(ctx context.Context, user invitation.User) (*peerwire.Know
 		nodes = append(nodes, u.Replicas.FormerOwners(invitation.ShardOf(user))...)
 	}
 	slices.Sort(nodes)
-	// a node that does not answer is most likely lost, with its devices
+	// A node that does not answer is most likely lost, together with its devices.
 	found, _ = u.queryNodes(ctx, slices.Compact(nodes), r)
 	return found, nil
 }
@@ -333,8 +333,9 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 }
 
 // Answer returns the answer to a device's query for an invitation that its home does not know. It looks the invitation
-// up at the homes of the user's other devices, and returns a if they do not know it either. During the grace after the
-// loss of a node, it returns UNAVAILABLE instead, because a phone may bring the invitation back.
+// up at the homes of the user's other devices, and returns the argument a unchanged if they do not know it either.
+// During the grace after the loss of a node, it returns UNAVAILABLE instead, because a phone may bring the invitation
+// back.
 func (u *Users) Answer(d facts.Device, a *invitation.Answer) *invitation.Answer {
 	ctx, cancel := context.WithTimeout(context.Background(), rpc.Timeout)
 	defer cancel()

@@ -100,7 +100,7 @@ func (u *Users) getPresence(_ context.Context, r *peerpb.PresenceRequest) (*peer
 // so far. takenOver says that the asking node has just taken the users over from this one.
 func (u *Users) presenceHere(users []string, takenOver bool) (online, offline []string) {
 	for _, user := range users {
-		// read first: a takeover resets the directory before the owner changes
+		// Read the owner first, because a takeover resets the directory before the owner changes.
 		_, owned := u.Peers.Owner(invitation.User(user))
 		switch u.Homes.Presence(invitation.User(user)) {
 		case invitation.PresenceOnline:

@@ -122,7 +122,7 @@ func (p *Provider) sendToEither(ctx context.Context, r push.Registration, m prov
 	}
 	v := p.send(ctx, second, r.Token, m)
 	if first != nil && v.Action == provider.Misconfigured {
-		// The key may be valid only for the first environment. One bad token must not raise an alert for that.
+		// The key may be valid only for the first environment. One bad token must not alert the operator to a wrong key.
 		rejected.Detail = "the other environment answered " + v.Reason
 		return rejected
 	}

@@ -31,7 +31,7 @@ func needsNewConnection(reason string) bool {
 	return reason == "TooManyProviderTokenUpdates" || reason == "Shutdown" || reason == "IdleTimeout"
 }
 
-// verdict interprets the response to a request that started at the time sent.
+// verdict interprets the response to a request that started at the time given by `sent`.
 func (e *environment) verdict(r provider.Response, sent time.Time) provider.Verdict {
 	v := provider.ByStatus(r, provider.ScopeToken)
 	if r.OK() {

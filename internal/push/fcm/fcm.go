@@ -19,7 +19,8 @@ import (
 
 const googleURL = "https://fcm.googleapis.com"
 
-// format encodes a message's data. Google's limit is for the keys and values alone, so measuring the JSON is safe.
+// format encodes a message's data. Google's limit counts only the keys and values, so data whose JSON fits the limit
+// always fits.
 var format = provider.Format{Limit: 4096, Encode: func(p push.Payload) []byte { return provider.Marshal(p) }}
 
 // Provider is the [provider.Provider] of one Firebase project.

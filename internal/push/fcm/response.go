@@ -16,7 +16,7 @@ var reasons = []string{
 	"THIRD_PARTY_AUTH_ERROR", "UNAUTHENTICATED", "PERMISSION_DENIED", "NOT_FOUND", "RESOURCE_EXHAUSTED",
 }
 
-// verdict interprets the response to a request for that token, which started at the time sent.
+// verdict interprets the response to a request for the given token. The argument sent is when the request started.
 func verdict(r provider.Response, token string, sent time.Time) provider.Verdict {
 	v := provider.ByStatus(r, provider.ScopeApp)
 	if r.OK() {
@@ -49,7 +49,7 @@ func verdict(r provider.Response, token string, sent time.Time) provider.Verdict
 	case v.Reason == "INVALID_ARGUMENT":
 		v.Action = provider.Skip
 	case v.Reason == "THIRD_PARTY_AUTH_ERROR":
-		// The token belongs to an iPhone or a browser, for which Firebase lacks a key. Other tokens work.
+		// The token belongs to an iPhone or a browser, and Firebase lacks the key for that platform. Other tokens still work.
 		v.Action = provider.Skip
 	case r.Status == http.StatusNotFound:
 		// Without UNREGISTERED the error means that the project was not found, so the token must be kept.

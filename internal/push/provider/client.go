@@ -100,8 +100,8 @@ func (c *Client) post(ctx context.Context, url string, header http.Header, body 
 	return result, nil
 }
 
-// Reconnect makes later requests avoid the connection of that response. Requests in progress continue. If many
-// responses of one connection ask for it, the client reconnects once.
+// Reconnect makes later requests avoid the connection on which the given response arrived. Requests in progress
+// continue. If it is called for many responses of one connection, the client reconnects only once.
 func (c *Client) Reconnect(after Response) {
 	if old := after.transport; c.transport.CompareAndSwap(old, c.template.Clone()) {
 		old.CloseIdleConnections()

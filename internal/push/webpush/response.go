@@ -13,8 +13,8 @@ import (
 // keyMismatch has the words with which Apple, Mozilla and Google reject a subscription to another VAPID key.
 var keyMismatch = []string{"VapidPkHashMismatch", "VAPID public key mismatch", "do not correspond to the credentials"}
 
-// verdict interprets the response to a request that started at the time sent. It passes on nothing of the body, because
-// a user has chosen the server.
+// verdict interprets the response to a request that started at the time given by `sent`. The verdict contains no part
+// of the body, because a user has chosen the server.
 func verdict(r provider.Response, e hosts.Endpoint, sent time.Time) provider.Verdict {
 	v := provider.ByStatus(r, provider.ScopeHost)
 	says := func(words string) bool { return strings.Contains(string(r.Body), words) }

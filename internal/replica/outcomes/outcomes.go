@@ -19,7 +19,7 @@ type Outcome struct {
 	Caller       invitation.User
 	CallerDevice invitation.Device
 	Callee       invitation.User
-	CalleeDevice invitation.Device // that answered
+	CalleeDevice invitation.Device // the device that answered
 	ChannelID    string
 	Group        string // of a call to several users; "": none
 	Outcome      invitation.Outcome
@@ -28,8 +28,8 @@ type Outcome struct {
 	Reason       invitation.Reason
 	Replied      bool  // a device had accepted or refused; CalleeDevice is empty if the caller then canceled
 	Sent         int64 // Unix microseconds; 0: not known
-	Rang         int64 // likewise, when a device first showed it; also 0 if none did
-	Ended        int64 // likewise, when the first node stored the outcome
+	Rang         int64 // when a device first showed it, in the same unit; 0 if unknown or never
+	Ended        int64 // when the first node stored the outcome, in the same unit
 }
 
 // User returns the user of the outcome's side.

@@ -42,7 +42,8 @@ type Store struct {
 
 	mu     sync.Mutex                     // taken after the lock of the table
 	byUser map[invitation.User][]*Outcome // the outcomes in the table, under both of their users
-	// forgotten has the ids of removed outcomes of invitations from the API, in a younger and an older half.
+	// forgotten has the ids of removed outcomes of invitations from the API. It has two generations, a younger and an
+	// older one.
 	forgotten [2]map[invitation.ID]struct{}
 }
 
@@ -138,8 +139,8 @@ func (s *Store) Find(id invitation.ID) (Outcome, bool) {
 	return Outcome{}, false
 }
 
-// List returns at most n outcomes of a user before a point, the newest first, for which want returns true. If two have
-// the same time, the one with the higher id is newer. The zero point stands for now.
+// List returns a user's outcomes that lie before a point and for which want returns true. It returns at most n, the
+// newest first. If two have the same time, the one with the higher id is newer. The zero point stands for now.
 func (s *Store) List(want func(*Outcome) bool, user invitation.User, before Point, n int) []Outcome {
 	s.table.Len() // removes the outcomes that have expired
 	s.mu.Lock()

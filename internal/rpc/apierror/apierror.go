@@ -18,7 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// soon is when to retry a request that has failed because a node was lost, busy or joining.
+// soon is the retry delay for a request that has failed because a node was lost, busy or joining.
 const soon = 500 * time.Millisecond
 
 // codes are the gRPC codes for the contract's codes, as in invitation.Codes.
@@ -83,8 +83,8 @@ func Ended(i *apipb.Invitation) *connect.Error {
 // the text must not change.
 const movedText = "another node has just taken over from this one: try again"
 
-// Moved returns the error for a request about a user who is moving between two nodes. The node that a back end has
-// asked repeats such a request by itself.
+// Moved returns the error for a request about a user who is moving between two nodes. The node that received the back
+// end's request repeats such a request by itself.
 func Moved() *connect.Error { return Unavailable(movedText) }
 
 // IsMoved reports whether err is the result of [Moved], on this node or another one.

@@ -11,8 +11,9 @@ import (
 const (
 	slots = 8_192 // one round covers 204 s at a tick of 25 ms; later deadlines wrap around
 	batch = 128   // timers that are fired in a row under the lock
-	// maxSleep is the maximum number of ticks that the wheel sleeps through while their slots are empty. Waking an idle
-	// process costs far more than a tick's work, but only a wheel that wakes notices a stall.
+	// maxSleep is the maximum number of ticks that the wheel sleeps through while their slots are empty. Sleeping longer
+	// would save CPU, because waking an idle process costs far more than a tick's work. But the wheel can notice a stall
+	// only when it wakes.
 	maxSleep = 4
 )
 
@@ -37,7 +38,7 @@ type Wheel[T any] struct {
 	stopped bool             // no more timers fire
 	rested  invitation.Time  // when the wait for the next tick began
 	next    int64            // the tick that is being waited for
-	alarm   *time.Timer      // calls turn at the tick next
+	alarm   *time.Timer      // calls turn when the tick in the field next is reached
 	slots   [slots]*Timer[T] // by their tick
 	due     *Timer[T]        // taken from their slots, about to fire
 }
@@ -53,7 +54,7 @@ type Config[T any] struct {
 	// true, the wheel waits, so that the owners can catch up.
 	Between func() bool
 	// Stall is called when the process was paused for StallAfter or longer, before the timers that came due meanwhile
-	// fire. A stall that is up to four ticks shorter may cause a call, too. Stall may be nil.
+	// fire. It may also be called for a pause that is up to four ticks shorter than StallAfter. Stall may be nil.
 	Stall      func(time.Duration)
 	StallAfter time.Duration
 }

@@ -50,7 +50,7 @@ func repeated(n int) slog.Attr { return slog.Int("repeated", n) }
 // counters counts lines by key.
 type counters struct {
 	burst       int  // lines of a key that are logged before any is suppressed
-	powersOfTen bool // then log each power of ten
+	powersOfTen bool // after the burst, log the lines whose count is a power of ten
 
 	mu        sync.Mutex
 	byKey     map[string]*counter

@@ -12,7 +12,8 @@ import (
 // writeBuffer holds most requests, so that each takes one write: a write costs as much as encoding ten events.
 const writeBuffer = 32 << 10
 
-// CheckURL returns what is wrong with the URL of a back end. The text continues a sentence that ends in "the ".
+// CheckURL returns what is wrong with the URL of a back end. The error's text is meant to follow the word "the" in a
+// message.
 func CheckURL(text string) error {
 	u, err := url.Parse(text)
 	switch {
@@ -26,9 +27,9 @@ func CheckURL(text string) error {
 	return nil
 }
 
-// Client returns an HTTP client that follows no redirects and uses the proxy of the environment. idle limits its idle
-// connections, most limits its concurrent connections (0 for no limit), and headers limits the bytes of response
-// headers.
+// Client returns an HTTP client that follows no redirects and uses the proxy of the environment. The argument idle
+// limits its idle connections, the argument most limits its concurrent connections (0 for no limit), and the argument
+// headers limits the bytes of response headers.
 func Client(idle, most int, headers int64) *http.Client {
 	dialer := &net.Dialer{Timeout: 5 * time.Second}
 	return &http.Client{

@@ -56,9 +56,9 @@ func (s *scratch) release() {
 	scratches.Put(s)
 }
 
-// emptySync returns a message to decode into. Most of its nested messages exist already, so the decoder fills them
-// instead of allocating them. That is correct because homeOf treats these messages the same whether they are empty or
-// absent. The Sync itself is the exception, but homeOf rejects it in both cases.
+// emptySync returns a message to decode into. Most of its nested messages are already allocated, so the decoder fills
+// them instead of allocating them. That is correct because homeOf treats these messages the same whether they are empty
+// or absent. The Sync itself is the exception, but homeOf rejects it in both cases.
 func (s *scratch) emptySync() *peerpb.HomeMessage {
 	s.message.From, s.message.To, s.message.Message = s.from.empty(), s.to.empty(), &s.oneof
 	s.oneof.Sync, s.sync.Facts, s.sync.InvitationId = &s.sync, &s.facts, s.id[:0]
@@ -77,7 +77,7 @@ func (s *addressScratch) empty() *peerpb.HomeAddress {
 	return &s.address
 }
 
-// remaining is like the function of that name, for the deadline of a stage.
+// remaining applies the package's function remaining to the deadline of a stage.
 func (s *scratch) remaining(f *facts.Facts, stage invitation.Stage, now invitation.Time) *int64 {
 	if f.Deadlines[stage] == 0 {
 		return nil

@@ -23,7 +23,8 @@ const maxDepth = 8
 // maxFields is the number of bits with which a decoder finds duplicate fields.
 const maxFields = 64
 
-// scalars has a format for each supported scalar type. It gives the condition that a value is not the default.
+// scalars has a format for each supported scalar type. The format yields the Go expression that is true if a value
+// differs from the default.
 var scalars = map[protoreflect.Kind]string{
 	protoreflect.BoolKind:   "%s",
 	protoreflect.Uint32Kind: "%s != 0",
