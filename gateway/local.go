@@ -127,7 +127,7 @@ func (l *Local) sendAfterHook(up invitation.Up) {
 	}
 	go func() {
 		defer l.hooks.Add(-1)
-		// if the connection has ended, the client repeats the Send
+		// If the connection has ended, the client repeats the Send.
 		if !l.g.contain("panic while handling a frame", func() { _ = l.send(up) }) {
 			l.deliver(invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
 		}

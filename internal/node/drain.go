@@ -38,7 +38,7 @@ func (n *Node) checkDrain() error {
 	switch {
 	case !n.peers.Changeable():
 		return peers.ErrNotClustered
-	case n.peers.AnotherServes() || n.drained.Load(): // the second condition: a drain has already begun
+	case n.peers.AnotherServes() || n.drained.Load(): // a drain that has begun may continue
 		return nil
 	}
 	return ErrLastNode

@@ -13,7 +13,7 @@ func presenceQueryFrame(m *clientpb.QueryPresence) (ClientFrame, error) {
 		return ClientFrame{}, badFrame("presence query without a request id")
 	}
 	names := m.GetUsers()
-	names = names[:min(len(names), invitation.MaxPresenceUsers+1)] // this many names are rejected, whichever they are
+	names = names[:min(len(names), invitation.MaxPresenceUsers+1)] // one name too many is enough to reject the query
 	return ClientFrame{Presence: &PresenceQuery{RequestID: m.GetRequestId(), Users: users(names)}}, nil
 }
 

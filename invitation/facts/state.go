@@ -22,7 +22,7 @@ func (f *Facts) State() State {
 		case end == invitation.RemoteAccepted:
 			s.Outcome = invitation.Accepted
 		case f.CallerEnd == invitation.LocalAcceptedByRemote && (d.GaveUp || end != invitation.RemoteIdle):
-			s.Outcome, s.Reason = invitation.Forgotten, invitation.OutcomeForgotten // only the caller's device says "accepted"
+			s.Outcome, s.Reason = invitation.Forgotten, invitation.OutcomeForgotten // only the caller claims "accepted"
 		case d.GaveUp:
 			s.Outcome, s.Reason = invitation.Lost, invitation.CalleeLost
 		case end != invitation.RemoteIdle && d.Outcome != invitation.NoOutcome:

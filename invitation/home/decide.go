@@ -123,7 +123,7 @@ func refuses(r facts.Recipient) bool {
 	return refused || r.HomeReason == invitation.CalleeBusy
 }
 
-// refused returns the decision "refused" if the function has matches a recipient. The function selects the recipients
+// refused returns the decision "refused" if the given predicate matches a recipient. The predicate selects recipients
 // that have refused, or whose user is busy.
 func (v *Invitation) refused(has func(facts.Recipient) bool) (facts.Decision, bool) {
 	i := slices.IndexFunc(v.facts.Recipients, has)

@@ -29,7 +29,8 @@ const (
 type call struct {
 	pushes *Pushes
 	terms  *invitation.Terms
-	// ring and end are the events that have caused the two kinds of pushes. ring is nil if another node sent the rings.
+	// ring is the event that has caused the ring pushes, and end is the event that has caused the close pushes. ring is
+	// nil if another node sent the rings.
 	ring, end *event
 	seen      []invitation.Device
 

@@ -361,9 +361,9 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
   );
 
   /**
-   * React's StrictMode logs in, out and in again at once. A login that was interrupted in this way settles together
-   * with the login that has replaced it. An interrupted login without a successor rejects, but the application need not
-   * handle that.
+   * React's StrictMode logs in, logs out and logs in again, all at once. A login that was interrupted in this way
+   * settles together with the login that has replaced it. An interrupted login without a successor rejects, but the
+   * application need not handle that.
    */
   const login = (signal?: AbortSignal) => {
     const attempt = (): Promise<void> =>

@@ -19,7 +19,10 @@ export interface CrossingHost {
   groupOf(own: OutgoingInvitation): Group | undefined;
   /** Cancels an invitation with the reason ANSWERED_ELSEWHERE, so that it does not become a missed call. */
   supersede(own: OutgoingInvitation): Promise<Outcome>;
-  /** Called before `own` is canceled for a call that crosses it. `decided` resolves after `join`, or instead of it. */
+  /**
+   * Called before `own` is canceled for a call that crosses it. `decided` resolves after `join`, or when it is certain
+   * that `join` will not be called.
+   */
   joining?(own: OutgoingInvitation, decided: Promise<void>): void;
   /** Accepts the call that continues instead of `own`. */
   join(call: IncomingInvitation, own: OutgoingInvitation): void | Promise<void>;

@@ -29,8 +29,8 @@ const key = "ringfleetAttach";
 type Attachable = Socket & { [key]?: ((session: Session) => void)[] };
 
 /**
- * Returns a WebSocket class that reports which session uses it. `newBusy` and `newMissed` are not given the client: an
- * application connects them to it by passing such a class as an option.
+ * Returns a WebSocket class that reports which session uses it. `newBusy` and `newMissed` do not get the client as an
+ * argument. Instead, an application connects them to the client by passing such a class as the client's option.
  */
 export function attaching(Base: SocketConstructor | undefined, attach: (session: Session) => void): SocketConstructor {
   return function (url: string, protocol: string) {

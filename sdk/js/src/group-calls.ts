@@ -32,7 +32,7 @@ export interface GroupInvitation {
   readonly ended: Promise<OutgoingInvitation | undefined>;
   /**
    * Calls one more user, or calls a user again whose invitation has ended. Returns undefined when the call is taken, or
-   * has ended without an accept. An open call that somebody has joined never ends in this sense. Throws as
+   * has ended without an accept. An open call that somebody has joined always accepts more users. Throws as
    * `client.invite` does.
    */
   add(callee: string): OutgoingInvitation | undefined;

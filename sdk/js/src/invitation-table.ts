@@ -65,7 +65,10 @@ export interface InvitationRecord extends Machine {
   overdue?: boolean;
   readonly beganAt: number;
   endedAt?: number;
-  /** How long the device may have slept, as long as the sleep is not confirmed. */
+  /**
+   * The length of a suspected sleep of the device. It is kept until the client knows whether the device has really
+   * slept.
+   */
   slept: number;
   /** A view is expected. If none arrives, the client queries the invitation. */
   awaited?: boolean;
@@ -127,7 +130,10 @@ const enum Time {
   Grace = 30_000,
   /** How long NOT_FOUND is not final after the node asked for the invitation. */
   Recovery = 5_000,
-  /** After this time, which is Recovery plus MaxRetry, a NOT_FOUND starts another recovery period. */
+  /**
+   * If the node last asked for the invitation longer ago than this, a NOT_FOUND starts another recovery period. The
+   * value is Recovery plus MaxRetry.
+   */
   NextRecovery = 13_000,
   /**
    * A client that received nothing for this long before it gave up its connection is assumed to have been suspended.
@@ -690,7 +696,7 @@ export function newInvitationTable(host: Host) {
       else if (frame.retell) receiveRetell(frame.retell.invitationId || "", frame.retell.side === "SIDE_CALLER");
     },
 
-    /** Does the work that is due, and schedules a tick for the rest. */
+    /** Does the work that is due, and schedules a tick for the time when the remaining work will be due. */
     tick(connected: boolean) {
       unansweredSends().forEach((p) => {
         const c = p.call;
@@ -721,8 +727,9 @@ export function newInvitationTable(host: Host) {
 
     /**
      * Ends all live invitations on this side, because the node can no longer end them. The invitations that this device
-     * has sent are canceled with `reason`. Without a reason the session may continue, and all outcomes are unknown. The
-     * invitation of a push ends only with a logout, because it may ring before there is a session.
+     * has sent are canceled with `reason`. If no reason is given, the session may continue, and all outcomes are
+     * unknown. An invitation that only a push has announced ends only with a logout, because it may ring before there
+     * is a session.
      */
     endAll(reason?: string) {
       live.forEach((c) => {

@@ -41,8 +41,9 @@ export interface InvitationBase {
   readonly content: string;
   readonly channelId: string;
   /**
-   * `sending`, `ringing`, `accepting` (accepted, and the other side is about to confirm), `ending` (this side has
-   * canceled or refused, and the server is about to confirm), then the outcome.
+   * The state is `sending`, `ringing`, `accepting`, `ending` or the outcome. `accepting` means that the callee has
+   * accepted and the other side is about to confirm. `ending` means that this side has canceled or refused and the
+   * server is about to confirm.
    */
   readonly state: InvitationState;
   /** Resolves to the outcome when the invitation has ended. It never rejects. */

@@ -12,7 +12,7 @@ import type { LegEnd, LegFrame, LegView } from "./frames.js";
 import { newStream, setConnected } from "./stream.js";
 import type { Stream } from "./stream.js";
 
-/** How long the device's own hang-up waits for the node's view. */
+/** How long the device waits for the node's view after it has hung up. */
 export const hangUpWaitMs = 1_000;
 /** The maximum time for which an ended leg is reported. */
 const lingerMs = 300_000;
@@ -26,7 +26,7 @@ export interface Leg {
   readonly callWaiting: boolean;
   /** The id of the invitation; empty until the Send is answered. */
   id: string;
-  /** The one device of the other side. A caller has none until the answer. */
+  /** The other side's device. For a caller it is not set until the call is answered. */
   peerDevice: string;
   /** The legs of the other side that views have listed, by device. */
   readonly streams: Map<string, Stream>;
@@ -34,15 +34,18 @@ export interface Leg {
   unsupported: boolean;
   busy: boolean;
   answeredAt: number;
-  /** An end that came before the invitation had ended: the app's hang-up, or the end of a view. */
+  /**
+   * An end that arrived while the invitation was still live. It is the app's hang-up, or the end that a view has
+   * reported.
+   */
   earlyEnd?: LegEnd;
   end?: LegEnd;
   endedAt: number;
-  /** Until when the device's own hang-up waits for a view. */
+  /** After this device hangs up, it waits for the node's view until this time. */
   waitUntil: number;
   /** The node needs no more reports. */
   settled: boolean;
-  /** The node lacks the current state. */
+  /** The leg has changed since it was last sent to the node. */
   changed: boolean;
   /** The call grace of the last node to which the leg was sent, or 0 if it was never sent. */
   graceMs: number;
@@ -153,7 +156,7 @@ export function applyView(leg: Leg, view: LegView, now: number): void {
   for (const { legId = 0, device = "", connected = false } of view.peers || []) {
     if (!leg.caller) leg.peerDevice = leg.peerDevice || device;
     if (leg.peerDevice && device !== leg.peerDevice) continue;
-    // An app that is restarted while it rings has a new leg, which needs all messages.
+    // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
     const known = leg.streams.get(device);
     const stream = known && known.legId === legId ? known : newStream(legId);
     if (known || leg.streams.size < maxStreams) leg.streams.set(device, stream);
@@ -179,7 +182,9 @@ export function markAway(leg: Leg, since: number, sleptMs: number): void {
   leg.lostAt = Math.max(leg.lostAt - sleptMs, 1);
 }
 
-/** The session has ended, after its invitations. The node tells the other side. */
+/**
+ * Ends the leg because the session has ended. The invitations have already ended, and the node tells the other side.
+ */
 export function endSession(leg: Leg, now: number): void {
   leg.settled = true;
   leg.waitUntil = 0;
@@ -198,7 +203,7 @@ export function advance(leg: Leg, now: number): number {
   return leg.waitUntil || (leg.settled ? 0 : leg.endedAt + lingerMs);
 }
 
-/** Returns the frame that is due, if any, for a connection to a node with this call grace. */
+/** Returns the frame that must be sent now, if any. graceMs is the call grace of the connected node. */
 export function takeFrame(leg: Leg, graceMs: number, now: number): LegFrame | undefined {
   if (!leg.changed || !leg.id || leg.settled) return undefined;
   leg.changed = false;

@@ -101,9 +101,12 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
 
   /** The branches that decide the outcome. */
   let branches = first.map(newBranch);
-  /** The branches whose legs are not forgotten yet. After a join it also has the earlier branches. */
+  /**
+   * The branches whose legs are not forgotten yet. After this call has joined a crossing call, that includes the
+   * branches of its canceled invitations.
+   */
   const open = new Set(branches);
-  /** The branch with the user who accepts; the first branch until then. */
+  /** The branch of the user who has accepted. Until a user accepts, it is the first branch. */
   let main = branches[0]!;
   let invitations = first;
   const outbox = streams.newOutbox(main.leg.caller);

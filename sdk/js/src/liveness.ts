@@ -32,8 +32,8 @@ const enum Time {
   /** A timer that is this late means that the program was paused: the answer may be waiting to be read. */
   LateTimer = 250,
   /**
-   * A client pings a node that sends no heartbeats after Silence. A heartbeat may arrive HeartbeatSlack later than
-   * promised.
+   * Silence is the time without a frame after which a client pings a node that sends no heartbeats. HeartbeatSlack is
+   * how much later than promised a heartbeat may arrive.
    */
   Silence = 30_000,
   HeartbeatSlack = 5_000,
@@ -118,7 +118,7 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
       ping(probing, Time.Probe + 2 * roundTrip);
     },
 
-    /** Does the work that is due, and requests a tick for the rest. */
+    /** Does the work that is due, and requests a tick for the time when the remaining work will be due. */
     check() {
       if (!welcome) return;
       if (now() >= welcomedAt + Time.SilenceMemory) silences = 0;

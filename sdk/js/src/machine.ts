@@ -199,7 +199,7 @@ export function send(m: Machine): Output {
   return { request: "send" };
 }
 
-/** The caller's user cancels. Without an id the Cancel waits for the answer to the Send. */
+/** The caller's user cancels. If the invitation has no id yet, the Cancel waits for the answer to the Send. */
 export function cancel(m: Machine): Output {
   if (ended(m) || m.confirmed) return { error: "ALREADY_END" };
   if (!m.state && !m.sending) return { error: "NOT_STARTED" };
@@ -267,7 +267,7 @@ function updateRemote(m: Machine, u: Update): Output {
     return u.settled ? {} : { report: done(false, u.id, accepted ? State.Failed : u.state) };
   }
   if (u.state === State.Accepting) return {};
-  // An "accepted" without an accept changes nothing either.
+  // A view "accepted" also changes nothing if this device has not asked to accept.
   if (offered || (u.state === State.CalleeAccepted && m.state === State.Offered)) return { report: reportOf(m) };
   return end(m, u, m.response);
 }

@@ -44,7 +44,7 @@ export interface Accepted {
 export interface Refused {
   readonly outcome: "refused";
   readonly response: string;
-  /** "CALLEE_BUSY" if nothing has rungbecause the callee is busy. */
+  /** "CALLEE_BUSY" if nothing has rung because the callee is busy. */
   readonly reason?: Reason;
 }
 

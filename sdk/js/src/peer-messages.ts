@@ -38,7 +38,7 @@ const enum Time {
   Timeout = 10_000,
 }
 
-/** For how many senders the last number is kept. */
+/** The number of senders for which the last sequence number is remembered. */
 const maxSenders = 4_096;
 
 export type PeerMessages = ReturnType<typeof newPeerMessages>;
@@ -49,7 +49,10 @@ export function newPeerMessages(session: Session, host: PeerMessagesHost) {
   let lastSeq = 0;
   /** The messages for each user. Only the first message is in flight. No queue is empty. */
   const queues = new Map<string, Outgoing[]>();
-  /** The last number that was handed over, by stream and sender. The most recent sender is at the end. */
+  /**
+   * The sequence number of the last message that was handed to the app, by stream and sender. The most recent sender is
+   * at the end.
+   */
   const lastReceived = new Map<string, number>();
 
   const failure = (first: Outgoing) => {

@@ -28,8 +28,8 @@ export interface PhoneHost extends Omit<CrossingHost, "join"> {
 
 /**
  * How long an invitation that arrives during a call waits before it is declined. The node refuses invitations to a busy
- * user, so an offer suggests that the call is already over. After a reconnect the device gets offers before it learns
- * that the call has ended.
+ * user without offering them, so an offer suggests that the call is already over. After a reconnect the device gets
+ * offers before it learns that the call has ended.
  */
 const declineAfterMs = 2_000;
 
@@ -120,7 +120,8 @@ export function newPhone(host: PhoneHost) {
       if (!live) return;
       if (view) live.receiveView(view);
       else if (callMessage) live.receiveMessage(callMessage);
-      // The stream's timer repeats a message that was rejected. But the node may also lack the leg.
+      // The stream's timer repeats a message that was rejected. But NOT_FOUND may also mean that the node lacks the
+      // leg.
       else if (messageError?.error?.endsWith("NOT_FOUND")) live.apply(reportAgain);
     },
     welcomed({ callGraceMs }) {

@@ -18,7 +18,9 @@ const usersPerQuery = 256;
 /** Times in milliseconds. */
 const enum Time {
   Interval = 5_000,
-  /** The shortest pause between two rounds, so that subscribing in a loop stays below the node's rate of queries. */
+  /**
+   * The shortest pause between two rounds, so that subscribing in a loop stays below the node's rate limit for queries.
+   */
   Pause = 1_000,
 }
 

@@ -88,7 +88,7 @@ const delayedEmitter = <E>(emitter: NodeEmitter<E>) => {
   };
 };
 
-/** The reasons of failures by the codes of docs/codes.md; others are UNKNOWN. */
+/** The failure reasons of agora-rtm-sdk, by the codes of docs/codes.md. Any other code becomes UNKNOWN. */
 const failures: Record<string, string> = {
   REMOTE_OFFLINE: "PEER_OFFLINE",
   REMOTE_NO_RESPONSE: "PEER_NO_RESPONSE",
@@ -107,7 +107,9 @@ const loginCodes: Record<string, number> = {
   BAD_LOGIN: 3,
 };
 
-/** The codes of `sendMessageToPeer` by the causes and codes of docs/codes.md; others are 1. */
+/**
+ * The error codes of `sendMessageToPeer`, by the causes and codes of docs/codes.md. Any other error gets the code 1.
+ */
 const messageCodes: Record<string, number> = {
   TIMEOUT: 2,
   LIMIT_EXCEEDED: 5,
@@ -436,7 +438,7 @@ const setArea = (_areaConfig: object): void => warnOnce("setArea() has no effect
 
 type Enumeration<K extends string> = { readonly [Name in K]: Name };
 
-/** An enumeration of which each value is its name. */
+/** Returns an enumeration in which each value equals its name. */
 const names = <K extends string>(list: string) =>
   Object.fromEntries(list.split(" ").map((name) => [name, name])) as Enumeration<K>;
 

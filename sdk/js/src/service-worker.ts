@@ -22,13 +22,16 @@ export interface Look {
 }
 
 export interface WorkerOptions {
-  /** The page that a click opens, unless a page whose address begins with it is open. The default is the scope. */
+  /**
+   * The URL that a click opens, unless a page whose address begins with this URL is already open. The default is the
+   * worker's scope.
+   */
   url?: string;
   /** Returns the fields that override the default notification, which has the caller's id and English texts. */
   look?: (push: Push) => Look | undefined;
 }
 
-// The types of workers cannot be combined with the types of pages, so these are the parts that are used.
+// The types of workers cannot be combined with the types of pages, so this file declares the parts that it uses.
 interface Page {
   readonly url: string;
   focus(): Promise<unknown>;

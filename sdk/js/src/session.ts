@@ -74,7 +74,7 @@ export interface Extension {
    * has slept, with its clock paused, since this method last ran.
    */
   disconnected?(since: number, sleptMs: number): void;
-  /** Does the work that is due, and asks the clock for a tick for the rest. */
+  /** Does the work that is due, and asks the clock for a tick when the remaining work will be due. */
   tick(): void;
   /** The login and all its invitations have ended. */
   ended(error: RingfleetError): void;
@@ -213,7 +213,7 @@ export function newSession(host: SessionHost) {
     },
   });
 
-  /** Asks for a tick, which finds out whether the client waits for the node now. */
+  /** Asks for a tick, which checks whether the client is now waiting for the node. */
   const checkLiveness = () => {
     if (state !== "disconnected" && !liveness.active()) wakeAt(now());
   };
@@ -478,7 +478,7 @@ export function newSession(host: SessionHost) {
     const turnedAway = frame.remote && turnedAwayOf(frame.remote);
     host.observe("received", frame);
     checkSleep();
-    if (!ending) liveness.heard(frame); // an Ending that has waited in a buffer says nothing about the time since
+    if (!ending) liveness.heard(frame); // an Ending may have waited in a buffer, so it is no sign of life
     if (turnedAway) events.emit("turnedAway", turnedAway);
     if (frame.welcome) receiveWelcome(frame.welcome);
     else if (ending) {

@@ -12,14 +12,17 @@ export interface Message {
   readonly bytes: number;
 }
 
-/** The messages that the app has sent in one call. All streams of the call share their numbers, which start at 1. */
+/**
+ * The messages that the app has sent in one call. A message has the same sequence number in all streams of the call.
+ * The numbers start at 1.
+ */
 export interface Outbox {
   readonly messages: Message[];
   /** How many messages were removed from the front. */
   dropped: number;
   /**
-   * Messages are removed only when a number higher than this is acknowledged, because until then a new leg may need
-   * them all. It is Infinity while a caller's invitation rings.
+   * No message is removed until a number higher than this one is acknowledged, because until then a new leg may need
+   * all messages. It is Infinity while a caller's invitation rings.
    */
   keepThrough: number;
 }
@@ -29,11 +32,11 @@ export interface Stream {
   readonly legId: number;
   /** Whether the last view lists that leg as connected. */
   connected: boolean;
-  /** The last number that was handed to the app. */
+  /** The sequence number of the last message that was handed to the app. */
   received: number;
-  /** The last number that the other leg has acknowledged. */
+  /** The highest sequence number that the other leg has acknowledged. */
   acked: number;
-  /** The last number that was sent. It goes back to `acked` for a retransmission. */
+  /** The sequence number of the last message that was sent. It goes back to `acked` for a retransmission. */
   sent: number;
   repeatAt: number;
   /** The interval before the next retransmission. */
@@ -66,7 +69,10 @@ export const bytesOf = (messages: readonly Message[]): number => messages.reduce
 /** The number of the last message. */
 export const lastSeq = (outbox: Outbox): number => outbox.dropped + outbox.messages.length;
 
-/** The messages that wait for a leg. Without a stream these are all messages that are kept. */
+/**
+ * Returns the messages that the stream's leg has not acknowledged. Without a stream, it returns all messages that are
+ * kept.
+ */
 export const backlog = (outbox: Outbox, stream?: Stream): Message[] =>
   outbox.messages.slice(stream ? Math.max(stream.acked - outbox.dropped, 0) : 0);
 
@@ -75,7 +81,9 @@ export function discard(outbox: Outbox): void {
   outbox.dropped += outbox.messages.splice(0).length;
 }
 
-/** Notes whether a view lists the other leg as connected. Its unacknowledged messages are due again. */
+/**
+ * Notes whether a view lists the other leg as connected. The messages that it has not acknowledged will be sent again.
+ */
 export function setConnected(stream: Stream, connected: boolean): void {
   stream.connected = connected;
   stream.sent = stream.acked;

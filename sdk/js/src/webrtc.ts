@@ -75,9 +75,9 @@ export function connect(call: Call, connection: RTCPeerConnection, options: Conn
 
   const active = () => !stopped && connection.signalingState !== "closed";
 
-  // The callee begins by giving the turn away, and the caller by asking for it. The app's own listener may have
-  // consumed one of these messages before the other side has called connect, but then the second message starts the
-  // negotiation.
+  // The callee begins by giving the turn away, and the caller by asking for it. One of these two messages may be lost
+  // to the negotiation, because the app's own listener may consume it before that side has called connect. In that case
+  // the other message starts the negotiation.
   let queue = call.answered.then(({ outcome }) => {
     if (outcome !== "accepted") stopped = true;
     needsOffer = call.direction === "outgoing";
@@ -163,7 +163,10 @@ export function connect(call: Call, connection: RTCPeerConnection, options: Conn
     }, ms);
   };
 
-  /** Restarts continue until there is a path again, because a restart without a network changes no state. */
+  /**
+   * Restarts continue until there is a path again, because a restart that finds no network causes no further state
+   * change that could trigger the next one.
+   */
   const watchPath = () => {
     const state = connection.iceConnectionState;
     if (state === "connected" || state === "completed") {

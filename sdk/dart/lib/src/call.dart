@@ -58,7 +58,7 @@ final class CallEnd {
   /// The text that was passed to [Call.hangUp].
   final String text;
 
-  /// The time from the answer to the end, without a last absence of a device.
+  /// The time from the answer to the end, not counting a final period in which a device was disconnected.
   final Duration talkTime;
 
   @override
@@ -131,11 +131,11 @@ abstract interface class Call {
   /// Sends a text of at most 32,768 bytes, also while the call rings. Texts arrive in order and once.
   ///
   /// The result is true when a device of the other side has the text, and false if the call ends first or the peer is
-  /// [PeerState.unsupported]. It never fails. If the text is not taken, this method throws a [RingfleetException] at
+  /// [PeerState.unsupported]. It never fails. If the text cannot be sent, this method throws a [RingfleetException] at
   /// once, with the cause `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`.
   Future<bool> send(String text);
 
-  /// Cancels, refuses or hangs up, whichever the state requires, and returns [ended].
+  /// Cancels, refuses or hangs up, depending on the state, and returns [ended].
   ///
   /// The other side gets the first 256 bytes of [text], unless the call is canceled.
   Future<CallEnd> hangUp([String text = '']);

@@ -26,8 +26,8 @@ import 'wire/view.dart';
 
 /// One device of one user.
 ///
-/// Methods report invalid arguments and failed requests with a [RingfleetException]. A call that does not come about
-/// is no failure: it has an [Outcome].
+/// Methods report invalid arguments and failed requests with a [RingfleetException]. A call that is not answered throws
+/// no exception. It has an [Outcome] instead.
 interface class Client {
   /// Creates a client for the node at [url], such as `wss://ring.example.com`. It does nothing before [login].
   ///
@@ -70,7 +70,7 @@ interface class Client {
     _board = Switchboard(_invitations, limits, callWaiting: callWaiting, changes: _changes);
     _messages = PeerMessages(_session, limits);
     _renewal = Renewal(_session, onTokenExpiring);
-    // The phone follows the invitations, because a leg ends only after its invitation.
+    // The phone comes after the invitations in this list, because a leg ends only after its invitation.
     _session.parts.addAll([_renewal, _busy, _invitations, _queries, _board.phone, _messages]);
   }
 
@@ -84,7 +84,7 @@ interface class Client {
   late final _queries = Queries(_session);
   late final _busy = Busy(_session);
 
-  /// The user, as the node knows it from the login on.
+  /// The user's id. From the login on, it is the id that the node has confirmed.
   String get user => _session.user;
   String get device => _session.device;
   ConnectionStatus get connection => _session.status;
@@ -119,7 +119,7 @@ interface class Client {
 
   Stream<ConnectionChange> get connectionChanges => _connectionChanges.stream;
 
-  /// Has an event whenever [connection], [calls], [invitations] or one of their elements has changed.
+  /// Emits an event whenever [connection], [calls], [invitations] or one of their elements has changed.
   Stream<void> get changes => _changes.stream;
 
   /// Logs in, and fails if the first connection does. From then on the client reconnects by itself.
@@ -154,7 +154,8 @@ interface class Client {
   /// Checks the connection now, and replaces it if it is dead. It ends no call, and does nothing without a session.
   void networkChanged() => _session.reconnect();
 
-  /// Calls a user. If a call to that user is not answered yet, or one from that user rings here, that call is used.
+  /// Calls a user. If an unanswered call to that user exists, or a call from that user rings here, that call is used
+  /// instead of a new one.
   ///
   /// The options are the same as for [invite].
   Call call(String callee, {String content = '', String channelId = '', Duration? expire, Duration? noResponse}) {
@@ -197,10 +198,11 @@ interface class Client {
     Duration? noResponse,
   }) => _board.inviteGroup(_board.members(callees), Terms(content, channelId, expire, noResponse), isOpen: open);
 
-  /// While this stream has a listener, two invitations that cross become one. Calls do that by themselves.
+  /// While this stream has a listener, two invitations that cross are merged into one. A [Call] does that without a
+  /// listener.
   ///
-  /// The invitation of the user whose id sorts first goes on. The other user's client cancels its own invitation,
-  /// accepts, and gets an event.
+  /// The invitation of the user whose id sorts first continues. The other user's client cancels its own invitation,
+  /// accepts the incoming one, and emits an event.
   Stream<Joined> joinCrossing() => _board.joined.stream;
 
   /// Returns the call that a push announces, at once. It can be accepted and hung up before there is a connection.
@@ -242,14 +244,14 @@ interface class Client {
     await _queries.ask(QueryKind.doNotDisturb, () => {'set': setting.frame});
   }
 
-  /// Returns the user's do not disturb, or null if it is off.
+  /// Returns the user's do-not-disturb, or null if it is off.
   Future<({Duration remaining, String response})?> doNotDisturb() async {
     final state = await _queries.ask(QueryKind.doNotDisturb, () => {});
     final remaining = state.duration('remainingMs');
     return remaining == null ? null : (remaining: remaining, response: state.string('response'));
   }
 
-  /// Returns which users are online. The value is null if the node does not know, or may not tell.
+  /// Returns which users are online. The value is null if the node does not know, or is not allowed to tell.
   ///
   /// A call does not need this, because it waits for a callee who comes online.
   Future<Map<String, bool?>> online(Iterable<String> users) async {

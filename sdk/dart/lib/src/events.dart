@@ -36,7 +36,7 @@ final class Events<T> {
     }
   }
 
-  /// Gives an event to the listeners that are not in [served], and adds them to it.
+  /// Sends an event to each listener that is not in [served], and adds these listeners to [served].
   void addOnce(Set<Object> served, T Function() event) {
     for (final listener in [..._listeners]) {
       if (!served.add(listener)) continue;

@@ -48,7 +48,7 @@ final class RingfleetException implements Exception {
   /// A description for developers.
   final String message;
 
-  /// The rule that was applied, such as `TOKEN_EXPIRED`, if [code] does not say all.
+  /// The rule that was applied, such as `TOKEN_EXPIRED`, if there is more detail than [code] gives.
   final String? cause;
 
   /// How long to wait before another attempt, if that is known.

@@ -20,7 +20,7 @@ enum InvitationState {
 
 /// One attempt to start a call. Nothing follows its outcome; `Call` adds messages and a hang-up.
 sealed class Invitation {
-  /// Empty until the node has taken the invitation.
+  /// Empty until the node has accepted the Send.
   String get id;
 
   /// The id as a UUID, which pushes and events have as `call_uuid`. Empty while [id] is.
@@ -78,7 +78,8 @@ abstract interface class GroupInvitation {
   /// One invitation for each user, in the order in which the users were added.
   List<OutgoingInvitation> get invitations;
 
-  /// The state of the invitation that has come furthest, or of the last invitation that ended.
+  /// The state of the invitation that has progressed furthest. If all have ended without an accept, it is the state of
+  /// the one that ended last.
   InvitationState get state;
 
   /// The invitation of the user who has taken the call, or was the first to join.

@@ -33,7 +33,7 @@ final class Switchboard implements InvitationObserver {
   late final incomingInvitations = Events<IncomingInvitation>(onListen: _listened);
   late final joined = Events<Joined>(onListen: _findCrossing);
 
-  /// The offers that ring, with the subscriptions that have got them.
+  /// The offers that ring, each with the subscriptions that have received it.
   final _offers = <Incoming, Set<Object>>{};
 
   /// The offers that are not shown yet, because they cross an outgoing invitation or because the user is in a call.

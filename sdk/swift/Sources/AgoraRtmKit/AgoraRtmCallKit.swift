@@ -17,7 +17,8 @@ public final class AgoraRtmCallKit: NSObject, @unchecked Sendable {
         super.init()
     }
 
-    /// It is held weakly. An invitation that comes before the first delegate waits for it.
+    /// The delegate is held weakly. An invitation that arrives before the first delegate is set waits for that
+    /// delegate.
     public var callDelegate: (any AgoraRtmCallDelegate)? {
         get { weakDelegate.object as? any AgoraRtmCallDelegate }
         set {
@@ -82,7 +83,7 @@ public final class AgoraRtmCallKit: NSObject, @unchecked Sendable {
         func enter(_ state: AgoraRtmLocalInvitationState) {
             local.fields.withLock { ($0.state, $0.response) = (state, response) }
         }
-        // The answer may overtake the report that it rings, but apps expect both.
+        // The callee's answer may arrive before the report that the call rings, but apps expect both events.
         if local.state == .sentToRemote && (status.phase == .ringing || response != nil) {
             enter(.receivedByRemote)
             callDelegate?.rtmCallKit(self, localInvitationReceivedByPeer: local)
@@ -171,8 +172,9 @@ public final class AgoraRtmCallKit: NSObject, @unchecked Sendable {
         }
     }
 
-    /// Takes the completion's place on the main queue before the request is made, so that it comes before the events
-    /// that the request causes. The main queue waits only if the request is made on another thread and is not done yet.
+    /// Reserves a place for the completion on the main queue before the request is made, so that the completion runs
+    /// before the events that the request causes. The main queue waits only if the request is made on another thread
+    /// and is not done yet.
     private func complete(
         _ completion: ((AgoraRtmInvitationApiCallErrorCode) -> Void)?, after request: () -> RingfleetError.Code?
     ) {
@@ -196,7 +198,7 @@ extension AgoraRtmInvitationApiCallErrorCode {
 }
 
 extension Invitation.Status {
-    /// Why no node has taken the invitation. The old SDK reports a missing login to the delegate instead.
+    /// The reason why no node has accepted the invitation. The old SDK reports a missing login to the delegate instead.
     fileprivate var refusal: AgoraRtmInvitationApiCallErrorCode? {
         guard invitationID == nil, case .failed(let error, nil)? = outcome, error.code != .notLoggedIn else {
             return nil

@@ -66,7 +66,7 @@ public final class AgoraRtmKit: NSObject, @unchecked Sendable {
         _ = client.beginLogout()
     }
 
-    /// It is held weakly. Peer messages are confirmed from the first delegate on.
+    /// The delegate is held weakly. Peer messages are confirmed only after the first delegate was set.
     public var agoraRtmDelegate: (any AgoraRtmDelegate)? {
         get { weakDelegate.object as? any AgoraRtmDelegate }
         set {

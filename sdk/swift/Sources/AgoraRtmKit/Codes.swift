@@ -19,7 +19,7 @@ public enum AgoraRtmRemoteInvitationErrorCode: Int, Sendable {
 
 /// The result of `send`, `cancel`, `accept` and `refuse`. The codes from 100 on are ringfleet's (docs/codes.md).
 public enum AgoraRtmInvitationApiCallErrorCode: Int, Sendable {
-    /// The old SDK spells it so.
+    /// The old SDK has this misspelling.
     case invalidAugment = 1
     case notStarted, alreadyEnd, alreadyAccept, alreadySent
     case limitExceeded = 100

@@ -45,7 +45,7 @@ extension AgoraRtmKit {
         }
     }
 
-    /// The kit asks for up to 512 users every 5 seconds, so it misses shorter changes.
+    /// Subscribes to at most 512 users. The kit polls every 5 seconds, so it misses changes that last less than that.
     public func subscribePeersOnlineStatus(_ peerIds: [String], completion: AgoraRtmSubscriptionRequestBlock? = nil) {
         let completion = Completion(completion)
         guard peerIds.allSatisfy({ (try? Check.user($0, named: "peer")) != nil }), !peerIds.isEmpty else {
@@ -71,7 +71,8 @@ final class Subscriptions: Sendable {
 
     private static let maxUsers = 512
     private static let usersPerQuery = 256
-    /// A new user is asked for after at most one step, so that subscribing in a loop stays below the node's rate.
+    /// A newly subscribed user is queried within one step. Waiting for the step keeps a loop of subscriptions below the
+    /// node's rate limit.
     private static let step = Duration.seconds(1)
     private static let stepsPerRound = 5
 
@@ -84,7 +85,7 @@ final class Subscriptions: Sendable {
         self.report = report
     }
 
-    /// Returns false, and adds no user, if they are too many.
+    /// Returns false, and adds no user, if there would be too many subscriptions.
     func add(_ users: [String]) -> Bool {
         state.withLock { state in
             guard state.users.union(users).count <= Self.maxUsers else { return false }

@@ -1,6 +1,6 @@
 import Ringfleet
 
-/// The token that the app has passed last. After it has expired, a reconnect waits for the next one.
+/// The last token that the app has passed. After it has expired, a reconnect waits for the next token.
 final class Tokens: Sendable {
     private let state = Locked((token: Promise<String?>(nil), isExpired: false))
 

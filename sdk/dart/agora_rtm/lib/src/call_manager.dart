@@ -7,7 +7,7 @@ import 'exceptions.dart';
 import 'invitations.dart';
 import 'link.dart';
 
-/// The numbers of the errors of a request (docs/codes.md).
+/// The error numbers of agora_rtm for failed requests (docs/codes.md).
 const _requestCodes = {
   ErrorCode.invalidArgument: 1,
   ErrorCode.notStarted: 2,
@@ -20,7 +20,8 @@ const _requestCodes = {
   ErrorCode.unavailable: 103,
 };
 
-/// The numbers of the failures of both sides. All others count as "expired", which is 3.
+/// The error numbers of agora_rtm for failed invitations, on both sides. Any other failure counts as "expired", which
+/// is 3.
 const _failureCodes = {
   ErrorCode.remoteOffline: 1,
   ErrorCode.localOffline: 1,
@@ -49,7 +50,7 @@ class AgoraRtmCallManager {
   var _lastHandle = 0;
   void Function(RemoteInvitation invitation)? _onReceived;
 
-  /// Is never called.
+  /// This callback is never called.
   void Function(dynamic error)? onError;
 
   /// Always precedes [onLocalInvitationAccepted] and [onLocalInvitationRefused].
@@ -74,7 +75,8 @@ class AgoraRtmCallManager {
   Future<LocalInvitation> createLocalInvitation(String calleeId) async =>
       LocalInvitation.fromJson({'calleeId': calleeId, 'handle': ++_lastHandle});
 
-  /// Completes when the node has taken the invitation. If the node rejects it, this fails, and no callback follows.
+  /// Completes when the node has accepted the invitation. If the node rejects it, the future fails, and no callback
+  /// follows.
   Future<void> sendLocalInvitation(LocalInvitation invitation) async {
     if (_outgoing.containsKey(invitation.handle)) throw _rejection(ErrorCode.alreadySent);
     if (invitation.handle != 0 && _wasSent(invitation)) throw _rejection(ErrorCode.alreadyEnd);
@@ -109,7 +111,7 @@ class AgoraRtmCallManager {
   Future<void> acceptRemoteInvitation(RemoteInvitation invitation) async {
     final (offer, shown) = _ringing(invitation);
     final outcome = offer.accept(invitation.response ?? '');
-    // The invitation still rings only if the response is invalid.
+    // The invitation can still be ringing only if the response was invalid.
     if (offer.state == InvitationState.ringing) {
       await outcome.onError<RingfleetException>((error, _) => throw _rejection(error.code, error.message));
     }

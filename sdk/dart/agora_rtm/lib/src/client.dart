@@ -38,7 +38,7 @@ class AgoraRtmClient extends CommonClient {
   /// The token expires in about a minute, so call [renewToken].
   void Function()? onTokenPrivilegeWillExpire;
 
-  /// The client asks every 5 seconds, so it misses shorter changes.
+  /// The client polls every 5 seconds, so it misses changes that last less than that.
   void Function(Map<String, RtmPeerOnlineState> peersStatus)? onPeersOnlineStatusChanged;
 
   AgoraRtmCallManager getRtmCallManager() => _calls;

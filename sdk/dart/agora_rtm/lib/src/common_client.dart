@@ -23,10 +23,10 @@ abstract class CommonClient with UnsupportedMethods {
   late final Feed<TextMessage> _messages;
   void Function(RtmMessage message, String peerId)? _onMessage;
 
-  /// Is never called.
+  /// This callback is never called.
   void Function(dynamic error)? onError;
 
-  /// The connection was lost because of its token. It comes back after [renewToken].
+  /// The connection was lost because of its token. The client reconnects after [renewToken].
   void Function()? onTokenExpired;
 
   /// While this is null, the device confirms no message.

@@ -28,7 +28,8 @@ class AgoraRtmChannelException extends RtmException {
 /// The code of all methods for a missing login.
 const notLoggedInCode = 102;
 
-/// Runs [request], and translates its failure. [codes] has the numbers by cause or by code; all others are 1.
+/// Runs [request], and translates its failure. [codes] maps causes and codes to the error numbers of agora_rtm. Any
+/// other failure gets the number 1.
 Future<T> translated<T>(Map<String, int> codes, Future<T> Function() request) async {
   try {
     return await request();

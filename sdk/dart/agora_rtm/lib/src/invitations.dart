@@ -16,7 +16,8 @@ class LocalInvitation {
   String? channelId;
   RtmLocalInvitationState state;
 
-  /// Identifies the invitation and its copies. With 0 it is found by [calleeId], as in version 1.1.
+  /// Identifies the invitation and its copies. If the handle is 0, the invitation is found by [calleeId], as in version
+  /// 1.1.
   int handle;
 
   Map<String, dynamic> toJson() => {
@@ -45,7 +46,8 @@ class RemoteInvitation {
   String? channelId;
   RtmRemoteInvitationState state;
 
-  /// Identifies the invitation and its copies. With 0 it is found by [callerId], as in version 1.1.
+  /// Identifies the invitation and its copies. If the handle is 0, the invitation is found by [callerId], as in version
+  /// 1.1.
   int handle;
 
   Map<String, dynamic> toJson() => {

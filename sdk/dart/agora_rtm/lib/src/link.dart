@@ -6,7 +6,8 @@ import 'package:ringfleet/ringfleet.dart';
 import 'enums.dart';
 import 'exceptions.dart';
 
-/// The login and the token of one old client. Each login has a [Client] of its own, because it names the user.
+/// The login and the token of one agora_rtm client. Each login has a [Client] of its own, because the user is known
+/// only at the login.
 final class Link {
   Link(this._address, this._network, Clock? clock) : clock = clock ?? Clock.system() {
     if (RegExp(r'^[0-9a-fA-F]{32}$').hasMatch(_address)) {
@@ -44,19 +45,19 @@ final class Link {
 
   var _token = '';
 
-  /// Whether a node has got [_token].
+  /// Whether [_token] was sent to a node.
   var _tokenUsed = false;
 
   /// Set while a reconnect waits for the app's next token.
   Completer<void>? _renewed;
 
-  /// Stays true when the node ends the session, because apps answer that with a logout.
+  /// Stays true when the node ends the session, because apps respond to that with a logout.
   var _loggedIn = false;
 
   Client get loggedInClient =>
       _loggedIn && client.connection != ConnectionStatus.disconnected ? client : throw _notLoggedIn();
 
-  /// Returns a feed of a stream that each client has.
+  /// Returns a [Feed] that follows the given stream of whichever client is current.
   Feed<T> feed<T>(Stream<T> Function(Client client) streamOf, void Function(T event) onEvent) {
     final feed = Feed._(() => streamOf(client).listen(onEvent));
     _feeds.add(feed);
@@ -82,7 +83,7 @@ final class Link {
     for (final feed in _feeds) {
       feed._restart();
     }
-    // The client would repeat a login for as long as the node is overloaded.
+    // Without this timer, the client would repeat the login for as long as the node is overloaded.
     final timer = clock.timer(_loginTimeout, next.logout);
     await next.login().whenComplete(timer.cancel);
   });
@@ -150,8 +151,8 @@ final class Link {
   static Exception _notLoggedIn() => AgoraRtmClientException('call login() first', notLoggedInCode);
 }
 
-/// A subscription that exists only while the app has set its callback, because a listener makes the device confirm
-/// what arrives. It moves to the client of each new login.
+/// A subscription that exists only while the app has set its callback, because the device confirms arriving calls and
+/// messages as soon as there is a listener. The subscription moves to the client of each new login.
 final class Feed<T> {
   Feed._(this._listen);
 

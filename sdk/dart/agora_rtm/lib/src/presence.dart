@@ -6,7 +6,8 @@ import 'enums.dart';
 import 'exceptions.dart';
 import 'link.dart';
 
-/// The subscriptions to online status. Nodes keep none, so this asks at intervals and reports the changes.
+/// The subscriptions to online status. Nodes keep no subscriptions, so this class asks at intervals and reports the
+/// changes.
 final class Presence {
   Presence(this._link, this._report) {
     _link.feed((client) => client.connectionChanges, (change) {
@@ -19,7 +20,7 @@ final class Presence {
   static const _usersPerQuery = 256;
   static const _interval = Duration(seconds: 5);
 
-  /// The shortest time between two rounds, so that subscribing in a loop stays below the node's rate of queries.
+  /// The shortest time between two rounds, so that subscribing in a loop stays below the node's rate limit for queries.
   static const _pause = Duration(seconds: 1);
 
   final Link _link;

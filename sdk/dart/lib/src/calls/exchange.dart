@@ -5,25 +5,27 @@ import '../call.dart';
 import '../events.dart';
 import 'limits.dart';
 
-/// The messages that the app has sent in one call. All exchanges of the call share their numbers, which start at 1.
+/// The messages that the app has sent in one call. A message has the same sequence number in all exchanges of the call.
+/// The numbers start at 1.
 final class Outbox {
   Outbox({required bool isCaller}) : keepThrough = isCaller ? null : 0;
 
   final _messages = <SizedText>[];
 
-  /// The results of `send` that are open, by the numbers of their messages.
+  /// The pending results of `send`, by the sequence numbers of their messages.
   final _receipts = <int, Completer<bool>>{};
 
   /// How many messages were removed from the front.
   var _dropped = 0;
 
-  /// Messages are removed only when a higher number than this is acknowledged, because until then a new leg may need
-  /// them all. It is null while a caller's invitation rings.
+  /// No message is removed until a number higher than this one is acknowledged, because until then a new leg may need
+  /// all messages. It is null while a caller's invitation rings.
   int? keepThrough;
 
   int get lastSeq => _dropped + _messages.length;
 
-  /// The messages that wait for a leg. Without an exchange these are all messages that are kept.
+  /// Returns the messages that the leg of [exchange] has not acknowledged. If [exchange] is null, it returns all
+  /// messages that are kept.
   Iterable<SizedText> backlog(Exchange? exchange) => _messages.skip(max((exchange?._acked ?? 0) - _dropped, 0));
 
   Future<bool> add(SizedText message) {
@@ -31,7 +33,7 @@ final class Outbox {
     return (_receipts[lastSeq] = Completer()).future;
   }
 
-  /// Completes the open results with false.
+  /// Completes the pending results with false.
   void giveUp() => _settle(lastSeq, delivered: false);
 
   void clear() => _dropThrough(lastSeq);
@@ -65,7 +67,7 @@ final class Exchange {
 
   final int legId;
 
-  /// The last number that was taken for the app.
+  /// The sequence number of the last message that was accepted for the app.
   int received = 0;
 
   /// When the unacknowledged messages are repeated.
@@ -73,13 +75,14 @@ final class Exchange {
   var _connected = false;
   var _acked = 0;
 
-  /// The last number that was sent. It goes back to [_acked] for a repetition.
+  /// The sequence number of the last message that was sent. It goes back to [_acked] for a repetition.
   var _sent = 0;
   var _wait = _firstWaitMs;
 
   bool get connected => _connected;
 
-  /// Notes whether a view lists the other leg as connected. Its unacknowledged messages are due again.
+  /// Notes whether a view lists the other leg as connected. The messages that it has not acknowledged will be sent
+  /// again.
   set connected(bool value) {
     _connected = value;
     _rewind(_firstWaitMs);
@@ -116,7 +119,7 @@ final class Exchange {
   }
 }
 
-/// The received messages that wait for a listener. While it is full, further messages are not acknowledged.
+/// The received messages that wait for a listener. While the inbox is full, further messages are not acknowledged.
 final class Inbox {
   final _waiting = <({SizedText message, String from, Exchange exchange})>[];
   late final _events = Events<TextMessage>(onListen: _deliver);

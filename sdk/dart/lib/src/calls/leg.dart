@@ -9,7 +9,7 @@ import '../wire/json.dart';
 import '../wire/view.dart';
 import 'exchange.dart';
 
-/// How long the device's own hang-up waits for the node's view, which has the talk time of both sides.
+/// How long the device waits for the node's view after it has hung up. That view has the talk time of both sides.
 const hangUpWaitMs = 1000;
 
 /// The end of a leg. `by` is the wire name of a side, and is empty if the back end has hung up.
@@ -19,10 +19,10 @@ typedef LegEnd = ({CallEndReason reason, String by, String text, int talkMs});
 final class Leg {
   Leg(this.record, {required this.callWaiting});
 
-  /// For how long a leg that has ended is reported at most.
+  /// The maximum time for which an ended leg is reported.
   static const _lingerMs = 300000;
 
-  /// Bounds the exchanges if ever new devices of the callee appear.
+  /// Limits the number of exchanges, in case new devices of the callee keep appearing.
   static const _maxExchanges = 64;
 
   final InvitationRecord record;
@@ -41,24 +41,25 @@ final class Leg {
   /// Whether the node needs no more reports.
   bool settled = false;
 
-  /// Whether the node lacks the current state.
+  /// Whether the leg has changed since it was last sent to the node.
   bool changed = false;
 
-  /// The one device of the other side. A caller has none until the answer.
+  /// The other side's device. For a caller it is not set until the call is answered.
   String? _peerDevice;
   var _peerUnsupported = false;
   var _busy = false;
 
-  /// A hang-up, or the end of a view, that came before the invitation had ended.
+  /// An end that arrived while the invitation was still live. It is the app's hang-up, or the end that a view has
+  /// reported.
   LegEnd? _earlyEnd;
 
-  /// Until when the own hang-up waits for a view.
+  /// After this device hangs up, it waits for the node's view until this time.
   int? _waitUntil;
 
-  /// The call grace of the last node that was sent the leg.
+  /// The call grace of the last node to which the leg was sent.
   int? _graceMs;
 
-  /// Since when the leg cannot be sent, and when it ends because of that.
+  /// The time since which the leg cannot be sent to a node, and the time at which it ends as lost for that reason.
   ({int since, int lostAt})? _away;
 
   Side get side => record.machine.side;
@@ -134,7 +135,7 @@ final class Leg {
     if (_peerDevice != null && device != _peerDevice) return;
     final known = exchanges[device];
     if (known == null && exchanges.length >= _maxExchanges) return;
-    // An app that is started again while it rings has a new leg, which needs all messages.
+    // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
     final exchange = exchanges[device] = known != null && known.legId == peerLegId ? known : Exchange(peerLegId);
     exchange.connected = peer.flag('connected');
   }
@@ -147,14 +148,14 @@ final class Leg {
     _away = (since: away.since, lostAt: away.lostAt - sleptMs);
   }
 
-  /// The session has ended, after its invitations. The node tells the other side.
+  /// Ends the leg because the session has ended. The invitations have already ended, and the node tells the other side.
   void endSession(int now) {
     settled = true;
     _waitUntil = null;
     if (end == null) _setEnd(_ownEnd(CallEndReason.loggedOut, _away?.since ?? now), now);
   }
 
-  /// Applies the time limits that have passed, and returns the next one.
+  /// Applies the time limits that have passed, and returns the next deadline.
   int? advance(int now) {
     if (end == null) {
       final away = _away;
@@ -167,7 +168,7 @@ final class Leg {
     return _waitUntil ?? (settled ? null : endedAt + _lingerMs);
   }
 
-  /// Returns the Leg that is due for a node with this call grace, if any.
+  /// Returns the Leg frame that must be sent now, if any. [graceMs] is the call grace of the connected node.
   Frame? takeFrame(int graceMs, int now) {
     if (!changed || id.isEmpty || settled) return null;
     changed = false;

@@ -4,7 +4,8 @@ import '../exception.dart';
 import '../session/session.dart';
 import '../wire/checks.dart';
 
-/// A text with the size that nodes count: UTF-8, but 6 bytes for a control character that JSON writes that way.
+/// A text with its size as nodes count it: UTF-8 bytes, with 6 bytes for each control character that JSON must escape
+/// with a number.
 final class SizedText {
   SizedText(this.text) : bytes = text.runes.fold(0, (sum, rune) => sum + _size(rune));
 
@@ -28,7 +29,7 @@ final class MessageLimits {
   final _admitted = _Bucket(framesPerSecond: 50, burst: 1000);
   final _transmitted = _Bucket(framesPerSecond: 80, burst: 2000);
 
-  /// Throws unless nodes carry [text].
+  /// Throws unless nodes accept [text].
   SizedText check(String text) {
     final maxBytes = _session.limits.maxMessageBytes;
     checkText('a message', text, maxBytes, cause: 'MESSAGE_TEXT');

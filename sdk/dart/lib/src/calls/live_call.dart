@@ -37,10 +37,11 @@ final class LiveCall implements Call {
   /// The legs that decide the outcome.
   late List<Leg> _legs;
 
-  /// The leg with the user who accepts, and the first leg until then.
+  /// The leg of the user who has accepted. Until a user accepts, it is the first leg.
   late Leg _main;
 
-  /// The legs that are not settled. After a join this includes the earlier legs.
+  /// The legs that are not settled. After this call has joined a crossing call, that includes the legs of its canceled
+  /// invitations.
   final _open = <Leg>{};
 
   /// While this is positive the call does not end with its invitations, because it may join another call.
@@ -176,7 +177,7 @@ final class LiveCall implements Call {
 
   Leg? legOf(String id) => _open.where((leg) => leg.id == id).firstOrNull;
 
-  /// Changes each leg, and does what follows from that.
+  /// Applies [change] to each leg, and handles the consequences.
   void changeLegs(void Function(Leg leg) change) {
     _open.forEach(change);
     update();

@@ -20,7 +20,7 @@ final class PeerMessages extends SessionPart {
   /// A message fails after this time without any receipt from its user.
   static const _timeoutMs = 10000;
 
-  /// For how many senders the last number is kept.
+  /// The number of senders for which the last sequence number is remembered.
   static const _maxSenders = 4096;
 
   final Session _session;
@@ -28,10 +28,11 @@ final class PeerMessages extends SessionPart {
   final received = Events<TextMessage>();
   final int _stream = randomId();
 
-  /// The messages for each user. Only the first message of a queue is under way, and no queue is empty.
+  /// The messages for each user. Only the first message of a queue is in flight, and no queue is empty.
   final _queues = <String, List<_Message>>{};
 
-  /// The last number that the app has got, by sender and stream. The most recent sender is at the end.
+  /// The sequence number of the last message that was handed to the app, by sender and stream. The most recent sender
+  /// is at the end.
   final _lastReceived = <(String, int), int>{};
   var _lastSeq = 0;
 

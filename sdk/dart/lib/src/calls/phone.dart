@@ -21,7 +21,8 @@ final class Phone extends SessionPart {
     : session = _invitations.session;
 
   /// How long an offer that arrives during a call waits before it is declined. The node refuses invitations to a busy
-  /// user, so the call may be over: after a reconnect the device gets offers before it learns of the end.
+  /// user without offering them, so an offer suggests that the call is already over. The device may not know that yet,
+  /// because after a reconnect it gets offers before it learns that the call has ended.
   static const _declineAfterMs = 2000;
 
   final Invitations _invitations;
@@ -38,14 +39,15 @@ final class Phone extends SessionPart {
   /// The hang-ups that a new invitation waits for.
   final _hangUps = <Future<void>>{};
 
-  /// For how long the device may have slept, while it is unknown whether it did.
+  /// The length of a suspected sleep of the device. It is kept until the client knows whether the device has really
+  /// slept.
   var _slept = 0;
 
   late final _crossing = Crossing(
     _invitations,
     mayJoin: owns,
     onJoining: (own, decided) => _owners[own]?.holdUntil(decided),
-    // A push may have made a call of the offer meanwhile.
+    // A push may have turned the offer into a call meanwhile.
     join: (offer, own) async => owns(offer) ? unawaited(offer.accept()) : _owners[own]?.join(offer),
   );
 
@@ -55,7 +57,8 @@ final class Phone extends SessionPart {
 
   Iterable<Incoming> get _ringing => _invitations.live.whereType<Incoming>().where((offer) => offer.isRinging);
 
-  /// A future if a new invitation has to wait, because its callee may still be busy with this device.
+  /// A future that a new invitation must wait for, or null. The wait is needed after a hang-up, because the callee may
+  /// still count as busy with this device.
   Future<void>? get hangingUp => _hangUps.isEmpty ? null : Future.wait(_hangUps);
 
   static bool _isEngaged(CallState state) => state == CallState.accepting || state == CallState.active;
@@ -143,7 +146,7 @@ final class Phone extends SessionPart {
       if (leg == null) continue;
       if (frame.has('callMessage')) return call.receiveMessage(leg, json);
       if (frame.has('leg')) leg.applyView(json, session.scheduler.now);
-      // The exchange repeats a message that was rejected, but the node may also lack the leg.
+      // The exchange repeats a message that was rejected, but NOT_FOUND may also mean that the node lacks the leg.
       if (json.error?.code == ErrorCode.notFound) leg.changed = true;
       return call.update();
     }

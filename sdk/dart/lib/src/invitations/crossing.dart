@@ -3,7 +3,7 @@ import '../outcome.dart';
 import 'invitations.dart';
 import 'record.dart';
 
-/// Makes one call of two when two users call each other (docs/protocol.md, "Calls that cross").
+/// Merges two calls into one when two users call each other (docs/protocol.md, "Calls that cross").
 final class Crossing {
   Crossing(this._invitations, {required this.mayJoin, required this.join, this.onJoining});
 
@@ -15,10 +15,11 @@ final class Crossing {
   /// Selects the outgoing invitations that may be given up.
   final bool Function(Outgoing own) mayJoin;
 
-  /// Accepts the offer that goes on in place of the own invitation.
+  /// Accepts the offer that replaces this user's own invitation.
   final Future<void> Function(Incoming offer, Outgoing own) join;
 
-  /// Called before the own invitation is canceled. The future completes after [join], or in place of it.
+  /// Called before this user's own invitation is canceled. The future completes after [join], or when it is certain
+  /// that [join] will not be called.
   final void Function(Outgoing own, Future<void> decided)? onJoining;
 
   final _joins = Expando<Future<void>>();
@@ -37,7 +38,7 @@ final class Crossing {
     }
   }
 
-  /// User ids are ASCII, so this compares their bytes.
+  /// User ids are ASCII, so comparing the strings compares their bytes.
   bool _sortsFirst(Incoming offer) => _invitations.session.user.compareTo(offer.peer) <= 0;
 
   Outgoing? _crossedBy(Incoming offer) => _invitations.live.whereType<Outgoing>().where((own) {

@@ -31,16 +31,17 @@ abstract interface class InvitationObserver {
 final class Invitations extends SessionPart {
   Invitations(this.session) : _requests = Requests(session), _ledger = Ledger(session);
 
-  /// Protects the app from a faulty node. The limits of a user are the node's.
+  /// Protects the app from a faulty node. The node enforces the limits of a user.
   static const _maxLive = 10000;
 
-  /// For how long after its end an unsettled invitation keeps the client active.
+  /// How long an unsettled invitation keeps the client active after the invitation has ended.
   static const _graceMs = 30000;
 
-  /// For how long after a Retell NOT_FOUND is not final.
+  /// The answer NOT_FOUND is not final for this long after a Retell.
   static const _recoveryMs = 5000;
 
-  /// If nothing was heard for this long before the connection was given up, the system had paused the app.
+  /// If the client received nothing for this long before it gave up its connection, it assumes that the system had
+  /// paused the app.
   static const _pausedMs = 60000;
 
   final Session session;
@@ -122,7 +123,7 @@ final class Invitations extends SessionPart {
 
   bool get _mayRing => session.mayRing && observer.isListening;
 
-  /// Whether no node can have received the Send.
+  /// Whether it is certain that no node has received the Send.
   bool _isUnsent(Outgoing record) => _requests.find(record, RequestKind.send)?.maybeReceived == false;
 
   void _report(Frame? word) {
@@ -200,7 +201,8 @@ final class Invitations extends SessionPart {
 
   void _receiveUnknown(View view, {int age = 0}) {
     if (view.side == Side.caller) {
-      // An unanswered Send may be this invitation. Without such a Send an earlier program has sent it.
+      // An unanswered Send may have created this invitation. If there is no such Send, an earlier run of the app sent
+      // it.
       _requests.repeatSends();
       if (_requests.firstSends.isEmpty && view.stage.isFinal && !view.settled) {
         _report(view.side.done(view.id, view.stage));
@@ -213,7 +215,7 @@ final class Invitations extends SessionPart {
     if (view.settled) {
       if (view.reason == Reason.calleeBusy) observer.turnedAway(record.summary);
     } else if (!view.isOffer) {
-      // The invitation was never shown here, and after this report it must not be.
+      // The invitation was never shown here, and must not be shown after this report.
       record.machine.endHere(CalleeMachine.unseen(view), code: view.code, reason: view.reason);
       _report(record.machine.report);
       _ledger.retire(record..finish());
@@ -298,7 +300,7 @@ final class Invitations extends SessionPart {
   @override
   bool get needsConnection => live.isNotEmpty || _ledger.unsettled.isNotEmpty;
 
-  /// After a confirmation the Logout waits for the outcome.
+  /// If this device has confirmed an accept, the Logout waits for the outcome.
   @override
   bool get delaysLogout => live.any((record) => record is Outgoing && record.isDecisive);
 
@@ -345,7 +347,8 @@ final class Invitations extends SessionPart {
     showKept();
   }
 
-  /// Counts the sleep, and ends what is over because of it, so that nothing rings again here or elsewhere.
+  /// Applies the suspected sleep, and ends the invitations that expired during it, so that they ring neither here nor
+  /// elsewhere.
   @override
   void disconnected() {
     _kept.clear(); // The node offers again what still rings.

@@ -47,7 +47,7 @@ final class Ledger {
     over.reversed.skip(_maxSettled).forEach(remove);
   }
 
-  /// The reports for a Login that has [room] bytes. The reports that decide an outcome come first.
+  /// Returns the reports that fit into [room] bytes of a Login. The reports that decide an outcome come first.
   Frame words(int room) {
     final records = unsettled.toList();
     final words = <Frame>[];

@@ -15,10 +15,10 @@ final class Step {
   /// Whether the invitation has begun to ring, or has ended.
   final bool event;
 
-  /// Is sent once. If it is lost, the node repeats its view.
+  /// A report that is sent once. If it is lost, the node repeats its view.
   final Frame? report;
 
-  /// Is repeated until it is answered.
+  /// A request that is repeated until it is answered.
   final RequestKind? request;
 
   /// The rule that the step has broken. Nothing was changed then.
@@ -47,12 +47,13 @@ sealed class Machine {
 
   bool get ended => stage.isFinal;
 
-  /// The answer to a view.
+  /// The report with which the device answers a view.
   Frame? get report => id.isEmpty ? null : (ended ? side.done(id, stage) : _liveReport);
 
   Frame? get _liveReport;
 
-  /// The report for a node that may have lost the invitation. [response] belongs to an unconfirmed accept.
+  /// The report for a node that may have lost the invitation. [response] is the response of an accept that the caller
+  /// has not confirmed yet.
   Frame? fullReport(int? remainingMs, String response);
 
   /// Applies a view of the node.
@@ -142,7 +143,7 @@ final class CallerMachine extends Machine {
     return const Step(request: RequestKind.send);
   }
 
-  /// Without an id the Cancel waits for the answer to the Send.
+  /// If the invitation has no id yet, the Cancel waits for the answer to the Send.
   Step cancel() {
     if (ended || confirmed != null) return const Step(error: ErrorCode.alreadyEnd);
     if (stage == Stage.idle && !_sent) return const Step(error: ErrorCode.notStarted);
@@ -150,7 +151,7 @@ final class CallerMachine extends Machine {
     return stage == Stage.idle ? Step.none : const Step(request: RequestKind.cancel);
   }
 
-  /// Cancels without the node, because it has not received the Send or because the session is over.
+  /// Cancels on this side only. It is used if the node has not received the Send, or if the session is over.
   Step withdraw(Reason reason) => update(View(side, id, Stage.canceled, reason: reason, settled: true));
 
   @override

@@ -35,7 +35,8 @@ sealed class InvitationRecord {
   /// When a node that had lost the invitation asked for it.
   int? retoldAt;
 
-  /// For how long the device may have slept, while it is unknown whether it did.
+  /// The length of a suspected sleep of the device. It is kept until the client knows whether the device has really
+  /// slept.
   int slept = 0;
 
   /// Called after each step, also after a step that the app does not see.
@@ -75,12 +76,12 @@ sealed class InvitationRecord {
     _ => null,
   };
 
-  /// The remaining time for a report. It is at least 1, because 0 means "unknown".
+  /// The remaining time for a report. It is at least 1, because 0 would mean "unknown".
   int? get reportedMs => remaining?.inMilliseconds.clamp(1, maxTimerMs);
 
   Frame? get fullReport => isExpected ? null : machine.fullReport(reportedMs, machine.response);
 
-  /// Moves the times back by the sleep, because the monotonic clock has stopped meanwhile.
+  /// Moves the deadlines earlier by the length of the sleep, because the monotonic clock was stopped meanwhile.
   void countSleep() {
     if (deadline case final time?) deadline = time - slept;
     if (endedAt case final time?) endedAt = time - slept;
@@ -172,7 +173,8 @@ final class Outgoing extends InvitationRecord implements OutgoingInvitation {
       'timers': {'expireMs': _terms.expire?.inMilliseconds, 'noResponseMs': _terms.noResponse?.inMilliseconds},
   };
 
-  /// A node gives a Send without a state its whole time again, so an overdue Send says that its time is over.
+  /// If a repeated Send has no state, the node restarts its timer. To prevent that, an overdue Send states that its
+  /// time has run out.
   Frame get resumed => overdue && machine.stage == Stage.idle
       ? {'state': Side.caller.stageName(Stage.sent), 'remainingMs': 1}
       : machine.resumed(reportedMs);

@@ -45,13 +45,13 @@ final class Requests {
   /// For this long after a Welcome the interval between repetitions does not double.
   static const _fastMs = 6000;
 
-  /// The shortest time between two transmissions of a Send that views provoke.
+  /// The shortest time between two transmissions of a Send, if a view causes the repetition.
   static const _minResendMs = 250;
 
   final Session _session;
   final _ids = RequestIds();
 
-  /// By their ids, the oldest first.
+  /// The pending requests by their ids, the oldest first.
   final _pending = <String, Request>{};
   var _fastUntil = 0;
 
@@ -88,7 +88,7 @@ final class Requests {
     });
   }
 
-  /// Transmits a request for the first time, unless it was removed or a Welcome has already caused that.
+  /// Transmits a request for the first time, unless it was removed or was already transmitted after a Welcome.
   void start(Request request) {
     if (_pending.containsKey(request.id) && !request._sent) transmit(request);
   }
@@ -110,7 +110,7 @@ final class Requests {
     }
   }
 
-  /// A new connection has its Welcome. Its node sends Retells of its own if it needs recoveries.
+  /// Called when a new connection gets its Welcome. If the new node needs a recovery, it sends a Retell itself.
   void welcomed() {
     _fastUntil = _session.scheduler.now + _fastMs;
     _pending.removeWhere((_, request) => request.isRecovery);

@@ -8,7 +8,7 @@ abstract interface class Clock {
   /// The time on a monotonic clock. It may stop while the device sleeps, as it does on Android.
   Duration get elapsed;
 
-  /// The wall clock. A client detects sleep when it gains on [elapsed].
+  /// The wall clock. A client detects sleep when this clock advances further than [elapsed].
   DateTime get now;
 
   /// Calls [callback] once, after [elapsed] has advanced by [delay].

@@ -24,7 +24,7 @@ final class SystemNetwork implements Network {
       final response = await _fetch('$url', options).toDart;
       return (status: response.status, body: (await response.text().toDart).toDart);
     } on Object catch (error) {
-      throw Exception('$method failed: $error'); // The errors of JavaScript are no exceptions in Dart.
+      throw Exception('$method failed: $error'); // JavaScript's errors are not Dart exceptions.
     }
   }
 }

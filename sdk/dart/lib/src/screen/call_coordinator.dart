@@ -93,7 +93,8 @@ final class CallCoordinator {
     }
   }
 
-  /// Finds the call for a screen that native code, another isolate or an earlier run of the app has shown.
+  /// Finds the call that belongs to a call screen which native code, another isolate or an earlier run of the app has
+  /// shown.
   _Entry? _adopt(SystemCall shown) {
     final call = _finished.contains(shown.uuid) ? null : _expect(shown.push);
     if (call != null && _entryOf[call] == null) return _add(call, shown.uuid, onScreen: true);
@@ -118,7 +119,7 @@ final class CallCoordinator {
   /// Puts a call of the client on the screen.
   void _follow(Call call) {
     if (_entryOf[call] != null) return;
-    // An outgoing call gets its id too late for the screen.
+    // An outgoing call gets its id only after it must be on the screen.
     final isOutgoing = call.direction == CallDirection.outgoing;
     final entry = _add(call, isOutgoing ? uuidOf(call.key) : call.callUuid, onScreen: false);
     _enqueue(entry.uuid, () => isOutgoing ? _report(entry, _system.reportOutgoing) : _ring(entry));
@@ -137,7 +138,7 @@ final class CallCoordinator {
     if (entry.onScreen || entry.isFinished) return;
     entry.onScreen = true;
     final push = _pushOf[call];
-    // The time in a push is too short, because the link is about to extend it.
+    // The ring time in a push would be too short, because the request to its link is about to extend the ringing.
     final ringTime = push == null ? call.invitation.remaining : null;
     try {
       await report(SystemCall(uuid, peer: call.peer, push: push ?? {}, ringTime: ringTime));

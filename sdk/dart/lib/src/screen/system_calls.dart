@@ -36,7 +36,8 @@ enum SystemEndReason { localEnded, remoteEnded, unanswered, answeredElsewhere, d
 
 /// The system's call screen. An implementation only forwards to a plugin; examples/flutter has one.
 abstract interface class SystemCalls {
-  /// It may repeat the reports of the app as actions, and it may lose actions while the app starts.
+  /// The user's actions on the screen. The stream may echo the app's own reports as actions, and it may lose actions
+  /// while the app starts.
   Stream<SystemAction> get actions;
 
   /// The calls that are on the screen now, whoever has reported them.

@@ -54,7 +54,7 @@ final class Backoff {
     if (_welcomedAt case final since? when now >= since + _stableMs) _failures = 0;
     _welcomedAt = null;
     final backoff = min(250 << min(_failures++, 6), 10000);
-    // The time of REPLACED is meant for another program with the same device id.
+    // The retry time of REPLACED is meant for another program with the same device id.
     final after = ending == Ending.replaced ? 0 : error.retryAfter?.inMilliseconds ?? 0;
     return ending == Ending.shutdown && after > 0 ? jitter(after) : after + jitter(backoff);
   }

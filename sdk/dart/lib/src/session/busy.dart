@@ -28,14 +28,15 @@ final class Countdown {
   }
 }
 
-/// The busy state of this device. Each Login repeats it, because nodes forget it with the login.
+/// The busy state of this device. Each Login repeats it, because nodes forget it when the login ends.
 final class Busy extends SessionPart {
   Busy(this._session);
 
   final Session _session;
   Countdown? _setting;
 
-  /// A Login is not enough: only the frame frees the user from the Busy of a program that has crashed.
+  /// Whether the setting must still be sent as a Busy frame. A Login is not enough, because only that frame clears the
+  /// busy state that a crashed program has left behind.
   var _unsent = false;
 
   void set(Countdown setting) {

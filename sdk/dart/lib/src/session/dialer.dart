@@ -7,7 +7,7 @@ import '../wire/endings.dart';
 import '../wire/ids.dart';
 import 'scheduler.dart';
 
-/// The addresses of the nodes. They are used in turn, from a random one on.
+/// The addresses of the nodes. They are used in turn, beginning with a random one.
 final class Addresses {
   Addresses(this._urls) : _next = jitter(_urls.length);
 

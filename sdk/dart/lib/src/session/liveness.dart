@@ -34,14 +34,14 @@ final class Liveness {
   /// The longest recent round trip. It rises at once, and falls by an eighth with each ping.
   var _roundTrip = 0;
 
-  /// How many connections in a row were given up for their silence.
+  /// How many connections in a row were given up because they were silent.
   var _silences = 0;
   var _lastProbe = 1;
   int? _welcomedAt;
   int? _activeSince;
   _Ping? _ping;
 
-  /// When a running client has noticed the loss of the last connection at the latest.
+  /// The latest time by which a running client has noticed the loss of the last connection.
   int get noticedBy => heardAt + _idleSilence + _maxPongMs;
 
   /// Whether the last check has found the client active.

@@ -25,7 +25,7 @@ abstract base class SessionPart {
   /// Called with each frame other than a Welcome and an Ending.
   void receive(Json frame) {}
 
-  /// Does what is due, and asks the scheduler for a tick for the rest.
+  /// Does the work that is due, and asks the scheduler for a tick when the remaining work will be due.
   void tick() {}
 
   /// The device may have slept for [ms]. Either [stayedConnected] or [disconnected] follows.

@@ -57,8 +57,8 @@ final class Scheduler {
     return Future.any([future, over.future]).whenComplete(timer.cancel);
   }
 
-  /// Returns how much the wall clock has gained since the last call, or 0. Either the device has slept for that long,
-  /// or somebody has set the clock.
+  /// Returns how much further than the monotonic clock the wall clock has advanced since the last call, or 0. Either
+  /// the device has slept for that long, or somebody has set the clock.
   int takeGap() {
     final before = _offset;
     _offset = _wallOffset;

@@ -38,7 +38,7 @@ final class Session {
   /// [reconnect] replaces an attempt that is older than this.
   static const _staleAttemptMs = 1000;
 
-  /// The size of a Login without its token and the fields of the parts, at most.
+  /// The maximum size of a Login, not counting its token and the fields that the parts add.
   static const _loginBytes = 2048;
 
   final String device;
@@ -285,7 +285,7 @@ final class Session {
       _login = null;
     }
     _each((part) => part.welcomed(next, first: first));
-    // In the background the tick waits for the app, which may make a request as soon as its login has completed.
+    // In the background the tick is postponed, because the app may make a request as soon as its login has completed.
     if (!_inBackground) tick();
     changed();
   }

@@ -21,7 +21,7 @@ int utf8Length(int rune) => switch (rune) {
 /// Whether nodes reject a character: U+0000, or half of a surrogate pair.
 bool _isForbidden(int rune) => rune == 0 || (rune >= 0xd800 && rune <= 0xdfff);
 
-/// Throws unless nodes take [text] in a field of [maxBytes].
+/// Throws unless nodes accept [text] in a field of [maxBytes].
 void checkText(String name, String text, int maxBytes, {String? cause}) {
   var bytes = 0;
   for (final rune in text.runes) {
@@ -31,7 +31,7 @@ void checkText(String name, String text, int maxBytes, {String? cause}) {
   }
 }
 
-/// Returns as much of [text] as [checkText] takes, with U+FFFD for the characters that it rejects.
+/// Returns as much of [text] as [checkText] accepts, with U+FFFD for the characters that it rejects.
 String repairText(String text, int maxBytes) {
   var bytes = 0;
   return String.fromCharCodes(

@@ -2,7 +2,7 @@ import 'dart:math';
 
 import 'json.dart';
 
-// Shifts have only 32 bits on the web, and integers only 53, so nothing here computes with wider numbers.
+// On the web, shifts have only 32 bits and integers only 53 bits, so nothing here computes with wider numbers.
 
 final _random = Random.secure();
 

@@ -18,7 +18,8 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
     /// The other side of an active call.
     public enum PeerState: String, Sendable {
         case connected, reconnecting
-        /// It knows only invitations. Messages do not arrive, and the call lasts until this side hangs up.
+        /// The other app or its node knows only invitations. Messages do not arrive, and the call lasts until this side
+        /// hangs up.
         case unsupported
     }
 
@@ -26,10 +27,10 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
     public struct Status: Identifiable, Sendable, Hashable {
         /// The ``Call/id``.
         public let id: UUID
-        /// The id in events and in the API. An outgoing call gets it when the node has taken it.
+        /// The id in events and in the API. An outgoing call gets it when the node has accepted the Send.
         public let invitationID: String?
-        /// An outgoing call becomes incoming if it crosses a call of the other user and that call goes on. So the two
-        /// sides of an answered call always have different directions.
+        /// An outgoing call becomes incoming if it crosses a call of the other user and that call is the one that
+        /// continues. So the two sides of an answered call always have different directions.
         public let direction: Direction
         /// The other user. In a call to a team it is the first member until one has accepted.
         public let peer: String
@@ -38,7 +39,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         public let state: State
         /// No device of the callee is connected, so nothing rings yet.
         public let isCalleeOffline: Bool
-        /// Nil until the call is answered and the node has told about the other side.
+        /// Nil until the call is answered and the node has reported the state of the other side.
         public internal(set) var peerState: PeerState?
         /// The outcome of the invitation.
         public let outcome: Outcome?
@@ -98,7 +99,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         public let by: Party
         /// The text that was passed to ``Call/hangUp(text:)``. It may be empty.
         public let text: String
-        /// The time from the answer to the end, without a last absence of a device.
+        /// The time from the answer to the end, not counting a final period in which a device was disconnected.
         public let talkTime: Duration
     }
 
@@ -182,7 +183,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         try core.run { Receipt(promise: try record.send(text)) }
     }
 
-    /// Cancels, refuses or hangs up, whichever the state asks for. The other side gets the first 256 bytes of the text,
+    /// Cancels, refuses or hangs up, depending on the state. The other side gets the first 256 bytes of the text,
     /// unless the call is canceled.
     public func hangUp(text: String = "") {
         core.run { record.hangUp(text: text) }

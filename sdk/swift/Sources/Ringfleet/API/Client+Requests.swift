@@ -14,13 +14,14 @@ extension Client {
         try await ask(Query(kind: .doNotDisturb, countdown: countdown, lane: .doNotDisturb))
     }
 
-    /// Returns the user's do not disturb, or nil if it is off.
+    /// Returns the user's do-not-disturb, or nil if it is off.
     public func doNotDisturb() async throws -> DoNotDisturb? {
         let answer = try await ask(Query(kind: .doNotDisturb, lane: .doNotDisturb))
         return Duration(wire: answer.remainingMs).map { DoNotDisturb(remaining: $0, response: answer.response ?? "") }
     }
 
-    /// Returns which of up to 256 users are online. A user is missing if the node does not know, or may not tell.
+    /// Returns which of up to 256 users are online. A user is missing if the node does not know, or is not allowed to
+    /// tell.
     ///
     /// A call does not need this, because it waits for a callee who comes online.
     public func online(_ users: [String]) async throws -> [String: Bool] {

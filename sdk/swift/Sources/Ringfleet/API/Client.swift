@@ -63,7 +63,7 @@ public final class Client: Sendable {
 
     // MARK: The session
 
-    /// From the login on, the user as the node has it.
+    /// The user's id. From the login on, it is the id that the node has confirmed.
     public var user: String? { core.read { core.session.user } }
 
     public var device: String { core.session.device }

@@ -20,7 +20,7 @@ public struct Invitation: Identifiable, Hashable, @unchecked Sendable {
 
     /// An invitation at one moment.
     public struct Status: Sendable, Hashable {
-        /// The id in events and in the API. An outgoing invitation gets it when the node has taken it.
+        /// The id in events and in the API. An outgoing invitation gets it when the node has accepted the Send.
         public let invitationID: String?
         public let direction: Direction
         /// The other user.
@@ -113,7 +113,8 @@ public struct GroupInvitation: @unchecked Sendable {
         core.read { record.members.map { Invitation(core, $0) } }
     }
 
-    /// The state of the invitation that has come furthest, or of the one that has ended last.
+    /// The state of the invitation that has progressed furthest. If all have ended without an accept, it is the state
+    /// of the one that ended last.
     public var state: Invitation.State { core.read { record.state } }
 
     /// The invitation of the user who has taken the call, or was the first to join.
@@ -129,7 +130,7 @@ public struct GroupInvitation: @unchecked Sendable {
         }
     }
 
-    /// Invites one more user, or a user again whose invitation has ended.
+    /// Invites one more user, or invites a user again after that user's invitation has ended.
     ///
     /// - Returns: Nil if the call is taken, or has ended without an accept. An open group that somebody has joined
     ///   always takes more users.

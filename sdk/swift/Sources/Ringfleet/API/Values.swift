@@ -41,7 +41,7 @@ public struct Crossing: Sendable, Hashable {
     public let own: Invitation
 }
 
-/// The user's do not disturb, while it is on.
+/// The user's do-not-disturb, while it is on.
 public struct DoNotDisturb: Sendable, Hashable {
     public let remaining: Duration
     /// What callers are told.

@@ -15,7 +15,7 @@ public final class CallCoordinator {
     @MainActor
     private final class Entry {
         let call: Call
-        /// The direction that the system knows. It stays when two calls cross.
+        /// The direction that the system knows. It does not change when two calls cross.
         let direction: Direction
         /// The system shows the call, or is about to.
         var isShown = true
@@ -57,7 +57,7 @@ public final class CallCoordinator {
             return Self.showAndEnd(push, on: system, completion: completion)
         }
         guard let entry = entries[call.id] else { return show(call, completion: completion) }
-        // The system refuses a call that it already has, and that counts as a report.
+        // The system refuses a call that it already has, but the attempt still counts as a report.
         system.reportIncoming(call.id, from: call.peer) { [system] isNew in
             if isNew && !entry.isShown { system.reportEnded(call.id, reason: SystemEndReason(call.status)) }
             completion()
@@ -110,7 +110,7 @@ public final class CallCoordinator {
     private func show(_ call: Call, completion: @escaping Completion) {
         let entry = Entry(call)
         entries[call.id] = entry
-        // The system must have taken a call before it can be told anything else about it.
+        // The system must have accepted the report of a call before it can be told anything else about that call.
         let reported: @MainActor @Sendable (Bool) -> Void = { [self] isShown in
             if !isShown {
                 entry.isShown = false

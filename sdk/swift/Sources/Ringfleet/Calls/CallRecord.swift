@@ -9,22 +9,25 @@ final class CallRecord {
     let ended = Promise<Call.End>()
     let updates = Broadcast<Call.Status>()
     let inbox = Mailbox()
-    /// The call does not end with its invitations while it may go on with an invitation that crosses them.
+    /// The number of crossing calls that this call may still join. While it is positive, the call does not end with its
+    /// invitations.
     var pendingJoins = 0
     /// The legs that decide the outcome.
     private(set) var legs: [Leg]
-    /// The legs that are still reported. After a join the earlier legs are among them.
+    /// The legs that are still reported. After this call has joined a crossing call, that includes the legs of its
+    /// canceled invitations.
     private(set) var openLegs: [Leg]
-    /// The leg with the user who accepts; the first leg until then.
+    /// The leg of the user who has accepted. Until a user accepts, it is the first leg.
     private(set) var main: Leg
     /// What the app was last told.
     private(set) var status: Call.Status
-    /// Until when new invitations wait for the end of this call, because its users are still busy.
+    /// After a hang-up, new invitations wait for the end of this call until this time, because its users are still
+    /// busy.
     private(set) var hangUpDeadline: Duration?
 
     private unowned let core: Core
     private var outbox: Outbox
-    /// The results of `send` that are open, the oldest first.
+    /// The pending results of `send`, the oldest first.
     private var deliveries: [(number: Int, promise: Promise<Bool>)] = []
     private var hasHungUp = false
     private var outcome: Outcome?

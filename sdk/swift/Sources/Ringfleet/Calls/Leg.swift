@@ -1,18 +1,18 @@
 /// This device's part in a call: what it reports to its node, and when the call has ended (docs/protocol-calls.md,
 /// "Legs"). It reads no clock and sends nothing.
 final class Leg {
-    /// How long the device's own hang-up waits for the node's view.
+    /// How long the device waits for the node's view after it has hung up.
     static let hangUpWait = Duration.seconds(1)
-    /// How long a leg that has ended is reported at most.
+    /// The maximum time for which an ended leg is reported.
     private static let linger = Duration.seconds(300)
-    /// Bounds the streams if ever new devices of the callee appear.
+    /// Limits the number of streams, in case new devices of the callee keep appearing.
     private static let maxStreams = 64
 
     let id = UInt32.random(in: 1 ... .max)
     let invitation: InvitationRecord
     /// The legs of the other side that views have listed, by device.
     var streams: [String: MessageStream] = [:]
-    /// The node lacks the current state.
+    /// The leg has changed since it was last sent to the node.
     var needsReport = false
     private(set) var answeredAt: Duration?
     private(set) var end: LegEnd?
@@ -23,16 +23,16 @@ final class Leg {
     private let allowsCallWaiting: Bool
     /// Empty while the node may not know the invitation.
     private var invitationID = ""
-    /// The one device of the other side. A caller has none until the answer.
+    /// The other side's device. For a caller it is not set until the call is answered.
     private var peerDevice: String?
     private var isPeerUnsupported = false
     private var isBusy = false
-    /// An end that came before the invitation had ended.
+    /// An end of the call that arrived while the invitation was still live.
     private var earlyEnd: LegEnd?
     private var waitUntil: Duration?
-    /// The call grace of the last node that was sent the leg.
+    /// The call grace of the last node to which the leg was sent.
     private var grace: Duration?
-    /// Since when the leg cannot be sent.
+    /// The time since which the leg cannot be sent to a node.
     private var awayAt: Duration?
 
     init(_ invitation: InvitationRecord, allowsCallWaiting: Bool) {
@@ -60,7 +60,7 @@ final class Leg {
         end != nil && answeredAt != nil && !isSettled ? endedAt + (grace ?? .zero) : nil
     }
 
-    /// Follows the invitation, and applies the time limits that have passed. Returns the next one.
+    /// Follows the invitation, and applies the time limits that have passed. Returns the next deadline.
     func advance(to now: Duration) -> Duration? {
         followInvitation(at: now)
         if end == nil {
@@ -73,7 +73,7 @@ final class Leg {
         return waitUntil ?? (isSettled ? nil : endedAt + Self.linger)
     }
 
-    /// Returns the frame that is due on a connection to a node with this call grace.
+    /// Returns the frame that must be sent now, if any. `grace` is the call grace of the connected node.
     func takeFrame(grace: Duration, at now: Duration) -> LegFrame? {
         guard needsReport, !invitationID.isEmpty, !isSettled else { return nil }
         needsReport = false
@@ -102,7 +102,7 @@ final class Leg {
             guard peerDevice ?? device == device, streams[device] != nil || streams.count < Self.maxStreams else {
                 continue
             }
-            // An app that is started again while it rings has a new leg, which needs all messages.
+            // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
             if streams[device]?.legID != legID { streams[device] = MessageStream(legID: legID) }
             streams[device]?.setConnected(peer.connected ?? false)
         }
@@ -118,7 +118,8 @@ final class Leg {
         if grace != nil { awayAt = awayAt ?? time }
     }
 
-    /// The session has ended, after its invitations. The node tells the other side.
+    /// Ends the leg because the session has ended. The invitations have already ended, and the node tells the other
+    /// side.
     func endSession(at now: Duration) {
         followInvitation(at: now)
         isSettled = true

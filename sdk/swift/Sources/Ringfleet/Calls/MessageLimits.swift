@@ -17,7 +17,7 @@ struct Text: Sendable {
 
 /// The limits of the messages that a client sends (docs/protocol-calls.md, "Limits").
 final class MessageLimits {
-    /// A token bucket, in which a text counts as one frame more for each 2,048 bytes.
+    /// A token bucket. A text counts as one frame, plus one more for each 2,048 bytes.
     private struct Bucket {
         let frameTime: Duration
         let burst: Int

@@ -1,9 +1,10 @@
-/// The messages that the app has sent in one call. All streams of the call share their numbers, which start at 1.
+/// The messages that the app has sent in one call. A message has the same sequence number in all streams of the call.
+/// The numbers start at 1.
 struct Outbox {
     private var texts: [Text] = []
     private var dropped = 0
-    /// Messages are dropped only when a higher number than this is acknowledged, because until then a new leg may need
-    /// them all.
+    /// No message is dropped until a number higher than this one is acknowledged, because until then a new leg may need
+    /// all messages.
     var keepThrough: Int
 
     init(_ direction: Direction) {
@@ -45,12 +46,12 @@ struct MessageStream {
     private static let maxUnacknowledgedBytes = 65_536
 
     let legID: UInt32
-    /// The last number that was handed to the app.
+    /// The sequence number of the last message that was handed to the app.
     var received: UInt32 = 0
     private(set) var isConnected = false
     private(set) var acknowledged = 0
     private(set) var repeatAt: Duration?
-    /// The last number that was sent. It goes back to `acknowledged` for a repetition.
+    /// The sequence number of the last message that was sent. It goes back to `acknowledged` for a repetition.
     private var sent = 0
     private var interval = firstInterval
 
@@ -58,7 +59,7 @@ struct MessageStream {
         self.legID = legID
     }
 
-    /// Notes what a view says about the other leg. Its unacknowledged messages are due again.
+    /// Notes what a view says about the other leg. The messages that it has not acknowledged will be sent again.
     mutating func setConnected(_ isConnected: Bool) {
         self.isConnected = isConnected
         rewind(interval: Self.firstInterval)

@@ -35,7 +35,7 @@ final class PeerMessages: SessionPart {
     private let limits: MessageLimits
     private let stream = UInt32.random(in: 1 ... .max)
     private var lastNumber: UInt32 = 0
-    /// The messages for each user. Only the first is under way, and no queue is empty.
+    /// The messages for each user. Only the first message of a queue is in flight, and no queue is empty.
     private var queues: [String: [Outgoing]] = [:]
     private var lastReceived: [Sender: (number: UInt32, time: Duration)] = [:]
 

@@ -92,7 +92,8 @@ final class Phone: SessionPart {
             guard let leg = call.openLegs.first(where: { $0.invitation.id == id }) else { continue }
             if let view = frame.leg { leg.apply(view, at: core.scheduler.now) }
             if let message = frame.callMessage { call.receive(message, on: leg) }
-            // The stream's timer repeats a message that was rejected, but the node may also lack the leg.
+            // The stream's timer repeats a message that was rejected, but NOT_FOUND may also mean that the node lacks
+            // the leg.
             if RingfleetError.Code(wire: frame.messageError?.error) == .notFound { leg.needsReport = true }
         }
     }

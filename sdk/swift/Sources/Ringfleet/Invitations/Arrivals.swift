@@ -2,14 +2,15 @@
 /// (docs/protocol.md, "Calls that cross"), and while the user is in a call.
 final class Arrivals: SessionPart {
     private enum Hold {
-        /// The other side is about to cancel it, and to accept ours.
+        /// The invitation crosses an outgoing one. The other side is about to cancel it, and to accept ours.
         case crossing(until: Duration)
-        /// The node refuses invitations to a busy user, so the call may be over: after a reconnect the device gets
-        /// offers before it learns the end of a call.
+        /// The user is in a call. But the node refuses invitations to a busy user without offering them, so the offer
+        /// suggests that the call is already over. After a reconnect, the device gets offers before it learns that the
+        /// call has ended.
         case inCall(until: Duration)
     }
 
-    /// An own invitation that is being canceled in favour of an incoming one.
+    /// An outgoing invitation that is being canceled in favour of an incoming one.
     private struct Join {
         let incoming: InvitationRecord
         let own: InvitationRecord
@@ -36,7 +37,7 @@ final class Arrivals: SessionPart {
 
     var hasListener: Bool { calls.hasSubscribers || invitations.hasSubscribers }
 
-    /// What a late subscriber starts with.
+    /// The invitations that ring. A new subscriber gets these first.
     var ringing: [InvitationRecord] { core.invitations.live.filter { $0.isAnnounced && $0.isRingingHere } }
 
     /// Refuses an invitation because the user is in another call.
@@ -124,7 +125,7 @@ final class Arrivals: SessionPart {
         }
     }
 
-    /// Begins to join if that is this side's part. A conference is never given up for it.
+    /// Begins to join the crossing call if this side must give up its own invitation. A conference is never given up.
     @discardableResult
     private func join(_ incoming: InvitationRecord, insteadOf own: InvitationRecord) -> Bool {
         if sortsFirst(before: incoming.peer) || own.group?.isOpen == true { return false }

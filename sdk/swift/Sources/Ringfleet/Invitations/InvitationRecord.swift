@@ -5,7 +5,7 @@ final class InvitationRecord {
     let key: UUID
     let peer: String
     let channelID: String
-    /// A push may lack it. Then the first view brings it.
+    /// A push may lack the content. In that case the first view supplies it.
     var content: String
     var machine: Machine
     /// The first Send, for repeating it.
@@ -25,7 +25,7 @@ final class InvitationRecord {
     weak var group: GroupRecord?
     weak var call: CallRecord?
 
-    /// Its place among the invitations of the client, in the order in which they have got their ids.
+    /// The position of this invitation among the client's invitations, in the order in which they got their ids.
     var position = 0
     let beganAt: Duration
     var endedAt: Duration?
@@ -83,7 +83,8 @@ final class InvitationRecord {
         isExpected ? nil : machine.fullReport(remainingMs: remainingMs(at: now))
     }
 
-    /// A node gives a Send without a state its whole time again, so an overdue Send says that its time is over.
+    /// If a repeated Send has no state, the node restarts its timer. To prevent that, an overdue Send states that its
+    /// time has run out.
     func resumed(at now: Duration) -> Request.Resumed {
         if isOverdue && machine.phase == .idle { return .init(state: Phase.sent.wire(direction), remainingMs: 1) }
         return machine.resumed(remainingMs: remainingMs(at: now))
@@ -94,7 +95,7 @@ final class InvitationRecord {
         deadline.map { min(max(($0 - now).wire, 1), 600_000) }
     }
 
-    /// Notes the end that the machine has reached. `refusal` is the node's answer to a Send that it has not taken.
+    /// Notes the end that the machine has reached. `refusal` is the node's answer to a Send that it has rejected.
     func conclude(at now: Duration, refusal: RingfleetError? = nil) {
         endedAt = now
         switch machine.phase {

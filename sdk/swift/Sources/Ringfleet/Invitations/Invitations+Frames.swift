@@ -57,7 +57,8 @@ extension Invitations {
         carryOut(output, for: record)
     }
 
-    /// An unanswered Send may be this invitation. Without such a Send, an earlier program has sent it.
+    /// An unanswered Send may have created this invitation. If there is no such Send, an earlier run of the app sent
+    /// it.
     private func receiveUnknownOutgoing(_ update: Update) {
         let sends = requests.firstSends
         for send in sends where send.sentAt.map({ now >= $0 + Self.minResend }) ?? false {
@@ -75,7 +76,7 @@ extension Invitations {
             .incoming, id: update.id, peer: view.caller ?? "", content: view.content ?? "",
             channelID: view.channelId ?? "", now: now)
         if update.phase > .ringing {
-            // It was never shown here, and after this report it must not be.
+            // The invitation was never shown here, and must not be shown after this report.
             record.isExpected = true
             endUnshown(record, by: update)
         } else if live.count + keptOffers.count >= Self.maxLive {

@@ -1,13 +1,15 @@
 /// All invitations of the device. It sends, reports and keeps what docs/protocol.md demands, and leaves every decision
 /// about one invitation to its machine. What the node says is handled in Invitations+Frames.swift.
 final class Invitations: SessionPart {
-    /// Protects against a faulty node. The limits of a user are the node's.
+    /// Protects against a faulty node. The node enforces the limits of a user.
     static let maxLive = 10_000
     static let maxSettled = 256
     private static let maxLoginReports = 1000
-    /// For how long after its end an unsettled invitation keeps the client active: the node's default grace.
+    /// How long an unsettled invitation keeps the client active after the invitation has ended. It equals the node's
+    /// default grace.
     private static let grace = Duration.seconds(30)
-    /// A client that has heard nothing for this long before it lost its connection was not running.
+    /// If the client received nothing for this long before it lost its connection, it assumes that the system had
+    /// paused the app.
     private static let longAbsence = Duration.seconds(60)
 
     unowned let session: Session
@@ -60,7 +62,7 @@ final class Invitations: SessionPart {
         return record
     }
 
-    /// `superseded` says that another invitation has taken this one's place, so that it is no missed call.
+    /// `superseded` says that another invitation has taken this one's place, so that the call does not count as missed.
     @discardableResult
     func cancel(_ record: InvitationRecord, superseded: Bool = false) -> RingfleetError.Code? {
         guard record.direction == .outgoing else { return .notFound }
@@ -214,7 +216,8 @@ final class Invitations: SessionPart {
         for record in live { record.hasSlept = false }
     }
 
-    /// Ends what is over after a sleep, so that it neither rings here nor is sent again to ring elsewhere.
+    /// Ends the invitations that expired during a sleep, so that they neither ring here nor are resent to ring
+    /// elsewhere.
     func disconnected(since: Duration) {
         keptOffers = []  // The node offers again what still rings.
         if session.state == .connected { forgetAt = now + session.linger }
@@ -259,7 +262,8 @@ final class Invitations: SessionPart {
         reportAt = unreported.isEmpty ? nil : now + .seconds(1)
     }
 
-    /// The invitation of a push ends only with a logout, because it may ring before there is a session.
+    /// An invitation that only a push has announced ends only with a logout, because it may ring before there is a
+    /// session.
     func ended(_ error: RingfleetError, isLogout: Bool) {
         for record in live where isLogout || !record.isExpected {
             record.isExpected = false

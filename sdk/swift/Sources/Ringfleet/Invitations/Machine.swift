@@ -65,9 +65,9 @@ struct Machine: Equatable {
     struct Output {
         /// The app must be told of the new state.
         var isEvent = false
-        /// Sent once. If it is lost, the node repeats its view.
+        /// A report that is sent once. If it is lost, the node repeats its view.
         var report: Report?
-        /// Sent until it is answered.
+        /// A request that is repeated until it is answered.
         var request: FrameKind?
         /// The step has broken a rule, and has changed nothing.
         var error: RingfleetError.Code?
@@ -131,7 +131,7 @@ struct Machine: Equatable {
         return Output(request: .send)
     }
 
-    /// Without an id the Cancel waits for the answer to the Send.
+    /// If the invitation has no id yet, the Cancel waits for the answer to the Send.
     mutating func cancel() -> Output {
         if phase.isFinal || confirmedDevice != nil { return Output(error: .alreadyEnd) }
         if phase == .idle && !isSending { return Output(error: .notStarted) }
@@ -221,7 +221,8 @@ struct Machine: Equatable {
             return Output(isEvent: true, report: report)
         }
         if phase == .idle {
-            // This program has never shown it. An earlier program may have accepted, but its report is lost.
+            // This program has never shown the invitation. An earlier program may have accepted it, but its report is
+            // lost.
             isSettled = update.isSettled
             let wasAccepted = update.phase == .accepting || update.phase == .accepted
             return Output(report: isSettled ? nil : done(wasAccepted ? .failed : update.phase))

@@ -14,8 +14,8 @@ public struct Push: Sendable, Hashable {
 
     private let fields: [String: String]
 
-    /// Takes `PKPushPayload.dictionaryPayload`, or the `userInfo` of a notification. Any dictionary is a push, but not
-    /// every push is a ring.
+    /// Takes `PKPushPayload.dictionaryPayload`, or the `userInfo` of a notification. It accepts any dictionary, so
+    /// check the kind of the result.
     public init(_ payload: [AnyHashable: Any]) {
         var fields: [String: String] = [:]
         for (key, value) in payload {

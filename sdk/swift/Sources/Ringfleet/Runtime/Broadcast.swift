@@ -1,7 +1,7 @@
 import Foundation
 
 /// Hands each element to all subscribers. Sending and subscribing need the client's lock, so that a subscriber misses
-/// nothing between the elements that it starts with and the next one. Leaving needs no lock.
+/// nothing between its initial elements and the next element. Unsubscribing needs no lock.
 final class Broadcast<Element: Sendable>: Sendable {
     /// Gets nil after the last element.
     private typealias Sink = @Sendable (Element?) -> Void

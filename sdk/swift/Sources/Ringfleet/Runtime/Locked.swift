@@ -16,7 +16,7 @@ package final class Locked<Value>: @unchecked Sendable {
     }
 }
 
-/// Carries a value to the one lock or queue under which it is used.
+/// Carries a value across threads. The value must be used under only one lock or queue.
 package struct Unchecked<Value>: @unchecked Sendable {
     package let value: Value
 

@@ -14,11 +14,12 @@ struct Countdown {
     }
 }
 
-/// The busy state of a session. It is part of each Login, because nodes forget it with the login.
+/// The busy state of a session. It is part of each Login, because nodes forget it when the login ends.
 final class Busy: SessionPart {
     private unowned let session: Session
     private var countdown: Countdown?
-    /// A Login is not enough, because only the frame frees the user from the busy state of an earlier program.
+    /// Whether the setting must still be sent as a Busy frame. A Login is not enough, because only that frame clears
+    /// the busy state that an earlier program has set.
     private var needsFrame = false
 
     init(session: Session) {

@@ -24,7 +24,7 @@ struct Liveness {
     private var idleSilence = Duration.seconds(30)
     /// The longest recent round trip. It rises at once, and falls by an eighth with each ping.
     private var roundTrip = Duration.zero
-    /// How many connections in a row were given up for their silence.
+    /// How many connections in a row were given up because they were silent.
     private var silences = 0
     private var activeSince: Duration?
     private var ping: Ping?
@@ -32,7 +32,7 @@ struct Liveness {
 
     var isProbing: Bool { ping?.probe != nil }
 
-    /// When a running client has at the latest noticed that its connection is lost.
+    /// The latest time by which a running client has noticed that its connection is lost.
     var noticedBy: Duration { heardAt + idleSilence + Self.maxWait }
 
     /// The doubling keeps a client on a bad line, or on a busy node, from reconnecting again and again.

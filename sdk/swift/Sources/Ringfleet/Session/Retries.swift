@@ -6,7 +6,7 @@ struct Retries {
     private static let stable = Duration.seconds(10)
     /// How long after it was abandoned a Login may still reach the node, and replace a newer connection.
     private static let lateLogin = Duration.seconds(60)
-    /// So many refused tokens in a row end the session.
+    /// The session ends when this many tokens in a row are refused.
     private static let maxRefusals = 8
 
     /// When the next attempt begins; nil while there is an attempt or a connection.
@@ -48,7 +48,8 @@ struct Retries {
         if let welcomedAt = welcomedAt.takeValue(), now >= welcomedAt + Self.stable { failures = 0 }
         let backoff = min(Self.firstBackoff * (1 << min(failures, 8)), Self.maxBackoff)
         failures += 1
-        // The time of a REPLACED is meant for another program, and the time of a refused upgrade for one address.
+        // The retry time of REPLACED is meant for another program, and the retry time of a refused upgrade applies to
+        // only one address.
         let pause = loss.ending == nil || loss.error.code == .replaced ? nil : loss.error.retryAfter
         if loss.error.code == .shutdown, let pause {
             nextAt = now + pause.jittered

@@ -7,7 +7,7 @@ final class Session {
     }
 
     private static let attemptTime = Duration.seconds(10)
-    /// An attempt that is older is replaced when the app asks for a reconnect.
+    /// An attempt that is older than this is replaced when the app asks for a reconnect.
     private static let staleAttempt = Duration.seconds(1)
     private static let logoutTime = Duration.seconds(10)
 
@@ -71,7 +71,7 @@ final class Session {
 
     // MARK: What the app does
 
-    /// A login during a logout begins after it.
+    /// If a logout is in progress, the login begins after it.
     @discardableResult
     func login(as user: String? = nil) -> Attempt<Void> {
         if let pendingLogin { return pendingLogin.attempt }

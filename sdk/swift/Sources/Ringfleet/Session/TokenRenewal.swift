@@ -34,7 +34,8 @@ extension Session {
 /// Gives a connection a new token before the old one expires (docs/protocol.md, "New tokens").
 final class TokenRenewal: SessionPart {
     private unowned let session: Session
-    /// The Renews without an answer, the oldest first. Those of the app have an attempt.
+    /// The Renews without an answer, the oldest first. A Renew that the app has requested has an attempt, and any other
+    /// has nil.
     private var unanswered: [Attempt<Void>?] = []
     private var retryAt: Duration?
     /// Counts the connections, so that a token that arrives late is not sent on the next one.

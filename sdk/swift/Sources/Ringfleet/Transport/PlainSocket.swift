@@ -114,7 +114,7 @@
                 guard descriptor >= 0 else { throw Failure() }
                 var on: Int32 = 1
                 setsockopt(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &on, socklen_t(MemoryLayout<Int32>.size))
-                // The limit ends a connect or a write to a machine that has vanished.
+                // The timeout ends a connect or a write to a machine that has vanished.
                 var limit = timeval(tv_sec: 10, tv_usec: 0)
                 setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
                 guard Glibc.connect(descriptor, address.ai_addr, address.ai_addrlen) == 0 else {

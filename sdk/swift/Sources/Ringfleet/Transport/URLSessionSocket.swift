@@ -4,7 +4,7 @@ import Foundation
     import FoundationNetworking
 #endif
 
-/// The WebSocket on Apple's systems. It uses only what Linux has, too, so that the compiler checks it there.
+/// The WebSocket on Apple's systems. It uses only interfaces that Linux also has, so that it is compiled there too.
 final class URLSessionSocket: Socket {
     private let task: URLSessionWebSocketTask
     private let outgoing: AsyncStream<String>.Continuation
@@ -37,7 +37,7 @@ final class URLSessionSocket: Socket {
         outgoing.yield(text)
     }
 
-    /// The last messages get a second to leave.
+    /// The last messages get one second to be sent.
     func close() {
         outgoing.finish()
         DispatchQueue.global().asyncAfter(deadline: .now() + 1) { [task] in task.cancel() }

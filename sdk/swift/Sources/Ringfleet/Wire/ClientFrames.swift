@@ -128,11 +128,11 @@ struct LegFrame: Encodable {
 }
 
 extension String {
-    /// A frame leaves out an empty text.
+    /// Nil for an empty text, so that the frame leaves it out.
     var nonEmpty: String? { isEmpty ? nil : self }
 }
 
 extension Bool {
-    /// A frame leaves out a flag that is not set.
+    /// Nil for false, so that the frame leaves the flag out.
     var ifSet: Bool? { self ? true : nil }
 }

@@ -1,6 +1,7 @@
 import Foundation
 
-/// A frame of the node. At most one field is set: none if the frame is of a newer version, or is malformed.
+/// A frame from the node. At most one field is set. No field is set if the frame is of a newer version, or is
+/// malformed.
 struct ServerFrame: Decodable {
     var welcome: Welcome?
     var ending: Ending?

@@ -53,7 +53,10 @@ public class Call internal constructor(private val live: LiveCall) {
     public val content: String get() = invitation.content
     public val channelId: String get() = invitation.channelId
 
-    /** An outgoing call becomes incoming if it crosses a call of the other user, and that call goes on. */
+    /**
+     * An outgoing call becomes incoming if it crosses a call of the other user, and that call is the one that
+     * continues.
+     */
     public val direction: Direction get() = invitation.direction
     public val state: StateFlow<CallState> get() = live.shown.flow
 
@@ -105,8 +108,8 @@ public class Call internal constructor(private val live: LiveCall) {
     }
 
     /**
-     * Cancels, refuses or hangs up, whichever the state asks for. The other side gets the first 256 bytes of the text,
-     * unless the call is canceled.
+     * Cancels, refuses or hangs up, depending on the state. The other side gets the first 256 bytes of the text, unless
+     * the call is canceled.
      */
     @JvmOverloads
     public fun hangUp(text: String = ""): Unit = loop.call { live.hangUp(text) }

@@ -24,7 +24,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         var onScreen = false
         var connected = false
 
-        /** The user has accepted or declined here, so it is no missed call. */
+        /** The user has accepted or declined here, so the call does not count as missed. */
         var handled = false
     }
 

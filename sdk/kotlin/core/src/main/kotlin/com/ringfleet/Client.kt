@@ -69,7 +69,10 @@ public class Client(
         session.invitations.listener = reception
     }
 
-    /** The user as the node has it, from the login until the session ends. Otherwise the configured user, or empty. */
+    /**
+     * The user id that the node has confirmed, from the login until the session ends. Outside a session it is the
+     * configured user, or empty.
+     */
     public val user: String get() = loop.read { session.user }
     public val connection: StateFlow<ConnectionState> = session.stateFlow.asStateFlow()
 
@@ -82,7 +85,7 @@ public class Client(
      */
     public val incoming: Events<Call> get() = reception.incomingCalls.events
 
-    /** The same for an app that uses only invitations. */
+    /** Like [incoming], for an app that uses only invitations. */
     public val incomingInvitations: Events<IncomingInvitation> get() = reception.incomingInvitations.events
 
     /** The calls that have not ended, the oldest first. It has incoming calls only while [incoming] is subscribed. */
@@ -124,7 +127,8 @@ public class Client(
 
     /**
      * Says that the app is in the background. The client closes its connection without a logout as soon as no call and
-     * no request needs it. It connects again for [expect] and for requests of the app, until those are done.
+     * no request needs it. It connects again for [expect] and for requests of the app, and stays connected until those
+     * are done.
      */
     public fun suspend(): Unit = loop.call(session::suspend)
 
@@ -140,7 +144,7 @@ public class Client(
      *
      * @param content a text for the callee, at most 8,192 bytes of UTF-8.
      * @param channelId the name of the media channel, at most 64 bytes. Nodes do not interpret it.
-     * @param expireMs how long it may ring, from 1,000 to 600,000. With 0 the node decides, by default on 60 s.
+     * @param expireMs how long it may ring, from 1,000 to 600,000. With 0 the node's default applies, normally 60 s.
      * @param noResponseMs the time for a device of the callee to show it, in the same way. The node's default is 30 s.
      */
     @JvmOverloads
@@ -155,7 +159,7 @@ public class Client(
         phone.call(setOf(callee)) { listOf(send(callee, terms)) }.call
     }
 
-    /** Calls a team. The first member who accepts takes the call. Duplicates and the own user are left out. */
+    /** Calls a team. The first member who accepts takes the call. Duplicates and the client's own user are left out. */
     @JvmOverloads
     public fun call(
         callees: Collection<String>,
@@ -195,8 +199,8 @@ public class Client(
         loop.call { GroupInvitation(sendAll(callees, Terms(content, channelId, expireMs, noResponseMs), open)) }
 
     /**
-     * While the result is subscribed, two invitations that cross become one. The invitation of the user whose id sorts
-     * first goes on, and the other user's client gets the event. A [Call] does this by itself.
+     * While the result is subscribed, two invitations that cross are merged into one. The invitation of the user whose
+     * id sorts first goes on, and the other user's client gets the event. A [Call] does this by itself.
      */
     public fun joinCrossing(): Events<Joined> = crossing.joined.events
 
@@ -271,13 +275,13 @@ public class Client(
     public fun setDoNotDisturbAsync(ms: Long, response: String = ""): CompletableFuture<Unit> =
         loop.future { setDoNotDisturb(ms, response) }
 
-    /** Returns the user's do not disturb, or null if it is off. */
+    /** Returns the user's do-not-disturb, or null if it is off. */
     @JvmSynthetic
     public suspend fun doNotDisturb(): DoNotDisturb? = queries.doNotDisturb(null)
 
     public fun doNotDisturbAsync(): CompletableFuture<DoNotDisturb?> = loop.future { doNotDisturb() }
 
-    /** Returns which users are online, with null where the node does not know or may not tell. */
+    /** Returns which users are online, with null where the node does not know or is not allowed to tell. */
     @JvmSynthetic
     public suspend fun online(users: Collection<String>): Map<String, Boolean?> = queries.online(users.toList())
 

@@ -27,11 +27,14 @@ public enum class InvitationState {
     FAILED,
 }
 
-/** One attempt to start a call, from the send to its outcome. Nothing follows the accept; a [Call] goes on. */
+/**
+ * One attempt to start a call, from the send to its outcome. Nothing follows the accept. For messages and a hang-up,
+ * use a [Call].
+ */
 public sealed class Invitation(internal val record: Record) {
     internal val loop = record.session.loop
 
-    /** Empty until the node has taken an outgoing invitation. */
+    /** Empty until the node has accepted the Send of an outgoing invitation. */
     public val id: String get() = loop.read { record.id }
 
     /** The id as a UUID, which pushes and the API have as `call_uuid`. Null while [id] is empty. */
@@ -95,7 +98,10 @@ public class IncomingInvitation internal constructor(record: Record) : Invitatio
         return loop.call { record.session.invitations.reply(record, accept = true, response) }
     }
 
-    /** Refuses in the same way. A response that is too long is cut, and broken characters are replaced. */
+    /**
+     * Asks to refuse, or returns false if the invitation is already answered or over. A response that is too long is
+     * cut, and broken characters are replaced.
+     */
     @JvmOverloads
     public fun refuse(response: String = ""): Boolean =
         loop.call { record.session.invitations.reply(record, accept = false, repairText(response, MAX_TEXT_BYTES)) }
@@ -109,8 +115,8 @@ public class GroupInvitation internal constructor(private val group: Group) {
     public val invitations: List<OutgoingInvitation> get() = loop.read { group.members.map(::outgoing) }
 
     /**
-     * Accepting or accepted once a user has accepted. Before that it is ringing if it rings anywhere. If nobody has
-     * accepted, it ends with the state of the last invitation that has ended.
+     * The state of the group. It is accepting or accepted once a user has accepted. Before that it is ringing if any
+     * device rings. If nobody accepts, the final state is the state of the last invitation that has ended.
      */
     public val state: StateFlow<InvitationState> get() = group.shown.flow
 

@@ -41,7 +41,7 @@ public enum class Reason {
     UNKNOWN,
     ;
 
-    /** Whether another device or another member of a team has answered, so that it is no missed call. */
+    /** Whether another device or another member of a team has answered, so that the call does not count as missed. */
     public val isElsewhere: Boolean get() = this == ANSWERED_ELSEWHERE || this == REJECTED_ELSEWHERE
 }
 
@@ -67,7 +67,7 @@ public enum class FailureCode {
  * How a call has ended.
  *
  * @property text what was passed to [Call.hangUp].
- * @property talkMs the time from the answer to the end, without a last absence of a device.
+ * @property talkMs the time from the answer to the end, not counting a final period in which a device was disconnected.
  */
 public data class CallEnd(val reason: Reason, val by: By, val text: String = "", val talkMs: Long = 0) {
     /** With [NOT_ACCEPTED], [Call.outcome] has the details. [UNKNOWN] is a reason of a newer node. */

@@ -27,7 +27,9 @@ public class Platform @JvmOverloads constructor(
 
 internal val defaultNetwork: OkHttpNetwork by lazy { OkHttpNetwork(OkHttpClient()) }
 
-/** The time of a client. A client learns that the device has slept when [elapsedMs] gains on [uptimeMs]. */
+/**
+ * The time of a client. A client learns that the device has slept when [elapsedMs] advances further than [uptimeMs].
+ */
 public interface Clock {
     /** Milliseconds on the monotonic clock of [schedule], which may stop while the device sleeps. */
     public fun uptimeMs(): Long
@@ -44,7 +46,7 @@ public interface Clock {
     public companion object {
         /**
          * Returns the clock of this device. On Android pass `SystemClock::elapsedRealtime`. The default is the wall
-         * clock, with which a client takes a clock that is set forward for sleep.
+         * clock. With that default, a client mistakes a forward change of the clock for sleep.
          */
         @JvmStatic
         @JvmOverloads

@@ -72,7 +72,10 @@ public class Push private constructor(data: Map<String, String>) {
     public fun declineAsync(response: String = "", platform: Platform = Platform()): CompletableFuture<Boolean> =
         post(declineUrl, repairText(response, MAX_TEXT_BYTES), platform)
 
-    /** Removes the registration that this push was sent to, in the same way. Use it if its user has signed out. */
+    /**
+     * Removes the registration that this push was sent to, with one HTTP request like [decline]. Use it if its user has
+     * signed out.
+     */
     @JvmSynthetic
     public suspend fun unregister(platform: Platform = Platform()): Boolean =
         unregisterAsync(platform).thenApply { it }.await()

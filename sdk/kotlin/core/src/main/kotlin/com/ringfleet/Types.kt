@@ -47,7 +47,7 @@ public data class TurnedAway(val id: String, val peer: String, val content: Stri
 /** Two invitations have crossed. The client has canceled [own], and [incoming] is accepted. */
 public data class Joined(val incoming: IncomingInvitation, val own: OutgoingInvitation)
 
-/** The user's do not disturb, while it is on. Callers get the [response]. */
+/** The user's do-not-disturb, while it is on. Callers get the [response]. */
 public data class DoNotDisturb(val remainingMs: Long, val response: String)
 
 /** A call to the user that has ended without an answer. [endedAtMs] is in milliseconds since 1970. */

@@ -18,7 +18,10 @@ internal class Backoff(private val timers: Timers) {
         connectedAt = timers.now
     }
 
-    /** With [spread] the node has asked for a random part of [retryAfterMs], so that its clients move one by one. */
+    /**
+     * Schedules the next attempt after a failure. If [spread] is set, the client waits for a random part of
+     * [retryAfterMs], because the node wants its clients to move one by one.
+     */
     fun failed(wasConnected: Boolean, retryAfterMs: Long, spread: Boolean) {
         if (wasConnected && timers.now >= connectedAt + STABLE_MS) maxWaitMs = FIRST_WAIT_MS
         retryAt = timers.wakeAfter(if (spread) jitter(retryAfterMs) else retryAfterMs + jitter(maxWaitMs))

@@ -19,11 +19,14 @@ internal class Countdown(private val clock: Clock, ms: Long, private val respons
     }
 }
 
-/** The busy state of one session. It is part of each Login, because nodes forget it with the login. */
+/** The busy state of one session. It is part of each Login, because nodes forget it when the login ends. */
 internal class Busy(private val session: Session) : SessionPart {
     private var setting: Countdown? = null
 
-    /** A Login is not enough for a new setting: only the frame frees the user from an earlier program's setting. */
+    /**
+     * Whether the setting must still be sent as a Busy frame. A Login is not enough, because only that frame clears the
+     * busy state that an earlier program has set.
+     */
     private var unsent = false
 
     override val isActive: Boolean get() = false

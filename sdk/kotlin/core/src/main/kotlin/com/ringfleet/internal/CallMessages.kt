@@ -4,7 +4,9 @@ import com.ringfleet.Message
 
 /** The messages of one call in both directions, between its streams and the app. */
 internal class CallMessages(private val session: Session, private val limits: MessageLimits, isCaller: Boolean) {
-    /** A message that waits for a subscriber. It has no stream if a subscriber has given it back. */
+    /**
+     * A message that waits for a subscriber. Its stream is null if a subscriber has returned the message undelivered.
+     */
     private class Received(val message: Message, val stream: Stream?) {
         val payload = Payload(message.text)
     }
@@ -60,13 +62,13 @@ internal class CallMessages(private val session: Session, private val limits: Me
         sendFrame(leg, stream, "ack" to stream.received)
     }
 
-    /** From now on only one stream matters. */
+    /** Called when the call is answered. From then on only the stream of the device in the call matters. */
     fun answered(leg: Leg) {
         if (leg.record.isCaller) outbox.keepThrough = outbox.lastSeq
         inbox.retainAll { it.stream == null || it.stream === leg.peerStream }
     }
 
-    /** The call goes on as the callee of another invitation. */
+    /** Called when the call has joined a crossing call, and continues as the callee of that invitation. */
     fun joined() {
         outbox.keepThrough = 0
     }

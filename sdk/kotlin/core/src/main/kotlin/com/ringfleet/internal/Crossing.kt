@@ -6,14 +6,14 @@ import com.ringfleet.Joined
 import com.ringfleet.OutgoingInvitation
 
 /**
- * Makes one call of two when two users call each other (docs/protocol.md, "Calls that cross"). Calls are always joined,
- * and plain invitations only while the app subscribes to [joined].
+ * Merges two calls into one when two users call each other (docs/protocol.md, "Calls that cross"). Calls are always
+ * joined, and plain invitations only while the app subscribes to [joined].
  */
 internal class Crossing(private val session: Session) {
     private val loop = session.loop
     private val invitations = session.invitations
 
-    /** The incoming invitations for which this side is giving up its own. */
+    /** The incoming invitations for which this side is canceling its own crossing invitation. */
     private val joins = mutableMapOf<Record, Promise<Unit>>()
 
     val joined: Emitter<Joined> = Emitter(loop, replay = { emptyList<Joined>().also { loop.later(::invited) } })
@@ -73,7 +73,10 @@ internal class Crossing(private val session: Session) {
     }
 
     private companion object {
-        /** How long an invitation that crosses an own one is not shown: the other side may be about to cancel it. */
+        /**
+         * How long an incoming invitation stays hidden if it crosses an outgoing one, because the other side may be
+         * about to cancel it.
+         */
         const val WAIT_MS = 2_000L
     }
 }

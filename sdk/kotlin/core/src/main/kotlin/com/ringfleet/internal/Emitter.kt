@@ -55,7 +55,7 @@ internal class Emitter<T : Any>(
 
     val hasSubscribers: Boolean get() = subscribers.isNotEmpty()
 
-    /** Whether the subscribers keep up. What a peer can send is not acknowledged while they do not. */
+    /** Whether the subscribers keep up. While they do not, the client does not acknowledge messages from peers. */
     val hasRoom: Boolean get() = subscribers.all { it.queue.size < MAX_BACKLOG_MESSAGES }
 
     fun emit(value: T) = subscribers.forEach { it.add(value) }

@@ -7,7 +7,7 @@ import com.ringfleet.Outcome
 internal class Group(val session: Session, val isOpen: Boolean, private val invite: (String, Group) -> Record) {
     val id = randomKey()
 
-    /** The newest invitation of each user, in the order in which they were added. */
+    /** The newest invitation of each user, in the order in which the users were added. */
     var members = emptyList<Record>()
         private set
     var accepted: Record? = null
@@ -33,7 +33,10 @@ internal class Group(val session: Session, val isOpen: Boolean, private val invi
         return record
     }
 
-    /** This device has confirmed an accept. A canceled invitation cannot be accepted, so at most one member's is. */
+    /**
+     * Called when this device has confirmed an accept. It cancels the other invitations. A canceled invitation cannot
+     * be accepted, so at most one member takes the call.
+     */
     fun confirmed(record: Record) {
         if (isOpen) return
         members.filter {

@@ -22,7 +22,7 @@ internal class Invitations(private val session: Session) {
     private val timers = session.timers
     private val requests = Requests(session)
 
-    /** These offers are not reported, because nothing rings yet. */
+    /** The offers that wait for a listener. They are not reported, because nothing rings yet. */
     private val waitingOffers = LinkedHashMap<String, WaitingOffer>()
     val records = Records(session)
     lateinit var listener: Listener
@@ -136,8 +136,8 @@ internal class Invitations(private val session: Session) {
     }
 
     /**
-     * There is no connection, and the last frame came at [heardAt]. Counts the sleep that was marked and ends what is
-     * over because of it, so that nothing rings here, and nothing is sent again to ring elsewhere.
+     * There is no connection, and the last frame came at [heardAt]. Applies the suspected sleep, and ends the
+     * invitations that expired during it, so that they neither ring here nor are resent to ring elsewhere.
      */
     fun disconnected(heardAt: Long) {
         waitingOffers.clear() // the node offers again what still rings
@@ -156,9 +156,9 @@ internal class Invitations(private val session: Session) {
     }
 
     /**
-     * Ends all live invitations on this side, because the node no longer can. Outgoing ones are canceled with
-     * [reason]. Without a reason the session goes on, and the outcomes are unknown. The invitation of a push ends only
-     * with a logout, because it may ring before there is a session.
+     * Ends all live invitations on this side, because the node no longer can. Outgoing ones are canceled with [reason].
+     * If no reason is given, the session continues, and the outcomes are unknown. An invitation that only a push has
+     * announced ends only with a logout, because it may ring before there is a session.
      */
     fun endAll(reason: String? = null) {
         for (record in records.live.filter { it.expected == null || reason == "CALLER_LOGGED_OUT" }) {
@@ -226,7 +226,9 @@ internal class Invitations(private val session: Session) {
         }
     }
 
-    /** An unanswered Send may be this invitation. Without one, an earlier program has sent it. */
+    /**
+     * An unanswered Send may have created this invitation. If there is no such Send, an earlier run of the app sent it.
+     */
     private fun receiveUnknownLocal(view: View) {
         val sends = requests.firstSends
         sends.forEach { it.repeat(minGapMs = MIN_RESEND_MS) }
@@ -244,7 +246,7 @@ internal class Invitations(private val session: Session) {
         }
         val record = Record(session, Machine(isCaller = false), view.caller, view.content, view.channelId)
         if (!view.isOffer) {
-            // It was never shown here, and after this report it must not be.
+            // The invitation was never shown here, and must not be shown after this report.
             session.report(record.machine.update(view).report)
             endUnshown(view) { end, reason, code -> record.machine.endHere(end, code, reason) }
             record.show()
@@ -332,7 +334,10 @@ internal class Invitations(private val session: Session) {
         const val MIN_RESEND_MS = 250L
         const val RECOVERY_MS = 5_000
 
-        /** A program that has heard nothing for this long before it gives up its connection was paused. */
+        /**
+         * If the client received nothing for this long before it gave up its connection, it assumes that the system had
+         * paused the app.
+         */
         const val PAUSED_MS = 60_000
     }
 }

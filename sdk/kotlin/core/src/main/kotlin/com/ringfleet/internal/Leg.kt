@@ -3,7 +3,7 @@ package com.ringfleet.internal
 import com.ringfleet.InvitationState
 import com.ringfleet.PeerState
 
-/** How long the device's own hang-up waits for the node's view. */
+/** How long the device waits for the node's view after it has hung up. */
 internal const val HANG_UP_WAIT_MS = 1_000L
 
 /** The message CallEnd. [by] is the name of a side, or empty for the back end. */
@@ -28,26 +28,29 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
     private val legId = randomId()
     private val now: Long get() = record.session.timers.now
 
-    /** The one device of the other side. A caller has none until the answer. */
+    /** The other side's device. For a caller it is not set until the call is answered. */
     private var peerDevice = ""
     private var peerUnsupported = false
     private var busy = false
     private var answeredAt: Long? = null
 
-    /** An end that came before the invitation had ended: the app's hang-up, or the end in a view. */
+    /**
+     * An end that arrived while the invitation was still live. It is the app's hang-up, or the end that a view has
+     * reported.
+     */
     private var earlyEnd: LegEnd? = null
 
-    /** Until when the device's own hang-up waits for a view. */
+    /** After this device hangs up, it waits for the node's view until this time. */
     private var waitUntil: Long? = null
 
-    /** The call grace of the last node that has got the leg, or 0. */
+    /** The call grace of the last node to which the leg was sent, or 0 if it was never sent. */
     private var graceMs = 0L
 
-    /** Since when the leg cannot be sent, and when it ends because of that. */
+    /** The time since which the leg cannot be sent to a node, and the time at which it ends as lost for that reason. */
     private var awayAt: Long? = null
     private var lostAt = NEVER
 
-    /** The node lacks the current state. */
+    /** The leg has changed since it was last sent to the node. */
     var changed = false
 
     /** The id of the invitation. It is empty, and the leg is not sent, until the node knows the invitation. */
@@ -146,7 +149,7 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
         if (end == null) setEnd(ownEnd("LOGGED_OUT", awayAt ?: now))
     }
 
-    /** Applies the time limits that have passed, and returns the next one. */
+    /** Applies the time limits that have passed, and returns the next deadline. */
     fun advance(): Long {
         if (end == null) {
             if (!isAnswered) return NEVER
@@ -158,7 +161,7 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
         return waitUntil ?: if (settled) NEVER else endedAt + LINGER_MS
     }
 
-    /** Returns the frame that is due, if any, for a node with this call grace. */
+    /** Returns the frame that must be sent now, if any. [nodeGraceMs] is the call grace of the connected node. */
     fun takeFrame(nodeGraceMs: Long): Json? {
         if (!changed || id.isEmpty() || settled) return null
         changed = false
@@ -192,7 +195,7 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
         val device = peer.string("device")
         if (!record.isCaller && peerDevice.isEmpty()) peerDevice = device
         if (peerDevice.isNotEmpty() && device != peerDevice) return
-        // An app that is started again while it rings has a new leg, which needs all messages.
+        // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
         val stream = streams[device]?.takeIf { it.legId == peer.uint32("legId") } ?: Stream(peer.uint32("legId"))
         if (device in streams || streams.size < MAX_STREAMS) streams[device] = stream
         stream.connected = peer.boolean("connected")
@@ -221,10 +224,10 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
     }
 
     private companion object {
-        /** How long a leg that has ended is reported at most. */
+        /** The maximum time for which an ended leg is reported. */
         const val LINGER_MS = 300_000
 
-        /** Bounds the streams if ever new devices of the callee appear. */
+        /** Limits the number of streams, in case new devices of the callee keep appearing. */
         const val MAX_STREAMS = 64
     }
 }

@@ -16,14 +16,20 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     var legs = records.map(::newLeg)
         private set
 
-    /** The legs that are still reported. After a join it also has the earlier legs. */
+    /**
+     * The legs that are still reported. After this call has joined a crossing call, that includes the legs of its
+     * canceled invitations.
+     */
     private val openLegs = legs.toMutableList()
 
-    /** The leg with the user who accepts, and the first leg until then. */
+    /** The leg of the user who has accepted. Until a user accepts, it is the first leg. */
     var main = legs.first()
         private set
 
-    /** How many joins are undecided. Meanwhile the call does not end with its invitations. */
+    /**
+     * The number of crossing calls that this call may still join. While it is positive, the call does not end with its
+     * invitations.
+     */
     private var holds = 0
     private var hungUp = false
     private var shownProperties: List<Any?>? = null

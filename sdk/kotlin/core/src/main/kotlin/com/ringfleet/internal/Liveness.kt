@@ -12,7 +12,7 @@ internal class Liveness(private val timers: Timers, private val sendPing: (numbe
     /** The longest recent round trip. It rises at once, and falls by an eighth with each ping. */
     private var roundTripMs = 0L
 
-    /** How many connections in a row were given up for their silence. Each doubles the wait for an answer. */
+    /** How many connections in a row were given up because they were silent. Each doubles the wait for an answer. */
     private var silences = 0
     private var idleMs = IDLE_SILENCE_MS
     private var welcomedAt = 0L
@@ -24,7 +24,7 @@ internal class Liveness(private val timers: Timers, private val sendPing: (numbe
     var heardAt = timers.now
         private set
 
-    /** When a program that was not paused has noticed the loss of the connection at the latest. */
+    /** The latest time by which the client has noticed the loss of the connection, if the program was not paused. */
     val lossNoticedBy: Long get() = heardAt + idleMs + MAX_WAIT_MS
 
     val isProbing: Boolean get() = ping?.isProbe == true

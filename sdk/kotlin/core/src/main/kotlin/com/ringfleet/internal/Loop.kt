@@ -22,15 +22,17 @@ import kotlinx.coroutines.future.future
 /**
  * The lock of one client. All state in this package is read and changed in *steps*, which hold it.
  *
- * A step never runs code of the app. What the app is told is queued with [publish] and runs without the lock, so a slow
- * listener cannot delay a report.
+ * A step never runs code of the app. Notifications for the app are queued with [publish] and run without the lock, so a
+ * slow listener cannot delay a report.
  */
 internal class Loop(val platform: Platform) {
     private val lock = ReentrantLock()
     private val deferred = ArrayDeque<() -> Unit>()
     private val publications = SerialQueue(platform.executor)
 
-    /** Runs the app's listeners. It is separate from the publications, so that a listener may wait for a future. */
+    /**
+     * Runs the app's listeners. It is separate from the queue of [publish], so that a listener may wait for a future.
+     */
     val listeners: Executor = SerialQueue(platform.listenerExecutor)
 
     val scope = CoroutineScope(SupervisorJob() + platform.executor.asCoroutineDispatcher())

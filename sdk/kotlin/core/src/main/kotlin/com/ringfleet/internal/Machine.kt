@@ -14,9 +14,9 @@ internal enum class RequestKind {
 internal data class Output(
     /** The invitation has begun to ring, or has ended. */
     val event: Boolean = false,
-    /** It is sent once. If it is lost, the node repeats its view. */
+    /** A report that is sent once. If it is lost, the node repeats its view. */
     val report: Json? = null,
-    /** It is repeated until it is answered. */
+    /** A request that is repeated until it is answered. */
     val request: RequestKind? = null,
     /** The step breaks a rule and has changed nothing. */
     val error: String? = null,
@@ -82,7 +82,7 @@ internal data class Machine(
         return Output(request = RequestKind.SEND)
     }
 
-    /** Without an id the Cancel waits for the answer to the Send. */
+    /** If the invitation has no id yet, the Cancel waits for the answer to the Send. */
     fun cancel(): Output {
         if (hasEnded || confirmed.isNotEmpty()) return Output(error = "ALREADY_END")
         if (phase == Phase.IDLE && !sending) return Output(error = "NOT_STARTED")

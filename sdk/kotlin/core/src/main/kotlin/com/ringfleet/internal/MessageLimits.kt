@@ -5,7 +5,10 @@ import com.ringfleet.RingfleetException
 internal const val MAX_BACKLOG_MESSAGES = 512
 private const val MAX_BACKLOG_BYTES = 262_144
 
-/** A text with its size as nodes count it: UTF-8, and 6 bytes for a control character that JSON writes so. */
+/**
+ * A text with its size as nodes count it: UTF-8 bytes, with 6 bytes for each control character that JSON must escape
+ * with a number.
+ */
 internal class Payload(val text: String) {
     val bytes = text.sumOf { if (it < ' ' && it !in "\t\n\r") ESCAPED_BYTES else utf8Bytes(it) }
 
@@ -37,7 +40,7 @@ internal class MessageLimits(private val session: Session) {
     private val admitted = Bucket(framesPerSecond = 50, burst = 1_000)
     private val transmitted = Bucket(framesPerSecond = 80, burst = 2_000)
 
-    /** Throws unless nodes carry this text. */
+    /** Throws unless nodes accept this text. */
     fun check(text: String): Payload {
         val max = session.lastWelcome.maxMessageBytes
         val payload = Payload(text)

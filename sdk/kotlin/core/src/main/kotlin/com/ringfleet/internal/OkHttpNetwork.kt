@@ -20,7 +20,7 @@ import okhttp3.WebSocketListener
 internal class OkHttpNetwork(base: OkHttpClient) :
     Transport,
     Http {
-    // A WebSocket occupies a place of its dispatcher while it is open, so the app's dispatcher is not used.
+    // An open WebSocket occupies a slot in its dispatcher, so the app's dispatcher is not used.
     private val client = base.newBuilder().dispatcher(dispatcher).followRedirects(false).build()
 
     override fun open(url: String, listener: Transport.Listener): Transport.Socket {

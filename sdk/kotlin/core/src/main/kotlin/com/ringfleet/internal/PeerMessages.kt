@@ -22,10 +22,13 @@ internal class PeerMessages(private val session: Session, private val limits: Me
     private val stream = randomId()
     private var lastSeq = 0L
 
-    /** The messages for each user. Only the first one is under way. */
+    /** The messages for each user. Only the first message of a queue is in flight. */
     private val queues = LinkedHashMap<String, ArrayDeque<Outgoing>>()
 
-    /** The last number that was handed over, by sender and stream. The most recent sender is last. */
+    /**
+     * The sequence number of the last message that was handed to the app, by sender and stream. The most recent sender
+     * is last.
+     */
     private val lastReceived = LinkedHashMap<Pair<String, Long>, Long>()
 
     val emitter = Emitter<Message>(session.loop)

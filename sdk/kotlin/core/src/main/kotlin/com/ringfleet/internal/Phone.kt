@@ -43,8 +43,9 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
 
     /**
      * Holds back an invitation that arrives during a call, and declines it if the call goes on. The node refuses
-     * invitations to a busy user, so the call may be over: after a reconnect a device gets offers before it learns the
-     * end. Returns null if there is no such call.
+     * invitations to a busy user without offering them, so an offer suggests that the call is already over. The device
+     * may not know that yet, because after a reconnect it gets offers before it learns that the call has ended. Returns
+     * null if the user is not in a call.
      */
     fun holdDuringCall(incoming: Record): Promise<Unit>? {
         val engaged = all.filter { it.isEngaged }
@@ -74,7 +75,8 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
             call.update()
         }
         withLeg(frame.child("callMessage"), LiveCall::receiveMessage)
-        // The stream's timer repeats a message that was rejected. But the node may also lack the leg.
+        // The stream's timer repeats a message that was rejected. But NOT_FOUND may also mean that the node lacks the
+        // leg.
         withLeg(frame.child("messageError")?.takeIf { it.enumName("error") == "NOT_FOUND" }) { call, _, _ ->
             call.changeLegs { it.changed = true }
         }

@@ -63,7 +63,7 @@ internal class Queries(private val session: Session) : SessionPart {
         return RecentCalls(answer.children("calls").map(::pastCallOf), answer.string("nextPageToken").ifEmpty { null })
     }
 
-    /** Returns the user's do not disturb, after it has set it if there is a [setting]. */
+    /** Returns the user's do-not-disturb. If a [setting] is given, it is applied first. */
     suspend fun doNotDisturb(setting: Countdown?): DoNotDisturb? {
         val answer = ask("doNotDisturb", doNotDisturb) { Json.of("set" to setting?.toJson()) }
         return DoNotDisturb(answer.uint32("remainingMs"), answer.string("response")).takeIf { it.remainingMs > 0 }

@@ -8,7 +8,7 @@ import com.ringfleet.Outcome
 import com.ringfleet.OutgoingInvitation
 import com.ringfleet.Reason
 
-/** What a caller chooses for an invitation. A timer of 0 is the deployment's. */
+/** What a caller chooses for an invitation. A timer of 0 selects the deployment's default. */
 internal class Terms(val content: String, val channelId: String, val expireMs: Long, val noResponseMs: Long) {
     init {
         checkText("content", content, MAX_TEXT_BYTES)
@@ -32,7 +32,7 @@ internal class Record(
     val session: Session,
     val machine: Machine,
     val peer: String,
-    /** A push may lack the content. Then the first view brings it. */
+    /** A push may lack the content. In that case the first view supplies it. */
     var content: String,
     val channelId: String,
     /** The body of the Send. A callee has none. */
@@ -52,14 +52,17 @@ internal class Record(
     /** The device has slept past [sendUntil]. */
     var overdue = false
 
-    /** For how long the device may have slept, until a probe shows whether it did. */
+    /**
+     * The length of a suspected sleep of the device. It is kept until a probe shows whether the device has really
+     * slept.
+     */
     var sleptMs = 0L
 
     /** NOT_FOUND is not final before this time, because the node has asked for the invitation and is restoring it. */
     var recoveringUntil = Long.MIN_VALUE
     var calleeOffline = false
 
-    /** The Cancel says that the call was answered elsewhere, so it is no missed call. */
+    /** The Cancel says that the call was answered elsewhere, so it does not count as missed. */
     var superseded = false
 
     /** Set while only a push has announced the invitation. Meanwhile nothing about it is sent on the connection. */
@@ -87,13 +90,16 @@ internal class Record(
     /** Whether it is an incoming invitation that the user has not answered. */
     val isRinging: Boolean get() = !isCaller && state == InvitationState.RINGING
 
-    /** The time until the deadline as the protocol has it: 0 if it is unknown, and 1 if it is over. */
+    /** The time until the deadline, in the protocol's form: 0 if it is unknown, and 1 if it is over. */
     private val remainingMs: Long
         get() = if (deadline == NEVER) 0 else (deadline - session.timers.now).coerceIn(1, MAX_TIMER_MS)
 
     fun fullReport(): Json? = if (expected == null) machine.fullReport(remainingMs) else null
 
-    /** A node gives a Send without a state its whole time again, so an overdue Send says that its time is over. */
+    /**
+     * If a repeated Send has no state, the node restarts its timer. To prevent that, an overdue Send states that its
+     * time has run out.
+     */
     fun resumed(): Json = when {
         overdue && machine.phase == Phase.IDLE -> machine.copy(phase = Phase.SENT).resumed(1)
         else -> machine.resumed(remainingMs)
@@ -109,7 +115,7 @@ internal class Record(
         }
     }
 
-    /** Moves all times back by the sleep that was marked, and returns that sleep. */
+    /** Moves all deadlines earlier by the length of the suspected sleep, and returns that length. */
     fun countSleep(): Long = sleptMs.also {
         sleptMs = 0
         if (deadline != NEVER) deadline -= it

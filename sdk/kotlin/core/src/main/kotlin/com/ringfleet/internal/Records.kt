@@ -86,7 +86,7 @@ internal class Records(private val session: Session) {
     }
 
     private fun sendReports(count: Int) {
-        // The word "sent" belongs only in a Login.
+        // The report "sent" may be used only in a Login.
         unreported.take(count).mapNotNull(Record::fullReport).filter { "sent" !in it.fields }.forEach(session::report)
         unreported = unreported.drop(count)
         reportAt = if (unreported.isEmpty()) NEVER else timers.wakeAfter(SECOND_MS)
@@ -97,7 +97,7 @@ internal class Records(private val session: Session) {
     }
 
     companion object {
-        /** Protects against a faulty node. The limits of a user are the node's. */
+        /** Protects against a faulty node. The node enforces the limits of a user. */
         const val MAX_LIVE = 10_000
         private const val MAX_SETTLED = 256
         private const val MAX_LOGIN_WORDS = 1_000

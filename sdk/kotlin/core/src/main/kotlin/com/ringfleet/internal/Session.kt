@@ -19,10 +19,13 @@ internal interface SessionPart {
     /** A tick follows. */
     fun welcomed(welcome: Welcome)
 
-    /** Called, perhaps repeatedly, while there is no connection. The device has slept since the last call. */
+    /**
+     * Called, perhaps repeatedly, while there is no connection. [sleptMs] is how long the device has slept since the
+     * last call.
+     */
     fun disconnected(since: Long, sleptMs: Long) = Unit
 
-    /** Does what is due, and asks [Timers] for a tick for the rest. */
+    /** Does the work that is due, and asks [Timers] for a tick when the remaining work will be due. */
     fun tick() = Unit
 
     /** The session has ended, and so have its invitations. */
@@ -68,7 +71,10 @@ internal class Session(
     /** The app has called `suspend`. */
     private var inBackground = false
 
-    /** The sleep that the parts have not been told of. With a connection, a probe is finding out whether it matters. */
+    /**
+     * The length of a suspected sleep that the parts have not been told of. If there is a connection, a probe is
+     * checking whether it has survived.
+     */
     private var sleptMs = 0L
     private var attemptUntil = NEVER
     private var logoutUntil = NEVER
@@ -147,7 +153,10 @@ internal class Session(
         }
     }
 
-    /** Looks for sleep. If the connection has outlasted it, it does not matter (docs/protocol.md, "Sleep"). */
+    /**
+     * Checks whether the device has slept. A sleep does not matter if the connection has survived it (docs/protocol.md,
+     * "Sleep").
+     */
     fun checkSleep() {
         if (!markSleep()) return
         if (welcome != null) return liveness.probe()
@@ -333,7 +342,7 @@ internal class Session(
         if (probed) reconnect()
     }
 
-    /** Does what follows from the state as a whole, whichever step has changed it. */
+    /** Runs after each step, and takes the actions that follow from the session's state as a whole. */
     private fun afterStep() {
         val records = invitations.records
         if (records.live.isNotEmpty()) timers.wakeAfter(SECOND_MS) // to notice sleep
@@ -361,7 +370,7 @@ internal class Session(
         const val ATTEMPT_MS = 10_000L
         const val LOGOUT_MS = 10_000L
 
-        /** An attempt that is older is replaced when the app asks for a reconnect. */
+        /** An attempt that is older than this is replaced when the app asks for a reconnect. */
         const val STALE_ATTEMPT_MS = 1_000
         const val LOGIN_SLACK_BYTES = 256
     }

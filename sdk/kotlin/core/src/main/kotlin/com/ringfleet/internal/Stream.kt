@@ -1,13 +1,16 @@
 package com.ringfleet.internal
 
-/** The messages that the app has sent in one call. All streams of the call share their numbers, which start at 1. */
+/**
+ * The messages that the app has sent in one call. A message has the same sequence number in all streams of the call.
+ * The numbers start at 1.
+ */
 internal class Outbox(isCaller: Boolean) {
     private val payloads = ArrayDeque<Payload>()
     private var dropped = 0L
 
     /**
-     * Messages are dropped only when a higher number than this is acknowledged, because until then a new leg may need
-     * them all. A caller keeps everything while its invitation rings.
+     * No message is dropped until a number higher than this one is acknowledged, because until then a new leg may need
+     * all messages. A caller keeps everything while its invitation rings.
      */
     var keepThrough = if (isCaller) Long.MAX_VALUE else 0
 
@@ -30,7 +33,7 @@ internal class Outbox(isCaller: Boolean) {
 
 /** The exchange of messages with one leg of the other side (docs/protocol-calls.md, "Messages in a call"). */
 internal class Stream(val legId: Long) {
-    /** The last number that was sent. It goes back to [acked] for a repetition. */
+    /** The sequence number of the last message that was sent. It goes back to [acked] for a repetition. */
     private var sent = 0L
     private var waitMs = FIRST_WAIT_MS
 
@@ -41,10 +44,10 @@ internal class Stream(val legId: Long) {
             rewind(FIRST_WAIT_MS)
         }
 
-    /** The last number that was kept for the app. */
+    /** The sequence number of the last message that was accepted for the app. */
     var received = 0L
 
-    /** The last number that the other leg has acknowledged. */
+    /** The highest sequence number that the other leg has acknowledged. */
     var acked = 0L
         private set
     var repeatAt = NEVER

@@ -37,7 +37,10 @@ internal class Timers(private val loop: Loop, private val tick: () -> Unit) {
     /** Returns whether a time has come. If not, it asks for a tick at that time. */
     fun isDue(time: Long): Boolean = (time <= now).also { if (!it) wakeAt(time) }
 
-    /** Returns for how long the device has slept since the last call. Somebody may also have set the clock. */
+    /**
+     * Returns how long the device has slept since the last call. The result may instead come from a change of the
+     * clock.
+     */
     fun takeSleep(): Long {
         val before = sleepOffset
         sleepOffset = clock.elapsedMs() - now

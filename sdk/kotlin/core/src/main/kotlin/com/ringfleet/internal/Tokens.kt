@@ -61,7 +61,9 @@ internal class Tokens(private val session: Session, private val provider: TokenP
         renewals.clear()
     }
 
-    /** It also resolves if there is no connection, because the next Login asks for a token. */
+    /**
+     * Sends a new token. The promise also resolves if there is no connection, because the next Login asks for a token.
+     */
     private fun renew(token: String): Promise<Unit> {
         val answer = Promise<Unit>(loop)
         if (session.send("renew", Json.of("token" to token))) renewals.addLast(answer) else answer.resolve(Unit)

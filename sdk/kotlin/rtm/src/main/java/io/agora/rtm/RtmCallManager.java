@@ -1,8 +1,8 @@
 package io.agora.rtm;
 
 /**
- * Sends and answers invitations. A call that breaks a rule changes nothing, and fails with a code of
- * {@link RtmStatusCode.InvitationApiCallError}.
+ * Sends and answers invitations. A method call that breaks a rule changes nothing, and fails with a code of {@link
+ * RtmStatusCode.InvitationApiCallError}.
  */
 public abstract class RtmCallManager {
     /** An invitation that comes before the first listener waits for it. */
@@ -10,7 +10,10 @@ public abstract class RtmCallManager {
 
     public abstract LocalInvitation createLocalInvitation(String calleeId);
 
-    /** The callback comes when the node has taken or rejected the invitation. After a rejection it is idle again. */
+    /**
+     * The callback is called when the node has accepted or rejected the invitation. After a rejection the invitation is
+     * idle again.
+     */
     public abstract void sendLocalInvitation(LocalInvitation invitation, ResultCallback<Void> callback);
 
     public abstract void cancelLocalInvitation(LocalInvitation invitation, ResultCallback<Void> callback);

@@ -8,7 +8,7 @@ public abstract class RtmChannel {
 
     public abstract void join(ResultCallback<Void> callback);
 
-    /** It succeeds, so that code which cleans up goes on. */
+    /** This method succeeds, so that cleanup code continues. */
     public abstract void leave(ResultCallback<Void> callback);
 
     public abstract void sendMessage(RtmMessage message, ResultCallback<Void> callback);

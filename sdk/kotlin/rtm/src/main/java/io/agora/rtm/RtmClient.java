@@ -43,7 +43,7 @@ public abstract class RtmClient {
     /** A user whose state the node does not know counts as online, because an invitation may still arrive. */
     public abstract void queryPeersOnlineStatus(Set<String> peerIds, ResultCallback<Map<String, Boolean>> callback);
 
-    /** Subscribes to at most 512 users. The client asks every 5 s, so it misses shorter changes. */
+    /** Subscribes to at most 512 users. The client polls every 5 s, so it misses changes that last less than that. */
     public abstract void subscribePeersOnlineStatus(Set<String> peerIds, ResultCallback<Void> callback);
 
     public abstract void unsubscribePeersOnlineStatus(Set<String> peerIds, ResultCallback<Void> callback);

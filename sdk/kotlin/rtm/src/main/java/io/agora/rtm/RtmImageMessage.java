@@ -1,4 +1,4 @@
 package io.agora.rtm;
 
-/** It has no instances. It lets listeners compile that name it. */
+/** This type has no instances. It exists so that listeners that name it still compile. */
 public interface RtmImageMessage {}

@@ -75,7 +75,7 @@ internal class CallManagerImpl(private val callbacks: Callbacks, private val cli
     private fun act(callback: ResultCallback<Void?>?, block: suspend () -> Unit) =
         callbacks.command(callback, { ApiError.INVITATION_API_CALL_ERR_INVALID_ARGUMENT }, block)
 
-    /** Returns when a node has taken the invitation or it has ended. Its events follow the callback. */
+    /** Returns when a node has accepted the Send or it has ended. Its events follow the callback. */
     private suspend fun send(local: Local) {
         val sent = client()?.invite(local.calleeId, local.content, local.channelId)
         local.sent = sent
@@ -143,7 +143,7 @@ private class Local(private val callee: String) : LocalInvitation {
 
     @Volatile var sent: OutgoingInvitation? = null
 
-    /** It changes together with the events. */
+    /** The phase changes together with the events that the app gets. */
     @Volatile var phase = LocalState.LOCAL_INVITATION_STATE_IDLE
 
     override fun getCalleeId() = callee
@@ -200,7 +200,7 @@ private val liveStates =
 private val ringsAtPeer =
     setOf(InvitationState.RINGING, InvitationState.ACCEPTING, InvitationState.ACCEPTED, InvitationState.REFUSED)
 
-/** The failures with which an invitation was never sent. */
+/** The failures that mean that an invitation was never sent. */
 private val rejections: Map<FailureCode?, Int> = mapOf(
     FailureCode.INVALID_ARGUMENT to ApiError.INVITATION_API_CALL_ERR_INVALID_ARGUMENT,
     FailureCode.ALREADY_SENT to ApiError.INVITATION_API_CALL_ERR_ALREADY_SENT,

@@ -45,14 +45,14 @@ internal class Callbacks {
         }
     }
 
-    /** The same for a request without a result. */
+    /** Like [request], for a request without a result. */
     fun command(
         callback: ResultCallback<Void?>?,
         codeOf: (RingfleetException) -> Int = { 1 },
         block: suspend () -> Unit,
     ) = request(callback, codeOf) { block().let { null } }
 
-    /** Calls the app. Its exception is logged, and does not end a coroutine of this module. */
+    /** Calls the app. An exception of the app is logged, and does not end a coroutine of this module. */
     fun notify(block: () -> Unit) {
         logFailure("a callback", block)
     }

@@ -69,7 +69,7 @@ internal class PresenceSubscriptions(private val callbacks: Callbacks, private v
         const val USERS_PER_QUERY = 256
         const val INTERVAL_MS = 5_000L
 
-        /** The shortest pause between two rounds, so that subscribing in a loop stays below the node's rate. */
+        /** The shortest pause between two rounds, so that subscribing in a loop stays below the node's rate limit. */
         const val PAUSE_MS = 1_000L
         val userPattern = Regex("[ -~]{1,255}")
     }

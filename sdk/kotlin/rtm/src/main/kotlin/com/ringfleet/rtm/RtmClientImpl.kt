@@ -140,7 +140,7 @@ internal class RtmClientImpl(private val url: String, @Volatile private var list
         /** Set while a reconnect waits for the app's next token. */
         private var nextToken: CompletableDeferred<String>? = null
 
-        /** Whether the app has replaced [token] since the last connection, so that it is worth a try. */
+        /** Whether the app has replaced [token] since the last connection, so that the token is worth a try. */
         private var tokenIsFresh = false
 
         suspend fun login() {
