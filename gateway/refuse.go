@@ -21,7 +21,7 @@ import (
 
 const (
 	refusalTime  = 2 * time.Second // how long such a connection exists at most
-	maxRefusals  = 256             // concurrent such connections; further pages get the HTTP response
+	maxRefusals  = 256             // how many may exist at once; further pages get the HTTP response
 	maxRefusedIn = 256 << 10       // bytes that are read from such a client
 )
 

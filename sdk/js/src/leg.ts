@@ -45,7 +45,7 @@ export interface Leg {
   waitUntil: number;
   /** The node needs no more reports. */
   settled: boolean;
-  /** The leg has changed since it was last sent to the node. */
+  /** The leg must be sent again, because the node lacks its current state. */
   changed: boolean;
   /** The call grace of the last node to which the leg was sent, or 0 if it was never sent. */
   graceMs: number;

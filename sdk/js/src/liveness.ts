@@ -129,7 +129,7 @@ export function newLiveness({ now, wakeAt, due }: Clock, host: LivenessHost) {
         if (due(activeAt ? Math.max(heardAt, activeAt) + Time.ActiveSilence : heardAt + idle)) ping(1, pongTimeout());
         return;
       }
-      if (activeAt && !before) pongUntil = Math.min(pongUntil, now() + pongTimeout()); // the ping was that of an idle client
+      if (activeAt && !before) pongUntil = Math.min(pongUntil, now() + pongTimeout()); // that ping was sent while idle
       if (!due(pongUntil)) return;
       if (now() > pongUntil + Time.LateTimer && !extended) {
         extended = true;

@@ -74,7 +74,7 @@ export function expectPush(session: Session, push: Push): InvitationRecord {
       invitations.endExpected(c, State.Failed, "OUTCOME_FORGOTTEN");
     } else if (now() >= c.deadline!) invitations.endExpected(c, State.Failed, "EXPIRED");
     else {
-      if (session.state() === "disconnected") session.login().catch(() => undefined); // the `connection` event has it
+      if (session.state() === "disconnected") session.login().catch(() => undefined); // `connection` reports a failure
       void check();
       setTimeout(poll, Math.min(Time.Poll, c.deadline! - now()));
     }

@@ -75,9 +75,9 @@ export function connect(call: Call, connection: RTCPeerConnection, options: Conn
 
   const active = () => !stopped && connection.signalingState !== "closed";
 
-  // The callee begins by giving the turn away, and the caller by asking for it. One of these two messages may be lost
-  // to the negotiation, because the app's own listener may consume it before that side has called connect. In that case
-  // the other message starts the negotiation.
+  // The callee begins by giving the turn away, and the caller by asking for it. If the receiving side has not called
+  // connect yet, its app's own listener may consume one of these two messages. In that case the other message starts
+  // the negotiation.
   let queue = call.answered.then(({ outcome }) => {
     if (outcome !== "accepted") stopped = true;
     needsOffer = call.direction === "outgoing";

@@ -198,7 +198,7 @@ extension AgoraRtmInvitationApiCallErrorCode {
 }
 
 extension Invitation.Status {
-    /// The reason why no node has accepted the invitation. The old SDK reports a missing login to the delegate instead.
+    /// The reason why no node has accepted the send. The old SDK reports a missing login to the delegate instead.
     fileprivate var refusal: AgoraRtmInvitationApiCallErrorCode? {
         guard invitationID == nil, case .failed(let error, nil)? = outcome, error.code != .notLoggedIn else {
             return nil

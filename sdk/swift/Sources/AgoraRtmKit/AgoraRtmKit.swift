@@ -22,8 +22,7 @@ public final class AgoraRtmKit: NSObject, @unchecked Sendable {
     private var state = AgoraRtmConnectionState.disconnected
 
     /// - Parameter appId: The address of a node, such as `wss://ring.example.com`. With an app id of Agora the result
-    /// is
-    ///   nil.
+    ///   is nil.
     public convenience init?(appId: String, delegate: (any AgoraRtmDelegate)?) {
         guard let url = URL(string: appId) else { return nil }
         self.init(configuration: Client.Configuration(urls: [url]), delegate: delegate)

@@ -75,8 +75,7 @@ class AgoraRtmCallManager {
   Future<LocalInvitation> createLocalInvitation(String calleeId) async =>
       LocalInvitation.fromJson({'calleeId': calleeId, 'handle': ++_lastHandle});
 
-  /// Completes when the node has accepted the invitation. If the node rejects it, the future fails, and no callback
-  /// follows.
+  /// Completes when the node has accepted the send. If the node rejects it, the future fails, and no callback follows.
   Future<void> sendLocalInvitation(LocalInvitation invitation) async {
     if (_outgoing.containsKey(invitation.handle)) throw _rejection(ErrorCode.alreadySent);
     if (invitation.handle != 0 && _wasSent(invitation)) throw _rejection(ErrorCode.alreadyEnd);

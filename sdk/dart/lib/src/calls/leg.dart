@@ -41,7 +41,7 @@ final class Leg {
   /// Whether the node needs no more reports.
   bool settled = false;
 
-  /// Whether the leg has changed since it was last sent to the node.
+  /// Whether the leg must be sent again, because the node lacks its current state.
   bool changed = false;
 
   /// The other side's device. For a caller it is not set until the call is answered.

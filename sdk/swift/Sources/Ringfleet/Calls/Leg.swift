@@ -12,7 +12,7 @@ final class Leg {
     let invitation: InvitationRecord
     /// The legs of the other side that views have listed, by device.
     var streams: [String: MessageStream] = [:]
-    /// The leg has changed since it was last sent to the node.
+    /// The leg must be sent again, because the node lacks its current state.
     var needsReport = false
     private(set) var answeredAt: Duration?
     private(set) var end: LegEnd?

@@ -50,7 +50,7 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
     private var awayAt: Long? = null
     private var lostAt = NEVER
 
-    /** The leg has changed since it was last sent to the node. */
+    /** The leg must be sent again, because the node lacks its current state. */
     var changed = false
 
     /** The id of the invitation. It is empty, and the leg is not sent, until the node knows the invitation. */

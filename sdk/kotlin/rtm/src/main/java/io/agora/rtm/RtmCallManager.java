@@ -11,8 +11,8 @@ public abstract class RtmCallManager {
     public abstract LocalInvitation createLocalInvitation(String calleeId);
 
     /**
-     * The callback is called when the node has accepted or rejected the invitation. After a rejection the invitation is
-     * idle again.
+     * The callback is called when the node has accepted or rejected the send. After a rejection the invitation is idle
+     * again.
      */
     public abstract void sendLocalInvitation(LocalInvitation invitation, ResultCallback<Void> callback);
 
