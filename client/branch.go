@@ -128,8 +128,8 @@ func (call *Call) dropOthersTexts() {
 	})
 }
 
-// cross cancels the call's invitations, so that the call can continue with the invitation other. That is the crossing
-// invitation, which comes from the callee of the branch own. cross returns false if it is too late to cancel.
+// cross cancels the call's invitations, so that the call can continue with `other`, the crossing invitation from the
+// callee of the branch `own`. cross returns false if it is too late to cancel.
 func (call *Call) cross(own *branch, other *RemoteInvitation) bool {
 	if call.crossing != nil || call.hungUp || !own.inv.local.supersede() {
 		return false

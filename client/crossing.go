@@ -87,8 +87,8 @@ func (l *LocalInvitation) supersede() bool {
 	return true
 }
 
-// joinCrossing waits until the outgoing invitation own is canceled, and then accepts the incoming invitation call. The
-// node's timers bound both steps.
+// joinCrossing waits until the outgoing invitation `own` is canceled, and then accepts the incoming invitation `call`.
+// The node's timers bound both steps.
 func (c *Client) joinCrossing(call *RemoteInvitation, own *LocalInvitation, canceled *waiter) {
 	ctx := context.Background()
 	var err error

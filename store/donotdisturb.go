@@ -57,7 +57,7 @@ func (s *Store) PutDoNotDisturb(ctx context.Context, changes []DoNotDisturb) err
 }
 
 // ListDoNotDisturb returns at most limit users whose do-not-disturb is on, in the order of their ids, beginning with
-// the first id that is greater than the argument after.
+// the first id that is greater than `after`.
 func (s *Store) ListDoNotDisturb(
 	ctx context.Context, after invitation.User, limit int,
 ) (all []DoNotDisturb, err error) {

@@ -27,7 +27,7 @@ type Erased struct {
 }
 
 // EraseUser removes a user's registrations, do-not-disturb and records. The records are then missing from the other
-// users' history, too. Events and changes that are older than the argument now, but arrive later, are ignored. After an
+// users' history, too. Events and changes that are older than the time `now`, but arrive later, are ignored. After an
 // error the removal may be incomplete, so call EraseUser again.
 //
 // Running nodes keep the do-not-disturb in memory; the API's EraseUser also turns that off.

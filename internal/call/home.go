@@ -217,8 +217,7 @@ func (h *Home) remove(l *leg) {
 	h.legs = slices.Delete(h.legs, i, i+1)
 }
 
-// count updates the home's counts after a leg's contribution to them has changed. The argument now is the new
-// contribution.
+// count updates the home's counts after a leg's contribution to them has changed. `now` is the new contribution.
 func (h *Home) count(l *leg, now Counts) {
 	h.counts.Callers += now.Callers - l.counted.Callers
 	h.counts.Callees += now.Callees - l.counted.Callees

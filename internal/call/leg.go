@@ -281,7 +281,7 @@ func (l *leg) advance(s *Step) (over bool) {
 	return over
 }
 
-// reached reports whether the time at has come. If it has not, reached schedules a call of advance for that time.
+// reached reports whether the time `at` has come. If it has not, reached schedules a call of advance for that time.
 func (l *leg) reached(now, at Time) bool {
 	if now < at {
 		l.wakeAt(at)

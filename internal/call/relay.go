@@ -94,8 +94,8 @@ func (h *Home) receiveReceipt(s *Step, e *Envelope) {
 
 const (
 	// maxUnanswered limits the frames that are sent to a device that answers none of them. [invitation.MessageFrames] says
-	// how many frames a text counts as. A flood would otherwise fill the socket of a device that has paused, and the
-	// gateway would close its connection.
+	// how many frames a text counts as. Without the limit, a flood would fill the socket of a device that has paused, and
+	// the gateway would close its connection.
 	maxUnanswered = 128
 	// trickle is the interval at which a device that has reached maxUnanswered still gets one message, because the gateway
 	// may have dropped the earlier messages.

@@ -154,7 +154,7 @@ func (n *Nodes) reply(node string, r *ask.Response) error {
 	return err
 }
 
-// whileOwned calls the function do and returns its error. It returns a different error if this node did not own the
+// whileOwned calls the function `do` and returns its error. It returns a different error if this node did not own the
 // shard for the whole time, or does not know all of the shard's invitations yet.
 func (n *Nodes) whileOwned(shard invitation.Shard, method string, do func() error) error {
 	if err := n.checkOwned(shard); err != nil {

@@ -92,7 +92,7 @@ func (f *Facts) Set(r Recipient) {
 }
 
 // Trim removes the recipients above limit, which must be at least 3, and returns their names. It removes disconnected
-// recipients first, and then the recipients with the earliest logins. It never removes the device named by own, the
+// recipients first, and then the recipients with the earliest logins. It never removes the device named by `own`, the
 // answerer or the confirmed recipient.
 func (f *Facts) Trim(limit int, own invitation.Device) (removed []invitation.Device) {
 	for len(f.Recipients) > limit {

@@ -60,7 +60,7 @@ func (r Recipient) merge(o Recipient) Recipient {
 	return r
 }
 
-// acceptedOr returns the argument first if that is "accepted". Otherwise it returns the argument other.
+// acceptedOr returns `first` if that is "accepted". Otherwise it returns `other`.
 func acceptedOr(first, other invitation.RemoteState) invitation.RemoteState {
 	if first == invitation.RemoteAccepted {
 		return first

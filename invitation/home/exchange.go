@@ -98,7 +98,7 @@ func (e *exchange) show(s *Step, conn uint64, n *invitation.Notice) {
 	}
 }
 
-// answerNow answers a request at once, with or without an error. It sets the fields of the argument a that identify the
+// answerNow answers a request at once, with or without an error. It sets the fields of the answer `a` that identify the
 // request.
 func answerNow(s *Step, conn uint64, c *invitation.Call, a invitation.Answer) {
 	a.Request = c.Request

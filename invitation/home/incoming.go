@@ -142,8 +142,8 @@ func (c *incoming) receive(s *Step, m *facts.Message) {
 	c.update(s, m)
 }
 
-// update completes the handling of each input. It takes every action that the facts call for. The argument in is the
-// message that has changed the facts, or nil.
+// update completes the handling of each input. It takes every action that the facts call for. `in` is the message that
+// has changed the facts, or nil.
 func (c *incoming) update(s *Step, in *facts.Message) {
 	switch {
 	case c.closed:
@@ -310,8 +310,8 @@ func (c *incoming) deadline() Time {
 	return invitation.Earliest(c.retry.at, at)
 }
 
-// inform sends the device's new facts to the invitation, and repeats what was not answered. The argument in is the
-// message that caused this call, or nil.
+// inform sends the device's new facts to the invitation, and repeats what was not answered. `in` is the message that
+// caused this call, or nil.
 func (c *incoming) inform(s *Step, in *facts.Message) {
 	f, h := &c.facts, c.home
 	ringing := c.remoteState() == invitation.RemoteInvitationReceived

@@ -127,8 +127,8 @@ func (v *Invitation) allReported(s *Step) bool {
 	return !slices.ContainsFunc(f.Recipients, func(r facts.Recipient) bool { return v.awaited(s, aboutEnd, &r) })
 }
 
-// inform sends the new facts to the callee's side, and repeats what was not answered. The argument in is the message
-// that caused this call, or nil.
+// inform sends the new facts to the callee's side, and repeats what was not answered. `in` is the message that caused
+// this call, or nil.
 func (v *Invitation) inform(s *Step, in *facts.Message) {
 	mayRing := v.mayRing(s)
 	offers := v.state.Stage <= invitation.Ringing && !v.asking()
@@ -152,8 +152,8 @@ func (v *Invitation) inform(s *Step, in *facts.Message) {
 	v.informDirectory(s, &sync, repeat)
 }
 
-// wantsReply reports whether the received message, the argument in, asks for a reply to a recipient's home. A request
-// from the directory asks for a reply to all recipients. The message may be nil.
+// wantsReply reports whether the received message `in` asks for a reply to a recipient's home. A request from the
+// directory asks for a reply to all recipients. The message may be nil.
 func wantsReply(in *facts.Message, recipient invitation.Device) bool {
 	return in != nil && in.Sync.WantReply && (in.From.Device.Name == recipient || fromDirectory(in))
 }

@@ -221,8 +221,8 @@ func (v *Invitation) receiveHome(m *facts.Message) {
 // Update does what is due. Call it at Deadline, and when the members have changed.
 func (v *Invitation) Update(s *Step) { v.update(s, nil) }
 
-// update completes the handling of each input. It takes every action that the facts call for. The argument in is the
-// message that has changed the facts, or nil.
+// update completes the handling of each input. It takes every action that the facts call for. `in` is the message that
+// has changed the facts, or nil.
 func (v *Invitation) update(s *Step, in *facts.Message) {
 	switch {
 	case v.facts.Invite == nil:

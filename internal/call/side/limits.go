@@ -63,7 +63,7 @@ func (r *repeater) due(now Time) bool {
 	return true
 }
 
-// postpone moves a scheduled repeat to the time until, if it is scheduled earlier than that.
+// postpone moves a scheduled repeat to the time `until`, if it is scheduled earlier than that.
 func (r *repeater) postpone(until Time) {
 	if r.at != 0 {
 		r.at = max(r.at, until)

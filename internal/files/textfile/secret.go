@@ -23,10 +23,10 @@ var ErrJWK = errors.New("this is a JSON Web Key: want the secret alone, which is
 // public matches the first line of public keys and certificates, even if the rest of the block is damaged.
 var public = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*(?:PUBLIC KEY|CERTIFICATE)-----`)
 
-// Secret returns two interpretations of the secret in a file. The result meant is the secret as a person would read it:
-// decoded from UTF-16, and without a byte-order mark or surrounding spaces and quotes. The result exact is the secret
-// as a program may read it: the bytes of the file without trailing line ends. The two are equal for a secret that was
-// saved plainly, and for random bytes.
+// Secret returns two interpretations of the secret in a file. `meant` is the secret as a person would read it: decoded
+// from UTF-16, and without a byte-order mark or surrounding spaces and quotes. `exact` is the secret as a program may
+// read it: the bytes of the file without trailing line ends. The two are equal for a secret that was saved plainly, and
+// for random bytes.
 func Secret(data []byte) (meant, exact []byte, err error) {
 	text, err := Decode(data)
 	var key struct {

@@ -159,8 +159,8 @@ func (of *agent) logout(ctx context.Context) {
 	of.cancel()
 }
 
-// Close rejects new calls. It waits for the existing calls to end or to move to other nodes, until the context patience
-// is done. Then it cancels the remaining calls, and waits for them to end until ctx is done.
+// Close rejects new calls. It waits for the existing calls to end or to move to other nodes, until the context
+// `patience` is done. Then it cancels the remaining calls, and waits for them to end until ctx is done.
 func (h *Handlers) Close(ctx, patience context.Context) {
 	a := &h.agents
 	left := make(chan struct{})

@@ -21,9 +21,8 @@ type Record struct {
 	state    recordState
 	admitted bool // for an ended call: the node had accepted its send, so the key is taken
 
-	// The remaining times in the field call are measured from one moment: the record's expiry minus the duration in the
-	// field lasts. Nodes agree on that moment without wall clocks, because each replica is sent with the time until its
-	// expiry.
+	// The remaining times in `call` are measured from one moment: the record's expiry minus the duration `lasts`. Nodes
+	// agree on that moment without wall clocks, because each replica is sent with the time until its expiry.
 	call  client.Saved
 	lasts time.Duration
 }

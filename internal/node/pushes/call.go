@@ -288,8 +288,8 @@ func (c *call) expire(now time.Time) {
 	}
 }
 
-// advance starts a lookup if a push is due. It returns the time when it must be called again. If that time is zero, the
-// result active says whether the result of a task is still outstanding.
+// advance starts a lookup if a push is due. It returns the time when it must be called again. If that time is zero,
+// `active` says whether the result of a task is still outstanding.
 func (c *call) advance(now time.Time) (next time.Time, active bool) {
 	if !c.chosen {
 		next = now

@@ -60,7 +60,7 @@ const missedTimeout = 500 * time.Millisecond
 // MissedFunc is the type of gateway.Config.Missed and Unanswered.
 type MissedFunc = func(context.Context, invitation.User, invitation.Device) ([]invitation.MissedCall, error)
 
-// WithMissed adds the history's missed calls to the calls that the function recent finds in the nodes' memory. The
+// WithMissed adds the history's missed calls to the calls that the function `recent` finds in the nodes' memory. The
 // memory has calls that are not in the database yet, and it is the only source while the database is down. recent may
 // be nil.
 func (s *Storage) WithMissed(recent MissedFunc, unanswered bool) MissedFunc {

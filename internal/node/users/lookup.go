@@ -333,7 +333,7 @@ func (u *Users) knownDevice(ctx context.Context, d facts.Device) (*peerwire.Know
 }
 
 // Answer returns the answer to a device's query for an invitation that its home does not know. It looks the invitation
-// up at the homes of the user's other devices, and returns the argument a unchanged if they do not know it either.
+// up at the homes of the user's other devices, and returns the answer `a` unchanged if they do not know it either.
 // During the grace after the loss of a node, it returns UNAVAILABLE instead, because a phone may bring the invitation
 // back.
 func (u *Users) Answer(d facts.Device, a *invitation.Answer) *invitation.Answer {

@@ -38,7 +38,7 @@ type Wheel[T any] struct {
 	stopped bool             // no more timers fire
 	rested  invitation.Time  // when the wait for the next tick began
 	next    int64            // the tick that is being waited for
-	alarm   *time.Timer      // calls turn when the tick in the field next is reached
+	alarm   *time.Timer      // calls turn when the tick `next` is reached
 	slots   [slots]*Timer[T] // by their tick
 	due     *Timer[T]        // taken from their slots, about to fire
 }

@@ -27,9 +27,9 @@ func CheckURL(text string) error {
 	return nil
 }
 
-// Client returns an HTTP client that follows no redirects and uses the proxy of the environment. The argument idle
-// limits its idle connections, the argument most limits its concurrent connections (0 for no limit), and the argument
-// headers limits the bytes of response headers.
+// Client returns an HTTP client that follows no redirects and uses the proxy of the environment. `idle` limits its idle
+// connections, `most` limits its concurrent connections (0 for no limit), and `headers` limits the bytes of response
+// headers.
 func Client(idle, most int, headers int64) *http.Client {
 	dialer := &net.Dialer{Timeout: 5 * time.Second}
 	return &http.Client{
