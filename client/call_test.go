@@ -106,7 +106,7 @@ func (l handsetLink) Say(up invitation.Up) error {
 	return l.Link.Say(up)
 }
 
-// delay keeps the frames that the client sends, until the function that it returns is called.
+// delay holds back the frames that the client sends, until the returned function is called.
 func (h *handset) delay() (release func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -154,7 +154,7 @@ func (x *exchange) must(err error) {
 	}
 }
 
-// soon returns a context that ends long after all timers of a call.
+// soon returns a context whose deadline is much later than all timers of a call.
 func (x *exchange) soon() context.Context {
 	ctx, cancel := context.WithTimeout(x.Context(), 10*time.Minute)
 	x.Cleanup(cancel)

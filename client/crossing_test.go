@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestCrossingIsShown: a crossing call rings once if the client's own call cannot be canceled for it. A test in the
-// root package covers how two clients join their calls.
+// TestCrossingIsShown: if the client cannot cancel its own call in favor of a crossing call, the crossing call rings
+// once. A test in the root package covers how two clients join their calls.
 func TestCrossingIsShown(t *testing.T) {
 	for what, answer := range map[string]invitation.Notice{
 		"its own was refused":          {Local: invitation.LocalRefusedByRemote, Verdict: true},

@@ -118,7 +118,7 @@ func ExampleLocalInvitation_Cancel() {
 	// CANCELED CALLER_CANCELED
 }
 
-// Events come by callbacks, or as here by a channel.
+// Events can be received by callbacks or, as in this example, from a channel.
 func ExampleClient_Events() {
 	ctx, node := context.Background(), newFakeNode()
 	bob, _ := client.Dial(ctx, node, client.Options{

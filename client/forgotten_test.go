@@ -8,7 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestWordThatGotLost: a node that asks for a report and still does not know the invitation gets the report again.
+// TestWordThatGotLost: if a node has asked for a report and still does not know the invitation, the client sends the
+// report again.
 func TestWordThatGotLost(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.receiveInvitation("1")
@@ -50,8 +51,8 @@ func TestQueryOfWhatIsForgotten(t *testing.T) {
 	})
 }
 
-// TestAcceptThatWasForgotten: a node that has recorded an accept and offers the invitation again gets a report of the
-// accept.
+// TestAcceptThatWasForgotten: if a node has recorded an accept and then offers the invitation again, the client reports
+// the accept.
 func TestAcceptThatWasForgotten(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.receiveInvitation("1")

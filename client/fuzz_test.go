@@ -12,9 +12,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// fuzzRun reads from data what the node sends and what the application calls, in any order. It checks that nothing
-// panics or hangs, that every invitation's events are in order, and that this device's reports do not contradict each
-// other.
+// fuzzRun decodes the fuzz data as any sequence of the node's messages and the application's method calls. It checks
+// that nothing panics or hangs, that every invitation's events are in order, and that this device's reports do not
+// contradict each other.
 type fuzzRun struct {
 	t      *testing.T
 	data   []byte
@@ -296,7 +296,7 @@ func FuzzEngine(f *testing.F) {
 	})
 }
 
-// TestChaos runs the same with random data. A failure names its seed.
+// TestChaos runs a fuzzRun with random data. A failure names its seed.
 func TestChaos(t *testing.T) {
 	for seed := range uint64(500) {
 		random := rand.New(rand.NewPCG(seed, 0))

@@ -17,8 +17,8 @@ func offerOf(id byte, remaining time.Duration) invitation.Notice {
 	}
 }
 
-// TestLateListener: the first handler of any kind gets the offers that still ring, with the time that remains. Until
-// then they are not reported as seen.
+// TestLateListener: the first handler of any kind gets the offers that still ring, with the time that remains. Until a
+// handler is set, the client does not acknowledge the offers.
 func TestLateListener(t *testing.T) {
 	for name, listen := range map[string]func(*Client, chan<- *RemoteInvitation){
 		"OnRemoteInvitation": func(c *Client, shown chan<- *RemoteInvitation) {
@@ -67,8 +67,8 @@ func TestLateListener(t *testing.T) {
 	}
 }
 
-// TestLateListenerBesideOnEvent: an application that only logs events at first still gets each ringing call once in
-// the function that it sets later.
+// TestLateListenerBesideOnEvent: an application first sets only OnEvent, to log events. The handler for invitations
+// that it sets later still gets each ringing call once.
 func TestLateListenerBesideOnEvent(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		f.link().notice(offerOf(1, time.Minute))
@@ -86,7 +86,7 @@ func TestLateListenerBesideOnEvent(t *testing.T) {
 	})
 }
 
-// TestKeptOffersAreBounded: a client keeps MaxInvitations offers, and none of a connection that is lost.
+// TestKeptOffersAreBounded: a client keeps at most MaxInvitations offers, and drops them when the connection is lost.
 func TestKeptOffersAreBounded(t *testing.T) {
 	withClient(t, Options{MaxInvitations: 2}, func(f *fixture) {
 		f.client.OnEvent(nil)

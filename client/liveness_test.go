@@ -49,7 +49,7 @@ func (n *pingedNode) ring(state invitation.RemoteState, settled bool) {
 	}})
 }
 
-// losses returns when the client has given up connections, since a time.
+// losses returns the times at which the client has given up connections, measured from `since`.
 func (n *pingedNode) losses(t *testing.T, since time.Time) (at []time.Duration) {
 	for _, ev := range n.events.session() {
 		if ev.Kind == SessionReconnecting {
@@ -186,7 +186,8 @@ func TestLargeFrameOnASlowLine(t *testing.T) {
 	})
 }
 
-// TestPausedClient: a check that runs late does not give up a connection whose pong waits to be read.
+// TestPausedClient: if the liveness check runs late, the client does not give up a connection whose pong has arrived
+// but is still unread.
 func TestPausedClient(t *testing.T) {
 	n := new(pingedNode)
 	withPingedNode(t, n, func(t *testing.T, c *Client) {
@@ -204,7 +205,7 @@ func TestPausedClient(t *testing.T) {
 	})
 }
 
-// TestDialSilentAddress: a dial that gets no answer does not hold up the next, and a slow one is not given up.
+// TestDialSilentAddress: a dial that gets no answer does not delay the next dial, and a slow dial is not abandoned.
 func TestDialSilentAddress(t *testing.T) {
 	const silent = time.Hour
 	for name, c := range map[string]struct {

@@ -40,8 +40,8 @@ func TestCloseEndsLoginAtOnce(t *testing.T) {
 	}
 }
 
-// The node may answer a login before or after the carrier's Dial returns. Login does not wait longer, and Dial is not
-// canceled.
+// The node may answer a login before or after the carrier's Dial returns. In both cases Login returns without further
+// delay, and Dial is not canceled.
 func TestLoginEndsWithTheAnswer(t *testing.T) {
 	for want, answer := range map[error]invitation.Down{
 		nil:                        {Welcome: &invitation.Welcome{Stamp: 1}},

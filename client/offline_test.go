@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestCalleeOffline: the function is called once for each change, before the events that follow it, and not after the
-// end.
+// TestCalleeOffline: the callback runs once for each change, before the events that follow the change, and never after
+// the invitation has ended.
 func TestCalleeOffline(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		var told []string

@@ -13,7 +13,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// wantResend checks that again repeats first, for a node that may have received it.
+// wantResend checks that the request `again` repeats the request `first`, in the form for a node that may have received
+// the first one.
 func (f *fixture) wantResend(again, first *invitation.Call) {
 	f.Helper()
 	plain := *again
@@ -177,7 +178,7 @@ func split(sent []invitation.Up) (calls []*invitation.Call, reports []invitation
 	return calls, reports
 }
 
-// callees are the same for a callee's device.
+// callees are like callers, but for a callee's device.
 var callees = []struct {
 	name   string
 	reach  func(w *fixture, r *RemoteInvitation)
@@ -296,7 +297,7 @@ func (f *fixture) wantSent(sent bool, report invitation.Word, requests []invitat
 	}
 }
 
-// TestResumeBringsEveryWord: a login that resumes has the reports that a Welcome with Tell asks for.
+// TestResumeBringsEveryWord: a resuming Login already has all the reports that a Welcome with Tell would ask for.
 func TestResumeBringsEveryWord(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, r := f.sendInvitation(), f.receiveInvitation("1")
@@ -356,7 +357,7 @@ func TestCancelAndRecovery(t *testing.T) {
 	})
 }
 
-// TestForgottenAfterAll: NOT_FOUND is final some time after the report.
+// TestForgottenAfterAll: NOT_FOUND becomes final some time after the client has sent its report.
 func TestForgottenAfterAll(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, r := f.sendInvitation(), f.receiveInvitation("1")
@@ -438,8 +439,8 @@ func TestResumedSendCountsDown(t *testing.T) {
 	})
 }
 
-// TestUnansweredSendIsAskedFor: a node that asks for an invitation whose id this device does not know may mean the
-// unanswered send.
+// TestUnansweredSendIsAskedFor: when a node asks about an invitation whose id the device does not know, it may mean the
+// device's unanswered send.
 func TestUnansweredSendIsAskedFor(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		f.wantEvents()
@@ -469,7 +470,7 @@ func TestSendBeforeTheConnectionIsNoRepetition(t *testing.T) {
 	})
 }
 
-// TestTellIsPaced: a node limits the rate of frames.
+// TestTellIsPaced: the client spreads its reports over time, because a node limits the rate of frames.
 func TestTellIsPaced(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		const kept = 300
@@ -530,7 +531,7 @@ func TestLoginIsBounded(t *testing.T) {
 	})
 }
 
-// TestLogoutIsSaidAgain: a session that has lost its state gets the logout again.
+// TestLogoutIsSaidAgain: the client repeats its logout if the node has lost the session's state.
 func TestLogoutIsSaidAgain(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		result := make(chan error, 1)
@@ -546,7 +547,7 @@ func TestLogoutIsSaidAgain(t *testing.T) {
 	})
 }
 
-// TestLaterWelcomeWithoutTell changes nothing.
+// TestLaterWelcomeWithoutTell: such a Welcome changes nothing.
 func TestLaterWelcomeWithoutTell(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		f.sendInvitation()

@@ -60,7 +60,7 @@ func (p *peer) wantRenew(want string) {
 	}
 }
 
-// dialed connects a client to a node that serve plays.
+// dialed connects a client to a node that is played by the function `serve`.
 func dialed(t *testing.T, s *tokenSource, serve func(p *peer)) (*Client, <-chan struct{}) {
 	t.Helper()
 	s.start = time.Now()
@@ -82,7 +82,7 @@ func dialed(t *testing.T, s *tokenSource, serve func(p *peer)) (*Client, <-chan 
 	return c, played
 }
 
-// TestRenewsToken sends a new token after each warning, and none after the node's answer.
+// TestRenewsToken: the client sends a new token after each warning, but not after the node's answer to a renewal.
 func TestRenewsToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &tokenSource{tokens: []string{"first", "second", "third"}}

@@ -66,7 +66,7 @@ func TestSendWhoseAnswerGotLost(t *testing.T) {
 	})
 }
 
-// TestAnswerThatNeverComes: the end of the invitation stands for the missing answer to an earlier request.
+// TestAnswerThatNeverComes: the invitation's outcome takes the place of the missing answer to an earlier request.
 func TestAnswerThatNeverComes(t *testing.T) {
 	for remote, want := range map[invitation.RemoteState]error{
 		invitation.RemoteAccepted: nil, invitation.RemoteCanceled: invitation.AlreadyEnd,
@@ -110,8 +110,8 @@ func TestWinnerThatTheNodeHasForgotten(t *testing.T) {
 	}
 }
 
-// TestRingingThatIsNotTold: the node sends the notice of the ringing only once, so the client queries it at growing
-// intervals.
+// TestRingingThatIsNotTold: the node sends the notice of the ringing only once, so the client queries the invitation at
+// growing intervals.
 func TestRingingThatIsNotTold(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.sendInvitation()
@@ -397,7 +397,7 @@ func TestSendThatTheNodeHasForgotten(t *testing.T) {
 }
 
 // TestEndingThatIsNeverTold: after ALREADY_END without a notice of the end, the client queries the invitation, because
-// nothing else would end it. It waits first, because the notice may be on its way.
+// nothing else would end it. The client waits before the query, because the notice may be on its way.
 func TestEndingThatIsNeverTold(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.receiveInvitation("1")
@@ -450,8 +450,8 @@ func TestQuery(t *testing.T) {
 	})
 }
 
-// TestNodeThatDoesNotKnowYet: a request that a recovering node answers with UNAVAILABLE is repeated. The error of a
-// query whose context ends wraps UNAVAILABLE.
+// TestNodeThatDoesNotKnowYet: a request that a recovering node answers with UNAVAILABLE is repeated. If the context of
+// a query ends meanwhile, the query's error wraps UNAVAILABLE.
 func TestNodeThatDoesNotKnowYet(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.receiveInvitation("1")

@@ -75,7 +75,7 @@ func TestSessionEvents(t *testing.T) {
 	})
 }
 
-// TestNodeHasLostAnInvitation: after a reconnect the client queries an invitation of which no notice comes.
+// TestNodeHasLostAnInvitation: after a reconnect the client queries each invitation for which it receives no notice.
 func TestNodeHasLostAnInvitation(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		told, untold := f.sendInvitation(), f.sendInvitation()
@@ -272,8 +272,8 @@ func TestLogoutOverALostConnection(t *testing.T) {
 	})
 }
 
-// TestConfirmBehindALogout loses the connection after a Logout that a confirm request has crossed: the client
-// reconnects to learn whether the call it confirmed is accepted.
+// TestConfirmBehindALogout: the node's request to confirm an accept crosses the client's Logout, and then the
+// connection is lost. The client reconnects to learn whether the call that it confirmed is accepted.
 func TestConfirmBehindALogout(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.sendInvitation()
@@ -303,8 +303,8 @@ func TestConfirmBehindALogout(t *testing.T) {
 	})
 }
 
-// TestAcceptedWordBehindALogout loses the connection after a Logout, and with it the report of an accepted invitation:
-// the client repeats the report before it logs out.
+// TestAcceptedWordBehindALogout: after a Logout the connection is lost, together with the report of an accepted
+// invitation. The client repeats the report before it logs out.
 func TestAcceptedWordBehindALogout(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		r := f.receiveInvitation("one")
@@ -490,7 +490,7 @@ func TestBackoff(t *testing.T) {
 }
 
 // TestReplacedByItsOwnGhost: an abandoned attempt to connect may reach the node late, and replace the newer connection.
-// That must not end the session, but another program that uses the device id must end it.
+// That must not end the session. But a login of another program with the same device id must end the session.
 func TestReplacedByItsOwnGhost(t *testing.T) {
 	withClient(t, Options{DialTimeout: time.Second}, func(f *fixture) {
 		f.node.noWelcome = true

@@ -92,8 +92,8 @@ func TestShortSleep(t *testing.T) {
 	})
 }
 
-// TestSleepDuringASend: after a sleep that is longer than the time for a response, a send without an answer is repeated
-// with its time over. The node may have made the call, and ended it long ago.
+// TestSleepDuringASend: a send is unanswered when the device sleeps for longer than the no-response time. Afterwards
+// the send is repeated with no time left, because the node may have made the call and ended it long ago.
 func TestSleepDuringASend(t *testing.T) {
 	for slept, want := range map[time.Duration]invitation.Resumed{
 		29 * time.Second: {},
@@ -124,7 +124,7 @@ func TestSleepsDoNotAddUp(t *testing.T) {
 	})
 }
 
-// TestCallAfterSleep: a sleep does not count for what the application does after it.
+// TestCallAfterSleep: the time of a sleep does not count against calls that the application makes after the sleep.
 func TestCallAfterSleep(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		old := f.sendInvitation()
@@ -161,7 +161,8 @@ func TestClockThatGoesBack(t *testing.T) {
 	})
 }
 
-// TestClockIsSetWithAnotherCarrier: a message shows that the connection works, so the gap is ignored.
+// TestClockIsSetWithAnotherCarrier: a message shows that the connection works, so the client ignores the gap between
+// its two clocks.
 func TestClockIsSetWithAnotherCarrier(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l := f.sendInvitation()
@@ -173,8 +174,8 @@ func TestClockIsSetWithAnotherCarrier(t *testing.T) {
 	})
 }
 
-// TestSleepWithAWebSocket: the probe tells a clock that was set from a sleep. An offer that is read after the gap rings
-// only if the connection works.
+// TestSleepWithAWebSocket: the client probes the connection to learn whether the device has slept or the clock was only
+// set. An offer that is read after the clock's jump rings only if the connection works.
 func TestSleepWithAWebSocket(t *testing.T) {
 	const set, slept = 100 * time.Millisecond, time.Minute // how long a pong takes
 	for name, c := range map[string]struct {

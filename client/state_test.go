@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// An ended invitation answers each notice with its report until it is settled.
+// Until an ended invitation is settled, the client answers each notice about it with a report.
 func TestWordOfAnEndedInvitationIsRepeated(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, r := f.sendInvitation(), f.receiveInvitation("1")

@@ -15,8 +15,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// answerLogin answers a login by its token: "good", "bob" (another user's), "unchecked" (another user's, which the node
-// does not notice), or an expired one. The connection lasts for a minute.
+// answerLogin answers a login according to its token. The token is "good", "bob" (which belongs to another user),
+// "unchecked" (which belongs to another user, but the node does not notice), or expired. The connection lasts for a
+// minute.
 func answerLogin(t *testing.T, p *peer, login *wire.Login) {
 	if login.User != "alice" {
 		t.Errorf("a login names %q", login.User)
@@ -43,7 +44,7 @@ func answerLogin(t *testing.T, p *peer, login *wire.Login) {
 	}
 }
 
-// TestRefusedToken: which rejections end the session, and after how many logins.
+// TestRefusedToken checks which rejections end the session, and after how many logins.
 func TestRefusedToken(t *testing.T) {
 	seven := []string{"old", "old", "old", "old", "old", "old", "old"}
 	for name, c := range map[string]struct {

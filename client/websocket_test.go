@@ -102,7 +102,7 @@ func (p *peer) raw(frames ...ws.Frame) {
 
 func (p *peer) welcome() { p.send(invitation.Down{Welcome: &invitation.Welcome{Stamp: 7}}) }
 
-// pipeCarrier returns a carrier whose connections are pipes to serve.
+// pipeCarrier returns a carrier whose connections are pipes to the function `serve`.
 func pipeCarrier(carrier *WebSocket, serve func(conn net.Conn)) *WebSocket {
 	carrier.URLs = []string{"ws://node"}
 	carrier.NetDial = func(context.Context, string, string) (net.Conn, error) {
@@ -492,8 +492,8 @@ func refuse(conn net.Conn, answer string) {
 	discard(conn)
 }
 
-// TestWebSocketNextNode logs in while some nodes reject the connection or are down: at the next node at once, or after
-// the earliest Retry-After.
+// TestWebSocketNextNode logs in while some nodes reject the connection or are down. The client tries the next node at
+// once, or waits for the earliest Retry-After.
 func TestWebSocketNextNode(t *testing.T) {
 	const busy = "503 Service Unavailable\r\nRetry-After: %d\r\nConnection: keep-alive\r\n\r\n"
 	for name, tt := range map[string]struct {

@@ -115,7 +115,8 @@ var envelopeSamples = map[string]struct {
 	"held_back": {header{version: 2, kind: 16, hops: 1, shard: 7, age: 2750 * time.Millisecond}, "late"},
 }
 
-// TestGoldenEnvelopes: nodes of two versions read each other's envelopes. The file is added to, never edited.
+// TestGoldenEnvelopes: nodes of two versions read each other's envelopes. Add samples to the file, but never edit
+// existing samples.
 func TestGoldenEnvelopes(t *testing.T) {
 	file := filepath.Join("testdata", "envelopes.txt")
 	text, err := os.ReadFile(file)

@@ -33,7 +33,7 @@ func shardOf(t *testing.T, owner string, members []string, other string, others 
 	return 0
 }
 
-// TestForwarding: with different views a message reaches the owner according to the receiver's view.
+// TestForwarding: if two nodes have different views, the receiver forwards a message to the owner in its own view.
 func TestForwarding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, link.NewNetwork(link.NetworkOptions{}), 3)
@@ -108,7 +108,7 @@ func TestRelay(t *testing.T) {
 		shard := shardOf(t, "node-3", w.names, "node-3", w.names)
 		zero := w.nodes["node-0"].router
 		if err := zero.Send(shard, kind, "hello"); err != nil {
-			t.Fatal(err) // another member has it, which will find that it cannot reach the owner either
+			t.Fatal(err) // another member relays it, and cannot reach the owner either
 		}
 		synctest.Wait()
 		relayed, unreachable := uint64(0), uint64(0)
@@ -128,7 +128,7 @@ func TestRelay(t *testing.T) {
 	})
 }
 
-// oneWay is a link that cannot reach some peer, which others can.
+// oneWay is a link that cannot reach one peer, although other nodes can.
 type oneWay struct {
 	cluster.Link
 	blocked string

@@ -121,7 +121,7 @@ func newWorld(t *testing.T, network *link.Network, n int) *world {
 	return w
 }
 
-// setViews gives every node the view of these members; or only the node given in only.
+// setViews gives every node a view with these members.
 func (w *world) setViews(members ...string) {
 	for _, n := range w.nodes {
 		w.setView(n, members...)
@@ -136,7 +136,7 @@ func (w *world) setView(n *node, members ...string) {
 	}
 }
 
-// where returns the names of the nodes that have got a text since they were asked last.
+// where returns the names of the nodes that have received a text since the last call of where.
 func (w *world) where(text string) []string {
 	var names []string
 	for _, name := range w.names {
@@ -417,7 +417,7 @@ func TestSetView(t *testing.T) {
 	})
 }
 
-// TestWhoOwns: joining members own nothing yet; draining ones own shards only if no member serves.
+// TestWhoOwns: joining members own nothing yet; draining members own shards only if no member serves.
 func TestWhoOwns(t *testing.T) {
 	member := func(name string, l cluster.Lifecycle) cluster.Member { return cluster.Member{Name: name, Lifecycle: l} }
 	for _, c := range []struct {

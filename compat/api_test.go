@@ -18,7 +18,7 @@ import (
 const module = "github.com/ringfleet/ringfleet"
 
 // growing lists constants that are a count or a maximum, by package. They may get larger, because a program that is
-// built again with the larger value is still right.
+// rebuilt with the larger value is still correct.
 var growing = map[string][]string{
 	module + "/invitation": {"EventKinds", "MaxUser", "Reasons"},
 }
@@ -66,7 +66,7 @@ func load(t *testing.T, dir string) map[string]*types.Package {
 }
 
 // breakingChanges describes each change that can break a program in another module. Such a program cannot import an
-// internal package, but it can use those types of it that an importable package exposes.
+// internal package, but it can use an internal type that an importable package exposes.
 func breakingChanges(before, now map[string]*types.Package) []string {
 	exposed := exposedTypes(before)
 	var found []string

@@ -31,8 +31,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// everything returns a configuration in which every field that exists is set, but for those that exclude each other.
-// The values matter little; that it compiles, passes Check and serves calls is what counts.
+// everything returns a configuration in which every field is set, except for fields that exclude each other. The values
+// matter little. What matters is that the configuration compiles, passes Check and serves calls.
 func everything(
 	t *testing.T, name string, peers *link.Network, gossip *membership.Network, ended *atomic.Int64,
 ) ringfleet.Config {
@@ -202,7 +202,7 @@ func TestEverySetting(t *testing.T) {
 	}
 }
 
-// TestOtherConfigurations makes what [everything] has no place for.
+// TestOtherConfigurations tests the settings that [everything] cannot include.
 func TestOtherConfigurations(t *testing.T) {
 	public, _, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -226,7 +226,7 @@ func TestOtherConfigurations(t *testing.T) {
 		t.Error(err)
 	}
 
-	// Files that are not there: an error, and no panic.
+	// Missing files must cause an error, not a panic.
 	for name, config := range map[string]interface{ Check() error }{
 		"ClientTLS": &ringfleet.ClientTLS{Cert: "absent.pem", Key: "absent.pem", MinVersion: tls.VersionTLS13},
 		"PeerTLS":   &link.TLS{Cert: "absent.pem", Key: "absent.pem", CA: "absent.pem", Name: "ringfleet-node"},

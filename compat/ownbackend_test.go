@@ -25,7 +25,7 @@ func (*ownBackend) Cluster() (*apipb.Cluster, <-chan struct{}) { return &apipb.C
 
 func (*ownBackend) Stopped() <-chan struct{} { return nil }
 
-// TestOwnBackend serves the API over a backend that is no node.
+// TestOwnBackend serves the API with a backend that is not a node.
 func TestOwnBackend(t *testing.T) {
 	backend := &ownBackend{}
 	server, err := api.New(api.Config{Backend: backend, Rate: api.DefaultRate, Timeout: api.DefaultTimeout})

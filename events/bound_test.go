@@ -33,8 +33,8 @@ func fleetWith(t *testing.T, sink events.Sink) *cluster {
 	return f
 }
 
-// TestOneRejectedOutcomeHoldsNoMemory: the receiver rejects one outcome, and takes 1,000 others each second. Their
-// copies must be freed although the first copy stays.
+// TestOneRejectedOutcomeHoldsNoMemory: the receiver rejects one outcome, and takes 1,000 others each second. The copies
+// of the delivered outcomes must be freed, although the older copy of the rejected outcome stays.
 func TestOneRejectedOutcomeHoldsNoMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fleetWith(t, rejecting{event(0, invitation.EventEnded).ID.String()})
@@ -76,7 +76,7 @@ func (r *recording) Deliver(_ context.Context, batch []events.Encoded) error {
 }
 
 // TestForgottenNeverReplacesAnOutcome: an outcome that is queued or copied is followed by "forgotten". The receiver
-// gets only the first outcome, from this node or from the one that has the copy.
+// gets only the first outcome, from this node or from the node that has the copy.
 func TestForgottenNeverReplacesAnOutcome(t *testing.T) {
 	with := func(outcome invitation.Outcome) *invitation.Event {
 		e := event(1, invitation.EventEnded)

@@ -123,7 +123,8 @@ func TestCopiesAreForgotten(t *testing.T) {
 	})
 }
 
-// downReceiver returns a receiver that answers 503 while *down, which r.mu guards. again is its Retry-After; 0: none.
+// downReceiver returns a receiver that answers 503 as long as *down is true. r.mu guards *down. The argument `again` is
+// the value of Retry-After, or 0 for none.
 func downReceiver(t *testing.T, again time.Duration) (r *receiver, down *bool) {
 	r, down = &receiver{t: t}, new(true)
 	r.answer = func([]events.Message) (int, string, time.Duration) {
@@ -137,8 +138,8 @@ func downReceiver(t *testing.T, again time.Duration) (r *receiver, down *bool) {
 	return r, down
 }
 
-// TestLostOneAfterTheOther: two nodes die while the receiver is down, and the third one delivers the outcomes of the
-// first, although a third of the messages between the nodes is lost.
+// TestLostOneAfterTheOther: two nodes die while the receiver is down, and the third node still delivers the first
+// node's outcomes, although a third of the messages between the nodes is lost.
 func TestLostOneAfterTheOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, down := downReceiver(t, 0)
@@ -167,8 +168,8 @@ func TestLostOneAfterTheOther(t *testing.T) {
 	})
 }
 
-// TestEndsOfOneCallHaveTheirOwnCopies: neither the end of a call nor an end that a device has made up replaces another
-// undelivered event of the same invitation.
+// TestEndsOfOneCallHaveTheirOwnCopies: the event for the end of a call never replaces another undelivered event of the
+// same invitation, even if a device has made that end up.
 func TestEndsOfOneCallHaveTheirOwnCopies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, down := downReceiver(t, 0)
@@ -235,8 +236,8 @@ func TestEarly(t *testing.T) {
 	})
 }
 
-// TestMoved: undelivered events go to another node, which delivers them before its own. Events in flight are not sent
-// twice.
+// TestMoved: undelivered events go to another node, which delivers them before its own events. Events in flight are not
+// sent twice.
 func TestMoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, down := downReceiver(t, time.Second)

@@ -23,7 +23,7 @@ type receiver struct {
 	answer func(batch []events.Message) (status int, retryAfter string, after time.Duration)
 
 	mu       sync.Mutex
-	taken    []events.Message // that were answered with 2xx, in order
+	taken    []events.Message // the events that were answered with 2xx, in order
 	requests int
 	flying   int
 	most     int // flying at once
@@ -140,7 +140,7 @@ func event(call int, kind invitation.EventKind) *invitation.Event {
 
 var life = []invitation.EventKind{invitation.EventSent, invitation.EventRinging, invitation.EventEnded}
 
-// calls emits all events of some invitations, each step for all of them.
+// calls emits all events of some invitations. It emits each step for all invitations before the next step.
 func calls(s *events.Stream, from, to int) {
 	for _, kind := range life {
 		for call := from; call < to; call++ {

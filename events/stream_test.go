@@ -80,8 +80,8 @@ func TestFailsAtRandom(t *testing.T) {
 	})
 }
 
-// TestSlowSink: a sink that takes 9 s for each request has no more than Parallel of them, and does not delay the other
-// sink.
+// TestSlowSink: a sink that takes 9 s for each request has at most Parallel requests in flight, and does not delay the
+// other sink.
 func TestSlowSink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fast := &receiver{t: t}
@@ -110,7 +110,7 @@ func TestSlowSink(t *testing.T) {
 	})
 }
 
-// TestGone: after a 410 the sink receives nothing until it is enabled, and then all queued events.
+// TestGone: after a 410 the sink receives nothing until it is enabled again. Then it receives all queued events.
 func TestGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gone := true
@@ -216,7 +216,7 @@ func TestRetryAfter(t *testing.T) {
 	}
 }
 
-// TestRejectedInCompany: an event that the receiver rejects delays only the events of its own invitation.
+// TestRejectedInCompany: a rejected event delays only the events of the same invitation.
 func TestRejectedInCompany(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &receiver{t: t, answer: func(batch []events.Message) (int, string, time.Duration) {

@@ -24,8 +24,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The benchmarks over sockets measure a gateway in a second process, which is this test binary again,
-// so that the clients' part is not in the figures:
+// The benchmarks over sockets measure a gateway in a second process, which is this test binary again, so that the
+// figures do not include the clients' work:
 //
 //	go test -run '^$' -bench 'Socket' ./gateway
 

@@ -58,8 +58,8 @@ func signed(t *testing.T, claims jwt.MapClaims) string {
 	return text
 }
 
-// TestRefusedTokensSayWhy: the client receives the rule that its token breaks. The log has it as well, once, with the
-// node's setting. Neither has the token.
+// TestRefusedTokensSayWhy: the client receives the rule that its token breaks. The log names the rule as well, once,
+// with the node's setting. Neither the client's error nor the log contains the token.
 func TestRefusedTokensSayWhy(t *testing.T) {
 	key, log := tokens(t), new(lines)
 	configure := func(c *gateway.Config) {

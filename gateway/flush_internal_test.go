@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
-// TestEndDuringWriteReleasesInput: a connection without a poller ends within a frame while it has a writer. The frame's
-// bytes do not count towards MaxBuffered after that.
+// TestEndDuringWriteReleasesInput: a connection without a poller ends in the middle of an incoming frame, while a write
+// is in progress. After that the frame's bytes no longer count towards MaxBuffered.
 func TestEndDuringWriteReleasesInput(t *testing.T) {
 	g, err := New(Config{Authenticator: trustAll{}}, new(recorder))
 	if err != nil {

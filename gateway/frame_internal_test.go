@@ -57,7 +57,7 @@ func TestCloseFrameFits(t *testing.T) {
 	}
 }
 
-// TestBucket: a burst of 3 at 10 per second.
+// TestBucket checks a bucket with a burst of 3 and a rate of 10 per second.
 func TestBucket(t *testing.T) {
 	var b bucket
 	now := invitation.Time(time.Hour)
@@ -85,7 +85,7 @@ func TestBucket(t *testing.T) {
 	}
 }
 
-// TestIdleConnectionIsSmall: the structs that exist once per connection.
+// TestIdleConnectionIsSmall checks the size of the structs that exist once per connection.
 func TestIdleConnectionIsSmall(t *testing.T) {
 	if size := unsafe.Sizeof(conn{}); size > 288 {
 		t.Errorf("a conn has %d bytes, more than the size class of 288", size)
@@ -103,8 +103,8 @@ func TestEndsAreCounted(t *testing.T) {
 	}
 }
 
-// TestAttemptsAreBounded logs in from more than maxKeys addresses: the rest share one bucket, and full buckets are
-// removed.
+// TestAttemptsAreBounded logs in from more than maxKeys addresses: the addresses over that limit share one bucket, and
+// full buckets are removed.
 func TestAttemptsAreBounded(t *testing.T) {
 	a := admission{loginRate: 1 << 30, addresses: keyedRates[netip.Prefix]{rate: 1}}
 	at := func(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}) }

@@ -50,7 +50,8 @@ type outcome struct {
 	held int64
 }
 
-// converse feeds data to a connection in pieces of the sizes that cuts gives, over and over.
+// converse feeds data to a connection in pieces. It takes the sizes of the pieces from cuts, and starts again when cuts
+// is used up.
 func converse(t *testing.T, codec wire.Codec, data, cuts []byte) outcome {
 	r := new(recorder)
 	g, err := New(Config{
@@ -89,8 +90,8 @@ func converse(t *testing.T, codec wire.Codec, data, cuts []byte) outcome {
 	return o
 }
 
-// FuzzFrames feeds bytes to a connection at once and in pieces: it never panics, keeps one frame at most, and the
-// result does not depend on the pieces.
+// FuzzFrames feeds bytes to a connection at once and in pieces: the connection never panics, keeps one frame at most,
+// and the result does not depend on the pieces.
 func FuzzFrames(f *testing.F) {
 	frames := func(codec wire.Codec, up ...wire.ClientFrame) (all []byte) {
 		for _, u := range up {

@@ -13,7 +13,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// largeSend returns a masked frame with a Send of request id 3 whose content makes it as long as size.
+// largeSend returns a masked frame with a Send of request id 3 whose content is padded so that the frame has the given
+// size.
 func largeSend(t *testing.T, size int) []byte {
 	call := send(3, "bob")
 	call.Content = strings.Repeat("x", size)
@@ -64,8 +65,8 @@ func TestLargeFrames(t *testing.T) {
 	})
 }
 
-// TestLargeFrameOverASlowLine receives a large frame for minutes without keeping it. The connection is not idle while
-// each MaxFrame bytes arrive within the idle timeout.
+// TestLargeFrameOverASlowLine receives a large frame for minutes without keeping it. The connection is not idle as long
+// as MaxFrame bytes arrive in each idle timeout.
 func TestLargeFrameOverASlowLine(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("alice")

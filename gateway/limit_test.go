@@ -25,7 +25,7 @@ func TestFrameRate(t *testing.T) {
 	configure := func(c *gateway.Config) { c.FrameRate, c.FrameBurst = 5, 10 }
 	bubble(t, configure, func(w *world) {
 		c := w.online("alice")
-		time.Sleep(20 * time.Second) // silence gives no more than a burst
+		time.Sleep(20 * time.Second) // a silent client saves up at most one burst
 		for range 10 {
 			c.call(send(1, "bob"))
 			if a := c.answer(1); a.Error != invitation.OK {
@@ -193,7 +193,7 @@ func TestPendingConnectionsAreBounded(t *testing.T) {
 		other := w.connect(wire.Binary)
 		w.refused(http.StatusServiceUnavailable)
 		other.login("alice")
-		synctest.Wait() // the client may know before the place is free
+		synctest.Wait() // the client may see the end before the slot is free
 		third := w.connect(wire.Binary)
 		w.refused(http.StatusServiceUnavailable)
 		third.nc.Close()
@@ -272,8 +272,8 @@ func TestMayInvite(t *testing.T) {
 	})
 }
 
-// TestAllowUndecided: with this setting a Send proceeds when MayInvite fails, but not when MayInvite denies it. More
-// than maxPendingHooks Sends that wait for MayInvite delay the messages after them; fewer do not.
+// TestAllowUndecided: with this setting a Send proceeds when MayInvite fails, but not when MayInvite denies it. Later
+// messages are delayed only if more than maxPendingHooks Sends wait for MayInvite.
 func TestAllowUndecided(t *testing.T) {
 	var judging, most atomic.Int32
 	configure := func(c *gateway.Config) {

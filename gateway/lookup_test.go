@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestLookupsHaveARate: a user's 21st lookup at once is not made, and the device learns when to repeat its query.
+// TestLookupsHaveARate: the 21st lookup in a user's burst is rejected, and the device learns when to repeat its query.
 func TestLookupsHaveARate(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.connect(wire.Binary)
@@ -35,8 +35,8 @@ func TestLookupsHaveARate(t *testing.T) {
 	})
 }
 
-// TestBusyFramesHaveARate: each Busy frame causes a message to the directory. From a flood of them the backend gets
-// only the burst and the last frame.
+// TestBusyFramesHaveARate: each Busy frame causes a message to the directory. So if a device floods the gateway with
+// them, the backend gets only the first burst and the last frame.
 func TestBusyFramesHaveARate(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.online("eve")

@@ -95,7 +95,8 @@ func TestPresenceDisabled(t *testing.T) {
 }
 
 // TestPresenceIsGuardedLikeInviting: a user that the caller may not invite is missing in the answer, and is not looked
-// up. Users for which MayInvite is too late are PresenceUnknown. The caller's own presence needs no permission.
+// up. If MayInvite answers too late for a user, that user is PresenceUnknown. The caller's own presence needs no
+// permission.
 func TestPresenceIsGuardedLikeInviting(t *testing.T) {
 	var asked atomic.Int32
 	configure := func(c *gateway.Config) {
@@ -237,7 +238,7 @@ func TestPresenceDoesNotDelaySends(t *testing.T) {
 	})
 }
 
-// TestPresenceIsBounded: the number of users, how often, and how many queries at once.
+// TestPresenceIsBounded checks the limits on the users in a query, on the rate of queries, and on concurrent queries.
 func TestPresenceIsBounded(t *testing.T) {
 	bubble(t, func(c *gateway.Config) {
 		c.Presence = func(ctx context.Context, users []invitation.User) map[invitation.User]invitation.Presence {
@@ -296,8 +297,8 @@ func TestPresenceBeforeTheLogin(t *testing.T) {
 	})
 }
 
-// TestHeartbeat: a client that has asked for it receives a heartbeat frame in each ping interval, whether it sends or
-// not. The answers of its WebSocket library to the pings keep the connection open.
+// TestHeartbeat: a client that has asked for it receives a heartbeat frame in each ping interval, whether or not the
+// client sends anything. The answers of its WebSocket library to the pings keep the connection open.
 func TestHeartbeat(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.connect(wire.JSON)

@@ -96,7 +96,7 @@ func TestPagesLearnWhyTheyAreRefused(t *testing.T) {
 }
 
 // TestRefusedPagesAreBounded: a page that does not answer the close frame, or keeps sending, keeps its connection for
-// two seconds. With 256 such connections, further pages receive the HTTP status.
+// two seconds. While 256 such connections are open, further pages receive only the HTTP status.
 func TestRefusedPagesAreBounded(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		start := time.Now()

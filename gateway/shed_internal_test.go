@@ -22,7 +22,8 @@ func newLateWorld() *lateWorld {
 	return w
 }
 
-// after lets time pass with sends, and with probes that return after delay. It returns the number of rejected sends.
+// after advances the time by d while it makes sends. Each probe returns after `delay`. It returns the number of
+// rejected sends.
 func (w *lateWorld) after(d, delay time.Duration) (refused int) {
 	for end := w.now.Add(d); w.now < end; w.now = w.now.Add(time.Millisecond) {
 		if w.probing.Load() && w.now >= invitation.Time(w.sentAt.Load()).Add(delay) {
@@ -75,7 +76,7 @@ func TestSheddingProbes(t *testing.T) {
 	}
 }
 
-// slowScheduler runs nothing until the test does.
+// slowScheduler queues functions, and leaves it to the test to run them.
 type slowScheduler struct{ waiting chan func() }
 
 func (slowScheduler) DeliverAndRun(deliver func()) { deliver() }

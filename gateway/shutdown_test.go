@@ -48,7 +48,7 @@ func TestShutdown(t *testing.T) {
 	})
 }
 
-// TestShutdownIsSpread: ten connections at twenty per second.
+// TestShutdownIsSpread: Shutdown ends ten connections at a rate of twenty per second.
 func TestShutdownIsSpread(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.DrainRate = 20 }, func(w *world) {
 		ended := make(chan time.Duration, 10)

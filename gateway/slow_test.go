@@ -32,8 +32,8 @@ func (c *client) lastFrame() (last ws.Frame, frames int) {
 	return last, frames
 }
 
-// TestReaderThatStops fills the queue of a client that does not read. The connection ends, with Detach at once, and a
-// client that reads again in time receives the reason.
+// TestReaderThatStops fills the queue of a client that does not read. The connection ends, and Detach is called at
+// once. A client that reads again in time receives the reason.
 func TestReaderThatStops(t *testing.T) {
 	for name, configure := range map[string]func(*gateway.Config){
 		"by frames": func(c *gateway.Config) { c.QueueFrames = 10 },

@@ -37,7 +37,7 @@ func TestLoginNeverSent(t *testing.T) {
 }
 
 // TestNodeIsNeverSilent: the node sends something every 25 s, whatever the client sends, because a proxy may close a
-// connection without data from the node.
+// connection on which the node sends nothing.
 func TestNodeIsNeverSilent(t *testing.T) {
 	number := uint64(7)
 	for name, tt := range map[string]struct {

@@ -16,7 +16,7 @@ func measured(t *timing) (n uint64, took time.Duration) {
 	return n, time.Duration(d.sum.Load())
 }
 
-// TestTimingIsBounded: new requests replace the oldest ones that were never answered, and are still measured.
+// TestTimingIsBounded: new requests replace the oldest unanswered requests, so the new requests are still measured.
 func TestTimingIsBounded(t *testing.T) {
 	timing := newTiming()
 	now := invitation.Time(1)
@@ -57,7 +57,7 @@ func TestTimingKeepsWhatFits(t *testing.T) {
 	}
 }
 
-// TestTimingOfARepeat: the duration of a repeated request starts with the first time.
+// TestTimingOfARepeat: the duration of a repeated request is measured from its first arrival.
 func TestTimingOfARepeat(t *testing.T) {
 	timing := newTiming()
 	timing.begin(1, 2, 10)

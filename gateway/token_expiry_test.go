@@ -53,7 +53,8 @@ func (c *client) state() wire.TokenState {
 	return *f.Token
 }
 
-// TestRenewedToken keeps a connection for a day with tokens for ten minutes, each sent after the warning.
+// TestRenewedToken keeps a connection for a day. Each token is valid for ten minutes, and the next token is sent after
+// the node's warning.
 func TestRenewedToken(t *testing.T) {
 	bubble(t, withTokens(t), func(w *world) {
 		start := time.Now()
@@ -71,7 +72,7 @@ func TestRenewedToken(t *testing.T) {
 		c.call(send(1, "bob"))
 		c.answer(1)
 		c.state()
-		c.checkEnd(invitation.EndTokenExpired) // the last one is not followed by another
+		c.checkEnd(invitation.EndTokenExpired) // no token follows the last one
 	})
 }
 
@@ -233,7 +234,7 @@ func TestLoginRateOfAUser(t *testing.T) {
 	})
 }
 
-// testTwoLoginsPerSecond checks a limit of two logins per second from each origin, with ten seconds' worth at once.
+// testTwoLoginsPerSecond checks a limit of two logins per second from each origin, with a burst of twenty.
 func testTwoLoginsPerSecond[T any](t *testing.T, login func(T) wire.ServerFrame, from, other T) {
 	t.Helper()
 	for range 20 {
@@ -254,7 +255,8 @@ func testTwoLoginsPerSecond[T any](t *testing.T, login func(T) wire.ServerFrame,
 	}
 }
 
-// TestLoginRateOfAnAddress: ten seconds' worth at once, then the rate. Other addresses can log in.
+// TestLoginRateOfAnAddress: an address may use a burst of ten seconds' worth of logins, and is then held to the rate.
+// Other addresses can still log in.
 func TestLoginRateOfAnAddress(t *testing.T) {
 	configure := func(c *gateway.Config) {
 		c.LoginRatePerAddress = 2

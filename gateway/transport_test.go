@@ -99,7 +99,7 @@ func TestSlowRequests(t *testing.T) {
 	})
 }
 
-// TestCompressionIsNotNegotiated: it would need memory for each connection.
+// TestCompressionIsNotNegotiated: the gateway declines compression, because it would need memory for each connection.
 func TestCompressionIsNotNegotiated(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.connect(wire.Binary, "Sec-WebSocket-Extensions", "permessage-deflate; client_max_window_bits")

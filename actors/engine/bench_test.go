@@ -15,8 +15,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// perCPU reports how many operations a core does per second, from the CPU time since start: steadier than the wall
-// clock on a shared machine.
+// perCPU reports how many operations a core does per second, based on the CPU time used since `start`. On a shared
+// machine CPU time is steadier than the wall clock.
 func perCPU(b *testing.B, start time.Duration) {
 	b.ReportMetric(float64(b.N)/(osproc.CPUTime()-start).Seconds(), "op/cpu-s")
 }
@@ -178,7 +178,7 @@ func parts(b *testing.B, f func(b *testing.B, sys *System, configure ...actor.Pr
 	})
 }
 
-// BenchmarkPartsChurn: spawn, one message, stop.
+// BenchmarkPartsChurn spawns an actor, sends it one message, and stops it.
 func BenchmarkPartsChurn(b *testing.B) {
 	parts(b, func(b *testing.B, sys *System, configure ...actor.PropsOption) {
 		var left sync.WaitGroup
@@ -202,7 +202,7 @@ func BenchmarkPartsChurn(b *testing.B) {
 	})
 }
 
-// BenchmarkPartsSend: one message after the other to a thousand actors.
+// BenchmarkPartsSend sends messages to a thousand actors in turn.
 func BenchmarkPartsSend(b *testing.B) {
 	parts(b, func(b *testing.B, sys *System, configure ...actor.PropsOption) {
 		var got sync.WaitGroup

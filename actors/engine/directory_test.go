@@ -61,7 +61,7 @@ func TestTellWithoutMissDrops(t *testing.T) {
 	})
 }
 
-// blocking activates actors whose message "block" holds them until the gate is closed.
+// blocking activates actors that block on the message "block" until the gate is closed.
 func blocking(gate chan struct{}, got *atomic.Int32) func(int, any) Behavior {
 	return always(func(_ *Context, _ int, msg any) {
 		if msg == "block" {
@@ -78,7 +78,7 @@ func TestTellOverTheMailboxBoundIsBusy(t *testing.T) {
 		var got atomic.Int32
 		dir := NewDirectory(sys, DirectoryOptions[int]{Activate: blocking(gate, &got), Mailbox: bound})
 		tell(t, dir, 1, "block")
-		synctest.Wait() // it is being handled: it waits no more
+		synctest.Wait() // the message is being handled, so it has left the mailbox
 		for range bound {
 			tell(t, dir, 1, "x")
 		}
@@ -119,8 +119,8 @@ func TestTellOverTheLimitIsBusy(t *testing.T) {
 	})
 }
 
-// TestLeaveHandsOver: the messages that an actor leaves behind go to the next actor before any later message. That
-// includes its messages to itself, but not its tick.
+// TestLeaveHandsOver: the messages that an actor leaves behind go to the next actor before any later message. These
+// include the messages that the actor has sent to itself, but not its tick.
 func TestLeaveHandsOver(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		gate := make(chan struct{})
@@ -207,7 +207,7 @@ const (
 	stormMessages = 4_000
 )
 
-// stormMessage is the number-th message of a sender; an actor sends self messages to itself.
+// stormMessage is a numbered message of one sender. A message with `self` set is one that an actor sends to itself.
 type stormMessage struct {
 	sender, number int
 	self           bool
@@ -220,7 +220,7 @@ type stormActor struct {
 	rand *rand.Rand
 }
 
-// activate makes an actor, or none for one message in ten.
+// activate creates an actor. For one message in ten it creates none.
 func (s *storm) activate(key int, msg any) Behavior {
 	m := msg.(stormMessage)
 	if !m.self && (m.sender+m.number)%10 == 0 {
@@ -269,8 +269,8 @@ func (a *stormActor) Receive(c *Context, msg any) {
 
 func (a *stormActor) OnPanic(_ *Context, recovered any, _ []byte, _ any) { a.t.Error(recovered) }
 
-// Every message is handled exactly once, in the order of its sender, by the one actor of its key or by
-// Miss, while actors leave all the time. A message that vanished would deadlock the bubble.
+// Every message is handled exactly once and in its sender's order, although actors leave all the time. Either the
+// single actor of the message's key handles it, or Miss does. A message that vanished would deadlock the bubble.
 func TestNoMessageVanishes(t *testing.T) {
 	bubble(t, Options{Workers: 6, Backlog: 4}, func(t *testing.T, sys *System) {
 		s := &storm{t: t}

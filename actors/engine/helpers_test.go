@@ -22,15 +22,15 @@ func (f *funcs) OnPanic(c *Context, recovered any, stack []byte, msg any) {
 	f.onPanic(c, recovered, stack, msg)
 }
 
-// always activates a behavior of receive for every key.
+// always returns an activation function that gives every key a behavior that calls `receive`.
 func always[K comparable](receive func(c *Context, key K, msg any)) func(K, any) Behavior {
 	return func(key K, _ any) Behavior {
 		return &funcs{receive: func(c *Context, msg any) { receive(c, key, msg) }}
 	}
 }
 
-// newSystem starts a system that is stopped at the end of the test. In a bubble that also checks that no goroutine is
-// left, because the bubble would fail.
+// newSystem starts a system that is stopped at the end of the test. In a bubble this also checks that the system leaves
+// no goroutine behind, because a leftover goroutine fails the bubble.
 func newSystem(t testing.TB, options Options) *System {
 	t.Helper()
 	sys := New(options)

@@ -51,7 +51,7 @@ func (r *recorder) want(t *testing.T, want ...any) {
 	}
 }
 
-// protoactor registers a process before it hands the mailbox its dispatcher, and starts it last.
+// protoactor registers a process before it gives the dispatcher to the mailbox, and starts the mailbox last.
 func TestMailboxKeepsWhatIsPostedBeforeItStarts(t *testing.T) {
 	inPool(t, 1, 1, func(t *testing.T, p *pool) {
 		var m mailbox
@@ -123,7 +123,7 @@ func TestMailboxEscalatesAPanic(t *testing.T) {
 	})
 }
 
-// A long mailbox leaves its worker to others now and then.
+// An actor with many waiting messages yields its worker to other actors now and then.
 func TestMailboxGivesOthersATurn(t *testing.T) {
 	inPool(t, 1, 10, func(t *testing.T, p *pool) {
 		var long, short mailbox

@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// A panic inside a shard fails that message alone: the lock is free, and the panic is counted. Two keys that cannot be
-// compared cause it.
+// A panic inside a shard fails that message alone: the lock is free, and the panic is counted. The test causes the
+// panic with two keys that cannot be compared.
 func TestPanicInAShard(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		var handled atomic.Int32
@@ -47,7 +47,7 @@ func TestPanicInAShard(t *testing.T) {
 	})
 }
 
-// jumpingClock is a clock that a test can set ahead, as a suspended process finds it.
+// jumpingClock is a clock that a test can advance suddenly, which is how time looks to a process after a pause.
 type jumpingClock struct {
 	Clock
 	ahead atomic.Int64

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// TestPoolHelps: messages that are sent during help run on that goroutine, wake no worker, and are flushed.
+// TestPoolHelps: tasks that are submitted during a call of the method help run on the calling goroutine, wake no
+// worker, and are flushed.
 func TestPoolHelps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var settled atomic.Int32
@@ -17,7 +18,7 @@ func TestPoolHelps(t *testing.T) {
 		p.help(func() {
 			p.submit(funcTask(func() {
 				ran++
-				p.submit(funcTask(func() { ran++ })) // of its own goroutine: else this is a race
+				p.submit(funcTask(func() { ran++ })) // it would be a data race on another goroutine
 			}))
 			if ran != 0 {
 				t.Error("a task ran before all was told")
@@ -52,7 +53,7 @@ func TestPoolHelpEnds(t *testing.T) {
 	})
 }
 
-// TestPoolGathers: a caller of help flushes once, after all tasks.
+// TestPoolGathers: a goroutine that calls the method help flushes once, after all tasks.
 func TestPoolGathers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		settled := 0
@@ -78,7 +79,7 @@ func TestPoolGathers(t *testing.T) {
 	})
 }
 
-// TestPoolWatches: an actor that blocks, which none should, holds others up for a moment only.
+// TestPoolWatches: actors should never block, but an actor that does so delays other actors only for a moment.
 func TestPoolWatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var settled atomic.Int32

@@ -18,7 +18,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The contract's timers, as an actor sees them.
+// The contract's timers fire on time, as an actor sees them.
 func TestArm(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		start := sys.Now()
@@ -50,7 +50,7 @@ func TestArm(t *testing.T) {
 	})
 }
 
-// A tick that was sent before the deadline was moved still comes, and the moved deadline is kept.
+// A tick that was sent before the deadline was moved is still delivered, and the new deadline stays in force.
 func TestStaleTick(t *testing.T) {
 	bubble(t, Options{}, func(t *testing.T, sys *System) {
 		start := sys.Now()

@@ -104,7 +104,7 @@ func testMuteDevice(t *testing.T, noResponse time.Duration) {
 	})
 }
 
-// TestOnlineLate: a callee who logs in shortly before the deadline is rung, also if messages between nodes are lost for
+// TestOnlineLate: a callee who logs in shortly before the deadline is rung, even if messages between nodes are lost for
 // a while.
 func TestOnlineLate(t *testing.T) {
 	for name, lossy := range map[string]time.Duration{"a good link": 0, "messages are lost": 2 * time.Second} {
@@ -149,8 +149,8 @@ func TestUnknownInvitation(t *testing.T) {
 	})
 }
 
-// TestRepeatedSend: a repeated send of a call that has ended rings no phone, on the same connection or on one to
-// another node.
+// TestRepeatedSend: a repeated send of a call that has ended makes no phone ring, whether the send is repeated on the
+// same connection or at another node.
 func TestRepeatedSend(t *testing.T) {
 	for name, next := range map[string]int{"same node": 0, "another node": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -383,9 +383,9 @@ func TestCallAcrossACut(t *testing.T) {
 	})
 }
 
-// TestWelcomeComesFirst: a device reports an invitation in its login. The invitation's actor must not send it anything
-// before the Welcome, however late the Welcome is. A client cannot answer yet, so the call would wait a second for the
-// next Retell.
+// TestWelcomeComesFirst: a device reports an invitation in its login. The invitation's actor must not send the device
+// anything before the Welcome, however late the Welcome is. A client cannot answer before the Welcome, so the call
+// would wait a second for the next Retell.
 func TestWelcomeComesFirst(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		n, sent := w.nodes[0], make(chan *invitation.Down, 10)

@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// While the directory removes many old entries, it answers, and keeps the users who register meanwhile.
+// While the directory removes many old entries, it still answers queries, and keeps the users who register meanwhile.
 func TestDirectoryServesWhileItExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
@@ -41,7 +41,7 @@ func TestDirectoryServesWhileItExpires(t *testing.T) {
 			return count
 		}
 		register(users)
-		sleep(time.Until(start.Add(26 * time.Minute))) // places are kept for 25 minutes
+		sleep(time.Until(start.Add(26 * time.Minute))) // locations are kept for 25 minutes
 		if got := known(users); got == 0 || got == len(users) {
 			t.Fatalf("%d of %d users are known during the first pause", got, len(users))
 		}

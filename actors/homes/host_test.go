@@ -14,7 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// closeAll closes the phones after they have sent their last reports, without which an invitation lingers.
+// closeAll closes the phones after they have sent their last reports. Without these reports the nodes would keep the
+// invitation for the linger.
 func closeAll(t *testing.T, phones ...*phone) {
 	t.Helper()
 	synctest.Wait()
@@ -108,8 +109,8 @@ func TestNodeLost(t *testing.T) {
 	}
 }
 
-// TestPresence queries the node that has the user's part of the directory. On that node a device is online when it is
-// told of its login, and offline when it is told of its logout.
+// TestPresence queries the node that has the user's part of the directory. That node lists a device as online as soon
+// as the device learns that its login has succeeded, and as offline as soon as the device learns that it is logged out.
 func TestPresence(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		host := w.nodes[0].host
@@ -131,7 +132,7 @@ func TestPresence(t *testing.T) {
 	})
 }
 
-// told is a client.Receiver that calls a function with what it is told.
+// told is a client.Receiver that passes each message to a function.
 type told func(invitation.Down)
 
 func (f told) Receive(down invitation.Down) { f(down) }
@@ -155,7 +156,7 @@ func TestPresenceAfterJoining(t *testing.T) {
 	})
 }
 
-// TestSuspended: a node whose process was paused makes no phone ring for a moment, and then does.
+// TestSuspended: after its process was paused, a node waits for a moment before it makes phones ring again.
 func TestSuspended(t *testing.T) {
 	in(t, 2, session.Config{}, func(t *testing.T, w *world) {
 		alice, bob := w.nodes[0].phone("alice", "a"), w.nodes[1].phone("bob", "b")
@@ -204,7 +205,7 @@ func (hears) Receive(invitation.Down) {}
 
 func (h hears) Lost(err error) { h(err) }
 
-// TestWordsAreNotLost: a busy home accepts all reports of its device, which does not repeat them.
+// TestWordsAreNotLost: a busy home accepts all reports of its device, because the device does not repeat them.
 func TestWordsAreNotLost(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		busy := make(reads)
@@ -227,7 +228,7 @@ func TestWordsAreNotLost(t *testing.T) {
 	})
 }
 
-// reads is a client.Receiver that reads nothing until it is closed.
+// reads is a client.Receiver that blocks until the channel is closed.
 type reads chan struct{}
 
 func (r reads) Receive(invitation.Down) { <-r }

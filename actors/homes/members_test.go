@@ -20,7 +20,7 @@ type crowd struct {
 	users  []*client.Client
 }
 
-// crowd connects users to each of some nodes, and a caller to the first.
+// crowd connects users to each of the given nodes, and a caller to the first node.
 func (w *world) crowd(each int, nodes ...*node) *crowd {
 	c := &crowd{t: w.t, caller: nodes[0].phone("caller", "c").Client}
 	for _, n := range nodes {
@@ -50,7 +50,7 @@ func (c *crowd) answers(when string, within time.Duration) {
 	c.calls(when, within)()
 }
 
-// calls is like answers, but returns a function that waits instead of waiting itself.
+// calls is like answers, but does not wait. It returns a function that waits for the calls.
 func (c *crowd) calls(when string, within time.Duration) (wait func()) {
 	var calls sync.WaitGroup
 	for _, u := range c.users {
@@ -70,7 +70,7 @@ func (c *crowd) calls(when string, within time.Duration) (wait func()) {
 	return calls.Wait
 }
 
-// areKnown checks that the node that has each user in its part of the directory knows where the user is connected.
+// areKnown checks for each user that the owner of the user's shard knows where the user is connected.
 func (c *crowd) areKnown(when string, w *world) {
 	c.t.Helper()
 	for _, u := range c.users {
@@ -90,8 +90,8 @@ func (c *crowd) end() {
 	}
 }
 
-// withLoss runs a test in a bubble on some nodes, with and without lost messages. within is the longest time for an
-// answer.
+// withLoss runs a test in a bubble on some nodes, with and without lost messages. The argument `within` of the test is
+// the longest time that an answer may take.
 func withLoss(t *testing.T, nodes int, do func(w *world, within time.Duration)) {
 	t.Helper()
 	for _, c := range []struct {
@@ -107,7 +107,8 @@ func withLoss(t *testing.T, nodes int, do func(w *world, within time.Duration)) 
 	}
 }
 
-// settled is how long the directory needs after a change of members to know all devices, with lost messages.
+// settled is how long the directory needs after a change of members until it knows all devices, even if messages are
+// lost.
 const settled = 15 * time.Second
 
 // TestMembersChange: when a node joins or is lost, each user becomes known to the new owner in the directory, and can
@@ -190,7 +191,7 @@ func TestBackAfterACut(t *testing.T) {
 }
 
 // TestLoginsBeforeTheDirectoryBegan: if a user logs in on two nodes that do not see each other, the later login wins,
-// even if a node that was started after both finds them.
+// even if the node that compares the logins was started after both.
 func TestLoginsBeforeTheDirectoryBegan(t *testing.T) {
 	in(t, 2, session.Config{Policy: session.Single}, func(t *testing.T, w *world) {
 		a, b := w.nodes[0], w.nodes[1]

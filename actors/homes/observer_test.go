@@ -98,7 +98,7 @@ func (s *seen) isOver(t *testing.T, calls int) {
 	}
 }
 
-// TestObserver sees each stage of a call once, and how long it took.
+// TestObserver: the observer sees each stage of a call once, with its duration.
 func TestObserver(t *testing.T) {
 	observed(t, 2, func(t *testing.T, w *world, s *seen) {
 		alice, bob := w.nodes[0].phone("alice", "a"), w.nodes[1].phone("bob", "b")
@@ -154,8 +154,8 @@ func TestTimers(t *testing.T) {
 	}
 }
 
-// TestRoaming: the phones of both sides connect to other nodes while it rings. The call continues, and its deadline
-// does not change.
+// TestRoaming: the phones of both sides connect to other nodes while the call rings. The call continues, and its
+// deadline does not change.
 func TestRoaming(t *testing.T) {
 	for name, c := range map[string]struct {
 		local  invitation.LocalState

@@ -119,7 +119,7 @@ func TestPanicWhileTheDirectorySends(t *testing.T) {
 	})
 }
 
-// TestPanicInsideATable: a panic under the lock of a table leaves the lock free, and the other tables get their turn.
+// TestPanicInsideATable: a panic under the lock of a table leaves the lock free, and the other tables are still served.
 func TestPanicInsideATable(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		host := w.nodes[0].host

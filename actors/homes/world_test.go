@@ -27,10 +27,10 @@ type world struct {
 	mu     sync.Mutex // guards nodes while messages are sent
 	nodes  []*node
 	sent   atomic.Int64 // messages between nodes
-	// loss is the share of messages that are lost, in addition to messages for a node that is gone. Do not change it while
-	// messages are being sent.
+	// loss is the share of messages that are lost at random. Messages for a node that is gone are always lost. Do not
+	// change it while messages are being sent.
 	loss  float64
-	delay time.Duration                             // that messages between nodes take
+	delay time.Duration                             // the travel time of messages between nodes
 	seen  *seen                                     // observes all nodes; may be nil
 	lost  atomic.Pointer[func(*facts.Message) bool] // whether a message between nodes is lost; may be nil
 }
@@ -80,7 +80,7 @@ func (w *world) begin(nodes int) {
 		w.start()
 	}
 	w.updateMembers()
-	sleep(6 * time.Second) // until the directories are sure of who is there
+	sleep(6 * time.Second) // until the directories trust that all devices have registered
 }
 
 // start starts a node, which the others do not see yet.
@@ -100,7 +100,7 @@ func (w *world) start() *node {
 }
 
 func (w *world) end() {
-	for _, n := range w.nodes { // first of all nobody sends any more
+	for _, n := range w.nodes { // first stop all nodes from sending
 		n.mu.Lock()
 		n.gone = true
 		n.mu.Unlock()
@@ -206,7 +206,8 @@ func (n *node) Send(m *facts.Message) {
 	}
 }
 
-// travels returns a message as it arrives: each node has a clock of its own.
+// travels encodes a message with the sender's clock and decodes it with the receiver's clock, because the clocks of
+// nodes differ.
 func (w *world) travels(from, to *node, m *facts.Message) *facts.Message {
 	data, err := peerwire.Codec{Now: from.host.Now}.Append(nil, peerwire.KindHome, m)
 	if err != nil {

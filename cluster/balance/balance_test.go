@@ -122,7 +122,7 @@ func TestEvens(t *testing.T) {
 	}
 }
 
-// TestChance: if devices connect to random nodes, the random variation causes no device to be sent away.
+// TestChance: if devices connect to random nodes, the random variation causes no device to be moved.
 func TestChance(t *testing.T) {
 	for _, mean := range []int{3, 100, 10_000} {
 		w := newWorld(make([]int, 5), anyNode)
@@ -138,7 +138,8 @@ func TestChance(t *testing.T) {
 	}
 }
 
-// TestPinned: a node whose devices come back to it tries again after 1, 2, 4 … minutes, and then once an hour.
+// TestPinned: if the devices that a node disconnects return to the same node, it tries to move them again after 1, 2, 4
+// … minutes, and then once an hour.
 func TestPinned(t *testing.T) {
 	w := newWorld([]int{5_000, 100}, sticky)
 	for range 3 * 3600 {
@@ -156,8 +157,8 @@ func TestPinned(t *testing.T) {
 	}
 }
 
-// TestLoadBalancerIsLate: devices come back for some seconds, because the load balancer has not noticed the new nodes
-// yet. That delays the relief by a minute only.
+// TestLoadBalancerIsLate: for some seconds devices return to the same node, because the load balancer has not noticed
+// the new nodes yet. That delays the balancing by only a minute.
 func TestLoadBalancerIsLate(t *testing.T) {
 	w := newWorld([]int{600, 0, 0}, sticky)
 	for range 10 {

@@ -10,8 +10,8 @@ import (
 )
 
 // TestAllCallersLearnOfADevice: a home keeps asking while the directory names callers that the home does not know. In
-// this way it reaches all callers, whether or not the user was connected elsewhere. Its location is sent to the callers
-// in batches, the oldest first.
+// this way the home reaches all callers, whether or not the user was connected elsewhere. The home's location is sent
+// to the callers in batches, the oldest first.
 func TestAllCallersLearnOfADevice(t *testing.T) {
 	const callers = 1_000
 	node := facts.NewMember("a", 1)
@@ -57,8 +57,8 @@ func TestAllCallersLearnOfADevice(t *testing.T) {
 	}
 }
 
-// BenchmarkRepeatedOffer has the callers of one user, who is offline, repeat their offers: each costs the same, however
-// many wait.
+// BenchmarkRepeatedOffer has the callers of an offline user repeat their offers. An offer must cost the same, however
+// many callers wait.
 func BenchmarkRepeatedOffer(b *testing.B) {
 	node := facts.NewMember("a", 1)
 	owner := func(invitation.User) facts.Member { return node }

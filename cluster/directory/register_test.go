@@ -8,8 +8,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// TestLaterLoginWithoutTimes: the directory knows the later login only from the message that its home was removed,
-// which has no times. The earlier login is ended because of its lower number, and is not asked to raise that number.
+// TestLaterLoginWithoutTimes: the directory knows a later login only from the message that reports the removal of its
+// home. That message has no login times. The earlier login is ended because its epoch is lower, and is not asked to
+// increase its epoch.
 func TestLaterLoginWithoutTimes(t *testing.T) {
 	node, now := facts.NewMember("a", 1), Time(time.Hour)
 	table := New(1, Config{Single: true, MaxDevices: 2, MaxCallers: 1, MaxPerCaller: 1})

@@ -35,8 +35,8 @@ func TestOddMessages(t *testing.T) {
 	}
 }
 
-// TestManyDevices: logged out and lost devices leave few locations behind, because all locations are sent to every
-// caller.
+// TestManyDevices: logged out and lost devices leave few locations behind, which matters because all locations are sent
+// to every caller.
 func TestManyDevices(t *testing.T) {
 	node := facts.NewMember("a", 1)
 	for _, single := range []bool{true, false} {
@@ -63,7 +63,8 @@ func TestManyDevices(t *testing.T) {
 	}
 }
 
-// TestExpire: callers and devices are removed when their own time is over, whichever came first.
+// TestExpire: callers and devices are removed each when its own time is over, whatever the order in which they were
+// added.
 func TestExpire(t *testing.T) {
 	node := facts.NewMember("a", 1)
 	table := New(1, Config{MaxDevices: 1, MaxCallers: 2, MaxPerCaller: 1})

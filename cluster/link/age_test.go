@@ -138,8 +138,8 @@ func (w *pair) is(t *testing.T, want ...string) {
 	w.got = nil
 }
 
-// TestHeldBack: an envelope that the network, a queue or a new connection has delayed arrives with its age. Later
-// envelopes have no age, and neither do envelopes on a network that was always slow.
+// TestHeldBack: if the network, a queue or a new connection delays an envelope, the envelope arrives with its age.
+// Later envelopes have the age 0, and so do envelopes on a network that was always slow.
 func TestHeldBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newPair(t)

@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/link"
 )
 
-// scheduler promises to flush while promise is set.
+// scheduler promises a later flush as long as its field `promise` is set.
 type scheduler struct {
 	promise atomic.Bool
 	helped  atomic.Int64
@@ -84,7 +84,7 @@ func TestStreamFlushLeavesOut(t *testing.T) {
 	a.SetPeers([]cluster.Member{b.member, c.member})
 	eventually(t, "connected", connected(a, 2))
 	sent, once := 0, 0
-	// a batched envelope does not wait forever, and its delay may just have expired
+	// A batched envelope does not wait forever, and its delay may just have expired.
 	eventually(t, "written once, five times in a row", func() bool {
 		before := a.Stats().Writes
 		if err := a.SendBatched(b.member, []byte("later")); err != nil {

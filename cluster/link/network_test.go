@@ -118,7 +118,7 @@ func TestNetworkIsBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		send(t, a, "b", "0")
-		synctest.Wait() // it is being received, and waits no more
+		synctest.Wait() // the message is being received, so it has left the queue
 		send(t, a, "b", "1")
 		send(t, a, "b", "2")
 		if err := a.Send(cluster.Member{Name: "b"}, []byte("3")); !errors.Is(err, cluster.ErrBusy) {

@@ -194,8 +194,8 @@ func TestOverload(t *testing.T) {
 	})
 }
 
-// TestSentTooMuch: a node that receives three times as much as it can handle gets recent envelopes. Soon after the
-// overload ends, no envelope is late.
+// TestSentTooMuch: a node that receives three times as much as it can handle still gets envelopes that were sent
+// recently. Soon after the overload ends, no envelope is late.
 func TestSentTooMuch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()

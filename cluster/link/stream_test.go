@@ -93,8 +93,8 @@ func TestStreamIsBounded(t *testing.T) {
 	}
 }
 
-// TestStreamBreaks: the death of a peer is evidence on both connections at once. Sends fail, and work again when the
-// peer is back, even with a new boot.
+// TestStreamBreaks: when a peer dies, both connections to it report evidence of that at once. Sends fail, and work
+// again when the peer is back, even with a new boot.
 func TestStreamBreaks(t *testing.T) {
 	a, b := open(t, "a", 1, nil), open(t, "b", 2, nil)
 	meet(a, b)
@@ -198,7 +198,7 @@ func TestStreamGarbage(t *testing.T) {
 	}
 	sendAll(t, a, b.member, "hello")
 	eventually(t, "arrived", func() bool { return slices.Equal(b.received(), []string{"a:hello"}) })
-	if n := strings.Count(b.logged(), "is refused"); n > 2 { // a connection that is reset is a cause of its own
+	if n := strings.Count(b.logged(), "is refused"); n > 2 { // a reset connection counts as a separate cause
 		t.Errorf("logged %d times:\n%s", n, b.logged())
 	}
 	if s := b.Stats(); s.Inbound != 1 || len(b.heard()) != 0 {

@@ -60,7 +60,7 @@ func (a *authority) write(name, kind string, der []byte) string {
 	return path
 }
 
-// issue returns the files of a certificate for a name, good until a time.
+// issue returns the files of a certificate for a name, valid until the given time.
 func (a *authority) issue(file, name string, until time.Time, usages ...x509.ExtKeyUsage) *link.TLS {
 	a.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -124,7 +124,8 @@ func TestTLS(t *testing.T) {
 		}
 		b.SetPeers([]cluster.Member{a.member})
 	}
-	// A certificate of the authority that is not a node's cannot be configured, but others can have one.
+	// A node refuses to use a certificate of the authority that is not meant for a node, but another program can present
+	// such a certificate.
 	client := ours.issue("client", "somebody", time.Now().Add(time.Hour), both...)
 	pair, err := tls.LoadX509KeyPair(client.Cert, client.Key)
 	if err != nil {

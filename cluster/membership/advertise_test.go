@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestAdvertise: the advertised address of a node that listens on every interface, on several kinds of machines.
+// TestAdvertise checks, on several kinds of machines, which address a node advertises if it listens on every interface.
 func TestAdvertise(t *testing.T) {
 	const docker, private, other, public = "172.17.0.1", "10.0.0.5", "192.168.7.5", "203.0.113.5"
 	const public6, private6, link6 = "2001:db8:1::5", "fd00::5", "fe80::5"

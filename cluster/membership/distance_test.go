@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 )
 
-// moveAway puts the first n machines at a distance from each other machine, and from each other.
+// moveAway gives each of the first n machines the given round-trip time to every other machine.
 func (w *world) moveAway(n int, roundTrip time.Duration) {
 	w.network.Delay(func(from, to string) time.Duration {
 		for i := range n {
@@ -52,7 +52,7 @@ func eachDistance(t *testing.T, test func(t *testing.T, w *world, all []*member)
 	}
 }
 
-// TestResetAtADistance: broken connections remove no member that is far away, and distance causes no warnings
+// TestResetAtADistance: a distant member is not removed when its connections break, and the distance causes no warnings
 // once it has been measured.
 func TestResetAtADistance(t *testing.T) {
 	eachDistance(t, func(t *testing.T, w *world, all []*member) {
@@ -72,7 +72,8 @@ func TestResetAtADistance(t *testing.T) {
 	})
 }
 
-// TestWrongVerdictIsCleared: a member that is far away and was found dead during an outage returns to all views.
+// TestWrongVerdictIsCleared: a member that is far away and was wrongly declared dead during an outage returns to all
+// views.
 func TestWrongVerdictIsCleared(t *testing.T) {
 	eachDistance(t, func(t *testing.T, w *world, all []*member) {
 		time.Sleep(10 * time.Second)
@@ -123,7 +124,7 @@ func TestMissedNewsAtADistance(t *testing.T) {
 		var all []*member
 		for i := range 3 {
 			all = append(all, w.start(fmt.Sprint("node-", i), i, func(c *membership.Config) {
-				// memberlist suspects a node that loses packets; the long Probe keeps that out of this test.
+				// memberlist would suspect a node that loses packets. A long Probe interval prevents that in this test.
 				c.Features, c.Timing.Sync, c.Timing.Probe = cluster.SupportedFeatures(), 1000*time.Hour, 2*time.Second
 			}))
 		}

@@ -138,9 +138,9 @@ func TestCrash(t *testing.T) {
 	})
 }
 
-// TestEvidence: a broken connection starts a probe, and a dead node is removed after two rounds of probes. A node that
-// suspects itself of being slow, because it has just missed the answer to one of memberlist's probes, takes up to four
-// rounds. A false alarm changes nothing.
+// TestEvidence: a broken connection starts a probe, and a dead node is removed after two rounds of probes. The removal
+// takes up to four rounds if the probing node suspects that it is slow itself, because it has just missed the answer to
+// one of memberlist's probes. A false alarm changes nothing.
 func TestEvidence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -264,7 +264,7 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestNameInUse: a second node with the same name is in no view, and OnConflict is called; the first one is not
+// TestNameInUse: a second node with the same name is in no view, and OnConflict is called; the first node is not
 // affected.
 func TestNameInUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -299,7 +299,7 @@ func TestNameInUse(t *testing.T) {
 	})
 }
 
-// TestSeedsComeLate: a node keeps trying until a seed is reachable, also after all others were lost.
+// TestSeedsComeLate: a node keeps trying until a seed is reachable, even after it has lost all other members.
 func TestSeedsComeLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -339,9 +339,9 @@ func TestLoss(t *testing.T) {
 	})
 }
 
-// TestAddressOfAnotherCluster: two clusters have the same name and key, like one set of manifests in two namespaces.
-// They stay apart when a node of one cluster gets the former address of a node of the other, which then looks for its
-// lost node there.
+// TestAddressOfAnotherCluster: two clusters have the same name and key, like one set of manifests in two namespaces. A
+// node of the first cluster gets the former address of a node of the second cluster. The second cluster looks for its
+// lost node at that address, but the clusters stay apart.
 func TestAddressOfAnotherCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

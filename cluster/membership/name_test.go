@@ -9,7 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 )
 
-// TestNameTimeout: a joining node takes over its name from a node that ends in time, and reports one that stays.
+// TestNameTimeout: a joining node takes over a name if the node that has the name stops in time. Otherwise it reports
+// the conflict.
 func TestNameTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestRejoin: the sooner a partition ends, the sooner its halves find each other. Calls that wait for the other half
-// have only some seconds left.
+// TestRejoin: the sooner a partition ends, the sooner its halves find each other. This matters because calls that wait
+// for the other half have only a few seconds left.
 func TestRejoin(t *testing.T) {
 	const attempt = 3 * time.Second // the timeout of an attempt to join that began before the partition ended
 	for cut := 8 * time.Second; cut <= time.Minute; cut += 3700 * time.Millisecond {
@@ -24,7 +24,7 @@ func TestRejoin(t *testing.T) {
 	}
 }
 
-// TestRejoinSlowsDown: a member that stays away is soon tried only once in Timing.Rejoin.
+// TestRejoinSlowsDown: a member that stays away is soon contacted only once per Timing.Rejoin.
 func TestRejoinSlowsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

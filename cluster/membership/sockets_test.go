@@ -17,7 +17,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 )
 
-// buffer is a log that is written by many.
+// buffer is a log to which several goroutines may write.
 type buffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -229,7 +229,7 @@ func TestBindFails(t *testing.T) {
 	}
 }
 
-// TestEveryInterface: for addresses without a host, others get the host of the gossip.
+// TestEveryInterface: if a node's address has no host, the other nodes use the host of its gossip address.
 func TestEveryInterface(t *testing.T) {
 	var log buffer
 	seed := onLoopback(t, "a", &log, nil)

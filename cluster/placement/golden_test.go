@@ -15,8 +15,8 @@ import (
 var writeGolden = flag.Bool("write-golden", false, "write the golden files that do not exist; none is ever changed")
 
 // TestGoldenOwners compares the owners with the owners that a release computed, because during a rolling upgrade old
-// and new binaries must agree. The files are added, never edited. A file has the members in ascending order, then 64
-// lines of 64 letters: the owner of shard 0, 1, 2 …, "a" for the first member.
+// and new binaries must agree. Add new files, but never edit existing ones. A file has the members in ascending order,
+// then 64 lines of 64 letters: the owner of shard 0, 1, 2 …, "a" for the first member.
 func TestGoldenOwners(t *testing.T) {
 	for name, members := range map[string][]string{
 		"one":   {"node-0"},

@@ -54,7 +54,8 @@ func TestAgreement(t *testing.T) {
 	})
 }
 
-// TestMinimalDisruption: only the shards of a new member move, and they return to their owners when it leaves.
+// TestMinimalDisruption: only the shards that a new member gains move, and they return to their previous owners when
+// that member leaves.
 func TestMinimalDisruption(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := namesGen.Draw(t, "names")

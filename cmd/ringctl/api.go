@@ -110,8 +110,8 @@ func parseAPI(args []string) (*apiOptions, []string, error) {
 	}
 }
 
-// isDashedID reports whether an argument that begins with - is an id, such as -100123. That is the case if the command
-// in words expects an id at this position.
+// isDashedID reports whether an argument that begins with - is an id, such as -100123. It is an id if the command in
+// words expects one at this position.
 func isDashedID(words []string, text string) bool {
 	if len(words) == 0 || strings.HasPrefix(text, "--") {
 		return false
@@ -373,7 +373,7 @@ func (o *apiOptions) sendGroup() *apipb.SendGroupRequest {
 	}
 }
 
-// timersMessage returns the timers that the flags set. It returns nil if they set none, so that the deployment's
+// timersMessage returns the timers that the flags set. It returns nil if no timer flag is set, so that the deployment's
 // defaults apply.
 func (o *apiOptions) timersMessage() *clientpb.Timers {
 	if o.timers == [3]time.Duration{} {

@@ -22,7 +22,7 @@ func TestGetCallsAndHangUp(t *testing.T) {
 	if err := (<-rings).Accept(ctx, ""); err != nil {
 		t.Fatal(err)
 	}
-	// The message follows alice's report of the answer, so her home knows the call when the message has arrived.
+	// Alice sends the message after her report of the answer. So once the message has arrived, her home knows the call.
 	_, err = call.Answered(ctx)
 	if err := errors.Join(err, call.Send("hello"), call.Flush(ctx)); err != nil {
 		t.Fatal(err)

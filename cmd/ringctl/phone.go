@@ -85,7 +85,7 @@ func runPhone(ctx context.Context, o *options, in io.Reader, out io.Writer) erro
 // loginReportInterval is the time between two messages while the node asks to try the login again later.
 const loginReportInterval = 5 * time.Second
 
-// login logs in. While the node answers "try again later" it retries, and prints why.
+// login logs in. As long as the node answers "try again later", login prints the reason and retries.
 func login(ctx context.Context, c *client.Client, t *trace) error {
 	for {
 		attempt, cancel := context.WithTimeout(ctx, loginReportInterval)
@@ -167,7 +167,7 @@ func (h *handset) runCommand(word, rest string) error {
 	return fmt.Errorf("unknown command %q; type help", word)
 }
 
-// call sends an invitation. rest is the user and the content.
+// call sends an invitation. rest, the remainder of the command line, has the callee and the content.
 func (h *handset) call(rest string) error {
 	user, content, _ := strings.Cut(rest, " ")
 	if user == "" {
@@ -189,7 +189,7 @@ func (h *handset) call(rest string) error {
 	return l.Send(h.ctx)
 }
 
-// team calls several users. rest is the users and the content.
+// team calls several users. rest, the remainder of the command line, has the callees and the content.
 func (h *handset) team(rest string) error {
 	names, content, _ := strings.Cut(rest+" ", " -- ")
 	var users []invitation.User

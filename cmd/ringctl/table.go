@@ -114,7 +114,7 @@ func (c *apiClient) devices(devices []*apipb.Device) {
 	c.table(lines...)
 }
 
-// busy shows why calls to a user are refused, if they are.
+// busy prints why calls to a user are refused. It prints nothing if the user takes calls.
 func (c *apiClient) busy(u *apipb.User) {
 	lines := []string{"BUSY\tREMAINING\tRESPONSE"}
 	add := func(by string, b *apipb.BusyState) {

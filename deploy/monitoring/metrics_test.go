@@ -133,7 +133,8 @@ func clientTLS(t *testing.T) *ringfleet.TLS {
 	return c
 }
 
-// ended returns the labels of the metric that only has values that have occurred.
+// ended returns the labels of the metric of ended invitations. A node exports only those label values of it that have
+// occurred.
 func ended(t *testing.T) values {
 	t.Helper()
 	descs := make(chan *prometheus.Desc, 100)
@@ -161,7 +162,8 @@ var (
 // ofPrometheus are the labels that Prometheus adds.
 var ofPrometheus = []string{"job", "namespace", "instance"}
 
-// unknown returns the metrics, labels and values in an expression that no node has, and the number of metrics in it.
+// unknown returns the metrics, labels and values that an expression uses but no node has. It also returns how many
+// metrics the expression uses.
 func unknown(expr string, metrics map[string]values, histograms map[string]bool) (faults []string, found int) {
 	for _, m := range selector.FindAllStringSubmatch(expr, -1) {
 		name := m[1]

@@ -197,15 +197,16 @@ func (l *serviceLoad) stop(t *testing.T) loadResult {
 
 var (
 	violation = regexp.MustCompile(`(?m)^  P\d .*$`)
-	// The promises cover the loss of one node at a time, and the generator does not know that all were lost. Then a
-	// call may run out of time before it rings, or end in two different ways, of which neither is "accepted".
+	// The promises cover the loss of one node at a time, and the generator does not know that all were lost. After such an
+	// outage a call may expire before it rings, or its two sides may get different outcomes, neither of which is
+	// "accepted".
 	notRung  = regexp.MustCompile(`^  P5 fair race: it ended as undelivered `)
 	twoKinds = regexp.MustCompile(
 		`^  P1 one outcome: (Canceled|Refused|Failure) \w* on the caller's side, (Canceled|Refused|Failure) `)
 )
 
 // fitsOutage reports whether the loss of all nodes explains the calls that were lost. Only calls that were in progress
-// may be lost, and there are fewer of them than the calls that start in three seconds.
+// may be lost, and their number is less than the number of calls that start within three seconds.
 func (r loadResult) fitsOutage() bool {
 	for _, line := range violation.FindAllString(r.said, -1) { // the generator prints some violations of each kind
 		if !notRung.MatchString(line) && !twoKinds.MatchString(line) {

@@ -65,7 +65,8 @@ func startAPIProxy(t *testing.T) {
 	startServer(t, apiProxy+"/readyz", exec.Command("kubectl", "proxy"))
 }
 
-// startDNS runs CoreDNS for the pods. It caches answers for the given time, also the answer that a name does not exist.
+// startDNS runs CoreDNS for the pods. It caches answers for the given time, including the answer that a name does not
+// exist.
 func startDNS(t *testing.T, address string, cache time.Duration) {
 	t.Helper()
 	seconds, caching := int(cache.Seconds()), ""
@@ -159,8 +160,8 @@ func uninstall(t *testing.T) {
 	runKubectl(t, "delete", "namespace", "ringfleet", "--ignore-not-found", "--timeout=3m")
 }
 
-// delayStop keeps the kubelet from stopping a pod's process until the returned function is called. It pauses the shim
-// through which containerd sends signals, which is the parent of that process.
+// delayStop keeps the kubelet from stopping a pod's process until the returned function is called. It does so by
+// pausing the parent of that process, which is the shim through which containerd sends signals.
 func delayStop(t *testing.T, pod string) (resume func()) {
 	t.Helper()
 	id := runKubectl(t, "get", "pod", pod, "-o", "jsonpath={.status.containerStatuses[0].containerID}")

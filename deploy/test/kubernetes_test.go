@@ -10,7 +10,7 @@ import (
 // inside kubernetes/run (make k8s-test).
 //
 // In each scenario no container restarts, ready pods never form separate clusters, every pod lists all members at the
-// end, and no call is lost unless all pods are.
+// end, and no call is lost unless all pods are lost.
 func TestKubernetes(t *testing.T) {
 	address := os.Getenv("RINGFLEET_TEST_KUBERNETES")
 	if address == "" {

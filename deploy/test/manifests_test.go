@@ -200,7 +200,8 @@ func places(peers []networkingv1.NetworkPolicyPeer, pods labels.Set) []string {
 	return names
 }
 
-// margin is the time that a pod needs besides preStop and the node's own timeout: to begin to shut down, and to exit.
+// margin is the time that a pod needs besides preStop and the node's own timeout. It covers the start of the shutdown
+// and the exit of the process.
 const margin = 5 * time.Second
 
 // TestGracePeriods compares the grace period with the time that the node may take.

@@ -37,7 +37,7 @@ var binaries = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// Without the version: a checkout may have no .git.
+	// Build without the version, because a checkout may have no .git.
 	args := slices.Concat([]string{"build"}, strings.Fields(build[1]),
 		[]string{"-buildvcs=false", "-ldflags", build[2], "-o", dir + "/"}, strings.Fields(build[3]))
 	cmd := exec.Command("go", args...)
@@ -264,7 +264,7 @@ func TestLoadTestArguments(t *testing.T) {
 	spec := one[*batchv1.Job](t, loadtest).Spec.Template.Spec
 	args := spec.Containers[0].Args
 	run := func(args ...string) (int, string) {
-		// An invalid last flag: the error names it only if all flags before it were accepted.
+		// Append an invalid flag. The error names that flag only if all flags before it were accepted.
 		out, err := exec.Command(command(t, "loadtest"), append(args, "--users=1")...).CombinedOutput()
 		var exit *exec.ExitError
 		if !errors.As(err, &exit) {

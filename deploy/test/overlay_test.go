@@ -28,8 +28,8 @@ func documented(t *testing.T, file string) string {
 	return string(m[1])
 }
 
-// TestOwnOverlays renders the documented overlay, the same without its namespace, and a copy of the default one for a
-// second cluster, each with all components. Every object must be in the cluster's namespace.
+// TestOwnOverlays renders three overlays, each with all components: the documented overlay, the same without its
+// namespace, and a copy of the default overlay for a second cluster. Every object must be in the cluster's namespace.
 func TestOwnOverlays(t *testing.T) {
 	dir, err := tree()
 	if err != nil {

@@ -62,8 +62,8 @@ func start(t *testing.T, lines []*regexp.Regexp, name string, args ...string) []
 	return found
 }
 
-// TestPrometheus has a real Prometheus scrape three nodes under load, with the alerts: each query of the dashboard and
-// each alert is evaluated without an error, and the queries return data.
+// TestPrometheus has a real Prometheus scrape three nodes under load, with the alerts loaded. Each alert and each query
+// of the dashboard must be evaluated without an error, and the queries must return data.
 func TestPrometheus(t *testing.T) {
 	prometheus, err := exec.LookPath("prometheus")
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 )
 
-// pushOverlay has the component push, and the secret and the setting that its comment asks for.
+// pushOverlay has the component push, and the secret and the setting that the component's comment asks for.
 const pushOverlay = `apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ringfleet

@@ -24,7 +24,7 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 )
 
-// The overlays that there are, and one of this test with every component.
+// The overlays of the repository, and an overlay with every component that exists only for these tests.
 const (
 	production  = "default"
 	development = "development"

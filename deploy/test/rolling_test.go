@@ -31,7 +31,7 @@ var rolling = flag.String("rolling", "", "restart real nodes under load: short o
 //
 // The test then repeats the restart with SIGKILL instead of preStop and SIGTERM. Calls survive that too, because their
 // devices restore them, but clients are not told in advance. Finally it kills nodes whose recovery is broken, to show
-// that it would notice a failed call.
+// that the test would notice a failed call.
 func TestRolling(t *testing.T) {
 	if *rolling != "short" && *rolling != "full" {
 		t.Skip("make rolling-test runs this")
@@ -249,8 +249,9 @@ func (k *kubelet) awaitReady(i int) {
 	k.service.include(r)
 }
 
-// end deletes a pod: the services remove it, preStop runs, the node gets the signal, and if it has not ended within the
-// grace period it is killed, which fails the test. Without drain it is killed at once, while the services remove it.
+// end deletes a pod. The services remove the pod, preStop runs, and the node gets the signal. A node that has not
+// exited within the grace period is killed, which fails the test. If drain is false, the node is killed at once, while
+// the services remove the pod.
 func (k *kubelet) end(i int, drain bool) {
 	k.Helper()
 	r := k.running[k.name(i)]
@@ -293,7 +294,8 @@ func (k *kubelet) killed(r *running) {
 	<-r.ended
 }
 
-// minReady is how long a pod must be ready before the next one is ended. The short form uses a fifth.
+// minReady is how long a pod must be ready before the next one is ended. The short form of the test waits a fifth of
+// that time.
 func (k *kubelet) minReady() time.Duration {
 	d := time.Duration(k.set.Spec.MinReadySeconds) * time.Second
 	if *rolling == "short" {
@@ -318,8 +320,8 @@ func (k *kubelet) ready(r *running) string {
 	return net.JoinHostPort(r.ip, port)
 }
 
-// load starts the load generator with the service as target. Events may be late by takeover. The returned function
-// ends it after its last call.
+// load starts the load generator with the service as target. The argument `takeover` is how late events may be. The
+// returned function stops the generator after its last call.
 func (k *kubelet) load(takeover time.Duration) (*rollReport, func()) {
 	k.Helper()
 	dir, err := tree()

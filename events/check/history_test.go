@@ -27,8 +27,8 @@ import (
 // database is a PostgreSQL server on a socket in a folder of its own.
 type database struct{ dir string }
 
-// command returns a command of PostgreSQL. If the test runs as root, it runs as the user postgres, because the server
-// refuses root. Without PostgreSQL the test is skipped.
+// command returns a command of PostgreSQL. If the test runs as root, the command runs as the user postgres, because the
+// server refuses root. Without PostgreSQL the test is skipped.
 func (d *database) command(t *testing.T, name string, args ...string) *exec.Cmd {
 	t.Helper()
 	path, err := exec.LookPath(name)
@@ -180,7 +180,7 @@ func TestHistory(t *testing.T) {
 		t.Errorf("alice's last calls are\n%s", last)
 	}
 
-	// Events that are repeated, late, or twice in one request.
+	// Send events that are repeated, late, or twice in one request.
 	before := query("select count(*) from events")
 	event := func(second int, outcome string) string {
 		return fmt.Sprintf(

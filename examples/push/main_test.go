@@ -157,7 +157,7 @@ func TestCanceledAfterFourSeconds(t *testing.T) {
 	})
 }
 
-// TestForged: an event that is not signed, and a repeat, send no push.
+// TestForged: neither an unsigned event nor a repeated event causes a push.
 func TestForged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, time.Second)
@@ -173,7 +173,8 @@ func TestForged(t *testing.T) {
 	})
 }
 
-// TestOnePushForAnInvitation: a phone is woken by the first event that has to, and not once more by the next.
+// TestOnePushForAnInvitation: the first event that requires a push wakes the phone, and later events do not wake it
+// again.
 func TestOnePushForAnInvitation(t *testing.T) {
 	expires := time.Now().Add(time.Minute)
 	event := func(kind invitation.EventKind, id, link string) *events.Message {

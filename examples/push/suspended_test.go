@@ -50,7 +50,7 @@ func newSockets(t *testing.T) *sockets {
 	return s
 }
 
-// phone returns one that is logged in.
+// phone returns a phone that is logged in.
 func (s *sockets) phone(t *testing.T, user invitation.User) *phone {
 	t.Helper()
 	p := &phone{user: user, http: http.DefaultClient, out: io.Discard}
@@ -63,7 +63,8 @@ func (s *sockets) phone(t *testing.T, user invitation.User) *phone {
 	return p
 }
 
-// push returns the push that was sent for an invitation to wake the callee's phone, or the caller's to confirm.
+// push returns the push that was sent for an invitation. It is the push that wakes the callee's phone or, if confirm is
+// true, the push that wakes the caller's phone to confirm.
 func (s *sockets) push(t *testing.T, id invitation.ID, confirm bool) push {
 	t.Helper()
 	s.pushes.mu.Lock()
@@ -88,9 +89,9 @@ func answered(t *testing.T, call *client.LocalInvitation) {
 	}
 }
 
-// TestSuspendedCallee: the callee's phone was locked a moment ago, so that its connection stands and reads nothing. The
-// back-end wakes it, with a link that says whether to ring, and it answers. How soon that is, package ringfleet tests
-// on a clock of its own.
+// TestSuspendedCallee: the callee's phone was locked a moment ago, so its connection is open but the app reads nothing.
+// The back end wakes the phone with a link that says whether to ring, and the phone answers. Package ringfleet tests
+// the timing of this on a fake clock.
 func TestSuspendedCallee(t *testing.T) {
 	t.Parallel()
 	s := newSockets(t)
@@ -111,8 +112,8 @@ func TestSuspendedCallee(t *testing.T) {
 	}
 }
 
-// TestSuspendedCaller: both phones are locked. The back-end wakes the callee's, which answers, and then the caller's,
-// which confirms.
+// TestSuspendedCaller: both phones are locked. The back end wakes the callee's phone, which answers, and then the
+// caller's phone, which confirms.
 func TestSuspendedCaller(t *testing.T) {
 	t.Parallel()
 	s := newSockets(t)

@@ -139,8 +139,8 @@ func TestPublishedKeys(t *testing.T) {
 	})
 }
 
-// TestRotatedKey publishes a new key. Its first token waits for the set. The old key's tokens become invalid once a
-// fetched set no longer has that key.
+// TestRotatedKey publishes a new key. The first token with that key waits until the key set is fetched. The old key's
+// tokens become invalid once a fetched set no longer has that key.
 func TestRotatedKey(t *testing.T) {
 	olderPublic, older := edwards(t)
 	newerPublic, newer := edwards(t)

@@ -23,8 +23,8 @@ const (
 	notServing = 2
 )
 
-// TestHealth checks the health over gRPC, without a token: for all services, once and as a stream, which ends with the
-// node.
+// TestHealth checks the health service over gRPC, without a token. It asks about all services, both once and as a
+// stream. The stream ends when the node stops.
 func TestHealth(t *testing.T) {
 	var away atomic.Bool
 	w := newWorld(t, "ops read "+goodToken+"\n", func(c *apiserver.Config) {

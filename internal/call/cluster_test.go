@@ -178,7 +178,7 @@ func (c *cluster) wantEvent(want invitation.CallEnd) {
 	}
 }
 
-// wantNoState fails if a home keeps a call.
+// wantNoState fails if any home still has state of a call.
 func (c *cluster) wantNoState() {
 	c.t.Helper()
 	for _, n := range c.nodes {
@@ -203,7 +203,8 @@ type device struct {
 
 var callID = invitation.NewID("alice", "phone", "key")
 
-// online connects a device. Its leg belongs to a call from alice to bob, or to this user.
+// online connects a device. Its leg belongs to a call from alice. The callee is bob, unless the device's user is a
+// third user, who is then the callee.
 func (c *cluster) online(user invitation.User, name invitation.Device, node int) *device {
 	d := &device{Device: facts.Device{User: user, Name: name}, cluster: c}
 	c.devices = append(c.devices, d)
@@ -223,7 +224,7 @@ func (c *cluster) ringing() (alice, bob *device) {
 	return alice, bob
 }
 
-// talking is ringing for a call that was answered 10 s ago.
+// talking is like ringing, but for a call that was answered 10 s ago.
 func (c *cluster) talking() (alice, bob *device) {
 	alice, bob = c.ringing()
 	bob.answer()

@@ -58,7 +58,8 @@ func TestCallerPairsOnlyWithTheConfirmedDevice(t *testing.T) {
 	}
 }
 
-// The end of the tablet, which has not got the call, must not reach bob as an end by his own side.
+// Bob's tablet has not won the call. The end of the tablet's leg must not reach bob as if his own side had ended the
+// call.
 func TestAnsweredLegPairsWithOneDeviceEvenIfItNamesNone(t *testing.T) {
 	c := newCluster(t)
 	alice, tablet := c.online("alice", "phone", 0), c.online("bob", "tablet", 2)
@@ -142,7 +143,7 @@ func TestOwnHomeWaitsLonger(t *testing.T) {
 	}
 }
 
-// The directory does not reach bob's earlier home, which notices late that its connection has ended.
+// The directory cannot reach bob's earlier home, and that home notices only late that its connection has ended.
 func TestOnlyTheLatestConnectionCounts(t *testing.T) {
 	c := newCluster(t)
 	alice, bob := c.talking()

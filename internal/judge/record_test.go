@@ -6,7 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestEveryReasonIsInATable: an end with a reason that is in no table counts as a broken promise.
+// TestEveryReasonIsInATable: every reason must be in a table, because an outcome with any other reason counts as a
+// broken promise.
 func TestEveryReasonIsInATable(t *testing.T) {
 	known := map[invitation.Reason]bool{}
 	for _, table := range []map[outcomeRow]bool{localRows, remoteRows} {

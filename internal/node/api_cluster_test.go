@@ -74,7 +74,7 @@ func clusterClient(node *ringfleet.Node) apipbconnect.ClusterServiceClient {
 }
 
 // TestAPIWhileANodeDies queries users and invitations of a node that is killed. Until the others have taken over, the
-// answer may be a retryable UNAVAILABLE. It is never wrong.
+// answer may be a retryable UNAVAILABLE. It is never a wrong answer.
 func TestAPIWhileANodeDies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)
@@ -120,8 +120,9 @@ func TestAPIWhileANodeDies(t *testing.T) {
 	})
 }
 
-// TestAPIWhileAnInvitationIsRecovered kills the caller's node together with the caller's device. While that device may
-// have confirmed the accept, neither the API nor the link of a woken phone returns a status for the invitation.
+// TestAPIWhileAnInvitationIsRecovered kills the caller's node together with the caller's device. As long as it is
+// unknown whether that device has confirmed the accept, neither the API nor the link of a woken phone returns a status
+// for the invitation.
 func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
@@ -197,7 +198,7 @@ func outcomesOf(t *testing.T, node *ringfleet.Node, user invitation.User) []stri
 }
 
 // TestHistoryMoves: the outcomes of users survive when a node joins, when each node is drained, and when one is killed,
-// even if it has both users of a call.
+// even if the killed node owns both users of a call.
 func TestHistoryMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
@@ -275,8 +276,8 @@ func TestHistoryMoves(t *testing.T) {
 	})
 }
 
-// TestAPIDrains drains a node by the API of another one, while it makes a call on behalf of a user: WatchCluster shows
-// the drain, the call is accepted, and devices connect to other nodes.
+// TestAPIDrains drains a node through the API of another node, while the drained node makes a call on behalf of a user.
+// WatchCluster shows the drain, the call is accepted, and devices connect to other nodes.
 func TestAPIDrains(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)
@@ -474,8 +475,8 @@ func TestOutcomesOfManyCallsGoTogether(t *testing.T) {
 	})
 }
 
-// TestAPIFindsACallToASleepingPhone: the back end that has to wake a phone, and then the phone, get the status of the
-// call. That takes no messages to nodes without a part in the call.
+// TestAPIFindsACallToASleepingPhone: the back end gets the status of a call for which it has to wake a phone, and so
+// does the woken phone. Neither query sends messages to nodes that are not involved in the call.
 func TestAPIFindsACallToASleepingPhone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})
@@ -563,9 +564,9 @@ func TestAPISendsBeforeANodeJoins(t *testing.T) {
 	})
 }
 
-// TestAPIOfAClusterThatStarts: a node answers queries about users as soon as it is ready, also about those that a
-// second node takes over. Only queries for an invitation, which must be older than the cluster, are UNAVAILABLE at
-// first.
+// TestAPIOfAClusterThatStarts: a node answers queries about users as soon as it is ready, even about users that a
+// second node is taking over. Only queries for an unknown invitation are UNAVAILABLE at first, because that invitation
+// may be older than the cluster.
 func TestAPIOfAClusterThatStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, peers.NetworkOptions{})

@@ -338,7 +338,7 @@ func byHand(t *testing.T, url, body, token string, want *said) {
 	}
 }
 
-// TestAPIWithoutTokensIsForThisMachine: requests for other hosts are refused, against DNS rebinding.
+// TestAPIWithoutTokensIsForThisMachine: requests for other hosts are rejected, to prevent DNS rebinding.
 func TestAPIWithoutTokensIsForThisMachine(t *testing.T) {
 	node := start(t, ringfleet.Config{API: &ringfleet.APIConfig{Address: "127.0.0.1:0"}})
 	for host, want := range map[string]int{

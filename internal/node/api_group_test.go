@@ -34,8 +34,8 @@ func stands(g *apipb.Group) (states []string) {
 	return states
 }
 
-// TestAPISendsToGroup calls three users on behalf of a fourth, by any of three nodes. It adds a callee and removes one,
-// and one accepts.
+// TestAPISendsToGroup calls three users on behalf of a fourth, through any of three nodes. It adds one callee and
+// removes another, and then a callee accepts.
 func TestAPISendsToGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})

@@ -37,8 +37,8 @@ func userNow(t *testing.T, node *ringfleet.Node, user invitation.User) *apipb.Us
 	return out.GetUser()
 }
 
-// TestAPISends sends on behalf of a user by a node that has neither of the two users: the callee accepts, and the API's
-// device confirms and logs out.
+// TestAPISends sends on behalf of a user through a node that has neither the caller nor the callee. The callee accepts,
+// and the API's device confirms and logs out.
 func TestAPISends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})
@@ -112,7 +112,7 @@ func TestAPISends(t *testing.T) {
 	})
 }
 
-// TestAPICancels cancels only invitations from the API.
+// TestAPICancels cancels invitations that were sent through the API.
 func TestAPICancels(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{Policy: session.Multi})
@@ -214,7 +214,7 @@ func TestAPISendsBesideThePhone(t *testing.T) {
 }
 
 // TestNobodyIsOnlineByTheAPI calls a user whose only device is the API's device: the back end receives callee_offline
-// at once, and the caller the failure at the end. A device that connects meanwhile rings.
+// at once, and the call fails when its time is over. A device that connects meanwhile rings.
 func TestNobodyIsOnlineByTheAPI(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &backEnd{}
@@ -306,7 +306,8 @@ func TestAPITakesUUIDs(t *testing.T) {
 	})
 }
 
-// TestAPIHasCallUUIDs: each invitation in a response has its call_uuid, and a request with one is told why it fails.
+// TestAPIHasCallUUIDs: each invitation in a response has its call_uuid, and the error for a request with that field
+// says why the request fails.
 func TestAPIHasCallUUIDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})

@@ -273,8 +273,8 @@ func TestAPISendsDuringARollingRestart(t *testing.T) {
 	})
 }
 
-// TestAPIGroupIsAcceptedOnce: the node that makes a call to a group is killed, or cut off, at each moment around the
-// first accept. A second callee accepts afterwards. Exactly one of them gets the call.
+// TestAPIGroupIsAcceptedOnce: the node that makes a call to a group is killed or cut off. The test tries many moments
+// before and after the first accept. A second callee accepts afterwards. Exactly one of them gets the call.
 func TestAPIGroupIsAcceptedOnce(t *testing.T) {
 	for _, fault := range []string{"kill", "cut"} {
 		for after := time.Duration(0); after <= 40*time.Millisecond; after += 4 * time.Millisecond {
@@ -312,8 +312,8 @@ func TestAPIGroupIsAcceptedOnce(t *testing.T) {
 	}
 }
 
-// TestAPIManyCallsMove: a user has almost as many waiting calls as it may have when its node stops. Resuming them does
-// not use up the user's send rate, and all ring at once when their callees connect.
+// TestAPIManyCallsMove: a user's node stops while the user has almost the maximum number of waiting calls. Resuming
+// them does not use up the user's send rate, and all ring at once when their callees connect.
 func TestAPIManyCallsMove(t *testing.T) {
 	withDispatch(t, func(_ *testing.T, d *dispatch) {
 		var callees []invitation.User
@@ -332,8 +332,8 @@ func TestAPIManyCallsMove(t *testing.T) {
 	})
 }
 
-// TestAPIResumedCallIsNotCheckedAgain: the node that resumes a call would not permit it. The call goes on, as it would
-// have on its node.
+// TestAPIResumedCallIsNotCheckedAgain: the node that resumes a call would not permit that call. The call continues
+// anyway, as it would have on its original node.
 func TestAPIResumedCallIsNotCheckedAgain(t *testing.T) {
 	withDispatch(t, func(_ *testing.T, d *dispatch) {
 		d.call("waits")
@@ -344,7 +344,8 @@ func TestAPIResumedCallIsNotCheckedAgain(t *testing.T) {
 	})
 }
 
-// TestAPICallsEndWhenAllNodesStop: no node is left to resume the calls, so they are canceled and have their event.
+// TestAPICallsEndWhenAllNodesStop: no node is left to resume the calls, so they are canceled and the back end gets an
+// event for each.
 func TestAPICallsEndWhenAllNodesStop(t *testing.T) {
 	for _, apart := range []time.Duration{
 		0, 7 * time.Millisecond, 20 * time.Millisecond, 50 * time.Millisecond, time.Second,
@@ -365,7 +366,7 @@ func TestAPICallsEndWhenAllNodesStop(t *testing.T) {
 }
 
 // TestAPICallsInAClusterOfTwo: the remaining node cannot tell a crash from a partition, so it resumes the calls only
-// after the grace. The other node may go on until then, and a group is accepted once.
+// after the grace. Until then the other node may still be running the calls. A group is still accepted only once.
 func TestAPICallsInAClusterOfTwo(t *testing.T) {
 	for _, fault := range []string{"kill", "cut"} {
 		t.Run(fault, func(t *testing.T) {
@@ -461,7 +462,7 @@ func (c *firstAt) Dial(ctx context.Context, login invitation.Login, receiver cli
 }
 
 // TestAPISendWhileNodesDisagree: the caller's node begins to drain, and the others learn that 200 ms late. They pass a
-// send back to it until the send is dropped. The send is repeated and answered.
+// send back to that node until the send is dropped. The send is repeated and answered.
 func TestAPISendWhileNodesDisagree(t *testing.T) {
 	withDispatch(t, func(t *testing.T, d *dispatch) {
 		b := d.f.nodes[1]

@@ -36,8 +36,8 @@ type failure struct {
 	} `json:"details"`
 }
 
-// call asks a node's API, as curl does: "InvitationService/GetInvitation". The failure's code is "" where there is
-// none.
+// call sends a request to a node's API, as curl does. The procedure has the form "InvitationService/GetInvitation". If
+// the request succeeds, the failure's code is "".
 func call(t *testing.T, node *ringfleet.Node, procedure string, request, response proto.Message) failure {
 	t.Helper()
 	body, err := protojson.Marshal(request)
@@ -97,7 +97,7 @@ next:
 	return ""
 }
 
-// TestAPIAnswersForTheCluster queries users and invitations of two nodes by the third one.
+// TestAPIAnswersForTheCluster asks one node about users and invitations that are on the two other nodes.
 func TestAPIAnswersForTheCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})

@@ -68,7 +68,7 @@ func (b *loadBalancer) cut() {
 	b.conns = nil
 }
 
-// phones connects devices of so many users through the load balancer.
+// phones connects the given number of users through the load balancer.
 func (b *loadBalancer) phones(
 	t *testing.T, users int, rings func(),
 ) (names []invitation.User, devices []*client.Client) {
@@ -139,7 +139,7 @@ func TestBalance(t *testing.T) {
 }
 
 // TestBalanceAtAPeak: one of three nodes has all 600 phones, and each phone is in a call for nine tenths of the time.
-// The nodes are even within five minutes, and both sides of every call see it accepted.
+// The connections are evenly spread within five minutes, and both sides of every call see it accepted.
 func TestBalanceAtAPeak(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -138,8 +138,8 @@ func settle(t *testing.T, c *client.Client) {
 	}
 }
 
-// TestImportantCall: the back end can reach a user who wants no calls, and any other call is refused, which it can look
-// up.
+// TestImportantCall: the back end can reach a user who wants no calls, while any other call is refused. The back end
+// can look that refusal up.
 func TestImportantCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})
@@ -174,8 +174,8 @@ func TestImportantCall(t *testing.T) {
 	})
 }
 
-// TestBackEndSetsBusy: a back end sets users busy, by any node, and free again. It also works for a user without a
-// device, and survives the loss of nodes.
+// TestBackEndSetsBusy: a back end sets users busy and free again, through any node. The busy state also works for a
+// user without a device, and survives the loss of nodes.
 func TestBackEndSetsBusy(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		a, _, c := f.start("a"), f.start("b"), f.start("c")
@@ -247,8 +247,9 @@ func TestBackEndSetsBusy(t *testing.T) {
 	})
 }
 
-// TestBusyAfterCrash: bob's app says Busy for an hour and crashes. Its next start is another device. A login does not
-// free bob, but each explicit 0 does, and so does the end of his session. Until then GetUser shows the device.
+// TestBusyAfterCrash: bob's app says Busy for an hour and crashes. After the restart the app has another device id. A
+// login does not free bob, but each Busy with the duration 0 does, and so does the end of his session. Until then
+// GetUser shows the crashed device.
 func TestBusyAfterCrash(t *testing.T) {
 	inLayouts(t, ringfleet.Config{API: &ringfleet.APIConfig{}}, func(t *testing.T, first, last *ringfleet.Node) {
 		alice := dial(t, first, client.Options{User: "alice"})
@@ -305,9 +306,9 @@ func TestBusyAfterCrash(t *testing.T) {
 	})
 }
 
-// TestBusyOfConnectedDevice: another device's 0 does not end the Busy of a device that is connected, for example
-// because it is in a call. But that device may have crashed unnoticed, so its Busy ends with its connection, unless it
-// has said Busy again.
+// TestBusyOfConnectedDevice: a connected device is busy, for example because it is in a call. Another device's Busy
+// with the duration 0 does not end that state. But the first device may have crashed unnoticed, so its busy state now
+// ends with its connection, unless it sends Busy again.
 func TestBusyOfConnectedDevice(t *testing.T) {
 	inLayouts(t, ringfleet.Config{}, func(t *testing.T, first, last *ringfleet.Node) {
 		alice := dial(t, first, client.Options{User: "alice"})

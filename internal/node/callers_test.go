@@ -64,9 +64,8 @@ func TestManyCallers(t *testing.T) {
 	})
 }
 
-// TestManyCallsRing: a user with 2,000 calls logs in with the default settings of a connection, and comes back to
-// another connection while all of them ring: each rings once, those who called first are first, and no connection is
-// lost.
+// TestManyCallsRing: a user with 2,000 calls logs in with the default settings of a connection, and reconnects while
+// all of them ring. Each call rings once, the oldest calls ring first, and no connection is lost.
 func TestManyCallsRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const callers = 2_000
@@ -97,7 +96,7 @@ func TestManyCallsRing(t *testing.T) {
 		})
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
-		late := 0 // who rang after somebody who had called much later
+		late := 0 // calls that rang after a much later call
 		for i, caller := range rang {
 			if caller < i-300 {
 				late++

@@ -37,7 +37,7 @@ func TestCrashUnderLoad(t *testing.T) {
 	})
 }
 
-// TestShortCutsUnderLoad reconnects a node that was cut off while it is still disconnecting its clients.
+// TestShortCutsUnderLoad reconnects a node that was cut off and is still disconnecting its clients.
 func TestShortCutsUnderLoad(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

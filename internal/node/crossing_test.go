@@ -26,7 +26,8 @@ func (t *told) add(format string, args ...any) {
 	t.lines = append(t.lines, fmt.Sprintf(format, args...))
 }
 
-// distant is a carrier that delays the node's messages by 50 ms, so that both users call before either phone rings.
+// distant is a carrier that delays the node's messages by 50 ms, so that both users have called before either phone
+// rings.
 type distant struct{ client.Carrier }
 
 // Dial implements client.Carrier.

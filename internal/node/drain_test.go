@@ -80,10 +80,11 @@ func TestDrainWhileCallsEnd(t *testing.T) {
 	})
 }
 
-// TestNobodyIsOfflineInADrain: a node is drained, and another one learns of it late, so that users are looked up where
-// their homes have not registered yet. No user who is connected is reported as offline, to a client or to the back end.
+// TestNobodyIsOfflineInADrain: a node is drained, and another node learns of the drain late. So users are looked up at
+// a node where their homes have not registered yet. No user who is connected is reported as offline, to a client or to
+// the back end.
 func TestNobodyIsOfflineInADrain(t *testing.T) {
-	for _, late := range []string{"a", "b"} { // the users are connected to a, the one who asks and calls to b
+	for _, late := range []string{"a", "b"} { // the users are connected to a, and the caller to b
 		t.Run(late+" learns late", func(t *testing.T) {
 			inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 				back := &backEnd{}

@@ -46,7 +46,7 @@ func (m members) start(name string, join ...string) *ringfleet.Node {
 	})
 }
 
-// TestWaitReady: it waits until a node serves, or returns the reason why it does not.
+// TestWaitReady: WaitReady waits until a node serves, or returns the reason why the node does not serve.
 func TestWaitReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newMembers(t)

@@ -476,7 +476,8 @@ func callOffline(t *testing.T) (*fleet, *backEnd, *client.Client, *client.LocalI
 	for _, name := range []string{"a", "b", "c"} {
 		f.start(name)
 	}
-	// until then a node assumes that it may replace a lost node, and keeps ended calls for returning devices
+	// For its first minute a node assumes that it may be replacing a lost node, and keeps ended calls for returning
+	// devices.
 	time.Sleep(time.Minute)
 	alice := dial(t, f, client.Options{User: "alice"})
 	call := alice.NewLocalInvitation("bob")

@@ -15,8 +15,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// TestExplain: bob is offline for one call, lets the next one ring, and has do not disturb on for the third. Each node
-// of the cluster explains all three.
+// TestExplain makes three calls to bob. He is offline for one call, lets the next one ring, and has do not disturb on
+// for the third. Each node of the cluster explains all three.
 func TestExplain(t *testing.T) {
 	callCluster(t, func(t *testing.T, _ *fleet, _ *backEnd, nodes []*ringfleet.Node) {
 		alice := testnode.Dial(t, nodes[0], client.Options{User: "alice", Device: "phone"})

@@ -77,7 +77,8 @@ func TestLookupsOfUnknownIDsAreBounded(t *testing.T) {
 	})
 }
 
-// TestSendsThatWaitForMayInviteAreBoundedInProcess: each of them has a goroutine.
+// TestSendsThatWaitForMayInviteAreBoundedInProcess: the number of waiting sends is limited, because each has a
+// goroutine.
 func TestSendsThatWaitForMayInviteAreBoundedInProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := start(t, ringfleet.Config{

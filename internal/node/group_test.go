@@ -98,7 +98,8 @@ func TestGroup(t *testing.T) {
 }
 
 // TestGroupOverWebSockets: a team is called, and two answer at the same moment, again and again. Each time one has the
-// call, and the others stop ringing at once. For a team of 1,000 it is enough to raise the limit that is named for it.
+// call, and the others stop ringing at once. For a team of 1,000, only the limit on the size of a group has to be
+// raised.
 func TestGroupOverWebSockets(t *testing.T) {
 	often, large := ringfleet.Config{}, ringfleet.Config{}
 	often.Gateway.FrameBurst, often.Session.SendBurst = 1e6, 1e6 // enough for all calls, however fast the machine is

@@ -81,7 +81,7 @@ func short(d time.Duration) string {
 
 func number(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 
-// calls returns the expected number of arrivals in the first t of the stage.
+// calls returns the expected number of arrivals between the start of the stage and the time t.
 func (s Stage) calls(t time.Duration) float64 {
 	x := t.Seconds()
 	if s.Lasts == 0 {
@@ -90,7 +90,8 @@ func (s Stage) calls(t time.Duration) float64 {
 	return s.From*x + (s.To-s.From)/s.Lasts.Seconds()*x*x/2
 }
 
-// when returns the time within the stage at which n arrivals are expected. The stage must have that many.
+// when returns the time within the stage by which the given number of arrivals is expected. The stage must have at
+// least that many arrivals.
 func (s Stage) when(calls float64) time.Duration {
 	slope := 0.0
 	if s.Lasts > 0 {
@@ -117,8 +118,8 @@ func At(rate float64, process Process, seed uint64) Plan {
 	return Plan{Process: process, Stages: []Stage{{From: rate, To: rate}}, Seed: seed}
 }
 
-// Share returns the part of generator i, counted from 0, when several generators make the calls of a plan. With
-// Constant the parts add up to the plan's schedule; with Poisson they are different random arrivals with the same rate.
+// Share divides a plan among several generators, and returns the part for generator i, counted from 0. With Constant
+// the parts add up to the plan's schedule; with Poisson they are different random arrivals with the same rate.
 func (p Plan) Share(i, of int) Plan {
 	part := Plan{
 		Process: p.Process, Seed: p.Seed + uint64(i)*0x9E3779B97F4A7C15, first: (p.first + float64(i)) / float64(of),
@@ -147,7 +148,7 @@ func (p Plan) Lasts() time.Duration {
 type Schedule struct {
 	plan   Plan
 	random *rand.Rand
-	due    float64       // the expected number of arrivals at which the next one is due
+	due    float64       // the next arrival is due when the expected count reaches this value
 	stage  int           // the current stage
 	before float64       // the expected number of arrivals in earlier stages
 	begin  time.Duration // of the current stage

@@ -38,7 +38,7 @@ var shortNames = map[string]string{
 	"refuse-callee": CalleeRefused, "cancel-caller": CallerCanceled, "cancel-callee": CalleeCanceled, "expiry": Late,
 }
 
-// both maps names to the two steps, one on each side, that they combine.
+// both maps the name of a combined figure to the two steps that it combines, one from each side.
 var both = map[string][2]string{
 	"accept": {CallerAccepted, CalleeAccepted}, "refuse": {CallerRefused, CalleeRefused},
 	"cancel": {CallerCanceled, CalleeCanceled},

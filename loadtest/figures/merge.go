@@ -144,7 +144,7 @@ func (r *Run) addNodes(more []Node) {
 	}
 }
 
-// addWindows adds the windows of a part that may have begun later than the first one.
+// addWindows adds the windows of a part that may have begun later than the first part.
 func (r *Run) addWindows(more []Window, later time.Duration) {
 	shift := 0
 	if len(more) > 1 {
@@ -218,7 +218,7 @@ func (c *Counted) All() [4]*stats.Histogram {
 	return [4]*stats.Histogram{c.Setup, c.Connected, c.Accept, c.Connects}
 }
 
-// Close computes the percentiles, and removes the histograms, except the histograms of the whole run.
+// Close computes the percentiles, and then removes all histograms except those for the whole run.
 func (r *Run) Close() {
 	r.Latency = map[string]stats.Percentiles{}
 	for name, h := range r.Histograms {

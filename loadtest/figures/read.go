@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
-// Read reads a result from a file. It rejects newer versions of the schema. In results of version 0 newer fields are
-// empty.
+// Read reads a result from a file. It rejects newer versions of the schema. In a result of version 0, the fields that
+// were added later are empty.
 func Read(path string) (*Run, error) {
 	text, err := textfile.Read(path)
 	if err != nil {

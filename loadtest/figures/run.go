@@ -9,8 +9,8 @@ import (
 // Version is the version of the result's schema. Results without a version count as 0.
 const Version = 1
 
-// The steps that are timed. Each starts when it was due by the schedule or scenario, even if the generator started it
-// later.
+// The steps that are timed. Each step is timed from when the schedule or scenario made it due, even if the generator
+// started it later.
 const (
 	Connect        = "connect"                   // from when a login was due, to Welcome
 	Reconnect      = "reconnect"                 // from the loss of a connection to the next Welcome

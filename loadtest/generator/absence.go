@@ -138,7 +138,7 @@ func (a *absences) during(from, to time.Time) away {
 	return sum
 }
 
-// conditions are the absences and faults during a call. They decide what the call's history is allowed to show.
+// conditions are the absences and faults during a call. They decide which outcomes and delays are allowed for the call.
 type conditions struct {
 	caller, callee away
 	patience       time.Duration // the longest delay that absences may cause

@@ -104,8 +104,8 @@ func (c *call) event(o client.Observation) {
 	}
 }
 
-// ended records the time from the user's action to the terminal event. If no user caused the event, from is zero and
-// nothing is recorded.
+// ended records the time from the user's action to the terminal event. If no user caused the event, the argument `from`
+// is zero and nothing is recorded.
 func (c *call) ended(step string, from, at time.Time) {
 	if !from.IsZero() {
 		c.run.took(step, at.Sub(from))
@@ -146,15 +146,15 @@ func (c *call) requestCancel(local *client.LocalInvitation) {
 }
 
 // request makes a request for one of the call's users. If it fails, the call's history is printed after settleTime, so
-// that it has the events that follow.
+// that the history includes the events after the failure.
 func (c *call) request(u *user, do func(context.Context) error) {
 	if err := u.request(do); err != nil {
 		time.AfterFunc(settleTime, func() { c.run.explain(c, err) })
 	}
 }
 
-// schedule calls do now, or after the scenario's random delay. It returns when do is due; latencies count from then, so
-// that they include a delay of the generator itself.
+// schedule calls the function `do` now, or after the scenario's random delay. It returns the time at which the function
+// is due. Latencies count from that time, so that they include any delay of the generator itself.
 func (c *call) schedule(now time.Time, do func()) time.Time {
 	w := c.history.scenario.wait
 	if w.most == 0 {

@@ -14,7 +14,7 @@ import (
 // Chaos has the hooks for a program that injects faults during the run (internal/verify/chaostest). Each call is judged
 // in light of the faults that happened during it.
 type Chaos struct {
-	Ping  time.Duration // client pings after this time without a message, and waits as long for the answer
+	Ping  time.Duration // a client pings after this idle time, and waits as long for the pong
 	Noisy bool          // messages between nodes are lost, duplicated, reordered and delayed all the time
 
 	// Play makes the calls, with Drive or Ring. It returns when all have ended.
@@ -23,8 +23,8 @@ type Chaos struct {
 	Finish func(ctx context.Context, r *Run) any
 	// Faults returns the faults that lasted, or from which the nodes were recovering, at any time between from and to.
 	Faults func(from, to time.Time) []Fault
-	// SetUp is called for each call to a connected user. took is the time from when the call was due until it rang, or
-	// [NeverRang].
+	// SetUp is called for each call to a connected user. The argument `took` is the time from when the call was due until
+	// it rang, or [NeverRang].
 	SetUp func(due time.Time, took time.Duration)
 	// Explain returns the faults and the nodes' logs around the time of a call that went wrong.
 	Explain func(r *Run, sent, from, to time.Time) string
@@ -39,7 +39,7 @@ type Fault interface {
 	Takeover(now time.Time) time.Time
 	// Over returns when the fault and the recovery from it have ended.
 	Over(now time.Time) time.Time
-	// Separates reports whether it can keep the two sides of an invitation from communicating.
+	// Separates reports whether the fault can keep the two sides of an invitation from communicating.
 	Separates() bool
 }
 
@@ -84,8 +84,8 @@ func (r *Run) Broken() bool {
 	return r.violations > 0
 }
 
-// Excused returns how many calls have ended, and how many of them had an outcome that only an absence or only a fault
-// excuses, by scenario and cause.
+// Excused returns the number of calls that have ended. It also counts, by scenario and cause, the outcomes that only an
+// absence excuses (`excused`) and the outcomes that only a fault excuses (`allowed`).
 func (r *Run) Excused() (completed int64, excused, allowed map[string]int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -96,7 +96,8 @@ func (r *Run) Excused() (completed int64, excused, allowed map[string]int64) {
 type Held struct{ *call }
 
 // Ring makes one call that rings until [Held.Answer] ends it with the given outcome, and waits until it has ended. The
-// first half of the users calls the second half, and n selects the pair. begun is called before the invitation is sent.
+// first half of the users calls the second half, and n selects the pair. The function `begun` is called before the
+// invitation is sent.
 func (r *Run) Ring(ctx context.Context, n int, ends invitation.Outcome, expire time.Duration, begun func(Held)) {
 	pairs := len(r.users) / 2
 	s := &scenario{
@@ -108,20 +109,20 @@ func (r *Run) Ring(ctx context.Context, n int, ends invitation.Outcome, expire t
 	}, func(c *call) { begun(Held{c}) })
 }
 
-// Caller returns the user who sent it.
+// Caller returns the user who sent the invitation.
 func (h Held) Caller() invitation.User { return h.caller.name }
 
-// Rings reports whether both sides know that it rings.
+// Rings reports whether both sides know that the invitation rings.
 func (h Held) Rings() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return !h.history.ringingAt.IsZero() && !h.history.over()
 }
 
-// Over reports whether it has ended on both sides.
+// Over reports whether the invitation has ended on both sides.
 func (h Held) Over() bool { return h.over.Load() }
 
-// Deadline returns the earliest and the latest time at which it may expire, as far as the clients know.
+// Deadline returns the earliest and the latest time at which the invitation may expire, as far as the clients know.
 func (h Held) Deadline() (from, until time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -129,7 +130,7 @@ func (h Held) Deadline() (from, until time.Time) {
 	return h.history.offeredAt.Add(expire), later(h.history.offeredAt, h.history.ringingAt).Add(expire)
 }
 
-// Query requests its state from the node, as the caller.
+// Query asks the node for the invitation's state, on behalf of the caller.
 func (h Held) Query(ctx context.Context) (invitation.Notice, error) {
 	h.mu.Lock()
 	id := h.history.survival.id
@@ -137,7 +138,7 @@ func (h Held) Query(ctx context.Context) (invitation.Notice, error) {
 	return h.caller.client.Query(ctx, id)
 }
 
-// Violate records that a promise was broken, if none was before.
+// Violate records that a promise was broken, unless the call already has a violation.
 func (h Held) Violate(promise judge.Promise, format string, args ...any) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -146,7 +147,7 @@ func (h Held) Violate(promise judge.Promise, format string, args ...any) {
 	}
 }
 
-// Answer accepts, refuses or cancels it, whichever leads to its outcome.
+// Answer accepts, refuses or cancels the invitation, whichever leads to the outcome that was given to Ring.
 func (h Held) Answer() {
 	h.mu.Lock()
 	local, remote := h.local, h.remote

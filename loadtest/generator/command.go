@@ -21,7 +21,7 @@ const (
 	exitUsage  = 2
 )
 
-// subcommands are the commands other than a run, by the first argument.
+// subcommands are the commands other than a load run, by their name in the first argument.
 var subcommands = map[string]func(ctx context.Context, args []string, stdout, stderr io.Writer) int{
 	"compare": compare, "merge": merge, "report": render, "worker": worker,
 }
@@ -200,7 +200,7 @@ func (r *Run) currentProgress() *progress {
 		errors: r.errorCount(),
 	}
 	p.ringing.Merge(&r.recent)
-	r.recent.Reset() // a set-up recorded between the two calls is missing from the status line only
+	r.recent.Reset() // a set-up recorded just now is lost, but only to the status line
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p.violations, p.failed = r.violations, sum(r.failed)

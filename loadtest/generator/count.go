@@ -17,7 +17,7 @@ const (
 	maxPerKind    = 3 // histories of violations of the same kind
 )
 
-// countText counts a text. When there are too many different texts, it counts under "others".
+// countText increments the counter of a text. When there are too many different texts, it increments "others" instead.
 func countText(counts map[string]int64, text string) {
 	if len(counts) >= maxErrorTexts && counts[text] == 0 {
 		text = "others"
@@ -143,7 +143,7 @@ func (r *Run) printHistory(what string, c *call, why string) {
 func (h *history) violationKind() string {
 	promise, _, _ := strings.Cut(h.violations[0], ":")
 	if strings.Contains(h.violations[0], "accepted on") {
-		return promise + ": accepted on one side" // lesser disagreements must not hide it
+		return promise + ": accepted on one side" // so that smaller disagreements do not hide this one
 	}
 	return promise + ": " + h.failed
 }

@@ -30,7 +30,7 @@ func (r *Run) driveCalls(ctx context.Context) {
 	}
 }
 
-// closed runs the closed loop: a fixed number of concurrent calls.
+// closed runs the closed loop, which keeps a fixed number of calls in progress.
 func (r *Run) closed(ctx context.Context) {
 	var begun atomic.Int64
 	var workers sync.WaitGroup
@@ -103,7 +103,8 @@ func (r *Run) await(ctx context.Context, due time.Time) bool {
 	return ctx.Err() == nil
 }
 
-// enterStage starts a phase of the result for a stage, unless the phases come from --mark or the mode.
+// enterStage starts a new phase of the result when a stage begins. It does nothing if --mark or the mode defines the
+// phases.
 func (r *Run) enterStage(stage int) {
 	stages := r.options.ramps
 	if len(stages) < 2 || r.options.mark != "" || r.options.mode() != "calls" {

@@ -6,8 +6,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// excuse returns why a call may end with a reason that its scenario does not allow: a side was disconnected for longer
-// than the contract waits (docs/spec.md §6, §7). It returns "" if nothing excuses it.
+// excuse explains why a call may end with a reason that its scenario does not allow. The explanation is always that a
+// side was disconnected for longer than the contract waits (docs/spec.md §6, §7). It returns "" if nothing excuses it.
 func (h *history) excuse(reason invitation.Reason, cond conditions) string {
 	caller, callee := cond.caller.longest, cond.callee.longest
 	switch reason {
@@ -37,6 +37,6 @@ func excuseIf(away, limit time.Duration, text string) string {
 	return ""
 }
 
-// atLeast compares an absence with a time limit, with a tolerance, because client and node notice the loss of a
-// connection at slightly different times.
+// atLeast reports whether an absence has reached a time limit. It allows a tolerance, because client and node notice
+// the loss of a connection at slightly different times.
 func atLeast(away, limit time.Duration) bool { return away >= limit-min(slack, limit/10) }

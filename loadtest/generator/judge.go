@@ -132,8 +132,8 @@ func (h *history) judgeTime(side invitation.Side, reason invitation.Reason, at t
 }
 
 // timer returns the timer that ends a call with this reason: its duration, and the earliest and latest time at which it
-// may have started. It starts when the node records the client's request, which is between the request and its answer.
-// from is zero if no timer has this reason.
+// may have started. The timer starts when the node records the client's request, at some time between the request and
+// its answer. The result `from` is zero if no timer has this reason.
 func (h *history) timer(reason invitation.Reason) (from, until time.Time, limit time.Duration) {
 	switch reason {
 	case invitation.CalleeOffline, invitation.NoResponse:
@@ -177,7 +177,7 @@ func (h *history) due() time.Time {
 	return due.Add(slack)
 }
 
-// over reports whether every side that takes part has its terminal event.
+// over reports whether the caller, and the callee if it was rung, have received their terminal events.
 func (h *history) over() bool { return h.caller.Ended() && !h.callee.Open() }
 
 // accepted reports whether both sides were told that the call is accepted.

@@ -22,8 +22,8 @@ func newTimings() timings {
 
 func (r *Run) took(step string, d time.Duration) { r.steps[step].Record(d) }
 
-// lag is the longest delay of the generator itself. If it shares the machine with a node, events that it receives late
-// are not the node's fault.
+// lag is the longest delay of the generator itself. When the generator itself is delayed, for example because it shares
+// the machine with a node, late events are not the node's fault.
 type lag struct{ max atomic.Int64 }
 
 const lagInterval = 20 * time.Millisecond

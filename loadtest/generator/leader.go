@@ -143,7 +143,8 @@ func acceptWorkers(
 	return workers, nil
 }
 
-// runParts gives a part to each worker, starts them when all have logged their users in, and merges their results.
+// runParts gives a part to each worker, starts the workers together once all have logged their users in, and merges
+// their results.
 func (o *Options) runParts(ctx context.Context, workers []*workerConn, out io.Writer) (*Result, error) {
 	stop := func() {
 		for _, w := range workers {

@@ -16,7 +16,7 @@ func (r *Run) makeCall(ctx context.Context, a attempt) {
 	r.makeCallWithHook(ctx, a, func(*call) {})
 }
 
-// makeCallWithHook is makeCall, and calls begun before it sends the invitation.
+// makeCallWithHook is like makeCall, but calls the function `begun` before it sends the invitation.
 func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)) {
 	s := a.scenario
 	switch {
@@ -138,7 +138,8 @@ func (r *Run) send(ctx context.Context, c *call) bool {
 	}
 }
 
-// sendOnce sends the call's invitation once. It returns no invitation for a scenario that talks.
+// sendOnce sends the call's invitation once. It returns no invitation if the scenario continues after the accept (see
+// talk.go).
 func (r *Run) sendOnce(c *call) (*client.LocalInvitation, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), r.requestTimeout())
 	defer cancel()
@@ -173,13 +174,13 @@ func (u *user) request(do func(context.Context) error) error {
 	}
 }
 
-// requestTimeout is how long a request may take. It allows for a reconnect, and for the time that a call rings: nodes
-// that replace lost ones may look for the other side that long.
+// requestTimeout is how long a request may take. It allows for a reconnect, and for the time that a call rings. The
+// latter is needed because a node that replaces a lost node may search for the other side for that long.
 func (r *Run) requestTimeout() time.Duration {
 	return max(invitation.DefaultTimers.Expire+invitation.DefaultTimers.Grace, 2*r.options.reconnectTimeout)
 }
 
-// comeLate logs in a callee who is late.
+// comeLate logs in a callee who comes online after the send.
 func (r *Run) comeLate(u *user) {
 	ctx, cancel := context.WithTimeout(context.Background(), lateBy+r.options.reconnectTimeout)
 	defer cancel()
@@ -199,7 +200,7 @@ func (r *Run) logout(u *user) {
 	_ = u.client.Close()
 }
 
-// settleTime is how long a call is observed after its end, for events that must not come.
+// settleTime is how long a call is observed after its end, to detect events that must not come.
 const settleTime = 50 * time.Millisecond
 
 // wait waits until the call has ended, or is overdue.
@@ -261,8 +262,8 @@ func (r *Run) judge(c *call) {
 	verdict()
 }
 
-// ringsLate reports whether the callee still rings after the caller's terminal event, and is allowed to because the
-// offer was in flight at that moment.
+// ringsLate reports whether the callee still rings after the caller's terminal event because the offer was in flight at
+// that moment. That is allowed.
 func (c *call) ringsLate() bool {
 	due := c.due()
 	c.mu.Lock()

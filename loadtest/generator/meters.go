@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/scrape"
 )
 
-// discover is the value of --metrics with which the URLs of the nodes' metrics are looked up.
+// discover is the value of --metrics that makes the generator look up the URLs of the nodes' metrics.
 const discover = "discover"
 
 // findMetrics looks up the metrics of the targets, if --metrics is "discover".

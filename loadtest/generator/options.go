@@ -77,7 +77,7 @@ type Options struct {
 	hold    holdOptions
 	workers leaderOptions
 
-	// Only a worker has these. awaitStart returns when all workers have logged their users in.
+	// Only a worker has the next two fields. awaitStart returns when all workers have logged their users in.
 	job        *job
 	awaitStart func() error
 
@@ -160,7 +160,8 @@ func NewOptions(f *flag.FlagSet) *Options {
 
 func parseOptions(args []string, help io.Writer) (*Options, error) { return parseJob(args, help, nil) }
 
-// parseJob parses the command line of loadtest. For a worker, args are the leader's and j is the worker's part.
+// parseJob parses the command line of loadtest. For a worker, args are the leader's arguments, and j is the worker's
+// part of the run.
 func parseJob(args []string, help io.Writer, j *job) (*Options, error) {
 	f := flag.NewFlagSet("loadtest", flag.ContinueOnError)
 	f.SetOutput(io.Discard)

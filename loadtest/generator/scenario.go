@@ -21,7 +21,7 @@ type scenario struct {
 	timers   invitation.Timers // zero fields use the node's defaults
 	callee   calleeKind
 	answer   invitation.Request   // the callee's answer: Accept, Refuse or NoRequest
-	group    bool                 // the caller sends a group invitation to two users, who both answer
+	group    bool                 // a group invitation goes to two users, who both answer
 	crosses  bool                 // caller and callee call each other at the same moment
 	cancel   cancelTime           // when the caller cancels
 	wait     delay                // time until the callee answers and the caller cancels

@@ -52,7 +52,7 @@ type series struct {
 	phases []*phase
 }
 
-// phase sums up all periods in which a phase of this name lasted.
+// phase has the totals of all periods in which the phase with this name was active.
 type phase struct {
 	name   string
 	tally  *tally
@@ -116,7 +116,7 @@ func (s *series) name() string {
 	return s.phase.name
 }
 
-// enter starts or resumes the phase with this name, and ends the current one. "" only ends it.
+// enter starts or resumes the phase with this name, and ends the current one. The name "" only ends the current phase.
 func (s *series) enter(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/threshold"
 )
 
-// shapeOptions are the values of the flags for the schedule of calls and connections, and for what is done with the
-// result.
+// shapeOptions are the values of the flags that set the schedule of calls and connections, and of the flags that say
+// what to do with the result.
 type shapeOptions struct {
 	planFile string
 	about    string // description in the plan

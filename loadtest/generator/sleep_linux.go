@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// timerError is how late the runtime's timers may fire. sleepPrecisely handles the last part of a wait.
+// timerError is how late the runtime's timers may fire. So the last part of a wait uses sleepPrecisely instead.
 const timerError = 2 * time.Millisecond
 
 // sleepPrecisely sleeps with a precision of about ten microseconds. It blocks a thread meanwhile.

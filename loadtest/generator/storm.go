@@ -68,7 +68,7 @@ func (r *Run) runStorm(ctx context.Context) error {
 // cutStream is the random stream that chooses the connections to cut.
 const cutStream = 1 << 35
 
-// cut cuts connections at the same moment, and waits until their users are back, at most until the next cut.
+// cut cuts connections at the same moment, and waits until their users have reconnected or the next cut is due.
 func (r *Run) cut(ctx context.Context, random *rand.Rand, n int) figures.Cut {
 	r.series.enter(fmt.Sprintf("cut %d", n))
 	begin := time.Now()

@@ -50,8 +50,8 @@ func (h *history) noteSurvival(side invitation.Side, o client.Observation) {
 	if side == invitation.Callee {
 		live = n.Remote == invitation.RemoteInvitationReceived
 	}
-	// After the accept, the deadline may be the end of the accept window. A device that reconnects after the deadline gets
-	// the minimum remaining time until it is told the end.
+	// After the accept, the deadline may be the end of the accept window. A device that reconnects after the deadline is
+	// told that 1 ms remains, until it learns the outcome. Neither value is recorded.
 	if live && n.Remaining > time.Millisecond && h.acceptRequested.IsZero() && len(s.deadlines) < maxDeadlines {
 		s.deadlines = append(s.deadlines, deadline{
 			at: o.At, side: side, ringing: n.Local == invitation.LocalReceivedByRemote, ends: o.At.Add(n.Remaining),
@@ -87,7 +87,7 @@ func (h *history) judgeSurvival(cond conditions) {
 }
 
 // expiredInFault reports whether a timer expired while the nodes recovered from a fault, so that nobody could answer in
-// time. A refuse or cancel that was answered before the fault has won.
+// time. It returns false if a refuse or cancel was answered before the fault, because that request has won.
 func (h *history) expiredInFault(reason invitation.Reason, cond conditions) bool {
 	from, until, limit := h.timer(reason)
 	if from.IsZero() {
@@ -123,8 +123,7 @@ func (h *history) noteViolation(v client.Violation) {
 }
 
 // judgeWithheld checks states that came in the wrong order, or from a duplicate invitation. The client withholds them
-// from the application, as it should. Without faults nodes do not send them; with faults they may (docs/spec.md §7,
-// P7).
+// from the application, as it should. Nodes may send such states only during faults (docs/spec.md §7, P7).
 func (h *history) judgeWithheld(cond conditions) {
 	for _, v := range h.survival.withheld {
 		if !cond.noisy && len(cond.faults) == 0 {

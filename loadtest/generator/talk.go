@@ -32,7 +32,8 @@ const (
 	hangUpText = "bye"
 )
 
-// talk is what follows the invitation in a scenario that talks. Its users are guests, because they are busy meanwhile.
+// talk is what follows the invitation in a scenario whose users exchange messages after the accept. These users are
+// guests (see [Run.guest]), because they are busy meanwhile and cannot take other calls.
 type talk struct{ *call }
 
 // talker is one side of a talk.
@@ -44,7 +45,7 @@ type talker struct {
 	sent, received int // numbers of messages
 }
 
-// talkingGuests logs in the two users of a call that talks.
+// talkingGuests logs in the two users of a call with messages.
 func (r *Run) talkingGuests(ctx context.Context, draw int64) (caller, callee *user) {
 	receiveCalls := func(c *client.Client) error {
 		c.OnCall(func(*client.Call) {}) // call.answer accepts the invitation, and the call follows that
@@ -54,7 +55,7 @@ func (r *Run) talkingGuests(ctx context.Context, draw int64) (caller, callee *us
 	return caller, r.guest(ctx, "talk-callee", 5*lateStream+uint64(draw), receiveCalls)
 }
 
-// sendCall sends the invitation of a call that talks.
+// sendCall sends the invitation of a call with messages.
 func (c *call) sendCall(ctx context.Context) error {
 	c.caller.expectOutgoing(c)
 	out, err := c.caller.client.Call(ctx, c.callee, client.CallOptions{Content: c.tag, Timers: c.history.scenario.timers})
@@ -62,7 +63,7 @@ func (c *call) sendCall(ctx context.Context) error {
 	return err
 }
 
-// talk lets both sides send numbered messages and one of them hang up, and judges the result. It is called when the
+// talk has both sides send numbered messages, has one side hang up, and judges the result. It is called when the
 // invitation has ended. If the invitation was not accepted on both sides, it only hangs up.
 func (c *call) talk() {
 	t := talk{c}
@@ -122,7 +123,8 @@ func (t talk) converse(caller, callee *talker) {
 	}
 }
 
-// send sends numbered messages, and waits until they are acknowledged. judgeEnd judges a call that ends meanwhile.
+// send sends numbered messages, and waits until they are acknowledged. If the call ends meanwhile, judgeEnd judges
+// that.
 func (t talk) send(s *talker, messages int) {
 	for ; s.sent < messages; s.sent++ {
 		if s.sent > 0 {
@@ -203,8 +205,8 @@ func (t talk) judgeFree(from, to *talker) {
 	}
 }
 
-// probe sends an invitation, cancels it if it rings, and reports whether it was refused because its callee is busy.
-// known is false if it has neither rung nor been refused.
+// probe sends an invitation, cancels it if it rings, and reports whether it was refused because its callee is busy. The
+// result `known` is false if the invitation has neither rung nor been refused.
 func (t talk) probe(from, to *talker) (busy, known bool) {
 	l := from.user.client.NewLocalInvitation(to.user.name)
 	answered := make(chan struct{})
@@ -227,7 +229,8 @@ func (t talk) probe(from, to *talker) (busy, known bool) {
 	return l.Reason() == invitation.CalleeBusy, rangOrRefused
 }
 
-// await calls wait repeatedly until wait returns before its deadline. Absences and faults extend the deadline.
+// await repeatedly calls the function `wait` with a deadline, until the function returns before that deadline. Absences
+// and faults extend the deadline.
 func (t talk) await(wait func(context.Context) error) error {
 	for since := time.Now(); ; {
 		ctx, cancel := context.WithDeadline(context.Background(), t.due(since))
@@ -239,7 +242,7 @@ func (t talk) await(wait func(context.Context) error) error {
 	}
 }
 
-// due returns the deadline for something that began at since.
+// due returns the deadline for something that began at the time `since`.
 func (t talk) due(since time.Time) time.Time {
 	cond := t.conditions(time.Now())
 	for _, f := range cond.faults {

@@ -22,7 +22,7 @@ type together struct {
 
 	mu       sync.Mutex
 	accepted bool
-	judged   []*history // the id and steps of each judged call, copied so that they can be printed without its lock
+	judged   []*history // copies of the judged calls' ids and steps, which can be printed without their locks
 }
 
 // to returns the group's call to a user. Without a group it returns c; t may be nil.
@@ -153,7 +153,8 @@ func (r *Run) guest(ctx context.Context, kind string, number uint64, prepare fun
 	return u
 }
 
-// dismiss logs a guest out once the calls to it are judged, because until then a late offer may make it ring.
+// dismiss logs a guest out once the calls to it are judged, because until then a late offer may make the guest's phone
+// ring.
 func (r *Run) dismiss(u *user) {
 	r.judging.Go(func() {
 		u.unjudged.Wait()

@@ -187,8 +187,8 @@ func (r *Run) lost(u *user, cause error) {
 	}
 }
 
-// isMove reports whether a node has closed a connection only to even out its load. It then asks for a reconnect within
-// 100 ms; a node that shuts down gives its clients longer.
+// isMove reports whether a node has closed a connection only to balance the load. In that case the node asks for a
+// reconnect within 100 ms, whereas a node that shuts down gives its clients more time.
 func isMove(cause error) bool {
 	end, ok := errors.AsType[*client.EndError](cause)
 	return ok && end.End == invitation.EndShutdown && end.RetryAfter > 0 && end.RetryAfter <= 100*time.Millisecond
@@ -223,7 +223,7 @@ func (u *user) addOutgoing(l *client.LocalInvitation, c *call) {
 	u.outgoing[l] = c
 }
 
-// expectOutgoing is addOutgoing for the invitation that the client is about to make itself.
+// expectOutgoing is like addOutgoing, for an invitation that the client is about to create by itself.
 func (u *user) expectOutgoing(c *call) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

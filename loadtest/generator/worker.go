@@ -73,7 +73,8 @@ func (c *workerConn) send(m workerMessage) error {
 	return json.NewEncoder(c.Conn).Encode(m)
 }
 
-// receive reads a message of at most limit bytes. It returns a message with Error as an error.
+// receive reads a message of at most limit bytes. If the message has the field Error set, receive returns that as an
+// error.
 func (c *workerConn) receive(limit int) (m workerMessage, err error) {
 	var line []byte
 	for more := true; more; {
@@ -150,7 +151,8 @@ func worker(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return exitOK
 }
 
-// dialLeader retries for the time wait, because the leader may start later than the worker.
+// dialLeader connects to the leader. It retries for the duration `wait`, because the leader may start later than the
+// worker.
 func dialLeader(ctx context.Context, address string, wait time.Duration) (*workerConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
@@ -165,7 +167,7 @@ func dialLeader(ctx context.Context, address string, wait time.Duration) (*worke
 	}
 }
 
-// work joins the leader, makes the part of the run that it gets, and sends the result.
+// work joins the leader, makes the calls of the part that the leader assigns, and sends the result.
 func work(ctx context.Context, conn *workerConn) error {
 	if err := conn.send(workerMessage{Token: os.Getenv(tokenVariable), Version: workerVersion}); err != nil {
 		return err

@@ -99,8 +99,8 @@ func Parse(text []byte, isJSON bool) (*Plan, error) {
 
 var indentedByTab = regexp.MustCompile(`(?m)^ *\t+ *[^\s#]`)
 
-// escape matches an escape sequence of JSON. The YAML package rejects surrogate pairs, with which many encoders write
-// emoji, and \/.
+// escape matches an escape sequence of JSON. The YAML package rejects two of them: the escaped slash (\/), and
+// surrogate pairs, with which many encoders write emoji.
 var escape = regexp.MustCompile(`\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}|\\.`)
 
 func unescape(text []byte) []byte {
@@ -168,7 +168,8 @@ func (p *Plan) flag(key, flag string, k kind, n *yaml.Node) error {
 	return err
 }
 
-// flags parses an object whose keys each set a flag. The flag named by itself is set if the object is present.
+// flags parses an object whose keys each set a flag. The argument `itself` names one more flag, which is set whenever
+// the object is present.
 func (p *Plan) flags(names map[string]string, kinds map[string]kind, itself string) reader {
 	return func(key string, n *yaml.Node) error {
 		if itself != "" {

@@ -31,8 +31,8 @@ func (e *DiscoverError) Error() string {
 // Unwrap returns the cause.
 func (e *DiscoverError) Unwrap() error { return e.Cause }
 
-// Discover returns the URL of the metrics of the node that serves clients at target. It tries the same host, at the
-// port that is as far from 9090 as the client port is from 8080, then at 9090. If the node there reports its client
+// Discover returns the URL of the metrics of the node that serves clients at target. It tries two ports on the same
+// host: first 9090 plus the client port's offset from 8080, and then 9090. If the node there reports its client
 // address, that must be the target. The error is a [*DiscoverError].
 func Discover(ctx context.Context, target, tokenFile string) (string, error) {
 	u, err := url.Parse(target)

@@ -32,7 +32,7 @@ type Meter struct {
 	skipped  int
 }
 
-// maxSamples limits the samples that are kept. When there are more, every second one is dropped.
+// maxSamples limits the samples that are kept. When there are more, every other sample is dropped.
 const maxSamples = 4_096
 
 // Begin starts to keep samples. at is the start of the run.

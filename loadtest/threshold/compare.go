@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// Compared are the figures that a comparison shows, in order. decisive are the figures that decide the result if there
-// are no rules.
+// Compared are the figures that a comparison shows, in order. The list `decisive` has the figures that decide the
+// result if there are no rules.
 var (
 	Compared = []string{
 		"throughput", "completed", "setup.p50", "setup.p99", "setup.p99.9", "accept.p50", "accept.p99", "refuse.p99",
@@ -22,8 +22,8 @@ var (
 	decisive = []string{"throughput", "setup.p50", "setup.p99", "accept.p50", "accept.p99", "node-cpu", "node-rss"}
 )
 
-// Floor is the smallest growth of a latency, in milliseconds, that counts as worse without a rule. Small latencies vary
-// too much in percent.
+// Floor is the smallest growth of a latency, in milliseconds, that counts as worse when no rule is given. It is needed
+// because small latencies vary by large percentages.
 const Floor = 1.0
 
 // Row is a line of a comparison.
@@ -42,8 +42,9 @@ type Comparison struct {
 	Fails  bool
 }
 
-// Compare compares two runs. It fails if the second one broke a promise, had failed calls or errors, or if a rule
-// holds. Without rules it fails if a decisive figure is worse by more than the tolerance, a fraction.
+// Compare compares two runs. The comparison fails if the second run broke a promise or had failed calls or errors, or
+// if the condition of a rule is met. Without rules it fails if a decisive figure is worse by more than the tolerance,
+// which is a fraction.
 func Compare(from, to *figures.Run, rules []Rule, tolerance float64) *Comparison {
 	c := &Comparison{Notes: notes(from, to)}
 	for _, name := range Compared {

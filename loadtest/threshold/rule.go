@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// Rule is a condition for a run to fail.
+// Rule is a condition under which a run fails.
 type Rule struct {
 	Figure   figures.Figure
 	Op       string  // >, >=, <, <=

@@ -44,7 +44,7 @@ func (r centrifugeRoute) publish(to, message string) error {
 	return r.write(`{"id":3,"publish":{"channel":"` + to + `","data":"` + message + `"}}`)
 }
 
-// read ends with the connection.
+// read returns when the connection ends.
 func (r centrifugeRoute) read(received func(message string)) {
 	var reply struct {
 		Push struct {

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A cluster is the running nodes of one server. It may have only one.
+// A cluster is the running nodes of one server. It may consist of a single node.
 type cluster struct {
 	places    []place
 	processes []*os.Process
@@ -54,7 +54,7 @@ func start(ctx context.Context, dir string, s server, nodes int) (*cluster, erro
 	return c, nil
 }
 
-// launch starts a process. If that fails, or when the process ends, it cancels c.ctx.
+// launch starts a process. It cancels c.ctx if the start fails, or when the process exits.
 func (c *cluster) launch(dir, path string, args []string) {
 	var output bytes.Buffer
 	cmd := exec.Command(path, args...)
@@ -107,7 +107,8 @@ func (c *cluster) cpu() (sum time.Duration, err error) {
 	return sum, nil
 }
 
-// get reports whether a page of a node's status has answered with 200. If into is not nil, it gets the page's JSON.
+// get reports whether a node's status page has answered with 200. If the argument `into` is not nil, the page's JSON is
+// decoded into it.
 func get(ctx context.Context, url string, into any) bool {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {

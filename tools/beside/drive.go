@@ -21,7 +21,7 @@ type pair interface {
 const patience = 10 * time.Second
 
 // drive lets pairs make handshakes for some time, and returns how long each took. With a rate, handshakes begin on
-// schedule; without one, a constant number of them is in flight. The first that fails ends them all.
+// schedule. Without a rate, a constant number of handshakes is in flight. The first handshake that fails ends the run.
 func drive(
 	ctx context.Context, pairs []pair, rate float64, concurrent int, duration time.Duration,
 ) (times []time.Duration, err error) {

@@ -3,10 +3,10 @@
 // of them, and prints the servers' CPU time, the calls a second and the time that a handshake takes. Servers run one at
 // a time, in turn, on loopback.
 //
-// The others keep nothing: there a handshake is over when its last message has arrived. Ringfleet keeps the state of
-// each call: there it is over when both sides have its outcome.
+// The other servers keep no state, so for them a handshake is over when its last message has arrived. Ringfleet keeps
+// the state of each call, so for it a handshake is over when both sides have the outcome.
 //
-// Linux only, and run nothing else meanwhile.
+// The command runs only on Linux. Run nothing else on the machine meanwhile.
 package main
 
 import (

@@ -56,7 +56,7 @@ func (r natsRoute) publish(to, message string) error {
 	return err
 }
 
-// read ends with the connection.
+// read returns when the connection ends.
 func (r natsRoute) read(in *bufio.Reader, received func(message string)) {
 	for {
 		line, err := in.ReadString('\n')

@@ -28,7 +28,7 @@ func ringfleet(name string, node program, json bool) server {
 	}
 }
 
-// ringfleetArgs leaves the defaults, except for the limits of a single user.
+// ringfleetArgs returns a node's flags. They keep the default settings, except for the limits per user.
 func ringfleetArgs(self int, all []place) []string {
 	at := all[self]
 	args := []string{
@@ -68,7 +68,7 @@ func connectRingfleet(ctx context.Context, caller, callee user, json bool) (pair
 func (p *ringfleetPair) atCallee(e client.Event) {
 	switch {
 	case e.Kind == client.RemoteInvitationReceived:
-		_ = e.Remote.Accept(context.Background(), "") // if it fails, the invitation ends otherwise
+		_ = e.Remote.Accept(context.Background(), "") // after an error the invitation has another outcome
 	case e.Remote != nil && e.Kind.Terminal():
 		p.ended <- e
 	}

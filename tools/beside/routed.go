@@ -66,7 +66,8 @@ func (p *routedPair) handshake(ctx context.Context) error {
 	}
 }
 
-// The errors of publish are not lost: the handshake is never confirmed then.
+// toCallee handles a message for the callee. It ignores the errors of publish, because after such an error the
+// handshake is never confirmed, and so fails.
 
 func (p *routedPair) toCallee(message string) {
 	switch message {

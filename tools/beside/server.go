@@ -19,7 +19,8 @@ type server struct {
 	connect  func(ctx context.Context, caller, callee user) (pair, error)
 }
 
-// A program is built from a package, so that each has its own versions of what it needs. Without a package it exists.
+// A program is a server's executable. Each program is built separately, with its own versions of its dependencies. If
+// pkg is empty, file names a binary that is already built.
 type program struct {
 	file      string
 	pkg, from string // the package, and the folder to build it in
@@ -28,7 +29,8 @@ type program struct {
 // A place has the addresses of one node.
 type place struct{ client, admin, gossip, peer string }
 
-// servers returns the servers in the order of the table. also names other binaries of ringfleet's node.
+// servers returns the servers in the order of the table. The argument `also` names further binaries of ringfleet's
+// node.
 func servers(also []string) []server {
 	node := program{"ringfleet", "./cmd/node", "../.."}
 	list := []server{

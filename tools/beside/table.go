@@ -13,7 +13,8 @@ type result struct {
 	median, p99 float64 // milliseconds
 }
 
-// resultOf computes the figures from the time of each handshake, of the whole run, and of the servers' processors.
+// resultOf computes the figures from the duration of each handshake, the duration of the whole run, and the servers'
+// CPU time.
 func resultOf(times []time.Duration, took, cpu time.Duration) result {
 	slices.Sort(times)
 	count := float64(len(times))
@@ -25,7 +26,8 @@ func (r result) String() string {
 	return fmt.Sprintf("%5.0f µs of CPU, %6.0f calls/s, median %6.2f ms, p99 %6.2f ms", r.cpu, r.perSecond, r.median, r.p99)
 }
 
-// printTable prints the median of each figure. A ratio compares with the first row of the same setup, run by run.
+// printTable prints the median of each figure. A ratio compares each run with the same run of the first row that has
+// the same setup.
 func printTable(rows []*row) {
 	fmt.Print("\n| setup | server | CPU for a call | calls/s | median | p99 |\n|---|---|---|---|---|---|\n")
 	var first *row

@@ -1,4 +1,4 @@
-# A kubelet that changes no setting of the machine, and evicts nothing because of the machine's other work.
+# This configures a kubelet that changes no setting of the machine, and evicts no pod when other work loads the machine.
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 containerRuntimeEndpoint: unix:///run/containerd/containerd.sock

@@ -40,7 +40,7 @@ func askAdmin(ctx context.Context, t *testing.T, url, token string) int {
 }
 
 // TestAdminTokens starts a node with admin tokens, and changes their file while it runs: the node reloads a valid file
-// by itself, and keeps the tokens when SIGHUP finds a wrong one.
+// by itself, and keeps the tokens if the file is invalid at a SIGHUP.
 func TestAdminTokens(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)

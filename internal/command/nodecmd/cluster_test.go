@@ -175,8 +175,8 @@ func awaitStable(ctx context.Context, t *testing.T, members int, admins ...strin
 	return all
 }
 
-// TestTwoNodes starts two nodes with keys and certificates, the second one when users are connected. Each shows the
-// other in the status and in the metrics; when one ends, the other has all shards again.
+// TestTwoNodes starts two nodes with keys and certificates, the second one after users have connected to the first.
+// Each shows the other in the status and in the metrics; when one ends, the other has all shards again.
 func TestTwoNodes(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)

@@ -124,7 +124,7 @@ func TestAllMistakesAtOnce(t *testing.T) {
 	}
 }
 
-// TestZero: the help of each number says what 0 means, and 0 means that.
+// TestZero: the help of each number says what 0 means, and the node treats 0 accordingly.
 func TestZero(t *testing.T) {
 	f := flag.NewFlagSet("node", flag.ContinueOnError)
 	new(settings).register(f)
@@ -303,8 +303,8 @@ func TestWrongFile(t *testing.T) {
 	}
 }
 
-// TestPrecedence sets one setting in the file, the environment and a flag, one in two of them, and one in the file
-// only.
+// TestPrecedence sets three settings. The first is in the file, the environment and a flag. The second is in two of
+// these sources, and the third only in the file.
 func TestPrecedence(t *testing.T) {
 	config := writeFile(t, "node.conf", "# timers\nexpire 2s\nlinger 2s\ngrace 2s\ndevice-policy multi\n")
 	t.Setenv("RINGFLEET_CONFIG", config)

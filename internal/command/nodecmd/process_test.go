@@ -141,7 +141,7 @@ func (p *process) stop(signal os.Signal) int {
 	return p.cmd.ProcessState.ExitCode()
 }
 
-// phone logs in, and returns the client and the ends of its connections.
+// phone logs in, and returns the client and the events that report its disconnects.
 func (p *process) phone(ctx context.Context, user invitation.User, token string) (*client.Client, <-chan error, error) {
 	lost := make(chan error, 8)
 	carrier := &client.WebSocket{URLs: []string{p.client}, Token: client.StaticToken(token)}

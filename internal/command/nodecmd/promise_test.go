@@ -166,8 +166,8 @@ func TestPromisedSettings(t *testing.T) {
 	})
 }
 
-// TestOldNames: each old name sets its setting as flag, variable and line of a file, and is no flag of its own, which
-// the help would list.
+// TestOldNames: each old name works as a flag, as a variable and as a line of a file. It is not registered as a
+// separate flag, because the help would then list it.
 func TestOldNames(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const value = "7s" // a time, or the name of a missing file

@@ -147,7 +147,7 @@ func TestToken(t *testing.T) {
 	}
 }
 
-// TestSecret: a typed secret is read as the person meant it, and random bytes stay unchanged.
+// TestSecret: a secret that a person has typed is read as the person meant it, and random bytes stay unchanged.
 func TestSecret(t *testing.T) {
 	const secret = "0123456789abcdef0123456789abcdef"
 	for name, data := range map[string][]byte{

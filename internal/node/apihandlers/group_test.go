@@ -8,7 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// TestGroupCanceledAsAnsweredElsewhere: that reason proves an accept only if the API has made the call.
+// TestGroupCanceledAsAnsweredElsewhere: the reason ANSWERED_ELSEWHERE proves an accept only if the API has made the
+// call.
 func TestGroupCanceledAsAnsweredElsewhere(t *testing.T) {
 	const canceled = clientpb.LocalInvitationState_LOCAL_INVITATION_STATE_CANCELED
 	for device, want := range map[invitation.Device]clientpb.LocalInvitationState{

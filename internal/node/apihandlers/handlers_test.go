@@ -21,7 +21,7 @@ func TestPageSizes(t *testing.T) {
 	}
 }
 
-// TestPageTokens: a token has the place in its list. A list refuses tokens of another list, and malformed ones.
+// TestPageTokens: a token encodes a position in one list. A list rejects malformed tokens, and tokens of other lists.
 func TestPageTokens(t *testing.T) {
 	id := invitation.NewID("alice", Device, "k")
 	text := outcomeToken.make(id, 1234567890123)

@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// This file has the ways in which a scenario waits for events and checks them. A pattern is an event that matches each
-// event with the same values in the pattern's fields that are not zero.
+// This file has the ways in which a scenario waits for events and checks them. A pattern is an event with only some
+// fields set. It matches every event that has the same values in those fields.
 
 // sends is the pattern of a frame from the client.
 func sends(kind string) event { return event{Event: "sends", State: kind} }
@@ -119,7 +119,7 @@ func (p *phone) ended(ref string, pattern event) event {
 	return p.same(p.await(event{Event: "ended", Ref: ref}), pattern)
 }
 
-// rings waits until something that the phone has started rings at the other side, and returns its id.
+// rings waits until the phone's outgoing call or invitation rings at the other side, and returns its id.
 func (p *phone) rings(ref string) string {
 	e := p.await(event{Event: "state", Ref: ref, State: "ringing"}, event{Event: "outcome", Ref: ref})
 	p.s.require(e.Event == "state" && e.ID != "", "%s: %s must ring and have an id, but got %v", p.name, ref, e)
@@ -131,7 +131,7 @@ func (p *phone) shown(id string) event {
 	return p.same(p.await(event{Event: "incoming", ID: id}), event{Ref: "in:" + id})
 }
 
-// roundTrip returns when the node has answered a new request. By then the client has handled the node's earlier frames,
+// roundTrip sends a request, and waits for the node's answer. By then the client has handled the node's earlier frames,
 // and the node has read the client's earlier frames.
 func (p *phone) roundTrip() { p.do(command{Do: "doNotDisturb"}) }
 
@@ -162,7 +162,7 @@ func (p *phone) call(ref string, callee *phone) string {
 	return callee.shown(p.rings(ref)).Ref
 }
 
-// A line is a call or an invitation between two phones, with the ref that each has for it.
+// A line is a call or an invitation between two phones, with the ref by which each phone knows it.
 type line struct{ caller, callee lineEnd }
 
 type lineEnd struct {
@@ -179,7 +179,7 @@ func dial(caller *phone, ref string, callee *phone) line {
 	return between(caller, ref, callee, caller.call(ref, callee))
 }
 
-// sides returns the end of the tested SDK, and the other end.
+// sides returns the tested SDK's end of the line, and the other end.
 func (l line) sides() (tested, other lineEnd) {
 	if l.caller.s.role == asCaller {
 		return l.caller, l.callee
@@ -199,7 +199,7 @@ var (
 	canceled = event{Outcome: "canceled", Reason: "CALLER_CANCELED"}
 )
 
-// accept accepts, and waits until both sides know that.
+// accept has the callee accept, and waits until both sides know the outcome.
 func (l line) accept() line {
 	l.callee.do(command{Do: "accept", Ref: l.callee.ref})
 	l.outcomes(accepted)

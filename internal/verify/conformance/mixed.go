@@ -12,9 +12,9 @@ import (
 const (
 	// minPairs is the number of pairs that call at once, unless there are more combinations of SDKs.
 	minPairs = 40
-	// A connection is cut before one in cutEvery steps of a call.
+	// On average, a connection is cut before one of every cutEvery steps of the calls.
 	cutEvery = 25
-	// One in silenceEvery of these cuts is silent, which costs its pair about 5 s.
+	// On average, one of every silenceEvery cuts is silent. A silent cut delays its pair by about 5 s.
 	silenceEvery = 20
 )
 
@@ -104,7 +104,7 @@ func (m *mix) killNode(ctx context.Context, at *site, over <-chan struct{}) erro
 	return at.restart(ctx, node)
 }
 
-// play makes calls between two phones until the mix has enough.
+// play makes calls between two phones until the run has made enough calls.
 func (m *mix) play(s *scene, a, b *phone) {
 	for {
 		n := int(m.started.Add(1))
@@ -140,7 +140,8 @@ func (m *mix) call(s *scene, ref string, caller, callee *phone) {
 		return p.start(c)
 	}
 	for {
-		// The other side's last call may still ring here although it was canceled. Then the SDK returns that call.
+		// The other side's last call may still ring here although it was canceled. In that case the SDK returns the incoming
+		// call instead of making a new call.
 		same := step(caller, command{Do: "call", Ref: ref, Callees: []string{callee.user}, Content: ref}).ok().Same
 		if same == "" {
 			break

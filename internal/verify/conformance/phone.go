@@ -36,7 +36,7 @@ var (
 	invitations = setup{listen: "invitation"}
 )
 
-// in returns the setup for one phone of a pair.
+// in returns the setup for the phone of a pair that plays the given role.
 func (o setup) in(s *scene, part role) setup {
 	o.ownProcess = o.ownProcess && part == s.role
 	return o
@@ -51,11 +51,12 @@ type phone struct {
 	client  string // in the adapter
 	process *adapter.Process
 	fronts  []*front.Front // in the order of nodes
-	// log has the adapter's events. It also has the frames, in the form that [sends] and [gets] return.
+	// log has the adapter's events. It also has an event for each frame. The patterns [sends] and [gets] match these
+	// events.
 	log adapter.Log
 
 	mu      sync.Mutex
-	tokens  func() command // returns the fields Token or Error
+	tokens  func() command // returns a command with the field Token or Error
 	records []record       // for the judge
 	killed  bool
 }
@@ -217,7 +218,7 @@ func (p *phone) fails(code string, c command) (cause string) {
 	return result.Error.Cause
 }
 
-// kill ends the phone's own process.
+// kill kills the phone's adapter, which must be a process of its own.
 func (p *phone) kill() {
 	p.s.note("the app of %s is killed", p.name)
 	p.s.check(p.process.Kill())
@@ -232,7 +233,7 @@ func (p *phone) history() history {
 	return history{name: fmt.Sprintf("%s (%s)", p.name, p.sdk.name), records: p.records, killed: p.killed}
 }
 
-// dismiss ends the phone after its scene. Nothing here is a verdict.
+// dismiss ends the phone after its scene. A failure here does not fail the test.
 func (p *phone) dismiss() {
 	for _, f := range p.fronts {
 		f.SetRule(nil)

@@ -43,7 +43,7 @@ func (r *report) add(name string, took time.Duration, err error) {
 	}
 }
 
-// endPart prints the counts since the previous part, for example those of one SDK.
+// endPart prints the numbers of tests since the previous part of the run. A part is, for example, the tests of one SDK.
 func (r *report) endPart(name string, took time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

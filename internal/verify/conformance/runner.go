@@ -153,7 +153,7 @@ func (r *runner) converse(ctx context.Context, k *sdk) {
 			if process.Lacks("scripted") {
 				return lack("scripted clients")
 			}
-			// A conversation has thousands of steps, and waits only for the processor.
+			// A conversation has thousands of steps, and its speed depends only on the processor.
 			limited, cancel := context.WithTimeout(ctx, 5*r.wait)
 			defer cancel()
 			if err = c.Play(limited, process); limited.Err() != nil {
@@ -176,7 +176,7 @@ func (r *runner) record(ctx context.Context, part, name string, test func() erro
 	}
 }
 
-// A lack is the error of a test that needs what the SDK does not have.
+// A lack is the error of a test that needs a feature that the SDK does not have.
 type lack string
 
 func (l lack) Error() string { return "the SDK lacks " + string(l) }

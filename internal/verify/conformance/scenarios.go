@@ -2,7 +2,8 @@ package conformance
 
 import "slices"
 
-// scenarios returns all scenarios. Those that take seconds are first, so that they run beside the others.
+// scenarios returns all scenarios. The scenarios that take seconds come first, so that they run concurrently with the
+// short scenarios.
 func scenarios() []scenario {
 	return slices.Concat(
 		faultScenarios, pushScenarios, phoneScenarios, sessionScenarios, invitationScenarios, callScenarios, userScenarios,

@@ -76,7 +76,8 @@ func callCanceled(s *scene) {
 	bob.ended(l.callee.ref, event{Reason: "NOT_ACCEPTED", By: "peer"})
 }
 
-// ringsAgain calls until it rings, because the callee is busy until the node has the end of its last call.
+// ringsAgain repeats a call until the call rings, because the callee is busy until the node learns that its last call
+// has ended.
 func (p *phone) ringsAgain(callee *phone) (l line) {
 	p.s.until("a call that rings", func() bool {
 		ref := fmt.Sprint("again-", p.mark())
@@ -127,7 +128,7 @@ func peerReconnects(s *scene) {
 	other.hangUp(tested, "")
 }
 
-// earlyMessages sends before the callee is even connected, and in both directions while it rings.
+// earlyMessages sends messages before the callee is even connected, and in both directions while the call rings.
 func earlyMessages(s *scene) {
 	alice := s.login(s.sdkOf(asCaller), "alice", calls)
 	alice.do(command{Do: "call", Ref: "a", Callees: []string{s.user("bob")}})
@@ -191,8 +192,9 @@ func teamCall(s *scene) {
 	l.talk()
 }
 
-// turnedAway invites until the node refuses that because the callee is busy, and returns the outcome. Before the node
-// knows that, a device in a call refuses the invitation itself, and any other device shows it.
+// turnedAway sends invitations until the node refuses one because the callee is busy, and returns that outcome. Until
+// the node knows that the callee is busy, a device in a call refuses the invitation itself, and any other device shows
+// it.
 func (p *phone) turnedAway(callee *phone) (outcome event) {
 	p.s.until("the reason CALLEE_BUSY", func() bool {
 		ref := fmt.Sprint("busy-", p.mark())
@@ -236,7 +238,7 @@ func callWaiting(s *scene) {
 	first.talk()
 }
 
-// crossingCalls shows that each app keeps its own call, and that the invitation of alice goes on.
+// crossingCalls shows that each app keeps its own call, and that alice's invitation is the one that continues.
 func crossingCalls(s *scene) {
 	alice, bob := s.pair(calls)
 	cross(alice, bob, func(callee string) command { return command{Do: "call", Ref: "own", Callees: []string{callee}} })

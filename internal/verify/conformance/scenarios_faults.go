@@ -53,7 +53,7 @@ func nodeKilledWhileTalking(s *scene) {
 }
 
 // chat sends n messages in each direction, and waits until all have arrived. The scene's verdict checks their order.
-// It calls before with the number of each pair of messages.
+// Before each pair of messages it calls the function `before` with the pair's number.
 func (l line) chat(n int, before func(i int)) {
 	var sent []pending
 	for i := range n {
@@ -92,7 +92,7 @@ func nodeRestarted(s *scene) {
 	between(alice, "expire", bob, expiring.Ref).outcomes(event{Outcome: "failed"})
 }
 
-// silentCut has the connection die without a sign while it rings. Only the client's own pings can find that out.
+// silentCut makes the connection die silently while a call rings. Only the client's own pings can detect that.
 func silentCut(s *scene) {
 	alice, bob := s.pair(calls)
 	l := dial(alice, "a", bob)
@@ -124,7 +124,8 @@ func messagesAcrossCuts(s *scene) {
 	l.callee.hangUp(l.caller, "bye")
 }
 
-// cutAfterEachFrame counts the frames of a whole call, and then makes that call once for each, with a cut behind it.
+// cutAfterEachFrame counts the frames of a whole call. It then repeats the call once for each frame, and cuts the
+// connection right after that frame.
 func cutAfterEachFrame(s *scene) {
 	call := func(s *scene, cutAfter int64) int {
 		alice, bob := s.pair(calls)
@@ -159,7 +160,7 @@ func everyOutcome(alice, bob *phone) {
 	}
 }
 
-// pairWithRule logs in a pair whose tested SDK has a rule from its first frame on.
+// pairWithRule logs in a pair. The proxy applies the rule to the tested SDK's frames, from the first frame on.
 func pairWithRule(s *scene, rule func(front.Frame) front.Action) (alice, bob *phone) {
 	alice, bob = s.create(s.sdkOf(asCaller), "alice", calls), s.create(s.sdkOf(asCallee), "bob", calls)
 	tested, _ := s.sides(alice, bob)

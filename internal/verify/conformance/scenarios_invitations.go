@@ -80,7 +80,7 @@ func invitationExpired(s *scene) {
 
 func calleeStaysOffline(s *scene) {
 	alice := s.login(s.tested, "alice", invitations)
-	// A client gives up a Send that has no answer within the same time, so a slow machine needs a longer one.
+	// A client fails a Send that is not answered within the same time limit, so try a longer limit if the machine is slow.
 	for limit := time.Second; ; limit *= 3 {
 		ref := limit.String()
 		alice.do(command{Do: "invite", Ref: ref, Callee: s.user("nobody"), NoResponseMs: limit.Milliseconds()})
@@ -101,8 +101,8 @@ func calleeComesOnline(s *scene) {
 	between(alice, "a", bob, bob.shown(alice.rings("a")).Ref).accept()
 }
 
-// lateListener shows that an offer waits for the first listener, and that the caller is not told meanwhile that it
-// rings.
+// lateListener shows that an offer waits for the first listener, and that until then the caller is not told that the
+// invitation rings.
 func lateListener(s *scene) {
 	alice, bob := s.login(s.reference, "alice", invitations), s.login(s.tested, "bob", setup{})
 	alice.do(command{Do: "invite", Ref: "a", Callee: bob.user})
@@ -187,8 +187,8 @@ func refusalIsCut(s *scene) {
 	alice.outcome("a", event{Outcome: "refused", Response: "\uFFFD" + strings.Repeat("😀", 2047)})
 }
 
-// burstOfEscapedOffers has offers wait for a login that together are larger than the node's queue for a connection,
-// but only in JSON.
+// burstOfEscapedOffers makes many offers wait for a login. In JSON, but not in protobuf, these offers together are
+// larger than the node's queue for a connection.
 func burstOfEscapedOffers(s *scene) {
 	const offers = 8
 	alice, content := s.login(s.reference, "alice", invitations), strings.Repeat("\x01", invitation.MaxContent)
@@ -208,7 +208,7 @@ func burstOfEscapedOffers(s *scene) {
 	bob.never(0, gets("ending"))
 }
 
-// cancelBeforeConfirm has the caller cancel while the request to confirm an accept is on its way to it.
+// cancelBeforeConfirm has the caller cancel while the node's request to confirm an accept is in flight.
 func cancelBeforeConfirm(s *scene) {
 	alice, bob := s.pair(invitations)
 	in := alice.invite("a", bob)
@@ -278,7 +278,7 @@ func ringGroup(s *scene, open bool) (alice *phone, members [2]line) {
 	return alice, members
 }
 
-// groupHasOneWinner has both members accept before the caller hears of either.
+// groupHasOneWinner has both members accept before the caller learns of either accept.
 func groupHasOneWinner(s *scene) {
 	alice, members := ringGroup(s, false)
 	alice.net().Hold()
@@ -310,7 +310,7 @@ func groupCanceled(s *scene) {
 	alice.outcome("g", event{Outcome: "canceled"})
 }
 
-// cross has two phones start something to each other before either hears of the other's.
+// cross has two phones invite or call each other, each before it learns of the other phone's invitation.
 func cross(alice, bob *phone, start func(callee string) command) {
 	alice.net().Hold()
 	bob.net().Hold()

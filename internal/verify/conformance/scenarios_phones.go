@@ -27,7 +27,8 @@ func (p *phone) restart() *phone {
 	return p.s.login(p.sdk, p.name+"2", o)
 }
 
-// appKilledWhileRinging shows that a new app cancels what the old one has sent, and is shown what still rings.
+// appKilledWhileRinging shows that a restarted app cancels the invitations that it sent before the restart, and is
+// shown the incoming invitations that still ring.
 func appKilledWhileRinging(s *scene) {
 	alice, bob := s.pair(setup{listen: "call", ownProcess: true})
 	l := dial(alice, "a", bob)
@@ -49,7 +50,8 @@ func appKilledInCall(s *scene) {
 	alice.ended("a", event{Reason: "LOST", By: "peer"})
 }
 
-// sleep stops the app while something else happens. Its connection breaks meanwhile, as it does on a phone.
+// sleep suspends the app while the function `meanwhile` runs. The app's connection breaks during that time, as it would
+// on a phone.
 func (p *phone) sleep(meanwhile func()) {
 	p.s.note("the app of %s is stopped", p.name)
 	p.s.check(p.process.Pause())
@@ -59,7 +61,7 @@ func (p *phone) sleep(meanwhile func()) {
 	p.s.check(p.process.Resume())
 }
 
-// shortSleep has the tested side sleep while it rings, and again while the other side talks and hangs up.
+// shortSleep has the tested side sleep while the call rings, and again while the other side talks and hangs up.
 func shortSleep(s *scene) {
 	alice, bob := s.pair(setup{listen: "call", ownProcess: true})
 	l := dial(alice, "a", bob)
@@ -86,7 +88,7 @@ func shortSleep(s *scene) {
 	tested.ended(tested.ref, event{Reason: "HUNG_UP", By: "peer", Text: "bye"})
 }
 
-// longSleep has the tested side sleep until the node has given it up.
+// longSleep has the tested side sleep until the node no longer waits for it.
 func longSleep(s *scene) {
 	alice, bob := s.pair(setup{listen: "call", ownProcess: true})
 	tested, other := dial(alice, "a", bob).accept().sides()
@@ -96,7 +98,7 @@ func longSleep(s *scene) {
 	other.ringsAgain(tested.phone).accept()
 }
 
-// networkChanged has the connection of an idle client die without a sign.
+// networkChanged makes the connection of an idle client die silently.
 func networkChanged(s *scene) {
 	const limit = 20 * time.Second // an idle client would ping by itself after 30 s
 	alice, bob := s.login(s.reference, "alice", calls), s.login(s.tested, "bob", calls)

@@ -35,7 +35,8 @@ func (s *scene) pushFor(token string) pushmock.Request {
 	return s.sites.mock.Requests(token)[0]
 }
 
-// callClosedApp has the tested SDK register bob and log out, and alice call him. It returns his push.
+// callClosedApp has bob, played by the tested SDK, register for pushes and log out. Then alice calls him. It returns
+// alice and the push for bob.
 func callClosedApp(s *scene) (alice *phone, ring push.Payload) {
 	old := s.login(s.tested, "old", setup{user: s.user("bob")})
 	token := old.register(s.sites.mock.NewSandboxRegistration(pushmock.VoIP))
@@ -124,7 +125,8 @@ func stalePush(s *scene) {
 	bob.ended(in, event{Reason: "NOT_ACCEPTED"})
 }
 
-// pushForAnotherUser has a phone change hands. An SDK may return an error or a call that ends.
+// pushForAnotherUser delivers a push after another user has logged in on the phone. An SDK may return an error, or a
+// call that ends.
 func pushForAnotherUser(s *scene) {
 	alice, ring := callClosedApp(s)
 	carol := s.login(s.tested, "carol", calls)
@@ -151,8 +153,8 @@ func pushWakesSuspendedApp(s *scene) { pushAfter(s, (*phone).suspend) }
 
 func pushOnDeadConnection(s *scene) { pushAfter(s, func(p *phone) { p.net().Silence() }) }
 
-// pushUnregistered removes two registrations in the two ways. The node rings the device that registered last, so the
-// push reaches an earlier device only if both are gone.
+// pushUnregistered removes one registration without naming it, and another by its app and token. The node rings the
+// device that registered last, so the push reaches an earlier device only if both registrations are gone.
 func pushUnregistered(s *scene) {
 	tablet := s.login(s.reference, "tablet", setup{user: s.user("bob"), device: "tablet"})
 	earlier := tablet.register(s.sites.mock.NewRegistration(pushmock.FCM))

@@ -122,7 +122,8 @@ func reconnectsAfter(s *scene, code invitation.End) {
 	l.accept().talk()
 }
 
-// stopsAfter ends a connection with a code while a call rings in each direction, and returns the event of the end.
+// stopsAfter ends a connection with a code while a call rings in each direction, and returns the event that reports the
+// end of the session.
 func stopsAfter(s *scene, code invitation.End) event {
 	alice, bob := s.login(s.tested, "alice", invitations), s.login(s.reference, "bob", invitations)
 	alice.invite("a", bob)

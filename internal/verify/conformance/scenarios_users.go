@@ -54,7 +54,7 @@ func doNotDisturb(s *scene) {
 	alice.ringsAgain(bob).accept()
 }
 
-// missedCalls shows that a call which the user has declined on an earlier device is not missed.
+// missedCalls shows that a call which the user has declined on an earlier device does not count as a missed call.
 func missedCalls(s *scene) {
 	alice := s.login(s.reference, "alice", invitations)
 	tablet := s.login(s.reference, "tablet", setup{listen: "invitation", user: s.user("bob"), device: "tablet"})
@@ -100,7 +100,8 @@ func recentCalls(s *scene) {
 
 func peerMessages(s *scene) {
 	alice, bob := s.pair(setup{messages: true})
-	// An SDK gives up a message after 10 s, which a slow machine can take. So only what was delivered must arrive.
+	// An SDK gives up a message after 10 s, and a slow machine can take that long. So only messages that were reported as
+	// delivered must arrive.
 	delivered := func(c pending) bool {
 		result := c.result()
 		s.require(result.Error == nil || result.Error.Code == "TIMEOUT", "%s: sendMessage: %v", c.p.name, result.Error)

@@ -39,8 +39,8 @@ func (sc scenario) nameIn(part role) string {
 	return strings.TrimSuffix(sc.name+"/"+string(part), "/")
 }
 
-// A scene is one run of a scenario. Its methods, and those of its phones, end the scenario if something fails. They are
-// for the goroutine that plays the scenario.
+// A scene is one run of a scenario. Its methods, and those of its phones, end the scenario if something fails. Only the
+// goroutine that plays the scenario may call them.
 type scene struct {
 	*runner
 	ctx    context.Context
@@ -110,7 +110,8 @@ func (s *scene) dismiss() {
 	phones.Wait()
 }
 
-// each plays n scenes at once, each with its own users and transcript, and fails with the first that has failed.
+// each plays n scenes at once, each with its own users and transcript, and fails with the error of the first scene that
+// has failed.
 func (s *scene) each(n int, play func(s *scene, i int)) {
 	errs := make([]error, n)
 	var running sync.WaitGroup
@@ -149,7 +150,8 @@ func (s *scene) within(limit time.Duration) (context.Context, context.CancelFunc
 	return context.WithTimeoutCause(s.ctx, limit, fmt.Errorf("it did not come within %v", limit))
 }
 
-// until repeats an attempt until it succeeds. It is for state that spreads in a node without an event for the client.
+// until repeats an attempt until it succeeds. Use it to wait for a change in the node that causes no event in the
+// client.
 func (s *scene) until(what string, attempt func() bool) {
 	ctx, cancel := s.patience()
 	defer cancel()
@@ -159,7 +161,7 @@ func (s *scene) until(what string, attempt func() bool) {
 	}
 }
 
-// pause lets time pass. It may show that something does not happen, but never that something does.
+// pause lets time pass. Use it only to show that something does not happen, never to wait for something.
 func (s *scene) pause(d time.Duration) {
 	select {
 	case <-time.After(d):

@@ -18,7 +18,7 @@ import (
 // startTimeout is how long an adapter may take until it is ready. A virtual machine on a busy computer is slow.
 const startTimeout = 3 * time.Minute
 
-// phoneSDKs must have every feature, so a test that they skip counts as failed.
+// phoneSDKs are the SDKs that must have every feature, so a test that they skip counts as failed.
 var phoneSDKs = []string{"swift", "kotlin", "dart"}
 
 // An sdk is a client library with its adapter.

@@ -67,7 +67,7 @@ type sites struct {
 
 	mu       sync.Mutex
 	cleanups []func()
-	faults   []error // of the node, as the push providers see them
+	faults   []error // mistakes of the node that the mock providers have found
 }
 
 func newSites(binary string) (*sites, error) {

@@ -32,7 +32,7 @@ type side struct {
 	id       string
 	killed   bool
 	started  string // the command that started it; empty if it came in
-	several  bool   // it is a group or a team, whose outcome may belong to another invitation than its id
+	several  bool   // a group or a team, whose outcome may belong to an invitation with another id
 	during   period
 	shown    int
 	outcome  *event
@@ -48,7 +48,7 @@ type message struct {
 
 // verdict checks what clients have seen against the promises of docs/spec.md and docs/calls.md. It returns the first
 // few violations. If complete is true, every call must have ended on both sides. hadOutage reports whether a node was
-// missing, which allows outcomes to differ in kind.
+// missing, in which case the two sides may have different kinds of outcome.
 func verdict(histories []history, complete bool, hadOutage func(period) bool) error {
 	var (
 		faults []error
@@ -78,7 +78,7 @@ func verdict(histories []history, complete bool, hadOutage func(period) bool) er
 	return errors.Join(faults[:min(len(faults), 5)]...)
 }
 
-// sides sorts a history by ref. The error is the first event that came twice or too early.
+// sides groups a history by ref. The error names the first event that came twice or too early.
 func (h history) sides() (all []*side, err error) {
 	byRef, bySend := map[string]*side{}, map[int]*message{}
 	sideOf := func(ref string, at time.Time) *side {

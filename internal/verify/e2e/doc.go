@@ -8,6 +8,6 @@
 // The files security_*_test.go check the guards of docs/security.md, and run phones that act at random. Package
 // testnode starts the nodes.
 //
-// Where a client of the SDK would be too well-behaved, a test device speaks the protocol itself, and stays silent when
-// the test wants that.
+// Some tests need a device that misbehaves, which the SDK never does. They use a test device that speaks the protocol
+// itself, and that the test can silence.
 package e2e

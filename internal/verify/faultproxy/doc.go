@@ -11,10 +11,10 @@
 // # Senders
 //
 // All nodes use the same address for a door, so the proxy must identify the sender. A memberlist node sends datagrams
-// from the socket on which it receives them, so the source address of a datagram is the target of one of the proxy's
-// doors, which identifies the sender. A TCP connection may come from any port, so the proxy asks [Config].Who for its
-// sender (package fleet looks for the process that owns the socket). An unknown sender is "", which may have rules,
-// too.
+// from the socket on which it receives them, so the source address of a datagram is the target of a door. That door
+// identifies the sender. A TCP connection may come from any port, so the proxy asks [Config].Who for its sender
+// (package fleet looks for the process that owns the socket). An unknown sender has the name "", and rules can be set
+// for that name, too.
 //
 // A datagram is forwarded from the door of its sender, so that a reply to its source address also goes through the
 // proxy.

@@ -76,7 +76,7 @@ func New(config Config) *Proxy {
 	return p
 }
 
-// attempts is how often to look for a port that is free for both TCP and UDP.
+// attempts is how many times the proxy tries to find a port that is free for both TCP and UDP.
 const attempts = 20
 
 // Open opens a door and returns the address that it listens on. The error names the address that could not be opened.

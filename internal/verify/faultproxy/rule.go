@@ -131,7 +131,7 @@ func (p *Proxy) fate(w way, size int) fate {
 	return f
 }
 
-// delay returns a random latency for a piece of a stream, and counts the piece; the end of a stream has no size.
+// delay returns a random latency for a piece of a stream, and counts the piece. For the end of a stream, size is 0.
 func (p *Proxy) delay(w way, size int) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()

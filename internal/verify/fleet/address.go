@@ -21,7 +21,7 @@ func loopback() string {
 	return netip.AddrFrom4([4]byte{127, byte(1 + rand.N(254)), byte(rand.N(256)), byte(1 + rand.N(254))}).String()
 }
 
-// attempts is how often to look for free ports.
+// attempts is how many times the fleet tries to find free ports.
 const attempts = 20
 
 // newAddresses returns the default ports on the node's host or, without a host, free ports on this machine.

@@ -120,8 +120,8 @@ func extract(name string, r io.Reader) error {
 	return os.WriteFile(name, text, 0o644)
 }
 
-// FirstWith returns the first commit in which a file below a directory contains a text, in the history of the module
-// around the working directory. It returns an error if there is no history or no such commit.
+// FirstWith returns the first commit in which a file below `folder` contains `text`. It searches the history of the
+// module around the working directory, and returns an error if there is no history or no such commit.
 func FirstWith(ctx context.Context, text, folder string) (string, error) {
 	top, err := output(ctx, "", "git", "rev-parse", "--show-toplevel")
 	if err != nil {

@@ -15,9 +15,9 @@
 //
 // # Addresses
 //
-// On Linux each node takes its own address from 127.0.0.0/8, and takes a new address when it moves. On other systems
-// all nodes share 127.0.0.1. A node uses free ports, and keeps them until it moves. Nodes find each other through a
-// file with the gossip addresses of all nodes.
+// On Linux each node takes its own address from 127.0.0.0/8, and takes another address when it is restarted with
+// [StartOptions].NewAddress. On other systems all nodes share 127.0.0.1. A node uses free ports, and keeps them as long
+// as it keeps its address. Nodes find each other through a file with the gossip addresses of all nodes.
 //
 // With [Config].Proxied the nodes connect to each other through a [faultproxy.Proxy]. Clients and operators connect
 // directly. The proxy knows the sender of a datagram by its address. A TCP connection comes from any port, so the

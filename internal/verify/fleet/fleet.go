@@ -173,7 +173,7 @@ func (f *Fleet) Settled(ctx context.Context) error {
 	})
 }
 
-// checkSettled returns why n has not settled.
+// checkSettled returns nil if n has settled, and otherwise the reason.
 func checkSettled(ctx context.Context, n *Node, live []*Node) error {
 	s, err := n.Status(ctx)
 	switch {

@@ -25,7 +25,7 @@ type NodeOptions struct {
 	Args, Env []string
 	// CPU binds the process to one processor, counted from 1. The default is no binding. Linux only.
 	CPU int
-	// NoWait returns from Add before the node is ready.
+	// NoWait makes Add return before the node is ready.
 	NoWait bool
 	// Host, if set, is the machine of the node, on which it uses the default ports. The default is this machine.
 	Host Host

@@ -15,8 +15,8 @@ const Promised = "8a54bfb"
 // Source returns a directory with the files of a commit of the repository around the working directory. The caller must
 // not change them.
 //
-// The directory is kept in the user's cache. Go's build cache knows a package by its directory, so a commit that is
-// always at the same place is compiled only once.
+// The directory is kept in the user's cache. Go's build cache identifies a package by its directory, so a commit that
+// is always at the same place is compiled only once.
 func Source(ctx context.Context, commit string) (string, error) {
 	top, err := output(ctx, "", "git", "rev-parse", "--show-toplevel")
 	if err != nil {

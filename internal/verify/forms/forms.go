@@ -1,5 +1,5 @@
-// Package forms writes text in the forms in which people and tools save it, for tests of code that reads files: each
-// form must give the same result, or an error that names the cause.
+// Package forms writes text in the different forms in which people and tools save it. It serves tests of code that
+// reads files. In these tests each form must give the same result, or an error that names the cause.
 package forms
 
 import (

@@ -170,7 +170,8 @@ func (m *Mock) Always(app string, response Response) {
 	m.always[app] = response
 }
 
-// Observe passes later requests to f instead of keeping them, for benchmarks. Several goroutines call f at once.
+// Observe makes the mock pass all later requests to f instead of storing them. It is meant for benchmarks. Several
+// goroutines call f at once.
 func (m *Mock) Observe(f func(Request)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -204,8 +205,8 @@ func (m *Mock) Wait(token string, n int) []Request {
 	}
 }
 
-// answer records a request and returns its response. The rejection of the server's own checks, if it has a status,
-// takes precedence over the script.
+// answer records a request and returns its response. If the server's own checks have rejected the request (the
+// rejection has a status), that rejection takes precedence over the script.
 func (m *Mock) answer(server *httptest.Server, r *http.Request, request Request, rejection Response) Response {
 	m.mu.Lock()
 	response := rejection
@@ -256,7 +257,7 @@ func (r Response) write(w http.ResponseWriter, body []byte) {
 	_, _ = w.Write(body)
 }
 
-// payload decodes what a device receives, whose values must be strings, except for Apple's dictionary.
+// payload decodes what a device receives. All values in it must be strings, except for Apple's dictionary.
 func (m *Mock) payload(data []byte) push.Payload {
 	var fields map[string]any
 	var p push.Payload

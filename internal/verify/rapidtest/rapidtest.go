@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Main runs the tests and exits, for TestMain. It checks each property checks times, unless -rapid.checks or -short is
-// given.
+// Main runs the tests and exits, for TestMain. The argument `checks` is the number of random cases for each property,
+// unless -rapid.checks or -short is given.
 func Main(m *testing.M, checks int) {
 	flag.Parse()
 	given := false

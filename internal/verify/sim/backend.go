@@ -30,7 +30,7 @@ type ending struct {
 	node       *node
 	at         Time // when the outcome was decided
 	byHome     bool // it comes from a home of the callee
-	afterPause bool // the node had been suspended a moment ago
+	afterPause bool // the node had just continued after a pause
 }
 
 type reported struct {

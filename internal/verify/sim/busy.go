@@ -32,8 +32,8 @@ func (w *World) drawBusy() {
 	}
 }
 
-// judgeBusy finds phones that ring although another connected phone of the user had reported busy at least a second
-// before the call.
+// judgeBusy finds phones that ring although their user is busy. It requires that another connected phone of the user
+// reported busy at least a second before the call.
 func (w *World) judgeBusy(c *call, p *handset) {
 	if w.loss > 0 || w.faults > 0 {
 		return // the directory may not know it yet

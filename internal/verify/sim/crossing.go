@@ -7,8 +7,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// crossing is two calls between the same phones at the same moment. The apps join them as package client does: the call
-// of the user whose id sorts first continues; the other caller cancels its own call and accepts the first call.
+// crossing is two calls that two phones make to each other at the same moment. The apps join them as package client
+// does: the call of the user whose id sorts first continues; the other caller cancels its own call and accepts the
+// first call.
 type crossing struct{ goes, ends *call }
 
 // drawCrossing makes two phones call each other's users.

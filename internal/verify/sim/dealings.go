@@ -9,8 +9,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// dealing is a call between the liar and an honest user. The liar may spoil it. But neither the honest phones nor the
-// back end may be told that the honest user did something that this user did not do.
+// dealing is a call between the liar and an honest user. The liar may make the call fail. But neither the honest phones
+// nor the back end may be told that the honest user did something that this user did not do.
 type dealing struct {
 	callee invitation.User // the honest callee; "": the liar is called
 
@@ -78,7 +78,7 @@ func (d *dealing) undisturbed(w *World) bool {
 // judgeCaller checks how a call to the liar ends for its caller, who never cancels.
 func (l *liar) judgeCaller(d *dealing, e *phone.Event) {
 	w, t := l.world, config.Timers
-	// After a confirm the liar can prolong the wait with each new connection.
+	// After the caller has confirmed, the liar can prolong the caller's wait with each new connection.
 	limit := t.NoResponse + t.Expire + t.AcceptWindow + time.Second
 	line := d.caller.Line(e.ID, invitation.Caller)
 	switch {

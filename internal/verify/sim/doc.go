@@ -15,10 +15,10 @@
 // injects each fault at each message of a call, or each pair of faults.
 //
 // [Explore] visits every state of a [Small] world, with the same nodes, phones and checks, and chooses itself what
-// arrives next. It must copy and compare the messages in flight between nodes, so each of them is data (an arrival) and
-// not a function.
+// arrives next. It must copy and compare the messages in flight between nodes, so each message is a data value (see the
+// type arrival) and not a function.
 //
-// All of them check the promises P1 to P4 of docs/spec.md with package judge, and what users expect besides: a phone
-// that is online rings, and no login is logged out by an earlier login. Random worlds also check the events for the
-// back end. They must find the bug in each [Mutant].
+// All these tests check the promises P1 to P4 of docs/spec.md with package judge, and two more rules that users expect:
+// a phone that is online rings, and an earlier login never ends a later one. Random worlds also check the events for
+// the back end. The tests must find the bug in each [Mutant].
 package sim

@@ -19,7 +19,7 @@ type Mutant struct {
 	View         func(*home.View)                              // called for each new view
 	Phone        func(*handset, *invitation.Down) phone.Output // replaces how a phone handles a message
 	Login        func(*invitation.Login)                       // called for each login of a phone
-	// a node continues with logins that waited while it was suspended
+	// after a pause, a node still processes the logins that waited during the pause
 	KeepWaiting bool
 	HangUp      bool // a node closes the connection of a device that logs out
 	// a new directory assumes at once that all devices have registered

@@ -12,8 +12,8 @@ import (
 // The checks of causes.go. Each check is called at the moment of a failure, with the failure's call and phone. It
 // reports whether the history shows the situation that the check's comment describes.
 
-// endNotTold: the call ended, and the caller's phone sent it to another node before it was told so. The new invitation
-// asked first, as it must.
+// endNotTold: the call ended, but the caller's phone had not learned that when it resent the call to another node. The
+// invitation on that node asked for the call's state before it made an offer, as it must.
 func (h *history) endNotTold(c *call, p *handset) bool {
 	offer, found := h.offer(c, p)
 	told := c.endedAt[c.from] != 0 && c.endedAt[c.from] < offer.sentAt
@@ -24,7 +24,8 @@ func (h *history) endNotTold(c *call, p *handset) bool {
 	return found && !told && c.overAt != 0 && conn.at > c.overAt && conn.node.View.Self == offer.From.Node && asked
 }
 
-// offeredByEarlierHome: the offer came from a home that the caller's phone had left, on a node that was not quiet.
+// offeredByEarlierHome: the offer came from a home that the caller's phone had left, and that home's node had not
+// suspended ringing (see record.quiet).
 func (h *history) offeredByEarlierHome(c *call, p *handset) bool {
 	offer, found := h.offer(c, p)
 	if !found || !h.left(c, offer) || slices.ContainsFunc(h.sent, func(r record) bool {
@@ -37,20 +38,21 @@ func (h *history) offeredByEarlierHome(c *call, p *handset) bool {
 	return last.node.View.Self != offer.From.Node || c.endedAt[c.from] != 0 && c.endedAt[c.from] < last.at
 }
 
-// offerUnderWay: the offer was sent before the end, and was still recent enough to ring.
+// offerUnderWay: the offer was sent before the call ended, and was still recent enough to make a phone ring.
 func (h *history) offerUnderWay(c *call, p *handset) bool {
 	offer, found := h.offer(c, p)
 	return found && offer.sentAt <= c.overAt && offer.at.Sub(offer.sentAt) < 3*time.Second && !h.endArrived(c, p)
 }
 
-// endLost: the end was sent to the phone's home and lost, and the home reached its own deadline before the end was sent
-// again.
+// endLost: the message with the outcome was lost on its way to the phone's home. The home reached its own deadline
+// before the outcome was sent again.
 func (h *history) endLost(c *call, p *handset) bool {
 	return p != c.from && h.world.now.Sub(c.overAt) < time.Second && !h.endArrived(c, p) &&
 		h.lost(func(r record) bool { return r.about(c) && r.reaches(p) && r.hasEnd() })
 }
 
-// logoutAtConfirm: the invitation decided "canceled" for a logout, and the confirm made it "accepted".
+// logoutAtConfirm: the invitation decided "canceled" because of a logout, and then the confirm changed the outcome to
+// "accepted".
 func (h *history) logoutAtConfirm(c *call, _ *handset) bool {
 	return accepted(c.parts[c.from]) && !c.unknown && slices.ContainsFunc(h.sent, func(r record) bool {
 		return r.about(c) && r.Sync.Facts.Decision.Reason == invitation.CallerLoggedOut &&
@@ -59,7 +61,7 @@ func (h *history) logoutAtConfirm(c *call, _ *handset) bool {
 	})
 }
 
-// silence: the phone that was told last had reconnected, and messages were lost since.
+// silence: the phone that learned its outcome last had reconnected, and messages were lost after that.
 func (h *history) silence(c *call, p *handset) bool {
 	return p.since > c.sentAt && h.world.now.Sub(p.since) >= time.Second && !h.endArrived(c, p) &&
 		h.lost(func(r record) bool {
@@ -67,7 +69,7 @@ func (h *history) silence(c *call, p *handset) bool {
 		})
 }
 
-// calleeLeft: every phone that rang had ended and logged out before the caller's phone reconnected.
+// calleeLeft: every phone that rang had seen the call end, and had logged out, before the caller's phone reconnected.
 func (h *history) calleeLeft(c *call, p *handset) bool {
 	for o, part := range c.parts {
 		if o != c.from && (!o.Over || !part.Ended() || c.endedAt[o] > p.since) {
@@ -77,7 +79,7 @@ func (h *history) calleeLeft(c *call, p *handset) bool {
 	return p == c.from && !h.endArrived(c, p)
 }
 
-// ringNotHeard: no message that named the phone reached the invitation before its end.
+// ringNotHeard: no message that named the phone reached the invitation before the invitation ended.
 func (h *history) ringNotHeard(c *call, p *handset) bool {
 	namesIt := func(r record) bool {
 		return r.about(c) && r.Sync.Side == invitation.Caller && r.Sync.Facts.Find(p.Device) != nil && r.at <= c.overAt
@@ -98,8 +100,8 @@ func (h *history) twoDecisions(c *call, _ *handset) bool {
 	})
 }
 
-// outcomeLost: a home of the caller has answered without an outcome, and the caller's phone had connected to it after
-// the end.
+// outcomeLost: a home of the caller has answered without an outcome, and the caller's phone had connected to that home
+// after the call ended.
 func (h *history) outcomeLost(c *call, p *handset) bool {
 	return c.overAt != 0 && slices.ContainsFunc(h.received, func(r record) bool {
 		if !r.about(c) || !r.reaches(p) || !r.Sync.Settled || r.Sync.Facts.State().Stage == invitation.Ended {
@@ -110,7 +112,8 @@ func (h *history) outcomeLost(c *call, p *handset) bool {
 	})
 }
 
-// secondGrace: the caller's phone reconnected after its confirm, and was told within the grace from then.
+// secondGrace: the caller's phone reconnected after its confirm, and learned the outcome within one grace after that
+// reconnect.
 func (h *history) secondGrace(c *call, p *handset) bool {
 	return p == c.from && c.endedAt[p] <= p.since.Add(config.Timers.Grace+time.Second) &&
 		slices.ContainsFunc(h.sent, func(r record) bool {
@@ -138,8 +141,8 @@ func (h *history) loginTimeLost(_ *call, p *handset) bool {
 	})
 }
 
-// raised reports whether the directory had asked a home of a phone to raise a login. It does not store the time of such
-// a login.
+// raised reports whether the directory had asked a phone's home to increase the epoch of a login. The directory does
+// not store the time of such a login.
 func (h *history) raised(p *handset, login uint64, before Time) bool {
 	return slices.ContainsFunc(h.sent, func(r record) bool {
 		m := r.Registered
@@ -161,14 +164,14 @@ func (h *history) registrationsLost(_ *call, p *handset) bool {
 	})
 }
 
-// earlierLoginOutranks: the offer names an earlier login of the phone with a higher number, on a node that is lost.
+// earlierLoginOutranks: the offer names an earlier login of the phone that has a higher epoch and whose node is lost.
 func (h *history) earlierLoginOutranks(_ *call, p *handset) bool {
 	offer := h.received[len(h.received)-1] // the directory is handling it
 	known := offer.Sync.Facts.Recipient(p.Device).Place
 	return known.Login() > facts.Place{Number: p.Stamp}.Login() && !offer.node.View.Members.Has(known.Node)
 }
 
-// earlierCallerOutranks: the call was first sent by a login with a higher number, on a node that is lost.
+// earlierCallerOutranks: the call was first sent by a login that has a higher epoch and whose node is lost.
 func (h *history) earlierCallerOutranks(c *call, _ *handset) bool {
 	return slices.ContainsFunc(h.received, func(r record) bool {
 		return r.about(c) && r.Sync.Facts.Caller.Login() > facts.Place{Number: c.from.Stamp}.Login() &&
@@ -199,7 +202,8 @@ func (h *history) callerNotHeard(c *call, p *handset) bool {
 	})
 }
 
-// refusalOvertaken: the directory had refused the call, and that arrived after the invitation had sent its offer.
+// refusalOvertaken: the directory had refused the call, and the refusal arrived after the invitation had sent its
+// offer.
 func (h *history) refusalOvertaken(c *call, p *handset) bool {
 	offer, found := h.offer(c, p)
 	return found && slices.ContainsFunc(h.received, func(r record) bool {
@@ -210,25 +214,25 @@ func (h *history) refusalOvertaken(c *call, p *handset) bool {
 	})
 }
 
-// endedByCalleeHome: the last event came from a home of the callee, whose node did not reach the node that it knew as
-// the caller's.
+// endedByCalleeHome: the last event came from a home of the callee, because that home could not reach the node where it
+// believed the caller to be.
 func (h *history) endedByCalleeHome(c *call, _ *handset) bool {
 	last := h.world.backEnd.ledger(c.id).last()
 	return last.byHome && !last.afterPause
 }
 
-// endedByEarlierHome: the last event came from a home that the caller's phone had left, and that had no reason to doubt
-// its location.
+// endedByEarlierHome: the last event came from a home that the caller's phone had left. That home had no reason to
+// doubt that it was still the phone's home.
 func (h *history) endedByEarlierHome(c *call, _ *handset) bool {
 	last := h.world.backEnd.ledger(c.id).last()
 	from := record{Message: &facts.Message{From: facts.Address{Node: last.node.View.Self}}, sentAt: last.at}
-	// A home may also learn of a later login instead of the later connection. Then it cancels.
+	// A home may also learn of a later login instead of the later connection. Then it cancels the invitation.
 	loggedOut := last.Reason == invitation.CallerLoggedOut && h.connectionAt(c.from.device(), last.at).node != last.node
 	return !last.byHome && !last.afterPause && (h.left(c, from) || loggedOut)
 }
 
-// returnedToEarlierHome: the caller's phone was told the end on another node, and then connected to a home that still
-// had the call.
+// returnedToEarlierHome: the caller's phone learned the outcome on another node, and then connected to a home that
+// still had the call.
 func (h *history) returnedToEarlierHome(c *call, p *handset) bool {
 	told := c.endedAt[c.from]
 	there := h.connectionAt(p.device(), told).node
@@ -256,7 +260,8 @@ func (h *history) offer(c *call, p *handset) (offer record, found bool) {
 	return offer, found
 }
 
-// left reports whether the caller's phone has left the home that sent a message, and no message had told the home so.
+// left reports whether the caller's phone had left the home that sent m, without any message telling that home about
+// the move.
 func (h *history) left(c *call, m record) bool {
 	home := facts.Address{Node: m.From.Node, Device: c.from.device()}
 	var leftAt Time
@@ -274,8 +279,8 @@ func (h *history) left(c *call, m record) bool {
 	})
 }
 
-// endArrived reports whether a message with the end of a call has reached the home of a phone's connection, in time for
-// the phone to be told.
+// endArrived reports whether a message with a call's outcome has reached the phone's current home early enough for the
+// home to pass it on to the phone.
 func (h *history) endArrived(c *call, p *handset) bool {
 	return slices.ContainsFunc(h.received, func(r record) bool {
 		return r.about(c) && r.reaches(p) && r.node == p.node && r.at > p.since && r.at.Add(reaction) < h.world.now &&

@@ -50,7 +50,8 @@ var smallTimers = invitation.Timers{
 	Linger: 20 * time.Second,
 }
 
-// farAhead is the distance at which the explorer ignores deadlines, because homes register again every 10 minutes.
+// farAhead is how far in the future a deadline must be for the explorer to ignore it. Without this limit there would
+// always be a next deadline, because homes register again every 10 minutes.
 const farAhead = 5 * time.Minute
 
 // Limits of a small world.
@@ -141,7 +142,7 @@ type explorer struct {
 	posted []arrival // messages to other nodes
 }
 
-// store has every value of a type that is part of a state, each once.
+// store keeps each distinct value of one type that occurs in the states, once.
 type store[T any] struct {
 	numbers map[string]uint32
 	values  []*T
@@ -414,8 +415,8 @@ func (x *explorer) moves(s *state) []move {
 	return x.faultMoves(s, append(all, users...))
 }
 
-// due returns when the next timer is due, rounded up to a microsecond, so that timers that are due within that
-// microsecond race. It returns 0 if there is no timer.
+// due returns when the next timer is due, rounded up to a microsecond, so that all timers within that microsecond can
+// fire in any order. It returns 0 if there is no timer.
 func (x *explorer) due(s *state) (at Time) {
 	for _, number := range s.nodes {
 		if number != 0 {

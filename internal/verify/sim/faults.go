@@ -35,7 +35,7 @@ func (n *node) crash() {
 	w.backEnd.lose(n)
 	for _, c := range w.calls {
 		if n.Invitation(c.id) != nil && !c.known() {
-			c.overAt = 0 // the end is lost, and the call continues
+			c.overAt = 0 // the outcome is lost with the node, so the call continues
 		}
 	}
 	for _, p := range w.phones {

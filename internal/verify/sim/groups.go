@@ -74,7 +74,7 @@ func (w *World) judgeGroup(c *call) {
 const quiet = 200 * time.Millisecond
 
 // judgeQuiet finds phones that keep ringing after another user of the group has accepted, although nothing prevents
-// them from learning it.
+// them from learning of the accept.
 func (w *World) judgeQuiet(c *call) {
 	if w.faults > 0 || w.loss > 0 || w.explorer != nil && w.explorer.Faults > 0 || !accepted(c.parts[c.from]) ||
 		c.from.since > c.sentAt {

@@ -32,12 +32,12 @@ func newRecord(n *node, m *facts.Message) record {
 // about reports whether the message is about a call.
 func (r *record) about(c *call) bool { return r.Sync != nil && r.Sync.ID == c.id }
 
-// reaches reports whether the message is for a home of a phone, or for its invitation.
+// reaches reports whether the message is addressed to a phone's home or to one of that phone's invitations.
 func (r *record) reaches(p *handset) bool {
 	return r.To.Device == p.device() && r.Route != facts.Lookup
 }
 
-// hasEnd reports whether the message says that its call has ended.
+// hasEnd reports whether the message carries the outcome of its call.
 func (r *record) hasEnd() bool {
 	return r.Sync.Settled || r.Sync.Facts.State().Stage == invitation.Ended
 }
@@ -47,7 +47,7 @@ type connection struct {
 	phone *handset
 	node  *node
 	at    Time
-	stamp uint64 // of the last Welcome that the phone had received
+	stamp uint64 // the stamp of the last Welcome that the phone had received
 }
 
 // Finding is a failure with its cause.
@@ -106,7 +106,8 @@ func (h *history) lost(matches func(record) bool) bool {
 	})
 }
 
-// has reports whether a failure was found before: for the same call or, without a call, for the same phone.
+// has reports whether a failure of this kind was already recorded for the same call. If c is nil, it looks for the same
+// phone instead.
 func (h *history) has(k Kind, c *call, p *handset) bool {
 	return slices.ContainsFunc(h.findings, func(f Finding) bool {
 		return f.Kind == k && f.call == c && (f.phone == p || k == OtherKind)

@@ -81,7 +81,7 @@ type call struct {
 	shownAt map[*handset]Time
 	endedAt map[*handset]Time
 	won     map[*handset]bool // phones whose accept was answered with OK
-	overAt  Time              // when the caller's node had decided the end
+	overAt  Time              // when the caller's node decided the outcome
 	unknown bool              // an app was restarted and does not know the call
 
 	acceptedBefore bool // an app was told "accepted" before it was restarted
@@ -121,7 +121,7 @@ func (c *call) forget(p *handset) {
 	}
 }
 
-// known reports whether a phone knows that the call has ended, or has requested its end.
+// known reports whether any phone knows that the call has ended, or has asked to refuse or cancel it.
 func (c *call) known() bool {
 	for p, part := range c.parts {
 		if part.Ended() || p.Awaits(invitation.Refuse, c.id) || p.Awaits(invitation.Cancel, c.id) {
@@ -170,7 +170,7 @@ func (w *World) judgeWon(p *handset, r phone.Result) {
 }
 
 // chosenAgain reports whether an accept may lose although it was answered with OK. That is the case if the caller's
-// phone has confirmed another user of the group, or has connected to another node, which asked the callee's devices
+// phone has confirmed another user of the group, or if it has connected to another node that asked the callee's devices
 // again.
 func (c *call) chosenAgain() bool {
 	l := c.from.outgoing(c.id)
@@ -237,7 +237,7 @@ func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 	if n != nil && n.Side == invitation.Callee && n.Reason == invitation.CalleeBusy {
 		p.missed = append(p.missed, n.ID)
 	}
-	// a home cannot know an end that was not reported yet
+	// A home cannot know that the invitation has ended until the phone has reported that.
 	if n == nil || n.Side != invitation.Callee || n.Remote.Terminal() || p.smallLogin {
 		return
 	}
@@ -248,7 +248,7 @@ func (w *World) judgeNotice(p *handset, n *invitation.Notice) {
 	}
 }
 
-// agree checks that both sides agree on the end, after an event of the phone last.
+// agree checks that both sides agree on the outcome. The argument `last` is the phone that has just had an event.
 func (w *World) agree(c *call, last *handset) {
 	var callees []*judge.Record
 	for _, p := range w.phones {
@@ -268,7 +268,7 @@ func (w *World) agree(c *call, last *handset) {
 
 func accepted(p *judge.Record) bool { return p.End == device.Accepted }
 
-// steady is how long a phone must have been connected to be sure to ring.
+// steady is how long a phone must have been connected before a call is required to ring on it.
 const steady = 12 * time.Second
 
 // judgeRang finds calls that ended as undelivered although a phone of the callee was connected.
@@ -320,7 +320,7 @@ func (w *World) judgeEnd(p *handset, end invitation.End) {
 const (
 	// lateness is how much later than its deadline an invitation may end after a fault of a node.
 	lateness = 16 * time.Second
-	// noticed is how long a node may take to notice that a phone is gone.
+	// noticed is the longest time that a node may take to notice that a phone is gone.
 	noticed = 25 * time.Second
 )
 

@@ -19,7 +19,7 @@ type liar struct {
 	conn     uint64
 	stamp    uint64
 	requests uint64
-	sends    []invitation.Call // the calls that it makes; each key has one callee
+	sends    []invitation.Call // the invitations that it sends; each key has one callee
 	dealings map[invitation.ID]*dealing
 	floodAt  Time          // when it made more calls than the send rate allows
 	begun    map[*node]int // how many of these calls each node has reported to the back end
@@ -71,7 +71,7 @@ func (l *liar) act() {
 	}
 }
 
-// connect opens a new connection to any node. The earlier node may not notice the end of the previous connection.
+// connect opens a new connection to any node. The previous node does not always notice that its connection has ended.
 func (l *liar) connect() {
 	w := l.world
 	n := w.nodes[w.IntN(len(w.nodes))]

@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// Phones whose logins are incomplete: the connection breaks before a Welcome arrives, or the Login cannot hold all
-// reports.
+// This file simulates incomplete logins: either the connection breaks before a Welcome arrives, or the Login cannot
+// hold all reports.
 
 // drawBadLine makes a phone lose its connection just before some Welcomes arrive, and change networks once more.
 func (w *World) drawBadLine() {
@@ -29,8 +29,8 @@ func (p *handset) missesWelcome(d *invitation.Down) bool {
 	return true
 }
 
-// drawLargeUser makes a phone have more calls than its Login holds. A real Login holds 1,000 reports and this one at
-// most one, so that a few calls are enough.
+// drawLargeUser makes a phone have more calls than its Login holds. A real Login holds 1,000 reports. This phone's
+// Login holds at most one, so that a few calls are enough.
 func (w *World) drawLargeUser() {
 	p := w.anyPhone()
 	p.smallLogin = true
@@ -58,15 +58,15 @@ func (p *handset) limitLogin(login *invitation.Login) {
 		})
 	}
 	report(w.ms(100, 20_000), rest)
-	// Possibly nobody else knows of a call that has not rung. Clients query such a call after two seconds, and are then
-	// asked for it.
+	// A call that has not rung may be known only to its caller. A client queries such a call after two seconds, and the
+	// node then asks the client to report it.
 	report(2*time.Second, slices.DeleteFunc(slices.Clone(rest), func(w invitation.Word) bool {
 		return w.Kind != invitation.WordSent
 	}))
 }
 
-// callAfter lets the phone make a call after a time, or later if it has not received its first Welcome by then. Clients
-// make no calls before that.
+// callAfter lets the phone make a call after d. If the phone has not received its first Welcome by then, the call
+// waits, because clients make no calls before their first Welcome.
 func (p *handset) callAfter(d time.Duration, call func()) {
 	p.world.after(d, func() {
 		switch {

@@ -30,7 +30,8 @@ func (n *node) SendToNode(m *facts.Message) {
 	})
 }
 
-// carry delays, loses or duplicates a message of this node. arrives returns its arrival at the receiving node.
+// carry delays, loses or duplicates a message of this node. The function `arrives` creates the event that delivers the
+// message to the receiving node.
 func (n *node) carry(from, to facts.Address, arrives func(*node) arrival) {
 	w := n.world
 	i := slices.IndexFunc(w.nodes, func(o *node) bool { return o.View.Self == to.Node && o.up })
@@ -62,7 +63,7 @@ func (w *World) delay() time.Duration {
 	return w.ms(1, 30)
 }
 
-// relayed reports whether another node can relay messages between the two.
+// relayed reports whether another node can relay messages between these two nodes.
 func (w *World) relayed(from, to *node) bool {
 	return slices.ContainsFunc(w.nodes, func(n *node) bool {
 		return n != from && n != to && n.up && !n.suspended && !from.cutFrom[n.name()] && !n.cutFrom[to.name()]

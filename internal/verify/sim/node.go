@@ -11,7 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// node is a process with its machines. It is their [host.Environment] and their [host.Observer].
+// node is a process with its machines. It serves these machines as [host.Environment] and [host.Observer].
 type node struct {
 	host.Node
 	world  *World
@@ -55,7 +55,8 @@ func (w *World) start(name string, start uint64) *node {
 	return n
 }
 
-// expireEvery is how often directories remove old entries. It is less often than on a real node, to save time.
+// expireEvery is how often directories remove old entries. The interval is longer than on a real node, to make
+// simulations faster.
 const expireEvery = 5 * time.Minute
 
 func (n *node) expire() {
@@ -86,7 +87,7 @@ func (n *node) ready(a arrival) bool {
 	return n.up && !n.suspended
 }
 
-// do calls f on the node: now, or when it continues, or never if it is down.
+// do calls f on the node. If the node is paused, f runs when the node continues. If the node is down, f never runs.
 func (n *node) do(f func()) { onNode{n, f}.arrive(nil) }
 
 func (n *node) SendToDevice(conn uint64, down *invitation.Down) { n.world.toDevice(conn, down) }

@@ -19,7 +19,7 @@ type handset struct {
 	logsOut    bool                 // it logs out as soon as it is connected
 	answered   invitation.CallError // the error of the last answer
 	busy       facts.Busy           // as its user has set it
-	busyAt     Time                 // when the user set it; 0: never
+	busyAt     Time                 // when the user set the busy state; 0: never
 	missed     []invitation.ID      // calls that were refused because the user was busy
 
 	welcomesToMiss int  // how often its connection may still break just before a Welcome
@@ -108,7 +108,7 @@ func (p *handset) connectTo(n *node) {
 	}
 }
 
-// connect passes a login to the device's home. age is how long ago its connection was opened.
+// connect passes a login to the device's home. age is the time since the login's connection was opened.
 func (n *node) connect(d facts.Device, conn uint64, age time.Duration, login *invitation.Login) {
 	wallClock := uint64(n.world.now.Add(n.wallClock) / Time(time.Millisecond))
 	n.Connect(d, wallClock, conn, age, login)
@@ -173,7 +173,7 @@ func (p *handset) endSession() {
 }
 
 // awaitsReport reports whether a phone that logs out has confirmed or accepted an invitation, and does not know yet
-// that the other side was told. It reconnects to report that, as package client does.
+// that the other side was told. Such a phone reconnects to send its report, as package client does.
 func (p *handset) awaitsReport() bool {
 	return slices.ContainsFunc(p.Lines(), func(l *phone.Line) bool {
 		return l.Local != nil && l.Local.Confirmed() != "" && !l.Local.State().Terminal() ||
@@ -181,8 +181,8 @@ func (p *handset) awaitsReport() bool {
 	})
 }
 
-// disconnect breaks the connection. learns is the delay until the node notices, and again is the delay until the phone
-// reconnects.
+// disconnect breaks the connection. The argument `learns` is the delay until the node notices, and `again` is the delay
+// until the phone reconnects.
 func (p *handset) disconnect(learns, again time.Duration) {
 	w, n, conn := p.world, p.node, p.Conn
 	if n == nil {
@@ -220,7 +220,7 @@ func (p *handset) restart() {
 	w.after(w.ms(20, 3000), w.phone(p.User, p.Device).connect)
 }
 
-// kill kills the app. learns is the delay until its node notices.
+// kill kills the app. The argument `learns` is the delay until its node notices.
 func (p *handset) kill(learns time.Duration) {
 	w, n, conn := p.world, p.node, p.Conn
 	w.log("%s/%s: the app is killed", p.User, p.Device)

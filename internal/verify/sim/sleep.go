@@ -73,8 +73,8 @@ func (p *handset) sleep(d time.Duration) {
 }
 
 // overslept reports whether the sides of a call may disagree on an accept, because a device was away for longer than
-// the contract allows. The limit is the grace for the callee's device while its verdict is awaited, and the linger for
-// any device.
+// the contract allows. While the verdict of the callee's device is awaited, that device may be away for the grace.
+// Otherwise any device may be away for the linger.
 func (w *World) overslept(c *call) bool {
 	limit := config.Timers.Linger
 	if c.parts[c.from].Reason == invitation.CalleeLost {

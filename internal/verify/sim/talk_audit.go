@@ -12,11 +12,12 @@ import (
 
 const (
 	auditEvery = 7 * time.Second
-	// auditsEnd is when nobody can be in a call or busy any longer, except after a sleep.
+	// auditsEnd is the time after which nobody can be in a call or busy, unless a phone has slept.
 	auditsEnd = begin + Time(lastHangUp+5*time.Minute)
-	// idleAsk is the longest interval at which homes query each other. A home that has missed a change learns of it then.
+	// idleAsk is the longest interval at which homes query each other. A home that has missed a change learns of it at the
+	// next query.
 	idleAsk = 35 * time.Second
-	// busyTime is how long the directory keeps a user busy without the home.
+	// busyTime is how long the directory keeps a user busy after it has last heard from the user's home.
 	busyTime = time.Minute
 )
 
@@ -42,7 +43,7 @@ func (t *talks) repairTime() time.Duration {
 	return idleAsk + time.Second
 }
 
-// auditPart checks a part that is in a call.
+// auditPart checks a leg that is still in a call.
 func (t *talks) auditPart(p *part) {
 	w, other := t.world, t.otherSide(p)
 	if other == nil || lies(p.peer) {
@@ -58,15 +59,15 @@ func (t *talks) auditPart(p *part) {
 	case together && !other.Over() && p.Peer() != side.PeerConnected && (w.loss == 0 || p.Peer() != side.PeerReconnecting):
 		w.fail(Stalled, "%v sees the other side as %v", p, p.Peer())
 	}
-	// A device that was never seen counts as one that uses invitations only.
+	// If this side has never seen the other device in the call, it assumes that the device uses invitations only.
 	since = since.Add(-noticed - callGrace)
 	if goneAt := other.goneAt(); p.sawPeer && max(goneAt, p.answeredAt) < since && t.calm(since, p.app) {
 		w.fail(LateEnd, "%v goes on %v after the other side has gone", p, w.now.Sub(goneAt))
 	}
 }
 
-// goneAt returns the time since which the part has been ended or its app disconnected. It returns never if the part is
-// in the call.
+// goneAt returns the time at which the leg ended or its app was disconnected. It returns the constant `never` if the
+// leg is still in the call.
 func (p *part) goneAt() Time {
 	at := cmp.Or(p.endedAt, never)
 	if last := p.app.absences[len(p.app.absences)-1]; last.until == never {
@@ -105,7 +106,7 @@ func (t *talks) auditBusy() {
 	}
 }
 
-// mustBeBusy reports whether the directory must know that a part makes its user busy.
+// mustBeBusy reports whether the directory must by now list the user as busy because of the leg p.
 func (t *talks) mustBeBusy(p *part) bool {
 	w, other := t.world, t.otherSide(p)
 	since := w.now.Add(-atOnce)
@@ -113,7 +114,7 @@ func (t *talks) mustBeBusy(p *part) bool {
 	return w.loss == 0 && p.answeredAt != 0 && p.answeredAt < since && !p.Over() && !ending && t.calm(since, p.app)
 }
 
-// mayBeBusy reports whether the directory may still have the user of a part as busy.
+// mayBeBusy reports whether the directory may still list the user as busy because of the leg p.
 func (t *talks) mayBeBusy(p *part) bool {
 	w := t.world
 	if since := w.now.Add(-atOnce); w.loss == 0 && p.endedAt != 0 && p.endedAt < since && t.calm(since, p.app) {

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// The failures that a world with calls has had, and what they excuse.
+// This file records the faults of a world with calls, and decides which failures they excuse.
 
 // period is a time span on the world's clock.
 type period struct{ from, until Time }
 
 const never = Time(math.MaxInt64 / 2)
 
-// trouble is a fault of a node, until all nodes have noticed its end.
+// trouble is a fault of a node. It lasts until all nodes have noticed that the fault is over.
 type trouble struct {
 	period
 
@@ -25,32 +25,32 @@ type trouble struct {
 // viewsAgree is how long nodes take to agree on the members after a fault has begun or ended.
 const viewsAgree = 5 * time.Second
 
-// noteTrouble records that a node is suspended or cut off for a time. A time of 0 records a change of its members.
+// noteTrouble records that a node is suspended or cut off for a time. A duration of 0 records a change of the members.
 func (t *talks) noteTrouble(n *node, lasts time.Duration, cut bool) {
 	if t != nil {
 		t.troubles = append(t.troubles, trouble{period{t.world.now, t.world.now.Add(lasts + viewsAgree)}, n.name(), cut})
 	}
 }
 
-// calm reports whether the apps have been connected since a time, and no node has had a fault since.
+// calm reports whether, since the given time, the apps have stayed connected and no node has had a fault.
 func (t *talks) calm(since Time, apps ...*talker) bool {
 	return !slices.ContainsFunc(t.troubles, func(p trouble) bool { return p.until > since }) &&
 		!slices.ContainsFunc(apps, func(a *talker) bool { return a.onlineSince() > since || a.phone.ending() })
 }
 
-// undisturbed reports whether nothing has gone wrong since the first of two parts was created.
+// undisturbed reports whether nothing has gone wrong since the earlier of two legs was created.
 func (t *talks) undisturbed(p, other *part) bool {
 	return t.world.loss == 0 && t.calm(min(p.createdAt, other.createdAt), p.app, other.app)
 }
 
-// loginIsOver reports whether a phone has logged out, or a later login of its user may have ended its login.
+// loginIsOver reports whether a phone has logged out, or may have been logged out by a later login of the same user.
 func (t *talks) loginIsOver(p *handset) bool {
 	return p.ending() || t.world.single && slices.ContainsFunc(t.world.phones, func(o *handset) bool {
 		return o.User == p.User && o != p && o.loggedInAt != 0
 	})
 }
 
-// mayBeLost reports whether there is a reason for the call of an answered part to end as lost.
+// mayBeLost reports whether something has happened that allows the call of the answered leg p to end as lost.
 func (t *talks) mayBeLost(p *part) bool {
 	other := t.otherSide(p)
 	switch {
@@ -63,12 +63,13 @@ func (t *talks) mayBeLost(p *part) bool {
 	return t.wasLost(other) || t.hungUp[p.id] != 0 && !t.undisturbed(p, other)
 }
 
-// wasLost reports whether the app of a part has ended, or was out of the other side's reach for about the grace.
+// wasLost reports whether the app of the leg p has ended, or was unreachable from the other side for about as long as
+// the grace.
 func (t *talks) wasLost(p *part) bool {
 	if t.loginIsOver(p.app.phone) {
 		return true
 	}
-	// The homes may have missed each other for this long before or after an absence.
+	// margin is how long the homes may have been out of contact before or after an absence.
 	margin := time.Second
 	if t.world.loss > 0 {
 		margin = 30 * time.Second
@@ -94,7 +95,8 @@ func (t *talks) separations(p *part) (periods []period) {
 	if other := t.otherSide(p); other != nil {
 		sides = append(sides, other)
 	}
-	// A new home needs the directory. While nodes see different members, they look for a user in different parts of it.
+	// A new home needs the directory. While nodes see different members, they look for a user in different parts of the
+	// directory.
 	needsDirectory := slices.ContainsFunc(sides, (*part).disconnectedInCall)
 	for _, tr := range t.troubles {
 		periods = append(periods, period{tr.from, tr.from.Add(viewsAgree)}, period{tr.until.Add(-viewsAgree), tr.until})
@@ -108,7 +110,7 @@ func (t *talks) separations(p *part) (periods []period) {
 	return periods
 }
 
-// atHome returns the periods of a fault in which its node had the latest home of a part's device.
+// atHome returns the periods during a fault in which the faulty node had the latest home of p's device.
 func (t *talks) atHome(p *part, tr trouble) (periods []period) {
 	until := never
 	for _, c := range slices.Backward(t.world.history.connections) {
@@ -123,10 +125,12 @@ func (t *talks) atHome(p *part, tr trouble) (periods []period) {
 	return periods
 }
 
-// mayBeUnrecorded reports whether no home may be left to report the end of an answered part's call: its app has ended,
-// and its last home was lost or never had the answered leg. The other side is checked by itself, if it has a leg.
+// mayBeUnrecorded reports whether it is possible that no home is left to report the end of the answered leg p. That is
+// the case if the leg's app has ended, and its last home was lost or never learned of the answer. If the other side has
+// a leg, that leg is checked separately.
 func (t *talks) mayBeUnrecorded(p *part) bool {
-	// A home has told the device the end before the answer, and the next home does not trust the device's claim.
+	// One home told the device before the answer that the call had ended, and the next home does not trust the device's
+	// claim about that.
 	if p.endedAt == p.answeredAt && p.End().By != p.side && p.disconnectedInCall() {
 		return true
 	}
@@ -137,13 +141,13 @@ func (t *talks) mayBeUnrecorded(p *part) bool {
 	last := t.world.history.connectionAt(h.device(), p.app.overAt)
 	lastReport := max(p.answeredAt, last.at)
 	unreported := p.app.onlineSince() == never && p.app.absences[len(p.app.absences)-1].from < lastReport.Add(atOnce)
-	// Without a leg on the other side, the home has to ask MayInvite, whose answer may be lost.
+	// Without a leg on the other side, the home has to ask MayInvite, and that answer may be lost.
 	unchecked := t.config.Restricted && t.world.loss > 0 && t.otherSide(p) == nil
 	return t.loginIsOver(h) && (homeLost || unreported || unchecked)
 }
 
-// disconnectedInCall reports whether the app lost a connection between the start of the invitation and shortly after
-// the end.
+// disconnectedInCall reports whether the app lost a connection between the start of the invitation and a moment shortly
+// after the end of the call.
 func (p *part) disconnectedInCall() bool {
 	end := cmp.Or(p.endedAt, never).Add(time.Second)
 	return slices.ContainsFunc(p.app.absences, func(a period) bool { return a.until > p.createdAt && a.from < end })

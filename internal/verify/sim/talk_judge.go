@@ -30,7 +30,7 @@ const (
 	LegLeft     Kind = "call: a node or an app keeps a leg for ever"
 )
 
-// answered returns the part of one side of a call that was told Accepted, or nil.
+// answered returns the leg on the given side of a call whose app received Accepted, or nil if there is none.
 func (t *talks) answered(id invitation.ID, s invitation.Side) *part {
 	for _, p := range t.parts {
 		if p.id == id && p.side == s && p.answeredAt != 0 {
@@ -111,7 +111,7 @@ func (t *talks) judgeAcknowledged(p *part) {
 // atOnce is how long a hang-up or a message may take if nothing goes wrong.
 const atOnce = 300 * time.Millisecond
 
-// judgeEnded checks the end that an app receives.
+// judgeEnded checks the event that tells an app that its call has ended.
 func (t *talks) judgeEnded(p *part) {
 	w, end := t.world, p.End()
 	if p.answeredAt == 0 {
@@ -135,7 +135,8 @@ func (t *talks) judgeEnded(p *part) {
 	}
 }
 
-// judgeEnd checks an end of a call in which an honest part was told Accepted. told is who gets the end.
+// judgeEnd checks how a call has ended after the app of the honest leg received Accepted. The argument `told` names who
+// received the end.
 func (t *talks) judgeEnd(told string, honest *part, end *invitation.CallEnd) {
 	w := t.world
 	by := t.answered(honest.id, end.By)
@@ -165,7 +166,7 @@ func (t *talks) judgeEnd(told string, honest *part, end *invitation.CallEnd) {
 	}
 }
 
-// sentAt returns when the invitation of a part was sent.
+// sentAt returns when the invitation of the leg p was sent.
 func (t *talks) sentAt(p *part) Time {
 	if i := slices.IndexFunc(t.world.calls, func(c *call) bool { return c.id == p.id }); i >= 0 {
 		return t.world.calls[i].sentAt

@@ -6,8 +6,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// talkLiar is the user whose device lies about calls. Its app makes and accepts calls like any other, so that it gets
-// into real ones. Besides, it sends any leg and any message, and it knows the ids of all calls and legs.
+// talkLiar is the user whose device lies about calls. Its app makes and accepts calls like any other, so that it takes
+// part in real calls. In addition it reports arbitrary legs and sends arbitrary messages, and it knows the ids of all
+// calls and legs.
 const talkLiar invitation.User = "mallory"
 
 const lie = "lie"
@@ -36,7 +37,7 @@ func (t *talks) drawLiar() {
 	})
 }
 
-// lie claims to be a side of any call, mostly with that side's ids, and sends a text into it.
+// lie claims to be one side of a random call, usually with that side's real ids, and sends a text into the call.
 func (a *talker) lie() {
 	t, w := a.talks, a.talks.world
 	if len(t.parts) == 0 || a.phone.Conn == 0 {

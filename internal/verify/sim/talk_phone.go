@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// talker is an app that uses calls, and its user. It does the host's duties of package side, as package client does. A
-// nil *talker does nothing.
+// talker is an app that uses calls, and its user. It does the work that package side requires of its host, as package
+// client does. A nil *talker does nothing.
 type talker struct {
 	*side.Device
 
@@ -21,14 +21,14 @@ type talker struct {
 	parts []*part
 	timer Time
 
-	absences  []period // in which it had no Welcome; the last one may be open
+	absences  []period // periods without a welcomed connection; the last may be open
 	overAt    Time     // when the app was killed or its session ended; 0: it runs
 	wasKilled bool
 	ticks     bool // it is handling a timer
 	welcomes  bool // it is handling a Welcome
 }
 
-// part is one app's part in a call, with what its user did and was told.
+// part is one app's leg in a call, with a record of what its user did and was told.
 type part struct {
 	*side.Leg
 
@@ -85,7 +85,7 @@ func (a *talker) say(frame *invitation.Talk) {
 	a.phone.send(&invitation.Up{Talk: frame})
 }
 
-// tick handles the timer that was set for a time. A phone that sleeps does so when it connects.
+// tick handles the timer that was set for the time `at`. A sleeping phone handles its timer when it connects again.
 func (a *talker) tick(at Time) {
 	if a.timer != at {
 		return
@@ -125,7 +125,8 @@ func (a *talker) disconnected() {
 	}
 }
 
-// onlineSince returns when the app got the first Welcome of its connection, or never if it has no connection.
+// onlineSince returns when the app got the first Welcome of its connection, or the constant `never` if it has no
+// connection.
 func (a *talker) onlineSince() Time { return a.absences[len(a.absences)-1].until }
 
 func (a *talker) sessionEnded() {
@@ -198,7 +199,7 @@ func (t *talks) callerOf(id invitation.ID) invitation.User {
 	return liarUser
 }
 
-// part returns the app's latest part in a call, or nil.
+// part returns the app's latest leg in a call, or nil.
 func (a *talker) part(id invitation.ID) *part {
 	for _, p := range slices.Backward(a.parts) {
 		if p.id == id {
@@ -247,7 +248,7 @@ func (p *part) accepted() {
 	a.step(func(s *side.Step) { p.Accepted(s, p.confirmed(), !a.waits) })
 }
 
-// confirmed returns the device that a caller has confirmed; "" for a callee.
+// confirmed returns the device that a caller has confirmed. For a callee it returns "".
 func (p *part) confirmed() invitation.Device {
 	if p.line == nil {
 		return ""
@@ -255,10 +256,10 @@ func (p *part) confirmed() invitation.Device {
 	return p.line.Local.Confirmed()
 }
 
-// textFormat has the index of the sender's part and the number of a text.
+// textFormat is the format of a text. It has the index of the sender's leg and the number of the text.
 const textFormat = "part %d, text %d"
 
-// sendTexts sends a few texts, or sometimes more than may be unacknowledged.
+// sendTexts sends a few texts. Sometimes it sends more than the limit of unacknowledged texts.
 func (p *part) sendTexts() {
 	a, w := p.app, p.app.talks.world
 	n := 1 + w.IntN(3)
@@ -300,7 +301,7 @@ func (p *part) hangUp() {
 	}
 }
 
-// farewell is the text of the part's hang-up.
+// farewell returns the text that this leg sends with its hang-up.
 func (p *part) farewell() string { return fmt.Sprint("bye from ", p.index) }
 
 func (p *part) String() string {

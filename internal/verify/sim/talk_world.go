@@ -11,7 +11,7 @@ import (
 )
 
 // The files talk_*.go add what follows the accept: legs, messages, hang-ups and busy (docs/adr/0018-calls.md). In this
-// package a call is an invitation, so its continuation is named a talk.
+// package the type call stands for an invitation, so what follows the accept is named a talk. A leg is named a part.
 
 // talks is the additional state of a world with calls. A nil *talks records nothing.
 type talks struct {
@@ -37,9 +37,9 @@ type TalkMutant struct {
 
 const (
 	callGrace = invitation.DefaultCallGrace
-	// firstMoment is later than any time from [World.soon], so that no app is started twice at once.
+	// firstMoment is later than any time from [World.soon], so that two restarts of one app never coincide.
 	firstMoment = 4200 * time.Millisecond
-	// lastHangUp is when users hang up at the latest. The rest of a world is for the homes to forget their legs.
+	// lastHangUp is when users hang up at the latest. The remaining time of a world lets the homes forget their legs.
 	lastHangUp = 8 * time.Minute
 )
 
@@ -121,7 +121,7 @@ func (t *talks) equipPhone(p *handset) {
 	}
 }
 
-// moment returns the time until one of the world's moments, or a short time if that is over.
+// moment returns the time until one of the world's moments, or a short time if the chosen moment has passed.
 func (t *talks) moment() time.Duration {
 	w := t.world
 	if d := begin.Add(t.moments[w.IntN(len(t.moments))]).Sub(w.now); d > 0 {
@@ -155,7 +155,8 @@ func (t *talks) call() {
 	}
 }
 
-// callAndAccept makes a call that most of the callee's phones accept, also those whose app is started meanwhile.
+// callAndAccept makes a call that most of the callee's phones accept, including phones whose app is started while the
+// call rings.
 func (t *talks) callAndAccept(from *handset, to invitation.User) {
 	w := t.world
 	c := w.send(from, to, invitation.Timers{})

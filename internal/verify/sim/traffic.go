@@ -51,7 +51,7 @@ func (a toInvitationArrives) arrive(*World) {
 	}
 }
 
-// undeliveredArrives is a message to an invitation that had ended, which returns to its sender.
+// undeliveredArrives is a message that returns to its sender because the invitation that it was for has ended.
 type undeliveredArrives struct {
 	at      *node
 	message *home.ToInvitation

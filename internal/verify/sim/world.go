@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// Time is a point on the world's clock. The nodes' clocks have an offset to it.
+// Time is a point on the world's clock. The nodes' clocks are offset from the world's clock.
 type Time = invitation.Time
 
 // begin is the time at which a world begins.
@@ -59,8 +59,8 @@ type event struct {
 	arrival
 }
 
-// events is a heap with the earliest event first. container/heap would allocate for each event, which doubles the time
-// of a world.
+// events is a heap with the earliest event first. It does not use container/heap, which would allocate for each event
+// and double the run time of a world.
 type events []event
 
 func (e *event) before(o *event) bool { return e.at < o.at || e.at == o.at && e.order < o.order }

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// processAttributes returns how to run the server's programs, and gives dir to their user. PostgreSQL refuses to run as
-// root.
+// processAttributes returns the attributes with which the server's programs run, and makes their user the owner of dir.
+// They need another user if the test runs as root, because PostgreSQL refuses to run as root.
 func processAttributes(t testing.TB, dir string) *syscall.SysProcAttr {
 	t.Helper()
 	attributes := &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}

@@ -22,7 +22,7 @@ type Host struct {
 	tun       *os.File
 }
 
-// newHost makes a host of a new namespace, or of the namespace of this process.
+// newHost creates a host in a new namespace or, if ownNamespace is true, in the namespace of this process.
 func newHost(addr netip.Addr, ownNamespace bool) (*Host, error) {
 	h := &Host{addr: addr}
 	err := onOwnThread(func() (err error) {
@@ -65,7 +65,8 @@ func openTUN() (*os.File, error) {
 	return os.NewFile(uintptr(fd), device), nil
 }
 
-// onOwnThread calls do on a thread that ends afterwards, so that do may change the namespace of the thread.
+// onOwnThread calls the function `do` on a thread that ends afterwards, so that the function may change the thread's
+// namespace.
 func onOwnThread(do func() error) error {
 	done := make(chan error)
 	go func() {
@@ -83,7 +84,7 @@ func (h *Host) Enter() []string {
 	return []string{"nsenter", fmt.Sprintf("--net=/proc/%d/fd/%d", os.Getpid(), h.namespace.Fd())}
 }
 
-// Do calls do on the host: the sockets that do opens on its own goroutine belong to the host.
+// Do calls a function on the host. Sockets that the function opens on its own goroutine belong to the host.
 func (h *Host) Do(do func() error) error {
 	return onOwnThread(func() error {
 		if err := unix.Setns(int(h.namespace.Fd()), unix.CLONE_NEWNET); err != nil {
@@ -93,8 +94,8 @@ func (h *Host) Do(do func() error) error {
 	})
 }
 
-// RejectTCP makes the host answer each TCP packet from or to one of the ports with a reset, until it is called without
-// ports.
+// RejectTCP makes the host answer with a reset to each TCP packet from or to one of the ports. Calling it without ports
+// ends that.
 func (h *Host) RejectTCP(ports ...string) error {
 	rules := "add table ip testnet\nflush table ip testnet\n"
 	if len(ports) > 0 {

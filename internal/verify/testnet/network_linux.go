@@ -91,8 +91,8 @@ func (n *Network) connect(h *Host) {
 	n.running.Go(func() { n.route(h) })
 }
 
-// Set changes the links between a host and each of the others, in both directions. Without others it changes all links
-// of the host.
+// Set changes the links between a host and each of the others, in both directions. If no others are given, it changes
+// all links of the host.
 func (n *Network) Set(link Link, h *Host, others ...*Host) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

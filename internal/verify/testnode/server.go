@@ -43,7 +43,7 @@ func (s *Server) Dial() (net.Conn, error) {
 	}
 }
 
-// Close stops the server. WebSockets that are open belong to the node, and stay open. Call it once.
+// Close stops the server. Open WebSockets belong to the node, and stay open. Call Close only once.
 func (s *Server) Close() {
 	s.t.Helper()
 	if err := s.http.Close(); err != nil {

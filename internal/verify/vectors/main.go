@@ -1,7 +1,7 @@
 // Command vectors writes sdk/conformance/machines.json: every step that the device machines of package
 // [github.com/ringfleet/ringfleet/invitation/device] can take, from every state that they can reach. The tests of the
-// other SDKs replay them, so that all languages behave the same. Run it with `go generate ./internal/verify/vectors`. A
-// test fails if the file is out of date.
+// other SDKs replay these steps, so that all languages behave the same. Run it with `go generate
+// ./internal/verify/vectors`. A test fails if the file is out of date.
 package main
 
 //go:generate go run . ../../../sdk/conformance/machines.json

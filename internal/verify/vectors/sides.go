@@ -161,7 +161,7 @@ func remoteNotices() []*invitation.Notice {
 	return notices
 }
 
-// without adapts a method that cannot break a rule.
+// without adapts a method that cannot break a rule to the signature of methods that return an error.
 func without[M any](do func(*M) device.Output) func(*M) (device.Output, invitation.CallError) {
 	return func(m *M) (device.Output, invitation.CallError) { return do(m), invitation.OK }
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// walk is one side in the file. Its frames are those of the JSON subprotocol.
+// walk is the part of the file for one side, the caller or the callee. Its frames are in the JSON subprotocol.
 type walk struct {
 	Inputs  []json.RawMessage // of type input
 	Outputs []json.RawMessage // of type output, each once
@@ -52,7 +52,7 @@ type step[M any] struct {
 }
 
 // explore takes every step from every state that can be reached from the zero value of M. Machines are values, so two
-// are in the same state if they are equal.
+// machines are in the same state if they are equal.
 func explore[M comparable](steps []step[M], describe func(*M) (state, error)) (walk, error) {
 	var w walk
 	var zero M

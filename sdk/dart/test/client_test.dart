@@ -1,4 +1,4 @@
-// What is special to Dart. The conformance suite tests the protocol.
+// These tests cover only what is special to Dart. The conformance suite tests the protocol.
 
 import 'dart:async';
 import 'dart:convert';

@@ -11,7 +11,8 @@ const tsc = fileURLToPath(import.meta.resolve("typescript/bin/tsc"));
 rmSync(`${root}dist`, { recursive: true, force: true });
 for (const [name, ...options] of [
   ["esm", "--module", "ES2022", "--moduleResolution", "bundler", "--skipLibCheck"],
-  // An install from git waits for this build, and the first pass has checked the same types.
+  // Skip the type check, because the first pass has checked the same types, and an install from git waits for this
+  // build.
   ["cjs", "--module", "CommonJS", "--moduleResolution", "bundler", "--noCheck"],
 ]) {
   execFileSync(process.execPath, [tsc, "-p", "tsconfig.build.json", "--outDir", `dist/${name}`, ...options], {

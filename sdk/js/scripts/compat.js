@@ -55,15 +55,16 @@ const targets = (value, path = "") =>
 const options = { strict: true, module: ts.ModuleKind.NodeNext, types: [], skipLibCheck: true };
 
 /**
- * Interfaces whose values only the package makes, and which may gain members as a class may; with their earlier
- * members.
+ * Interfaces that may gain members, like a class, because only the package creates their values. The map stores the
+ * members that each had in the earlier version.
  */
 const growing = new Map(
   ["Client", "ClientEvents", "InvitationBase", "RtmClient", "RtmChannel"].map((name) => [name, undefined]),
 );
 
 /**
- * A transformer that notes the members of these interfaces in the first package, and removes all others in the second.
+ * A transformer that records the members of these interfaces in the earlier package, and removes all other members in
+ * the current package.
  */
 const withoutNewMembers = (context) => {
   const visit = (node) => {
@@ -78,7 +79,10 @@ const withoutNewMembers = (context) => {
   return visit;
 };
 
-/** Writes the declarations of a package, and returns its folder and what programs reach through its package.json. */
+/**
+ * Writes the declarations of a package. Returns the package's folder, and the files that programs can reach through its
+ * package.json.
+ */
 const declared = (from, name) => {
   const dir = copy(from, name);
   const sources = readdirSync(join(dir, "src")).map((file) => join(dir, "src", file));
@@ -146,7 +150,10 @@ const compare = (checker, was, is) => {
   return checker.isTypeAssignableTo(before, now) ? undefined : "a program that makes one breaks";
 };
 
-/** Results of the earlier SDK and node that were wrong: in which test file, what it expects, and what is right. */
+/**
+ * Results that the earlier SDK and node got wrong. Each entry has the test file, the text that the test expects, and
+ * the correct text.
+ */
 const corrected = {
   sdk: [
     ["crossing", 'reason: "CALLER_CANCELED" }', 'reason: "ANSWERED_ELSEWHERE" }'], // a joined call is no missed call
@@ -187,7 +194,7 @@ const runProgram = async () => {
   }
 };
 
-/** Runs those of the earlier tests that use the public interface and a real node. */
+/** Runs the earlier version's tests that use the public interface and a real node. */
 const runTests = async (sdk) => {
   const dir = copy(oldRoot, "js");
   cpSync(join(sdk, "src"), join(dir, "src"), { recursive: true });

@@ -15,7 +15,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const repository = resolve(root, "../..");
 const folder = mkdtempSync(join(tmpdir(), "ringfleet-install-"));
 
-// `npm run` sets variables and a PATH that name this checkout, which an application does not have.
+// `npm run` sets variables and a PATH that name this checkout, and an application would have neither.
 const env = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !/^npm_(package_|config_local_prefix)/.test(name)),
 );

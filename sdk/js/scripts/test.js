@@ -1,6 +1,6 @@
 /**
- * Compiles the sources and runs the named tests: node scripts/test.js NAME…
- * With --node first it builds a node for them, once, and runs several files at a time, as such tests mostly wait.
+ * Compiles the sources and runs the named tests: node scripts/test.js NAME… If the first argument is --node, it builds
+ * a node for the tests, once, and runs several files at a time, because such tests mostly wait.
  */
 
 import { execFileSync } from "node:child_process";

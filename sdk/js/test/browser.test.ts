@@ -40,7 +40,10 @@ type Remote = { [M in Method]: (...args: Parameters<Phone[M]>) => Promise<Awaite
   line: string;
 };
 
-/** Starts a node with long time limits, except those given, and returns functions that open clients for it. */
+/**
+ * Starts a node whose time limits are long unless the flags set them. Returns functions that open clients for that
+ * node.
+ */
 const startNode = async (t: TestContext, ...flags: string[]) => {
   const long = [
     "--grace",
@@ -81,7 +84,7 @@ const startNode = async (t: TestContext, ...flags: string[]) => {
     assert.deepEqual(await Promise.all([caller.login(), callee.login()]), ["", ""]);
     return { caller, callee, invite: (options?: InviteOptions) => caller.invite(`${name}-callee`, options) };
   };
-  /** The same, once the callee's client rings. */
+  /** Like `pair`, but also sends an invitation and waits until the callee's client rings. */
   const ring = async (name: string, tabs?: [Page, Page]) => {
     const phones = await pair(name, tabs);
     await phones.invite();
@@ -112,8 +115,8 @@ const decide = ({ caller, callee }: Pair, decision: Decision) =>
   decision === "cancel" ? caller.do("cancel") : callee.do(decision, decisions[decision].response);
 
 /**
- * The frames of both sides after the login, in their order, without those that a node leaves out if an answer says the
- * same.
+ * The frames of both sides after the login, in order. The list omits frames that a node may skip when an answer already
+ * has the same information.
  */
 const frames: Record<Decision, Record<"caller" | "callee", string[]>> = {
   accept: {
@@ -168,7 +171,7 @@ const frames: Record<Decision, Record<"caller" | "callee", string[]>> = {
 
 const failed = (code: string, reason?: string) => ({ outcome: "failed", code, reason });
 
-/** An outcome without its message and the time to try again. */
+/** An outcome without its message and without its retry delay. */
 const brief = (outcomes: Outcome[]) => outcomes.map((o) => (o.outcome === "failed" ? failed(o.code, o.reason) : o));
 
 describe("in Chromium", { concurrency: 4, timeout: 600_000 }, () => {

@@ -28,7 +28,7 @@ const device = (user: string) => {
 
 /** Calls a user, and returns the response of the refusal. */
 const response = async ({ client }: Phone) => {
-  await client.doNotDisturb(); // the node has handled the frames before
+  await client.doNotDisturb(); // waits until the node has handled the earlier frames
   const end = await alice.client.invite(client.user).ended;
   assert.ok(end.outcome === "refused");
   assert.equal(end.reason, end.response === "rang" ? undefined : "CALLEE_BUSY");

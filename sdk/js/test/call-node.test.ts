@@ -136,7 +136,10 @@ test("each device of a team gets the early messages, and only the device that an
 });
 
 test("a call survives a cut connection after each frame, on each side", async (t) => {
-  /** Returns whether the side had as many frames. */
+  /**
+   * Makes a call, and cuts one side's connection at its frame number `at`. Returns whether that side had so many
+   * frames.
+   */
   const play = async (side: number, at: number) => {
     let frames = -Infinity;
     const cutting = (own: number): ClientOptions => ({

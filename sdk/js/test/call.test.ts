@@ -51,14 +51,14 @@ async function device(options: ClientOptions = {}, welcome: ServerFrame["welcome
     ...w,
     say,
     view: (view: LegView) => say({ leg: { invitationId: "i", legId, ...view } }),
-    /** The legs that were sent since the last look, without the fields that never change. */
+    /** The legs that were sent since this function was last called, without the fields that never change. */
     legs: () =>
       w
         .socket()
         .take()
         .flatMap(({ leg }) => leg ?? [])
         .map((leg): Partial<LegFrame> => Object.fromEntries(Object.entries(leg).filter(([key]) => !fixed.has(key)))),
-    /** The numbers of the texts that were sent since the last look. */
+    /** The numbers of the texts that were sent since this function was last called. */
     seqs: (peerLegId = 7) =>
       w
         .socket()
@@ -396,7 +396,7 @@ test("an accept declines the other calls that ring, and later ones unless the ca
   await pass(2_000);
   assert.deepEqual([refused(), turnedAway], [["j", "k"], ["dave"]]);
 
-  await say(offer("l", "bob")); // he has hung up and calls again, and his offer is faster than the end
+  await say(offer("l", "bob")); // he hangs up and calls again; the new offer overtakes the end
   await view({ end: hungUp("SIDE_CALLER") });
   await pass(2_000);
   assert.deepEqual(refused(), ["j", "k"]);

@@ -58,7 +58,7 @@ test("newBusy: calls are refused at once, also after a reconnect, until the user
   await Promise.all([alice.client.login(), bob.client.login()]);
   await refused("at lunch");
   busy.set(60_000, "in a meeting");
-  await bob.client.online("alice"); // the node has handled the frames before
+  await bob.client.online("alice"); // waits until the node has handled the earlier frames
   await refused("in a meeting");
   sockets.at(-1)!.terminate();
   await until(() => bob.client.connection === "reconnecting");

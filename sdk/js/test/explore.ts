@@ -101,7 +101,8 @@ class World {
       askedAt: learningSince,
     } = call;
     const machine = [id, state, code, reason, response, settled, sending, ending, confirmed, answer];
-    // ignoreNotFound depends on it. It adds no step to a caller's machine, but doubles the states.
+    // The state includes `learning` because ignoreNotFound depends on it. For a caller it is left out, because it would
+    // double the states without adding a step.
     const learning = !call.caller && !!learningSince && this.time - learningSince < 5000;
     return JSON.stringify([machine, learning, invitations.live.has(call), Array.from(open.keys()).sort()]);
   }
@@ -121,7 +122,7 @@ const actionsIn = (now: World, caller: boolean, views: readonly View[]): Action[
   const answers = (kind: string): Answer[] => [
     { invitationId },
     ...errors.map((name) => ({ error: `INVITATION_API_CALL_ERROR_${name}` })),
-    // The client treats a view in an answer alike for all kinds of requests but the Send.
+    // The client handles a view in an answer in the same way for every request except Send, so two kinds suffice.
     ...(kind === "send" || kind === "accept" ? views.map((view) => ({ invitationId, [side]: view })) : []),
   ];
   const answer =

@@ -95,8 +95,8 @@ export function world(options: ClientOptions = {}): World {
 }
 
 /**
- * Stops the clock for the test that calls it. Returns a function that moves it, in steps, so that timers see their
- * time.
+ * Stops the clock for the test that calls it. Returns a function that moves it, in steps, so that each timer fires at
+ * its own time.
  */
 export function stopClock(): (ms: number) => Promise<void> {
   mock.timers.enable({ apis: ["setTimeout", "Date"], now: 1_000_000 });
@@ -109,7 +109,9 @@ export function stopClock(): (ms: number) => Promise<void> {
   };
 }
 
-/** Moves the wall clock and no other, as sleep does, and as a user does who sets the clock. `mock.reset` undoes it. */
+/**
+ * Moves only the wall clock, as happens when a device sleeps or a user sets the clock. `mock.reset` undoes the change.
+ */
 export function moveWallClock(ms: number): void {
   const before = Date.now.bind(Date);
   mock.method(Date, "now", () => before() + ms);

@@ -66,7 +66,7 @@ interface Line {
   readonly connections: Set<Connection>;
   /** The frame to lose together with its connection. */
   loses?: string;
-  /** Block new connections after that. */
+  /** Whether to block new connections after that frame is lost. */
   blocks: boolean;
   blocked: boolean;
 }

@@ -12,7 +12,7 @@ before(async () => {
 });
 after(() => (node as TestNode | undefined)?.kill());
 
-// Each test has its own caller: the send rate counts for a user, over all logins.
+// Each test has its own caller, because the send rate is limited per user, over all logins.
 let teams = 0;
 
 const team = async (...users: string[]) => {

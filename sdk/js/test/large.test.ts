@@ -1,4 +1,7 @@
-/** A device with more calls than one Login holds, and one whose line loses Welcomes, with a fake node. */
+/**
+ * Tests with a fake node: a device that has more calls than one Login holds, and a device whose connection loses
+ * Welcomes.
+ */
 
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, mock, test } from "node:test";

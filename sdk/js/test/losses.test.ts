@@ -23,7 +23,7 @@ const agree = (a: Phone, b: Phone, expected: Outcome["outcome"]) => {
   assert.deepEqual([kinds(a.endings), kinds(b.endings)], [[expected], [expected]]);
 };
 
-/** The courses of a call, each with its outcome. */
+/** The ways in which a call can go, each with its outcome. */
 const stories = {
   accepted: (_call, incoming) => void incoming.accept("yes"),
   refused: (_call, incoming) => void incoming.refuse("no"),
@@ -33,7 +33,10 @@ const stories = {
 test("a connection is cut after each frame, on each side", async (t) => {
   const node = await start();
   let cuts = 0;
-  /** Plays a course and cuts one side's connection at its frame number `at`. Returns whether there was such a frame. */
+  /**
+   * Plays one of the stories, and cuts one side's connection at its frame number `at`. Returns whether there was such a
+   * frame.
+   */
   const play = async (expected: keyof typeof stories, side: "alice" | "bob", at: number) => {
     let frames = 0;
     let armed = false;

@@ -1,6 +1,6 @@
 /**
  * Replays every step of the Go device machines, from every state that they can reach (internal/verify/vectors writes
- * them), and shows that those are all that the client can take.
+ * them), and shows that the client can take no other steps.
  */
 
 import assert from "node:assert/strict";
@@ -140,8 +140,8 @@ function replay(side: Side, caller: boolean): Machine[] {
 }
 
 /**
- * Without what a machine only copies: the code of a Send that the client itself has failed, and the callee's own
- * response.
+ * A key for a machine's state. It leaves out two values that a machine only copies: the code of a Send that the client
+ * itself has failed, and the callee's own response.
  */
 const keyOf = (m: Machine) => {
   const { caller, id, state, reason, settled, sending, ending, confirmed, answer } = m;

@@ -57,14 +57,14 @@ export class TestNode {
     return TestNode.startAt(await freePort(), ...flags);
   }
 
-  /** The same on a given port, for flags that name the node's own address. */
+  /** Like `start`, but on a given port, for flags that name the node's own address. */
   static async startAt(port: number, ...flags: string[]): Promise<TestNode> {
     const node = new TestNode(port, flags);
     await node.restart();
     return node;
   }
 
-  /** Starts nodes that form a cluster, and waits until each of them knows all. */
+  /** Starts nodes that form a cluster, and waits until each node knows all the others. */
   static async cluster(size: number, ...flags: string[]): Promise<TestNode[]> {
     const gossip: string[] = [];
     while (gossip.length < size) gossip.push(`127.0.0.1:${await freePort()}`);

@@ -49,7 +49,7 @@ export class Phone {
     this.client.invite(callee, options);
   }
 
-  /** Waits until the last invitation is in that state. */
+  /** Waits until the last invitation is in the given state. */
   async is(state: InvitationState): Promise<void> {
     await this.until(
       () => this.last?.state === state,
@@ -57,7 +57,10 @@ export class Phone {
     );
   }
 
-  /** Waits for that state of the connection. Returns the code of the error that led to it, if there is one. */
+  /**
+   * Waits until the connection is in the given state. Returns the code of the error that led to that state, if there is
+   * one.
+   */
   async connection(state: ConnectionState): Promise<string> {
     await this.until(
       () => this.client.connection === state,

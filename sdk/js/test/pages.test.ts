@@ -53,7 +53,7 @@ const open = async (
       .replace(/endTime = \d+/, "endTime = 600000");
     await route.fulfill({ response, body: script });
   });
-  // A few frames a second without the tone leave processor time for the test.
+  // Use a few frames per second and no tone, to leave processor time for the test.
   await page.route("**/page/media.js", async (route) => {
     const response = await route.fetch();
     const script = (await response.text())
@@ -83,7 +83,7 @@ const hangUp = async (side: Locator, other: Locator) => {
   await shows(other, `${await side.locator(".user").textContent()} hung up`);
   for (const one of [side, other]) await click(one, "OK");
 };
-/** Whether all that the page shows is within its width. */
+/** Whether the page's content fits its width. */
 const fits = (page: Page) => page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth);
 
 describe("pages", { concurrency: 2, timeout: 600_000 }, () => {

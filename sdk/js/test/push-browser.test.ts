@@ -150,12 +150,12 @@ async function callClosedTab(t: TestContext, user: string) {
       return devTools.send("ServiceWorker.deliverPushMessage", { origin, registrationId, data });
     },
     async shows(body: string) {
-      // Reading the list while a notification is being added can make Chromium forget that notification.
+      // Reading the list while a notification is being added can make Chromium lose that notification.
       await eventually(() => worker.evaluate("self.lastBody"), body);
       await eventually(shown, [`${caller.user}: ${body}`]);
     },
     showsNothing: () => eventually(shown, []),
-    /** Chromium lets only a real click open a window and extend an event, so both are replaced. */
+    /** In Chromium only a real click may open a window or extend an event, so the test replaces both functions. */
     click: (action: string) =>
       worker.evaluate(`(async () => {
         const [notification] = await registration.getNotifications();

@@ -102,7 +102,7 @@ const startNode = async (t: TestContext, ...flags: string[]) => {
     return { caller, callee };
   };
 
-  /** The same, and the callee's application shows the invitation. */
+  /** Like `pair`, but also waits until the callee's application shows an invitation. */
   const ring = async (name: string) => {
     const { caller, callee } = await pair(name);
     const invitation = caller.call(`${name}-callee`);
@@ -141,7 +141,9 @@ const decisions: Record<string, { do(call: Ringing): void; caller: string; calle
   },
 };
 
-/** Logs both out and compares all events of one invitation, so that a duplicate or late one shows. */
+/**
+ * Logs both users out, and then compares all events of one invitation, so that a duplicate or late event is detected.
+ */
 const heard = async (
   { caller, callee }: { caller: App; callee: App },
   name: string,

@@ -19,7 +19,9 @@ after(() => (node as TestNode | undefined)?.kill());
 const valid = (user: string) => signToken(user, 3600);
 const expired = (user: string) => signToken(user, -3600);
 
-/** A phone that is logged in, and whose token function returns these tokens and then the last one again. */
+/**
+ * A phone that is logged in, and whose token function returns these tokens in order and then repeats the last token.
+ */
 const loggedIn = async (...tokens: string[]) => {
   const errors: RingfleetError[] = [];
   const p = phone(node, "", { token: () => (tokens.length > 1 ? tokens.shift()! : tokens[0]!) });

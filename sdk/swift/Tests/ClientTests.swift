@@ -3,7 +3,8 @@ import Testing
 
 @testable import Ringfleet
 
-/// What is special to Swift: tasks, streams, threads and memory. The conformance suite tests the protocol.
+/// These tests cover only what is special to Swift: tasks, streams, threads and memory. The conformance suite tests the
+/// protocol.
 @MainActor
 @Suite(.timeLimit(.minutes(3)))
 struct ClientTests {
@@ -187,7 +188,7 @@ struct ClientTests {
         await bob.logout()
     }
 
-    /// Linux's `URLSession` breaks only long messages and bursts, so one call is safe there.
+    /// On Linux, `URLSession` fails only with long messages and bursts, so a single call works there, too.
     @Test func theSocketOfApplesSystemsCarriesACall() async throws {
         struct URLSessionTransport: Transport {
             func connect(to url: URL, subprotocol: String, events: @escaping @Sendable (SocketEvent) -> Void)

@@ -46,7 +46,7 @@ struct OldGuideTests {
         return call
     }
 
-    /// A text of so many bytes, most of them in characters of three bytes.
+    /// A text with the given number of bytes, most of them in characters of three bytes.
     private func text(bytes: Int) -> String {
         String(repeating: "呼", count: bytes / 3) + String(repeating: "a", count: bytes % 3)
     }
@@ -305,7 +305,8 @@ struct OldGuideTests {
         #expect(call.local.response == text(bytes: 8192))
     }
 
-    /// The guide needs the channel only for an older SDK of Agora. By the spec it is carried, and never interpreted.
+    /// The guide needs the channel only for an older SDK of Agora. By the spec the channel is passed on, and never
+    /// interpreted.
     @Test func aChannelIsOptional() async throws {
         #expect(try await Ringing().remote.channelId == "")
     }

@@ -29,7 +29,7 @@ type chaosRun struct {
 	setups   setups
 	out      io.Writer
 	targets  map[string]int // index in the load's targets, by the name of the node
-	before   []resources    // of each node, before the first user connected
+	before   []resources    // each node's usage before the first user connected
 	held     *holding       // with --hold
 	broken   chan struct{}  // with --must-break: closed at the first violation
 }
@@ -134,9 +134,10 @@ func (c *chaosRun) close() {
 // warmUp is the time without faults at the start, in which the normal set-up times are measured.
 const warmUp = 10 * time.Second
 
-// injectFaults injects faults until it has injected --chaos-count of them, until the next fault would last beyond end
-// (unless end is zero), or until ctx is done. After the last fault it waits for endCalm. If the nodes do not survive a
-// fault as they should, the run gets an error. It returns true if the run may stop before end.
+// injectFaults injects faults until it has injected --chaos-count of them, until the next fault would last beyond the
+// time `end` (if that is not zero), or until ctx is done. After the last fault it waits for endCalm. If the nodes do
+// not survive a fault as they should, the run gets an error. injectFaults returns true if the run may stop before
+// `end`.
 func (c *chaosRun) injectFaults(ctx context.Context, r *generator.Run, end time.Time) (over bool) {
 	injector := c.injector(r)
 	injector.Begin()
@@ -329,7 +330,7 @@ func (c *chaosRun) reportFound(r *generator.Run) {
 		time.Since(all[0].Began).Seconds(), len(all))
 }
 
-// finish logs the users out, waits until the nodes have freed everything, and returns the result of the faults.
+// finish logs the users out, waits until the nodes have freed everything, and returns the report on the faults.
 func (c *chaosRun) finish(ctx context.Context, r *generator.Run) any {
 	fmt.Fprintf(r.Out(), "logging the users out, and waiting until nothing is left on the nodes\n")
 	r.Disconnect()

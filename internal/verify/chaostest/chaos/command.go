@@ -1,9 +1,9 @@
 // Package chaos makes calls as loadtest does, injects faults into real nodes meanwhile, and checks the promises P1 to
-// P7 of docs/spec.md. It starts the nodes itself. It is the command chaostest, and loadtest --chaos.
+// P7 of docs/spec.md. It starts the nodes itself. It implements the commands chaostest and loadtest --chaos.
 //
-// Package faults injects the faults, package loadtest/generator makes the calls. This package connects the two:
-// chaos.go and hold.go are the two kinds of run, setups.go finds when set-up times are normal again after a fault,
-// usage.go finds what nodes have not freed.
+// Package faults injects the faults, and package loadtest/generator makes the calls. This package connects the two. The
+// files chaos.go and hold.go have the two kinds of run. setups.go finds when set-up times are normal again after a
+// fault, and usage.go finds what nodes have not freed.
 package chaos
 
 import (

@@ -58,7 +58,7 @@ const (
 	holdAnswersIn = time.Minute
 )
 
-// endings are the outcomes of the invitations that outlast the fault, in turn.
+// endings are the outcomes that are assigned in rotation to the invitations that outlast the fault.
 var endings = []invitation.Outcome{invitation.Accepted, invitation.Refused, invitation.Canceled}
 
 // hold makes all invitations ring, injects a fault, queries every invitation, and answers them all.
@@ -190,14 +190,14 @@ func (h *holding) queryUntilKnown(ctx context.Context, c generator.Held) {
 const queryInterval = 100 * time.Millisecond
 
 // query queries an invitation once, and reports whether the node knows it. Any answer other than "it rings, with its
-// deadline" is a violation. While the nodes recover, an answer may name a deadline that is too late. If well is set,
-// that is a violation, too.
+// deadline" is a violation. While the nodes recover, an answer may name a deadline that is too late. Such a late
+// deadline is a violation only if the argument `well` is true, which means that the nodes have recovered.
 func (h *holding) query(ctx context.Context, c generator.Held, well bool) bool {
 	from, until := c.Deadline()
 	asked := time.Now()
 	notice, err := c.Query(ctx)
 	at := time.Now()
-	earliest, latest := asked.Add(notice.Remaining), at.Add(notice.Remaining) // the node answered between these times
+	earliest, latest := asked.Add(notice.Remaining), at.Add(notice.Remaining) // range of the reported deadline
 	tolerance := generator.Slack + h.run.Lag()
 	var lost string
 	switch {

@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/generator"
 )
 
-// Loadtest is the command loadtest: [Command] if args have --chaos, and otherwise the load generator. Without --chaos
-// the flags for faults have no effect, so that a script can turn faults on and off with that one flag.
+// Loadtest is the command loadtest. It runs [Command] if args contain --chaos, and otherwise the load generator.
+// Without --chaos the flags for faults have no effect, so that a script can turn faults on and off with that one flag.
 func Loadtest(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	o, rest, err := cutFaultFlags(args)
 	switch {

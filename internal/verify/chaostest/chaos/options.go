@@ -32,7 +32,7 @@ type options struct {
 	lasts     time.Duration
 	within    time.Duration // 0: no limit
 	excused   float64       // in thousandths of all calls; 0: no limit
-	args      []string      // of this run, to print the command that repeats it
+	args      []string      // this run's arguments, for the command that repeats it
 }
 
 // register adds the flags that only a run with faults has.

@@ -38,7 +38,7 @@ type faultResult struct {
 	Again     *float64 `json:"recovered_after_end_s,omitempty"`
 }
 
-// result returns the result of the faults.
+// result returns the report on the faults.
 func (c *chaosRun) result(begin time.Time) *result {
 	all := c.log.All()
 	normal := c.setups.normal(begin, all)

@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/chaostest/faults"
 )
 
-// setups has the set-up times of calls to connected users, by when the calls were due.
+// setups has the set-up time of each call to a connected user, together with the time at which the call was due.
 type setups struct {
 	mu  sync.Mutex
 	all []setup
@@ -19,7 +19,7 @@ type setup struct {
 	took time.Duration
 }
 
-// maxSetups limits how many are kept, at 24 bytes each.
+// maxSetups limits how many set-up times are kept, at 24 bytes each.
 const maxSetups = 4_000_000
 
 func (s *setups) add(due time.Time, took time.Duration) {
@@ -32,7 +32,7 @@ func (s *setups) add(due time.Time, took time.Duration) {
 
 // The criteria for normal set-up times after a fault.
 const (
-	recoverySlot  = time.Second           // their p99 is computed for each slot
+	recoverySlot  = time.Second           // the p99 of the set-up times is computed for each slot
 	recoverySlots = 3                     // after this many normal slots in a row, recovery ended at the first of them
 	recoveryMore  = 50 * time.Millisecond // tolerance above the p99 before the first fault
 )
@@ -59,7 +59,7 @@ func p99(sorted []time.Duration) time.Duration {
 	return sorted[min(len(sorted)*99/100, len(sorted)-1)]
 }
 
-// normal returns the largest 99th percentile of a slot before the first fault.
+// normal returns the highest p99 of the set-up times in any slot before the first fault.
 func (s *setups) normal(begin time.Time, all []faults.Record) time.Duration {
 	until := time.Now()
 	if len(all) > 0 {
@@ -72,8 +72,8 @@ func (s *setups) normal(begin time.Time, all []faults.Record) time.Duration {
 	return most
 }
 
-// recovery returns how long after from set-up times were normal again. It returns false if they were not normal before
-// until.
+// recovery returns how long it took, counted from the time `from`, until set-up times were normal again. It returns
+// false if they were still not normal at the time `until`.
 func (s *setups) recovery(from, until time.Time, normal time.Duration) (time.Duration, bool) {
 	most := normal + recoveryMore
 	run := 0

@@ -84,7 +84,7 @@ const (
 	timesHeap      = 2
 )
 
-// left returns the resources that should be free, "" if there are none.
+// left describes the resources that the node still holds but should have freed. It returns "" if there are none.
 func (u resources) left(before resources, heap bool) string {
 	var left []string
 	for _, v := range []struct {
@@ -137,8 +137,8 @@ func (c *chaosRun) awaitCleanNodes(ctx context.Context) []nodeAfter {
 	return all
 }
 
-// update checks the node again, and reports whether it has freed everything. If heap is set, its garbage must have been
-// collected after everything else was free.
+// update checks the node again, and reports whether it has freed everything. If heap is true, the node must also have
+// run a garbage collection after it freed everything else.
 func (a *nodeAfter) update(ctx context.Context, n *fleet.Node, before resources, after time.Duration, heap bool) bool {
 	if a.done {
 		return true

@@ -54,9 +54,9 @@ func (i *Injector) heal() {
 	}
 }
 
-// Run injects the faults of a schedule, one after the other, as long as more returns true for the next one. When ctx is
-// done, the current fault ends at once. It returns an error if a node could not be started again or exited by itself,
-// or if the nodes did not form one cluster again.
+// Run injects the faults of a schedule, one after the other, as long as the function `more` returns true for the next
+// fault. When ctx is done, the current fault ends at once. It returns an error if a node could not be started again or
+// exited by itself, or if the nodes did not form one cluster again.
 func (i *Injector) Run(ctx context.Context, s *Schedule, more func(Fault) bool) error {
 	for fault := s.Next(); more(fault); fault = s.Next() {
 		if !wait(ctx, fault.Wait) {

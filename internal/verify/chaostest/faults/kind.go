@@ -28,7 +28,7 @@ const (
 type kindFacts struct {
 	name   string
 	weight int
-	// least and most are the range of the duration. Each doubling is equally likely.
+	// least and most are the range of the duration. Durations are drawn uniformly on a logarithmic scale.
 	least, most time.Duration
 	// takeover is how long after the start of the fault its consequences must have ended (docs/spec.md §7, P2).
 	takeover time.Duration

@@ -12,11 +12,12 @@ type Fault struct {
 	N    int // number, from 1
 	Kind Kind
 	Node int // index of the node, except for All
-	// Wait is the time without faults before it, from when the nodes have recovered from the previous one.
+	// Wait is the quiet time before this fault. It starts when the nodes have recovered from the previous fault.
 	Wait time.Duration
 	// Lasts is the time until the fault ends: the node is started, continued or reachable again. 0: at once.
 	Lasts time.Duration
-	// Hears is for OneWay: the node receives messages, but its own are lost. If false, it is the other way round.
+	// Hears applies to OneWay. If it is true, the node receives messages, but the messages that it sends are lost. If it
+	// is false, the node's messages arrive, but it receives none.
 	Hears bool
 	// Offset is for Clock: the error of the wall clock.
 	Offset time.Duration
@@ -75,7 +76,7 @@ func (s *Schedule) Next() Fault {
 	s.round = s.round[1:]
 	s.n++
 	random := rand.New(rand.NewPCG(s.config.Seed, uint64(s.n)))
-	// Draw everything for every kind, in this order, so that a kind does not change the faults after it.
+	// Draw all random values in this order, whatever the kind, so that one fault's kind does not change later faults.
 	node := random.IntN(s.config.Nodes)
 	wait := s.config.Every/2 + time.Duration(random.Float64()*float64(s.config.Every))
 	lasts := s.lasts(kind, random.Float64())

@@ -14,7 +14,7 @@ import (
 
 const (
 	exitTimeout = 5 * time.Second
-	maxStderr   = 8 << 10 // bytes that are kept, the last ones
+	maxStderr   = 8 << 10 // bytes that are kept from the end of stderr
 )
 
 // A child is the operating system's process of an adapter.

@@ -23,7 +23,8 @@ func (l *Log) Add(e Event) {
 	l.wake()
 }
 
-// Fail says that no more events will come. A wait for an event that is not in the log then returns err.
+// Fail marks the log as ended, so no more events will come. A wait for an event that is not in the log then returns
+// err.
 func (l *Log) Fail(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -46,7 +47,7 @@ func (l *Log) Events() []Event {
 }
 
 // Wait returns the first matching event at or after the index from, and its index. If the log fails or ctx is done
-// before that, the error names what, which describes the awaited event.
+// before that, the error includes the argument `what`, which describes the awaited event.
 func (l *Log) Wait(ctx context.Context, from int, what string, match func(Event) bool) (Event, int, error) {
 	for {
 		l.mu.Lock()

@@ -28,7 +28,7 @@ type Process struct {
 	err       error         // why it has ended; valid after done
 
 	log     Log // the events of clients without a sink
-	stepped int // how many of them Step has returned
+	stepped int // how many events of log Step has returned
 
 	mu      sync.Mutex
 	n       int
@@ -134,7 +134,7 @@ func (p *Process) sinkOf(e Event) Sink {
 	return sink
 }
 
-// Lacks reports whether the adapter has named a command or feature as one that its SDK does not have.
+// Lacks reports whether the adapter has declared that its SDK lacks a command or feature.
 func (p *Process) Lacks(name string) bool { return slices.Contains(p.lacks, name) }
 
 // Route passes the events of a client, and the results of its commands, to sink instead of [Process.Step].

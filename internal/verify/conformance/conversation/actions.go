@@ -171,7 +171,7 @@ func parsePattern(text string) (pattern, error) {
 	return pattern{strings.TrimSpace(keyword + " " + name), fields, variableSyntax.FindAllString(rest, -1)}, err
 }
 
-// match returns the variables with those that the pattern sets, or nil if the output does not fit.
+// match returns vars plus the variables that the pattern sets, or nil if the output does not match.
 func (pat pattern) match(o *output, vars variables) variables {
 	if o.kind != pat.kind {
 		return nil

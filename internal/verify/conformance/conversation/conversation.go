@@ -18,7 +18,7 @@ type Conversation struct {
 	// Name is the name of the file without its extension, a slash, and the name within the file.
 	Name string
 
-	needs []string // the features without which it is skipped
+	needs []string // the conversation is skipped if the SDK lacks one of these features
 	steps []step
 }
 

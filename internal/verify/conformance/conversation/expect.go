@@ -44,7 +44,8 @@ func (p *player) wait(ctx context.Context, d time.Duration) error {
 	return p.checkUnexpected()
 }
 
-// expectIn is [player.expect] for a line that has a time. Later lines count from its output.
+// expectIn is [player.expect] for a line that has a time. The times of later lines are measured from the output that
+// this line has matched.
 func (p *player) expectIn(ctx context.Context, pat pattern, w window) error {
 	o, err := p.expect(ctx, pat, w)
 	if err == nil {
@@ -53,7 +54,8 @@ func (p *player) expectIn(ctx context.Context, pat pattern, w window) error {
 	return err
 }
 
-// expect takes the first output since the mark that fits, and moves the clock until there is one.
+// expect takes the first output since the mark that matches the pattern. If there is none yet, it advances the clock
+// until one comes.
 func (p *player) expect(ctx context.Context, pat pattern, w window) (*output, error) {
 	if err := pat.checkVariables(p.vars); err != nil {
 		return nil, err
@@ -78,7 +80,7 @@ func (p *player) expect(ctx context.Context, pat pattern, w window) (*output, er
 	}
 }
 
-// take removes and returns the first output since the mark that fits; nil if there is none.
+// take removes and returns the first output since the mark that matches the pattern. It returns nil if there is none.
 func (p *player) take(pat pattern) *output {
 	for i, o := range p.outputs {
 		vars := pat.match(o, p.vars)
@@ -111,7 +113,8 @@ func (p *player) missing(pat pattern) error {
 	return fmt.Errorf("%s; nothing else of its kind came", text)
 }
 
-// checkAtMost returns an error if more than n outputs fit that no line has expected since the last input.
+// checkAtMost returns an error if more than n outputs match the pattern. It counts only the outputs since the last
+// input that no line has expected.
 func (p *player) checkAtMost(n int, pat pattern) error {
 	if err := pat.checkVariables(p.vars); err != nil {
 		return err

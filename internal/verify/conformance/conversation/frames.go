@@ -62,7 +62,7 @@ func decodeFrame(text string) (kind string, body map[string]any, err error) {
 
 var wordStart = regexp.MustCompile(`\B[A-Z]`)
 
-// enumPrefix returns what the names of an enumeration's values begin with, such as CALL_END_REASON_.
+// enumPrefix returns the common prefix of the names of an enumeration's values, such as CALL_END_REASON_.
 func enumPrefix(enum protoreflect.EnumDescriptor) string {
 	return strings.ToUpper(wordStart.ReplaceAllString(string(enum.Name()), "_$0")) + "_"
 }

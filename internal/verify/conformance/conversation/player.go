@@ -23,14 +23,14 @@ type player struct {
 	rules      rules
 
 	now     moment
-	mark    moment    // what the times of expectations count from
+	mark    moment    // the times of expectations are measured from this moment
 	outputs []*output // since the last input, without those that were expected
 	allowed []pattern
 
 	commands map[int]appCommand // by their numbers
 	sockets  map[int]socketState
-	socket   int // the one that the node's frames go to
-	request  int // the one that "respond" answers
+	socket   int // the socket that the node's frames go to
+	request  int // the HTTP request that "respond" answers
 
 	noPongs     bool
 	networkDown bool

@@ -8,7 +8,8 @@ import (
 // rules checks the frames of a client against the rules that hold in every conversation.
 type rules struct {
 	loggedIn map[int]bool // by socket
-	// said has what the client must never say differently, by topics such as "request 7".
+	// said has what the client has sent so far, by topics such as "request 7". The client must never send anything
+	// different about a topic.
 	said map[string]string
 }
 

@@ -20,7 +20,7 @@ type value interface {
 }
 
 type (
-	word   string // without quotes; it may be a number, a variable or a pattern
+	word   string // a text without quotes; it may be a number, a variable or a pattern
 	quoted string
 	object []field // a name may occur twice
 	list   []value
@@ -145,7 +145,7 @@ func (w word) build(vars variables) (any, error) {
 
 func (q quoted) build(variables) (any, error) { return string(q), nil }
 
-// build lets a later field replace an earlier field of the same name, but it merges objects.
+// build lets a later field replace an earlier field of the same name. If both fields are objects, it merges them.
 func (o object) build(vars variables) (any, error) {
 	data := map[string]any{}
 	for _, f := range o {
@@ -227,7 +227,7 @@ func (l list) match(data any, vars variables) bool {
 	return len(items) == 0
 }
 
-// isZero reports whether data means the same as an absent field. An empty object does not.
+// isZero reports whether data means the same as an absent field. An empty object is not the same as an absent field.
 func isZero(data any) bool {
 	if items, ok := data.([]any); ok {
 		return len(items) == 0

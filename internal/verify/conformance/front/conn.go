@@ -124,7 +124,7 @@ func (c *conn) write(op ws.OpCode, payload []byte, up bool) {
 	if up {
 		frame = ws.MaskFrame(frame)
 	}
-	_, _ = c.receiver(up).Write(ws.MustCompileFrame(frame)) // the pump that reads from it notices a broken connection
+	_, _ = c.receiver(up).Write(ws.MustCompileFrame(frame)) // if the connection is broken, its pump notices that
 }
 
 func (c *conn) cut() {

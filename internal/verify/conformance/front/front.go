@@ -170,14 +170,15 @@ func (f *Front) Cut() {
 	}
 }
 
-// Silence drops all further traffic of the current connections, including their end. New connections work.
+// Silence drops all further traffic of the current connections, including their closing. New connections work.
 func (f *Front) Silence() {
 	for _, c := range f.connections() {
 		c.silent.Store(true)
 	}
 }
 
-// End ends the current connections as a node does, with an Ending and a close frame. For the node they break.
+// End ends the current connections as a node does, with an Ending and a close frame. The node sees them as broken
+// connections.
 func (f *Front) End(code uint16) {
 	for _, c := range f.connections() {
 		c.end(code)

@@ -21,7 +21,7 @@ const (
 	loginInterval = 2 * time.Second // between the logins for a push
 )
 
-// An app is one client with what the runner knows by a ref.
+// An app is one client, together with its invitations and calls, which the runner names by refs.
 type app struct {
 	host     *host
 	name     string
@@ -31,7 +31,7 @@ type app struct {
 	changed  chan struct{} // receives a value when a state may have changed
 	logouts  atomic.Int64  // a logout stops the logins for an earlier push
 
-	// The observer takes this lock while the client is locked, so its holder must not call the client.
+	// The observer takes this lock while the client is locked, so code that holds this lock must not call the client.
 	connectionMu sync.Mutex
 	connection   string
 
@@ -91,7 +91,8 @@ func (a *app) work() {
 	}
 }
 
-// observe reports the events of the session. OnEvent is unfit for that, because it makes the client show offers.
+// observe reports the events of the session. It does not use OnEvent, because setting that callback makes the client
+// show offers.
 func (a *app) observe(o client.Observation) {
 	select {
 	case a.changed <- struct{}{}:
@@ -142,7 +143,7 @@ func (a *app) login(ctx context.Context) error {
 	return err
 }
 
-// logout ends the session, on this side alone if the node does not answer in time.
+// logout ends the session. If the node does not answer in time, it ends the session only in the client.
 func (a *app) logout(ctx context.Context) {
 	a.logouts.Add(1)
 	limited, cancel := context.WithTimeout(a.ctx, logoutTimeout)

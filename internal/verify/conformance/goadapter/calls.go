@@ -24,8 +24,8 @@ func (a *app) call(c command) {
 		}
 		return err
 	})
-	// Call returns only after the node's answer, but the next command may be about the call. So look it up. It does not
-	// exist yet while the SDK waits for an earlier hang-up.
+	// Call returns only after the node's answer, but the next command may be about the call. So look the call up without
+	// waiting for that answer. The call does not exist yet while the SDK waits for an earlier hang-up.
 	call := a.callWithoutRef()
 	for ; call == nil && !sent.over(); call = a.callWithoutRef() {
 		sent.next()
@@ -62,7 +62,7 @@ func (a *app) callWithoutRef() *client.Call {
 
 func (a *app) nameCall(call *client.Call, ref string) (string, bool) {
 	return a.giveRef(call, ref, func() (invitation.ID, string) {
-		state := call.State().String() // first, because the id is known from the state "ringing" on
+		state := call.State().String() // read before the id, which is known from the state "ringing" on
 		return call.ID(), state
 	})
 }

@@ -58,7 +58,7 @@ func (a *app) inviteGroup(c command) error {
 
 func (a *app) nameLocal(l *client.LocalInvitation, ref string) {
 	a.giveRef(l, ref, func() (invitation.ID, string) {
-		state := localStates[l.State()] // first, because the id is known from the state "ringing" on
+		state := localStates[l.State()] // read before the id, which is known from "ringing" on
 		return l.ID(), state
 	})
 }

@@ -33,7 +33,7 @@ var lacks = []string{
 	"repeated-queries",        // a query is repeated only on a new connection, or after UNAVAILABLE
 	"reports-after-welcome",   // the node has to ask for the reports that exceed its frame size
 	"crossing-waits-for-team", // it accepts a crossing invitation as soon as it has canceled the whole team's
-	"turned-away-by-device",   // an invitation that the client refuses during a call has the events of a refusal
+	"turned-away-by-device",   // a refusal by the client during a call has the events of any other refusal
 }
 
 func main() {

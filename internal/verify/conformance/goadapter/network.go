@@ -58,7 +58,7 @@ type socket struct {
 	commands chan command
 
 	mu     sync.Mutex
-	pings  [][]byte // the payloads, by the numbers of the frames, from 1
+	pings  [][]byte // the payloads, by the number of the Ping frame, from 1
 	closed bool     // by the runner
 }
 
@@ -117,7 +117,8 @@ func (l *socket) write(c command, upgrade *http.Request) error {
 	return nil
 }
 
-// pong returns the payload of the WebSocket pong that stands for a frame, and whether the frame is a Pong.
+// pong reports whether a frame is a Pong. If so, it also returns the payload of the WebSocket pong that replaces the
+// frame.
 func (l *socket) pong(text string) ([]byte, bool) {
 	var frame struct{ Pong *struct{ Number json.Number } }
 	if json.Unmarshal([]byte(text), &frame) != nil || frame.Pong == nil {

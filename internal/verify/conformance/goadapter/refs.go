@@ -15,8 +15,8 @@ type shownState struct {
 	shown string
 }
 
-// giveRef gives a ref to an invitation or a call, unless it has one. It returns the ref that it has now, and whether
-// that is new. read returns the current state; it is nil for a group.
+// giveRef gives a ref to an invitation or a call, unless it has one. It returns the ref, and whether the ref is new.
+// The function `read` returns the current state, and is nil for a group.
 func (a *app) giveRef(thing any, ref string, read func() (invitation.ID, string)) (string, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -93,8 +93,8 @@ func (a *app) listen(kind string) {
 	}
 }
 
-// act runs a command that answers or ends what a ref names. Only a wrong argument is an error, because the outcome
-// tells the rest.
+// act runs a command that answers or ends the invitation or call with the given ref. It returns an error only for a
+// wrong argument, because the outcome reports all other failures.
 func (a *app) act(c command) error {
 	thing := a.find(c.Ref)
 	return invalid(begin(a.ctx, func(ctx context.Context) error {

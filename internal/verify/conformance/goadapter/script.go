@@ -28,8 +28,8 @@ func playScripts(first command, next func() (command, bool)) {
 	}}}, nil, nil)
 }
 
-// playScript runs the commands from one reset up to the next, which it returns. Reading the input is not a wait that
-// lets the bubble's time pass.
+// playScript runs the commands from one reset up to the next reset, which it returns. The bubble's time does not
+// advance while playScript waits for input.
 func playScript(reset command, next func() (command, bool)) (command, bool) {
 	time.Sleep(time.Until(time.UnixMilli(1_800_000_000_000)))
 	ctx, cancel := context.WithCancel(context.Background())

@@ -3,8 +3,8 @@ package main
 import "context"
 
 // A task runs a method of the SDK that blocks until the node answers. The next command must not wait for that answer,
-// but it must not overtake the request either. So the task is the method's context, and notices when the method begins
-// to wait: that is when it asks for the context's Done channel.
+// but it must not run before the request is sent either. So the task serves as the method's context. When the method
+// calls Done on that context, the task knows that the method has begun to wait.
 type task struct {
 	context.Context
 	waits    chan struct{} // receives a value when the method waits

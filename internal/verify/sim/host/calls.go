@@ -6,7 +6,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// The host's duties of package call.
+// This file has the work that package call requires of its host.
 
 // CallEnvironment carries out the effects of calls. Like an [Environment], it must queue what it passes to a node.
 type CallEnvironment interface {
@@ -55,7 +55,7 @@ func (n *Node) AtCalls(d facts.Device, input func(*call.Home, *call.Step)) bool 
 	return h != nil
 }
 
-// stepWithCalls runs one input of a home that has calls afterwards, and carries out its effects.
+// stepWithCalls runs one input of a home, and carries out its effects. The home must have calls after that input.
 func (n *Node) stepWithCalls(h *Home, input func(*call.Step)) {
 	s := call.Step{Config: n.CallConfig, Home: h.Machine}
 	n.step(func(step *home.Step) {

@@ -56,7 +56,7 @@ type Machine interface {
 type Actor[M Machine, K comparable] struct {
 	Machine M
 	Key     K
-	Calls   *call.Home // of a home's device; nil: it has none
+	Calls   *call.Home // the calls of a home's device; nil: it has none
 	Dropped bool       // the machine is done, and the node has removed it
 	// Timer is reserved for an environment that sets a timer for each machine instead of calling [Node.Tick].
 	Timer invitation.Time
@@ -76,8 +76,8 @@ type Home = Actor[*home.Home, facts.Device]
 // Invitation is the actor of an invitation.
 type Invitation = Actor[*home.Invitation, invitation.ID]
 
-// Node is the machines of one process. Set the fields up to Directory before use. The explorer copies and compares
-// nodes by reflection, so a node holds only data.
+// Node holds the state machines of one process. Set the fields up to Directory before use. The explorer copies and
+// compares nodes by reflection, so a node holds only data.
 type Node struct {
 	Env       Environment
 	Observer  Observer // may be nil
@@ -210,7 +210,7 @@ func (n *Node) Receive(m *facts.Message) {
 	n.step(func(s *home.Step) { home.ReceiveWithoutHome(s, m) })
 }
 
-// DropInvitation removes an invitation that is not done, as if its state were lost.
+// DropInvitation removes an unfinished invitation, as if its state were lost.
 func (n *Node) DropInvitation(id invitation.ID) {
 	if v := n.Invitation(id); v != nil {
 		n.Invitations = drop(n.Invitations, v)
@@ -249,7 +249,7 @@ func (n *Node) update(selected func(deadline invitation.Time) bool) {
 	}
 }
 
-// AtHome gives a home one input, and drops the home if it is done then.
+// AtHome gives a home one input, and then drops the home if the home is done.
 func (n *Node) AtHome(h *Home, input func(*home.Step)) {
 	if h.Calls == nil {
 		n.step(input)
@@ -271,7 +271,7 @@ func (n *Node) afterHome(h *Home) {
 	}
 }
 
-// AtInvitation gives an invitation one input, and drops the invitation if it is done then.
+// AtInvitation gives an invitation one input, and then drops the invitation if the invitation is done.
 func (n *Node) AtInvitation(v *Invitation, input func(*home.Step)) {
 	n.step(input)
 	if v.Machine.Done() {

@@ -1,8 +1,7 @@
-// Package phone is a client without sockets, clocks or goroutines: one device with its invitations,
-// as package client runs it, for the explorer, the simulator and the scenarios. It runs the same machines
-// (invitation/device) and does the rest of a client's work: it sends requests, repeats those that
-// are unanswered, sends reports, repeats them when it reconnects, and remembers the final reports on
-// settled invitations.
+// Package phone is a client without sockets, clocks or goroutines, for the explorer, the simulator and the scenarios.
+// It models one device with its invitations. It runs the same state machines as package client (invitation/device) and
+// does the rest of a client's work: it sends requests, repeats those that are unanswered, sends reports, repeats them
+// when it reconnects, and remembers the final reports on settled invitations.
 //
 // A [Phone] is plain data. Not safe for concurrent use.
 package phone
@@ -39,7 +38,7 @@ func New(user invitation.User, name invitation.Device) *Phone {
 	return &Phone{User: user, Device: name}
 }
 
-// pending is a call that is unanswered.
+// pending is a request that the node has not answered yet.
 type pending struct {
 	call invitation.Call
 	key  string // send: the key of its line
@@ -53,13 +52,13 @@ type Line struct {
 	Until invitation.Time // when its state times out; 0 if unknown
 	Reply string          // what the callee's application responded
 	Lost  bool            // another user of its group has answered
-	// Overdue is set if the phone has slept for longer than the time for a response.
+	// Overdue is set if the phone has slept for longer than the invitation's no-response time.
 	Overdue bool
 	Local   *device.Local
 	Remote  *device.Remote
 }
 
-// NewLine returns an outgoing invitation that is not sent yet; the call needs Key and Callee.
+// NewLine returns an outgoing invitation that is not sent yet. The request must have Key and Callee set.
 func NewLine(call invitation.Call) *Line {
 	return &Line{Key: call.Key, Send: call, Local: new(device.Local)}
 }
@@ -90,13 +89,12 @@ type Output struct {
 // Lines returns the invitations that the phone keeps. The caller must not change them.
 func (p *Phone) Lines() []*Line { return p.lines }
 
-// Awaits reports whether a call about an invitation is unanswered.
+// Awaits reports whether the phone still waits for the node's answer to the given request about invitation id.
 func (p *Phone) Awaits(request invitation.Request, id invitation.ID) bool {
 	return slices.ContainsFunc(p.calls, func(c pending) bool { return c.call.Request == request && c.call.ID == id })
 }
 
-// Line returns the invitation with an id, or with a send key while it has none; nil if there is
-// none.
+// Line returns the invitation with this id on the given side, or nil if there is none.
 func (p *Phone) Line(id invitation.ID, side invitation.Side) *Line {
 	for _, l := range p.lines {
 		if l.ID == id && (l.Local != nil) == (side == invitation.Caller) {
@@ -134,8 +132,8 @@ func (p *Phone) Login(conn uint64) *invitation.Login {
 // Lose loses the connection.
 func (p *Phone) Lose() { p.Conn = 0 }
 
-// Repeat returns the unanswered requests, to be sent again, without the sends of invitations that have ended, because
-// those sends would ring again.
+// Repeat returns the unanswered requests that must be sent again. It leaves out the sends of invitations that have
+// ended, because those sends would make the callee's phones ring again.
 func (p *Phone) Repeat() []invitation.Up {
 	p.calls = slices.DeleteFunc(slices.Clone(p.calls), func(c pending) bool {
 		l := p.Keyed(c.key)
@@ -149,7 +147,7 @@ func (p *Phone) Repeat() []invitation.Up {
 	return ups
 }
 
-// GiveUp forgets everything: the phone was away for longer than the linger.
+// GiveUp forgets everything. Call it when the phone was away for longer than the linger.
 func (p *Phone) GiveUp() Output {
 	var out Output
 	p.calls = nil
@@ -173,7 +171,7 @@ func (p *Phone) Logout() Output {
 	return Output{Ups: []invitation.Up{{Logout: true}}}
 }
 
-// Send sends an invitation; the call needs Key and Callee.
+// Send sends an invitation. The request must have Key and Callee set.
 func (p *Phone) Send(call invitation.Call) (Output, invitation.CallError) {
 	return p.send(NewLine(call))
 }
@@ -371,7 +369,7 @@ func (p *Phone) applyOutput(l *Line, m device.Output, out *Output) {
 }
 
 // cancelOthers cancels the other invitations of a group after one was confirmed. A phone never confirms an invitation
-// that it has canceled, so it confirms at most one.
+// that it has canceled, so it confirms at most one invitation of the group.
 func (p *Phone) cancelOthers(l *Line, out *Output) {
 	for _, o := range slices.Clone(p.lines) {
 		if o.Local == nil || o == l || o.Send.Group != l.Send.Group || o.Lost {

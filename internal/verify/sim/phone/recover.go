@@ -6,7 +6,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The recovery of a server that has lost its state.
+// This file has what a phone does to help a server recover its lost state.
 
 // remaining returns the time until the state times out, or 0 if unknown.
 func (l *Line) remaining(now invitation.Time) time.Duration {
@@ -45,7 +45,8 @@ func (p *Phone) sendReports(out *Output) {
 	}
 }
 
-// Report sends the current reports on the invitations of these words, for which the Login had no room.
+// Report sends the reports for which the Login had no room. It takes only the invitations from words, and reports their
+// current state.
 func (p *Phone) Report(words []invitation.Word) Output {
 	var out Output
 	for _, w := range words {

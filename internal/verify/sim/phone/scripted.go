@@ -7,12 +7,12 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// auditAfter is how long after a welcome a phone queries the live invitations without a notice.
+// auditAfter is how long after a Welcome a phone queries those live invitations for which it has received no notice.
 const auditAfter = 2 * time.Second
 
 // Scripted is a [Phone] for scripts. It can make requests that break the rules, and has three duties of a client that
 // the explorer and the simulator leave out: it queries invitations that get no notice after a resume, forgets ended
-// ones after the linger, and acknowledges the end of those that an earlier process sent.
+// invitations after the linger, and acknowledges the outcome of invitations that an earlier process sent.
 //
 // The host sets Now before each input, and calls Tick at the Deadline.
 type Scripted struct {
@@ -37,7 +37,7 @@ func (p *Scripted) Restarted() *Scripted {
 }
 
 // SendLine sends an outgoing invitation in any state. Without a session the invitation fails as NOT_LOGGED_IN. If
-// another line has its key, only the request is sent, and the answer goes to that line.
+// another Line has the same key, only the request is sent, and the answer goes to that line.
 func (p *Scripted) SendLine(l *Line) (Output, invitation.CallError) {
 	if p.Conn == 0 && (p.Stamp == 0 || p.Over) {
 		var out Output
@@ -52,8 +52,8 @@ func (p *Scripted) SendLine(l *Line) (Output, invitation.CallError) {
 	return p.send(l)
 }
 
-// Request makes a request without asking the invitation's machine. A call with a request id repeats that request, even
-// after its answer.
+// Request makes a request without asking the invitation's machine. If the argument has a request id, the request with
+// that id is repeated, even if it was already answered.
 func (p *Scripted) Request(call invitation.Call) Output {
 	if call.RequestID == 0 {
 		p.requests++
@@ -65,7 +65,7 @@ func (p *Scripted) Request(call invitation.Call) Output {
 	return Output{Ups: []invitation.Up{{Call: &call}}}
 }
 
-// Restore brings back a line that the phone dropped when its send was rejected, for a repetition of that request.
+// Restore brings back a Line that the phone dropped when its send was rejected, so that a script can repeat that send.
 func (p *Scripted) Restore(l *Line) {
 	if p.Keyed(l.Key) != nil {
 		return
@@ -107,7 +107,8 @@ func (p *Scripted) endSession(out *Output) {
 	}
 }
 
-// endsUnknownSend reports whether n is the unsettled end of an invitation that an earlier process sent.
+// endsUnknownSend reports whether n has the outcome of an invitation that an earlier process sent and that is not
+// settled yet.
 func (p *Scripted) endsUnknownSend(n *invitation.Notice) bool {
 	_, reported := p.finalReport(n.ID, invitation.Caller)
 	return n.Side == invitation.Caller && n.Local.Terminal() && !n.Settled && !reported &&

@@ -8,8 +8,8 @@ import (
 )
 
 // Wake handles a sleep in which the phone lost its connection and Now did not advance. gap is how much further the wall
-// clock has advanced. As in package client, offers that have expired end immediately, a send without an answer may be
-// overdue, and everything ends after the linger.
+// clock has advanced than Now. As in package client, offers that have expired end immediately, a send without an answer
+// may be overdue, and everything ends after the linger.
 func (p *Phone) Wake(gap time.Duration) Output {
 	var out Output
 	for _, l := range slices.Clone(p.lines) {

@@ -76,7 +76,7 @@ func (c *Cluster) Kill(u invitation.User) {
 	c.membersChanged()
 }
 
-// Drop loses the state of one invitation.
+// Drop discards the state of one invitation, as if it were lost.
 func (c *Cluster) Drop(id invitation.ID) {
 	for _, n := range c.nodes {
 		n.DropInvitation(id)

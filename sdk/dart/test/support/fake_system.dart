@@ -2,7 +2,7 @@ import 'dart:async';
 
 import 'package:ringfleet/ringfleet.dart';
 
-/// A call screen that throws a [StateError] for each report that the systems reject.
+/// A call screen that throws a [StateError] for each report that iOS or Android would reject.
 ///
 /// Like the plugins, it answers asynchronously and repeats the reports of the app as actions.
 final class FakeSystem implements SystemCalls {
@@ -19,7 +19,7 @@ final class FakeSystem implements SystemCalls {
   void voipPush(String uuid, Map<String, String> push) =>
       _act(SystemActionKind.shown, screen[uuid] ??= SystemCall(uuid, push: push));
 
-  /// The user answers. The action is [lost] while the app starts.
+  /// The user answers. Set [lost] to drop the action, as happens while the app starts.
   void answer(String uuid, {bool lost = false}) {
     final call = screen[uuid] = SystemCall(uuid, push: screen[uuid]!.push, answered: true);
     if (!lost) _act(SystemActionKind.answer, call);

@@ -1,4 +1,4 @@
-/** The fake clock and the fake network of scripted clients. The runner moves the one and plays the other. */
+/** The fake clock and the fake network of scripted clients. The runner moves the clock and plays the network. */
 
 import type { Socket, SocketConstructor } from "../../src/index.js";
 import { emit } from "./lines.js";

@@ -19,7 +19,8 @@ enum TestNode {
         "\(name)-\(UInt32.random(in: 0 ... .max))"
     }
 
-    /// A shell stops the node when the tests' process exits, because that closes the shell's input.
+    /// The node runs under a shell, which stops the node when the shell's input closes. That happens when the test
+    /// process exits.
     private static func start(_ flags: [String]) throws -> URL {
         guard let binary = ProcessInfo.processInfo.environment["TEST_NODE"] else {
             throw TestFailure(description: "set TEST_NODE to the binary of a node, or run make swift")

@@ -18,7 +18,7 @@ import org.junit.Assert.assertSame
 import org.junit.Assert.assertTrue
 import org.junit.Test
 
-/** What is special to Kotlin and Java. The conformance suite checks the protocol. */
+/** These tests cover only what is special to Kotlin and Java. The conformance suite checks the protocol. */
 class ClientTest {
     private val world = FakeWorld()
     private val scope = CoroutineScope(world.asCoroutineDispatcher())

@@ -17,7 +17,7 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
     var awake = false
         private set
 
-    /** Delivers a push. One with a high priority must leave something on the screen before its handler returns. */
+    /** Delivers a push. A push with a high priority must leave something on the screen before its handler returns. */
     fun push(coordinator: CallCoordinator, push: Push, mustShow: Boolean = true) {
         handlingPush = true
         shownInPush = false

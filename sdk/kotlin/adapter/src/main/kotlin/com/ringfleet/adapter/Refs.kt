@@ -38,7 +38,7 @@ class Refs(private val output: Output, private val scope: CoroutineScope) {
         scope.launch {
             val outcome = group.ended()
             val decisive = group.accepted ?: group.invitations.last { it.outcome == outcome }
-            // Listeners run in order, so this one follows the events of the members.
+            // Listeners run in order, so this listener runs after the events of the members.
             decisive.changes.subscribe { emitOutcome(ref, decisive, outcome) }
         }
     }

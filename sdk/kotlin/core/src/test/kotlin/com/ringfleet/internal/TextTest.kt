@@ -6,7 +6,10 @@ import org.junit.Assert.assertNotNull
 import org.junit.Assert.assertNull
 import org.junit.Test
 
-/** The SDK reads and writes these formats itself, because Android 7 lacks the classes or has different ones. */
+/**
+ * The SDK reads and writes these formats itself, because Android 7 lacks the classes for them, or has classes that
+ * behave differently.
+ */
 class TextTest {
     @Test
     fun `JSON keeps every character`() {
