@@ -25,7 +25,7 @@ type app struct {
 	incoming map[invitation.ID]*object
 }
 
-// An object is an invitation as an application holds it, also after the phone has dropped the line.
+// An object is an invitation as an application holds it, even after the phone has forgotten the invitation.
 type object struct {
 	name   string
 	line   *phone.Line
@@ -151,7 +151,7 @@ func (p *app) handle(out phone.Output, cause *invitation.Notice) {
 	}
 }
 
-// object returns the invitation of an event. The first event of an incoming one makes its object.
+// object returns the invitation of an event. For an incoming invitation, the first event creates the object.
 func (p *app) object(e *phone.Event) (*object, invitation.ID) {
 	if e.Side == invitation.Caller {
 		return p.keyed[e.Key], invitation.NewID(p.User, p.Device, e.Key)

@@ -7,8 +7,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestOlder: a delay reduces the remaining time, which does not become 0, because that means unknown. Shared values are
-// not changed.
+// TestOlder: a delay reduces the remaining time, but never to 0, because 0 means unknown. Shared values are not
+// changed.
 func TestOlder(t *testing.T) {
 	for _, tt := range []struct{ remaining, by, want time.Duration }{
 		{0, time.Second, 0},

@@ -162,7 +162,7 @@ func TestEnds(t *testing.T) {
 			t.Errorf("a bad row: %+v", row)
 		}
 		seen[row.Name] = true
-		// The device of a replaced connection has a newer one.
+		// REPLACED is the exception, because the device already has a newer connection.
 		if want := row.End < 4500 && row.End != invitation.EndReplaced; row.End < 4000 || row.End > 4999 ||
 			row.End.Reconnect() != want {
 			t.Errorf("%s (%d) reconnects: %v", row.Name, row.End, row.End.Reconnect())

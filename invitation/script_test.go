@@ -292,7 +292,7 @@ func (w *world) play(commands []string) []string {
 	return w.lines[from:]
 }
 
-// checkAgreement makes the judge compare the two sides of an invitation. No script has an excuse.
+// checkAgreement makes the judge compare the two sides of an invitation. Nothing in a script excuses a disagreement.
 func (w *world) checkAgreement(id invitation.ID) {
 	for _, caller := range w.sent[id] {
 		if v := judge.CheckAgreement(caller, w.shown[id], judge.Excuse{}); v != nil {

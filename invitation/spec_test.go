@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// A sentence is one rule of docs/spec.md, in short, and what tests it: a script played by a world, or
-// another test by its name.
+// A sentence is one rule of docs/spec.md in short form, together with its test. The test is either a script that a
+// world plays, or the name of another test.
 type sentence struct {
 	section string
 	says    string
@@ -19,7 +19,7 @@ type sentence struct {
 	never  []string // what no line contains
 
 	by string // names of tests and scenarios of the packages under invitation, and of internal/verify/sim
-	in string // the package that tests it, where no machine of these can, and how
+	in string // if these machines cannot test it: the package that does, and how
 }
 
 // ringing is how most scripts begin: bob's phone rings.

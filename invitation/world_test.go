@@ -28,7 +28,7 @@ type world struct {
 	queue   []delivery
 	held    []delivery
 	filters []filter
-	names   map[invitation.ID]string // how the script calls an invitation
+	names   map[invitation.ID]string // the script's name for each invitation
 	callers map[invitation.ID]*app
 	sent    map[invitation.ID][]*judge.Record // several if a send key is used again
 	shown   map[invitation.ID][]*judge.Record // of every process that was shown it
@@ -69,8 +69,9 @@ func (w *world) start() {
 	})
 }
 
-// nameOf returns the names of a message between nodes for filters. A message from a home has the name of its user and
-// of the event. A message from an invitation or the directory has the name of its receiver.
+// nameOf returns the two labels by which filters match a message between nodes. For a message from a home they are the
+// user and the event, such as "ACCEPT". For a message from an invitation or the directory they are "invitation" and "to
+// <user>".
 func nameOf(m *facts.Message) (who, what string) {
 	switch {
 	case m.Sync == nil:

@@ -71,8 +71,8 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestRealBackEnds: every 2xx status can allow a call, and a denial is honored in any form and with any status. Only an
-// error that is not a refusal can be overruled by gateway.Config.AllowUndecided.
+// TestRealBackEnds: every 2xx status can allow a call, and a denial is honored in any form and with any status. The
+// setting gateway.Config.AllowUndecided overrules errors, but never a denial.
 func TestRealBackEnds(t *testing.T) {
 	const yes, no, undecided = "yes", "no", "undecided"
 	for _, c := range []struct {
@@ -147,7 +147,7 @@ func TestNoAnswer(t *testing.T) {
 	}
 }
 
-// TestAnswersAreCached for their max-age, up to the limit.
+// TestAnswersAreCached: an answer is cached for its max-age, up to the limit.
 func TestAnswersAreCached(t *testing.T) {
 	for header, want := range map[string]int32{
 		"": 3, "max-age=60": 1, "private, Max-Age=\"60\"": 1, "max-age=0": 3, "max-age=60, no-store": 3, "max-age=soon": 3,

@@ -57,7 +57,8 @@ func benchmarkRows(b *testing.B, newDatabase func() database) {
 	}
 }
 
-// filled returns a store with this many registrations, two for each user, and as many records, 100 for each user.
+// filled returns a store with the given number of registrations, two per user, and the same number of history records,
+// 100 per user.
 func filled(b *testing.B, d database, rows int) *store.Store {
 	s := d.open(b)
 	must(b, s.Check(b.Context()))

@@ -181,7 +181,7 @@ func testErase(t *testing.T, d database) {
 	must(t, err)
 	same(t, "erased", erased, store.Erased{Records: 1_002, Registrations: 1})
 
-	// These were still queued on some node.
+	// These events arrive late, because they were still queued on some node.
 	add(t, s, events[0], events[2], callEnded(events[0], 3, false))
 	must(t, s.PutDoNotDisturb(ctx, changes))
 	for _, table := range []string{"history", "registrations", "do_not_disturb"} {

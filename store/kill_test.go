@@ -16,8 +16,8 @@ import (
 	"github.com/ringfleet/ringfleet/store"
 )
 
-// register registers new users from several goroutines, and passes each to acknowledged. It returns when each
-// goroutine has had an error.
+// register registers new users from several goroutines, and calls the function `acknowledged` for each stored
+// registration. It returns when each goroutine has had an error.
 func register(ctx context.Context, s *store.Store, prefix string, acknowledged func(user string)) {
 	var running sync.WaitGroup
 	for writer := range 4 {

@@ -60,7 +60,7 @@ func refuses(t *testing.T, s *store.Store, want error) {
 	}
 }
 
-// refusesUntouched is refuses for a new store. An SQLite file must have the same bytes afterwards.
+// refusesUntouched is like refuses, but opens a new store. An SQLite file must have the same bytes afterwards.
 func refusesUntouched(t *testing.T, d database, want error) {
 	t.Helper()
 	before, _ := os.ReadFile(d.location) // fails for PostgreSQL

@@ -105,7 +105,8 @@ func testLateResults(t *testing.T, d database) {
 	}
 }
 
-// equalRegistrations compares all fields. A registration prints only its id, so same would not show the difference.
+// equalRegistrations compares all fields. A registration prints only its id, so the helper `same` would not show the
+// difference.
 func equalRegistrations(a, b push.Registration) bool {
 	type fields push.Registration
 	return fmt.Sprintf("%+v", fields(a)) == fmt.Sprintf("%+v", fields(b))

@@ -203,8 +203,8 @@ type device struct {
 
 var callID = invitation.NewID("alice", "phone", "key")
 
-// online connects a device. Its leg belongs to a call from alice. The callee is bob, unless the device's user is a
-// third user, who is then the callee.
+// online connects a device. Alice's leg is the caller's side of a call to bob. Any other user's leg is the callee's
+// side of that call.
 func (c *cluster) online(user invitation.User, name invitation.Device, node int) *device {
 	d := &device{Device: facts.Device{User: user, Name: name}, cluster: c}
 	c.devices = append(c.devices, d)

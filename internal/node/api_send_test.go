@@ -112,7 +112,7 @@ func TestAPISends(t *testing.T) {
 	})
 }
 
-// TestAPICancels cancels invitations that were sent through the API.
+// TestAPICancels: CancelInvitation cancels only invitations that were sent through the API.
 func TestAPICancels(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{Policy: session.Multi})
@@ -306,8 +306,8 @@ func TestAPITakesUUIDs(t *testing.T) {
 	})
 }
 
-// TestAPIHasCallUUIDs: each invitation in a response has its call_uuid, and the error for a request with that field
-// says why the request fails.
+// TestAPIHasCallUUIDs: each invitation in a response has its call_uuid, and a request that uses a call_uuid as an id
+// gets an error that explains the mistake.
 func TestAPIHasCallUUIDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})

@@ -98,8 +98,7 @@ func TestGroup(t *testing.T) {
 }
 
 // TestGroupOverWebSockets: a team is called, and two answer at the same moment, again and again. Each time one has the
-// call, and the others stop ringing at once. For a team of 1,000, only the limit on the size of a group has to be
-// raised.
+// call, and the others stop ringing at once. For a team of 1,000, only MaxOutgoing has to be raised.
 func TestGroupOverWebSockets(t *testing.T) {
 	often, large := ringfleet.Config{}, ringfleet.Config{}
 	often.Gateway.FrameBurst, often.Session.SendBurst = 1e6, 1e6 // enough for all calls, however fast the machine is
@@ -227,8 +226,8 @@ func TestOpenGroup(t *testing.T) {
 	})
 }
 
-// TestGroupOverBound: a user may have two calls at once. The error of a larger group names the callees that are not
-// called, and the others ring.
+// TestGroupOverBound: the limit is two calls at once per user. For a larger group the error names the callees that are
+// not called, and the other callees' phones ring.
 func TestGroupOverBound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := ringfleet.Config{}
@@ -248,7 +247,8 @@ func TestGroupOverBound(t *testing.T) {
 	})
 }
 
-// TestOpenGroupGoesOn: an open group takes another callee after all have answered, if one of them has accepted.
+// TestOpenGroupGoesOn: an open group takes another callee after all its callees have answered, provided that at least
+// one has accepted.
 func TestOpenGroupGoesOn(t *testing.T) {
 	for _, accepts := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {

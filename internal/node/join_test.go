@@ -30,7 +30,7 @@ func onSockets(t *testing.T, name string, change func(*ringfleet.ClusterConfig))
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
-		_ = node.Shutdown(ctx) // one that has not joined may be late
+		_ = node.Shutdown(ctx) // a node that has not joined may stop late
 	})
 	return node
 }
@@ -88,7 +88,7 @@ func TestNodeThatDoesNotBelong(t *testing.T) {
 			func(c *ringfleet.ClusterConfig) { c.GossipKeys = keys(2) }, "gossip keys",
 			func(n *ringfleet.Node) error { return n.SetGossipKeys(keys(1)) }, "a b",
 		},
-		"the new key alone": { // the members understand it, and answer with the old one
+		"the new key alone": { // the members can read it, but answer with the old key
 			func(c *ringfleet.ClusterConfig) { c.GossipKeys = keys(3) }, "gossip keys", (*ringfleet.Node).AcceptMembers, "b",
 		},
 		"no keys": {func(c *ringfleet.ClusterConfig) {

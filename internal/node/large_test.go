@@ -88,8 +88,8 @@ func (h *helpline) rings(r *client.RemoteInvitation) {
 	h.callees = append(h.callees, r)
 }
 
-// newHelpline makes so many calls ring: to the helpline, or from it. Its next connection goes to the other of two
-// nodes.
+// newHelpline makes the given number of calls ring, either to the helpline or from it. There are two nodes, and the
+// helpline's next connection goes to the other node.
 func newHelpline(t *testing.T, calls int, outgoing, json bool) *helpline {
 	b := &loadBalancer{}
 	h := &helpline{balancer: b}
@@ -170,8 +170,8 @@ func TestMoreCallsThanALoginHolds(t *testing.T) {
 	}
 }
 
-// TestRecoveryOfManyCalls: a caller's node is lost with six times as many calls as the send rate allows at once. Those
-// that ring can be accepted at once, and those that wait ring when their callees log in.
+// TestRecoveryOfManyCalls: a caller's node is lost with six times as many calls as the send rate allows at once. The
+// calls that were ringing can be accepted at once, and the waiting calls ring when their callees log in.
 func TestRecoveryOfManyCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const ringing, waiting = 90, 30

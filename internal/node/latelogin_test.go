@@ -14,8 +14,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// lateLoginDelay is how long the login on a [laggingConn] takes: longer than the client waits, shorter than the node
-// does.
+// lateLoginDelay is how long the login on a [laggingConn] takes. It is longer than the client's timeout, and shorter
+// than the node's timeout.
 const lateLoginDelay = 6 * time.Second
 
 // laggingConn is a client's connection whose WebSocket upgrade is quick and whose login is slow.
@@ -42,8 +42,8 @@ func (c *laggingConn) Close() error {
 	return c.Conn.Close()
 }
 
-// TestLateLogin: a client gives up a login, and logs in on a new connection. Then the first login arrives. It ends
-// neither the new connection nor the call that was made on it.
+// TestLateLogin: a client gives up a login, and logs in on a new connection. Then the first login arrives. That late
+// login ends neither the new connection nor the call that was made on the new connection.
 func TestLateLogin(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
@@ -124,8 +124,8 @@ func lateLogin(t *testing.T, nodes int, resume, halfOpen bool) {
 	}
 }
 
-// TestSlowLoginOfAnotherDevice: between two devices with policy single the later login wins, even if its connection is
-// the older one.
+// TestSlowLoginOfAnotherDevice: under the policy single, the later of two devices' logins wins, even if its connection
+// was opened first.
 func TestSlowLoginOfAnotherDevice(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

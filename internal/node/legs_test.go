@@ -47,7 +47,7 @@ func (d *rawLeg) talk() *invitation.Talk {
 	}
 }
 
-// wantCall checks that the devices see each other, that a message arrives, and that a hang-up does.
+// wantCall checks that the devices see each other, that a message arrives, and that a hang-up arrives.
 func wantCall(t *testing.T, caller, callee *rawLeg) {
 	t.Helper()
 	for _, d := range []*rawLeg{caller, callee} {
@@ -80,7 +80,8 @@ func TestLegsOnDifferentNodes(t *testing.T) {
 	})
 }
 
-// TestOlderMembersGetNoCallMessages: node a takes b and c for older members, which have most of the directory.
+// TestOlderMembersGetNoCallMessages: node a believes that b and c are older members. These two nodes have most of the
+// directory.
 func TestOlderMembersGetNoCallMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := peers.NewNetwork(peers.NetworkOptions{Fault: func(_, _ string, envelope []byte) peers.Fate {

@@ -165,8 +165,8 @@ func TestCallerAloneCannotAccept(t *testing.T) {
 	}
 }
 
-// TestCallerCannotHideAnAccept: the caller confirms, and moves to another node without its call before the callee has
-// reported. The back end still learns that the call was accepted.
+// TestCallerCannotHideAnAccept: the caller confirms, and then moves to another node before the callee has reported.
+// There it does not mention its call. The back end still learns that the call was accepted.
 func TestCallerCannotHideAnAccept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, b := newFleet(t, peers.NetworkOptions{}), &backEnd{}
@@ -196,8 +196,8 @@ func TestCallerCannotHideAnAccept(t *testing.T) {
 	})
 }
 
-// TestCalleeCannotCancel: the callee's device reports an end or a time that nobody has told it. The call expires on
-// time.
+// TestCalleeCannotCancel: the callee's device reports an outcome or a remaining time that no node has sent to it. The
+// call expires on time.
 func TestCalleeCannotCancel(t *testing.T) {
 	for name, w := range map[string]invitation.Word{
 		"canceled":      {Kind: invitation.WordDone, Remote: invitation.RemoteCanceled},
@@ -228,7 +228,7 @@ func TestCalleeCannotCancel(t *testing.T) {
 	}
 }
 
-// disguises are the ways in which a new send can look like one that was made before.
+// disguises are the ways in which a new send can look like the repetition of an earlier send.
 var disguises = map[string]func(eve *liar, key string, to invitation.User){
 	"unanswered": func(eve *liar, key string, to invitation.User) { eve.send(key, to, &invitation.Resumed{}) },
 	"sent": func(eve *liar, key string, to invitation.User) {
@@ -243,8 +243,8 @@ var disguises = map[string]func(eve *liar, key string, to invitation.User){
 	},
 }
 
-// TestResumedSendsCount: of 50 new sends in disguise only as many ring as the send rate allows, and only these cause
-// events.
+// TestResumedSendsCount: a device makes 50 new sends that are disguised as repetitions. Only as many ring as the send
+// rate allows, and only these cause events.
 func TestResumedSendsCount(t *testing.T) {
 	for name, send := range disguises {
 		t.Run(name, func(t *testing.T) {

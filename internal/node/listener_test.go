@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// TestListenerAfterLogin: two calls wait, and one is canceled before bob's app sets its handler. The other rings at
-// once, and only then its caller is told.
+// TestListenerAfterLogin: two calls wait, and one is canceled before bob's app sets its handler. The other call rings
+// as soon as the handler is set, and only then is its caller told that it rings.
 func TestListenerAfterLogin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := start(t, ringfleet.Config{})

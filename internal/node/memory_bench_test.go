@@ -19,10 +19,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// BenchmarkRinging measures the memory of invitations that ring, each with a session of its caller and
-// one of its callee and both their SDK clients, in process. Run it with -benchtime 1x; RINGING sets how
-// many ring, by default 100,000. B/ringing is the live heap per invitation, node-B/ringing the node's part of it,
-// and rss-B/ringing the growth of the process.
+// BenchmarkRinging measures the memory of ringing invitations. Each invitation has a session and an in-process SDK
+// client for its caller, and the same for its callee. Run it with -benchtime 1x; RINGING sets how many ring, by default
+// 100,000. B/ringing is the live heap per invitation, node-B/ringing the node's part of it, and rss-B/ringing the
+// growth of the process.
 func BenchmarkRinging(b *testing.B) {
 	count := 100_000
 	if n, err := strconv.Atoi(os.Getenv("RINGING")); err == nil {
@@ -105,7 +105,7 @@ func BenchmarkTalking(b *testing.B) {
 	}
 }
 
-// startTalking logs in the caller and the callee of call i, whom it stores in pair, and lets them begin to talk.
+// startTalking logs in the caller and the callee of call i, stores their clients in pair, and lets them begin to talk.
 func startTalking(ctx context.Context, node client.Carrier, i int, pair []*client.Client) (err error) {
 	rings := make(chan *client.Call, 1)
 	for side, name := range []string{"caller", "callee"} {

@@ -103,8 +103,8 @@ type million struct {
 	odd     atomic.Int64 // events that should not have come
 }
 
-// heard is every callee's OnEvent. A client is shown an invitation before its report starts the ringing time. So the
-// time from there to the end is at least the expiry, plus the lateness of the invitation's timer.
+// heard is every callee's OnEvent. A client is shown an invitation before its report starts the expiry timer. So the
+// time from then until the outcome is at least the expiry, and any excess includes the lateness of that timer.
 func (m *million) heard(ev client.Event) {
 	if ev.Remote == nil {
 		return
@@ -169,7 +169,7 @@ func (m *million) await(n *atomic.Int64, most time.Duration) {
 	}
 }
 
-// probe asks the node something every 10 ms, on time, and prints how long the longest answer took.
+// probe sends a request to the node every 10 ms, on schedule, and prints how long the slowest answer took.
 func (m *million) probe(ctx context.Context) {
 	c := m.dial("probe", nil)
 	var took durations
@@ -267,7 +267,7 @@ func (d *durations) String() string {
 	return fmt.Sprintf("p50 %.2f ms, p99 %.2f ms, p99.9 %.2f ms, most %.2f ms", at(0.5), at(0.99), at(0.999), at(1))
 }
 
-// every calls f at an interval until ctx is done. It makes a late call rather than skipping it.
+// every calls f at an interval until ctx is done. If it falls behind, it calls f late instead of skipping the call.
 func every(ctx context.Context, interval time.Duration, f func(due time.Time)) {
 	for due := time.Now(); ctx.Err() == nil; due = due.Add(interval) {
 		<-time.After(time.Until(due))

@@ -17,8 +17,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
 
-// missedCalls returns the reasons of the calls that a device has missed, with their callers, sorted, because some end
-// within a millisecond.
+// missedCalls returns the reasons of the calls that a device has missed, with their callers. It sorts the list, because
+// some calls end within the same millisecond.
 func missedCalls(t *testing.T, device *client.Client) (list []string) {
 	t.Helper()
 	calls, err := device.MissedCalls(t.Context())
@@ -238,8 +238,8 @@ func TestUnansweredCalls(t *testing.T) {
 	}
 }
 
-// TestMissedCallsAfterLoss: of three nodes any one is lost. Bob's phone, connected to another one, asks at once, and is
-// told of all calls.
+// TestMissedCallsAfterLoss: any one of three nodes is lost. Bob's phone, which is connected to another node,
+// immediately asks for its missed calls, and gets all of them.
 func TestMissedCallsAfterLoss(t *testing.T) {
 	for _, lost := range []string{"b", "c"} {
 		inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {

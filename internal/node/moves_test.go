@@ -37,7 +37,7 @@ type fleet struct {
 	drain   time.Duration // the time over which a stopping node disconnects its clients
 	logins  int           // the limit of each node per second; 0: the default
 	events  events.Config
-	gossips map[string]string  // the gossip address of each node that was started last under a name
+	gossips map[string]string  // by node name, the gossip address of its latest start
 	lines   map[string][]*line // the clients' connections to each node
 
 	mayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error) // nil: everybody may
@@ -93,7 +93,7 @@ func newFleet(t testing.TB, options peers.NetworkOptions) *fleet {
 	}
 }
 
-// newGossip returns a network for gossip in a bubble, which cannot end before the last probe has timed out.
+// newGossip returns a network for gossip in a bubble. The bubble cannot end before the last probe has timed out.
 func newGossip(t testing.TB) *membership.Network {
 	t.Cleanup(func() { time.Sleep(10 * time.Second) }) // in the bubble
 	return membership.NewNetwork()
@@ -208,7 +208,7 @@ func (f *fleet) kill(name string) {
 	}
 }
 
-// cut drops a node's messages to the others, theirs to it, or both.
+// cut drops the messages from a node to the others, or from the others to that node, or both.
 func (f *fleet) cut(name string, from, to bool) {
 	at := f.gossips[name]
 	for other, address := range f.gossips {
@@ -239,7 +239,7 @@ type calls struct {
 	t       testing.TB
 	clients []*client.Client
 	done    atomic.Int64
-	cuts    bool         // nodes are cut off for longer than there is to confirm an accept
+	cuts    bool         // nodes are cut off for longer than the accept window
 	late    atomic.Int64 // accepts that were not confirmed in time
 	ids     sync.Map     // of the calls that were accepted
 	stop    chan struct{}

@@ -95,8 +95,8 @@ func TestProxiesSeeWhoIsNotReady(t *testing.T) {
 	})
 }
 
-// TestOnlyDirectPagesGetAnEnding: a page that has chosen a drained node itself is upgraded, because it can read only an
-// Ending. A proxy is recognized by its headers, or by its port in Host.
+// TestOnlyDirectPagesGetAnEnding: if a page connects directly to a drained node, the node accepts the upgrade, because
+// a page can read an Ending but not an HTTP status. The node recognizes a proxy by its headers, or by its port in Host.
 func TestOnlyDirectPagesGetAnEnding(t *testing.T) {
 	t.Parallel()
 	n := start(t, ringfleet.Config{})

@@ -53,7 +53,7 @@ func TestBusyElsewhere(t *testing.T) {
 		}
 		unavailable := 0
 		for _, c := range clients {
-			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond) // less than what it is told to wait
+			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond) // less than the retry delay
 			err := c.NewLocalInvitation("nobody").Send(ctx)
 			cancel()
 			switch {

@@ -63,8 +63,9 @@ func TestPresence(t *testing.T) {
 	}
 }
 
-// TestPresenceInACluster queries users of three nodes by one of them. While one node does not answer, the result comes
-// within a second, with its users as unknown. When the others have taken over, all users are known again.
+// TestPresenceInACluster asks one of three nodes about users on all three. While one node does not answer, the result
+// still comes within a second, and lists that node's users as unknown. When the others have taken over, all users are
+// known again.
 func TestPresenceInACluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)

@@ -63,7 +63,7 @@ func (c *pushCluster) registrations() string {
 	return strings.Join(parts, ", ")
 }
 
-// pushes describes the records of an invitation, as another node than the caller's lists them.
+// pushes describes an invitation's push records. It reads them from a node other than the caller's.
 func (c *pushCluster) pushes(id string) string {
 	c.t.Helper()
 	list := new(apipb.ListPushesResponse)

@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// farApart returns a network in which each message takes a time.
+// farApart returns a network in which each message takes the given delay.
 func farApart(delay time.Duration) peers.NetworkOptions {
 	return peers.NetworkOptions{Fault: func(_, _ string, _ []byte) peers.Fate { return peers.Fate{Delay: delay} }}
 }
@@ -97,8 +97,8 @@ func TestRefuseBetweenLoginAndLogout(t *testing.T) {
 	})
 }
 
-// TestUnknownIDBehindLogin: an id that does not exist gets NOT_FOUND within a round trip to the directory, or 2 s after
-// that if the user has calls. A device cannot make the node hold more than 8 requests.
+// TestUnknownIDBehindLogin: a request with an unknown id gets NOT_FOUND within one round trip to the directory. If the
+// user has calls, the answer takes 2 s longer. A device cannot make the node hold more than 8 requests.
 func TestUnknownIDBehindLogin(t *testing.T) {
 	inLayouts(t, ringfleet.Config{}, func(t *testing.T, first, last *ringfleet.Node) {
 		unknown := func(i int) invitation.Call {
@@ -130,8 +130,8 @@ func TestUnknownIDBehindLogin(t *testing.T) {
 	})
 }
 
-// TestRequestBehindLoginWithoutDirectory: while the directory does not answer, the node cannot know an id. It does not
-// end the call with NOT_FOUND, and the repeated request succeeds.
+// TestRequestBehindLoginWithoutDirectory: while the directory does not answer, the node cannot know whether an id
+// exists. It does not end the call with NOT_FOUND, and the repeated request succeeds.
 func TestRequestBehindLoginWithoutDirectory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()

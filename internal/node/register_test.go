@@ -75,7 +75,7 @@ func (f *fleet) sessions() (n int) {
 	return n
 }
 
-// dial connects devices of so many users to the nodes of f.
+// dial connects the given number of users to the nodes of f.
 func (f *fleet) dial(users int, device invitation.Device) (clients []*client.Client) {
 	f.t.Helper()
 	for i := range users {
@@ -143,8 +143,8 @@ func TestDisconnectsAreLost(t *testing.T) {
 	})
 }
 
-// TestLoginsAreLate: the directory learns that devices are offline although the message about their login arrives long
-// after that, and the answer to it is lost.
+// TestLoginsAreLate: the directory learns that devices are offline although the messages about their logins arrive long
+// after the disconnects, and the answers to these messages are lost.
 func TestLoginsAreLate(t *testing.T) {
 	const late = 4 * time.Minute
 	var fates fates
@@ -178,8 +178,8 @@ func TestLoginsAreLate(t *testing.T) {
 	})
 }
 
-// TestEndingsAreLost: the login of a device ends when the user logs in on another one, although the first message about
-// it is lost.
+// TestEndingsAreLost: the login of a device ends when the user logs in on another device, although the first message
+// that ends the login is lost.
 func TestEndingsAreLost(t *testing.T) {
 	var fates fates
 	inBubble(t, func() peers.NetworkOptions {

@@ -119,8 +119,8 @@ func TestBusyUsersSurviveARollingRestart(t *testing.T) {
 	})
 }
 
-// TestFreedUsersStayFree: users are set free while a node that has them as busy is away for 10 s. One of two nodes does
-// not lose its quorum, so it comes back with what it had, like a process that was paused.
+// TestFreedUsersStayFree: users are set free while a node that has them as busy is away for 10 s. In a cluster of two,
+// that node does not lose its quorum, so it comes back with its old state, like a process that was paused.
 func TestFreedUsersStayFree(t *testing.T) {
 	t.Parallel()
 	for _, names := range [][]string{{"a", "b"}, {"a", "b", "c"}, {"a", "b", "c", "d", "e"}} {
@@ -187,7 +187,8 @@ func TestBusyUsersSurviveScalingAndCrashes(t *testing.T) {
 	})
 }
 
-// TestEventsSurviveARollingRestartOfTwo: while the back end is down, each node is alone with all outcomes for a while.
+// TestEventsSurviveARollingRestartOfTwo: while the back end is down, each node in turn is the only node, and holds all
+// outcomes.
 func TestEventsSurviveARollingRestartOfTwo(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -244,7 +245,7 @@ func TestQueuedEventsMoveInTime(t *testing.T) {
 	}
 }
 
-// opaqueLink hides that a link is in memory. Fixed members behind it take each other for members of an older build.
+// opaqueLink hides that a link is in memory. Fixed members that use it treat each other as members of an older build.
 type opaqueLink struct{ ringfleet.Link }
 
 // TestOlderMembersGetTheirMessages: busy users, outcomes and copies of events reach members without features.

@@ -14,7 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 )
 
-// TestOnlySeed: a node waits while the addresses to join may be out of date. Once they are only its own address, it
+// TestOnlySeed: a node waits while the addresses to join may be out of date. Once the only address left is its own, it
 // does not wait for the rest of a long join timeout.
 func TestOnlySeed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

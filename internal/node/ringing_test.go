@@ -85,8 +85,8 @@ func TestRingingLink(t *testing.T) {
 	}
 }
 
-// TestRingingLinkOfSuspendedApp: the callee's connection is open, and reads nothing for 45 s. Its home must not end the
-// invitation at the deadline of the offer.
+// TestRingingLinkOfSuspendedApp: the callee's connection is open, but the app reads nothing for 45 s. The device's home
+// must not end the invitation at the deadline of the offer.
 func TestRingingLinkOfSuspendedApp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &backEnd{}

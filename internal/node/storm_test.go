@@ -17,10 +17,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// BenchmarkRecoveryStorm kills one of three nodes that have STORM users, by default 9,000, spread at random,
-// all in this process over links and gossip in memory, with one SDK client each. A third of the users registers
-// with another node's directory, and a third connects to another node. Meanwhile others call each other. LOGIN_RATE
-// sets the nodes' limit of logins. Run it with -benchtime 1x. It reports
+// BenchmarkRecoveryStorm kills one of three nodes. The nodes have STORM users, by default 9,000, spread at random.
+// Everything runs in this process, with links and gossip in memory and one SDK client per user. A third of the users
+// registers with another node's directory, and a third connects to another node. Meanwhile others call each other.
+// LOGIN_RATE sets the nodes' limit of logins. Run it with -benchtime 1x. It reports
 //
 //   - s/notice: from the kill until a living node declares the killed node dead,
 //   - s/sessions: from the kill until each user has a session,
@@ -31,8 +31,8 @@ import (
 //   - MB/peak: the most memory that the process was seen to have, before and after the kill,
 //   - ms/set-up: how long the slowest of the calls made meanwhile took to be accepted, whether or not the loss affected
 //     its users,
-//   - calls-late: of these calls, those that were not accepted, because a side was away for longer than their timers
-//     allow, or the machine too busy; how they ended is printed.
+//   - calls-late: how many of these calls were not accepted, because a side was away for longer than the timers allow
+//     or the machine was too busy. Their outcomes are printed.
 func BenchmarkRecoveryStorm(b *testing.B) {
 	users := 9_000
 	if n, err := strconv.Atoi(os.Getenv("STORM")); err == nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // TestCallsGoOnWhenNodesAreKilled has calls whose sides are on random nodes. Both sides send a text each second, while
-// one node is killed and replaced, and then another one. The calls last longer than the grace after that.
+// two nodes are killed and replaced, one after the other. After that the calls continue for longer than the grace.
 func TestCallsGoOnWhenNodesAreKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, _ := fleetOfThree(t)
@@ -102,8 +102,9 @@ func talkThrough(ctx context.Context, carrier client.Carrier, number, texts int)
 	return errors.Join(err, probe(in.Peer(), invitation.CallerCanceled), probe(out.Peer(), invitation.CallerCanceled))
 }
 
-// TestACallDoesNotRefuseItself: callees accept while their callers' node does not hear that they ring. It offers the
-// invitations again, which must not be refused because of the "busy" that their own accepts have caused.
+// TestACallDoesNotRefuseItself: callees accept while their callers' node has not learned that they ring. That node
+// offers the invitations again. The accepts have made the callees busy, but the repeated offers must not be refused for
+// that reason.
 func TestACallDoesNotRefuseItself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a := fleetOfThree(t)

@@ -89,7 +89,7 @@ func (f *vanishingFleet) vanish() {
 }
 
 // phone connects a user to a node with the default settings. After the loss of node a, its first attempt to reconnect
-// goes there.
+// goes to node a.
 func (f *vanishingFleet) phone(t *testing.T, node string, options client.Options) *client.Client {
 	carrier := &client.WebSocket{URLs: []string{"ws://one", "ws://two", "ws://three"}}
 	if f.balanced {

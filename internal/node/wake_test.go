@@ -74,7 +74,7 @@ func (p *pocket) wake() {
 
 var wakeLinks = &events.Links{Base: "https://ring.example", Key: []byte("0123456789abcdef0123456789abcdef")}
 
-// within checks that an event came no later than a time after another one of its invitation.
+// within checks that the event `later` came at most `limit` after the event `earlier` of the same invitation.
 func within(t *testing.T, later, earlier events.Message, limit time.Duration) {
 	t.Helper()
 	if took := later.Time.Sub(earlier.Time); took < 0 || took > limit {
@@ -229,8 +229,8 @@ func TestSuspendedCallerIsWoken(t *testing.T) {
 	})
 }
 
-// TestCallerKnowsThatNobodyIsThere: the caller learns at once that the callee has no connected device, and when that
-// changes, on whichever nodes they are. The API returns the same.
+// TestCallerKnowsThatNobodyIsThere: the caller learns at once that the callee has no connected device, and also learns
+// when that changes, whichever nodes the two users are on. The API returns the same.
 func TestCallerKnowsThatNobodyIsThere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := threeNodes(t, session.Config{})

@@ -113,7 +113,7 @@ func TestLastWriteWins(t *testing.T) {
 	}
 }
 
-// TestOldValuesStayDead: a node misses a deletion and a short value, and comes back after the short value has expired.
+// TestOldValuesStayDead: a node misses a deletion and a short-lived value, and comes back after that value has expired.
 func TestOldValuesStayDead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 100, "a", "b")
@@ -215,7 +215,7 @@ func TestBound(t *testing.T) {
 	})
 }
 
-// TestShortLivedValuesAreNotSent: with a short memory, a deletion is sent only if the value was.
+// TestShortLivedValuesAreNotSent: with ShortMemory, a deletion is sent only if the deleted value was sent.
 func TestShortLivedValuesAreNotSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan entry, 10)

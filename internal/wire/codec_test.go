@@ -107,7 +107,7 @@ func TestDurations(t *testing.T) {
 	}
 	for _, c := range []struct{ in, want time.Duration }{
 		{0, 0},
-		{-time.Second, time.Millisecond}, // not 0, which would be the deployment's
+		{-time.Second, time.Millisecond}, // not 0, which would select the deployment's default
 		{1, time.Millisecond},
 		{time.Second, time.Second},
 		{math.MaxInt64, math.MaxUint32 * time.Millisecond},

@@ -18,8 +18,8 @@ import (
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// TestFastDecodesAlike compares the fast path with the protobuf library. The inputs are the golden files, and each of
-// them cut short, with each byte changed, and twice.
+// TestFastDecodesAlike compares the fast path with the protobuf library. The inputs are the golden files, and variants
+// of each file: truncated, with one byte changed, and repeated twice.
 func TestFastDecodesAlike(t *testing.T) {
 	alike := func(data []byte) {
 		t.Helper()
@@ -79,7 +79,8 @@ func TestFastEncodesAlike(t *testing.T) {
 	})
 }
 
-// TestFastChecksUTF8 puts invalid UTF-8 into each string field of the schema. Add a field that it names to fast.go.
+// TestFastChecksUTF8 puts invalid UTF-8 into each string field of the schema. If the test fails for a field, add that
+// field to fast.go.
 func TestFastChecksUTF8(t *testing.T) {
 	for name, valid := range goldenClientFrames(t) {
 		field, body := onlyField(valid)

@@ -71,8 +71,8 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// sameForm compares an encoding with a golden file, apart from what protobuf leaves open: the order
-// of fields in binary, white space in JSON. The file may hold nothing that m does not know.
+// sameForm compares an encoding with a golden file, apart from what protobuf leaves open: the order of fields in
+// binary, white space in JSON. The file must not have fields that m does not know.
 func sameForm(t *testing.T, codec wire.Codec, data []byte, encode func() ([]byte, error), m proto.Message) {
 	t.Helper()
 	encoded, err := encode()

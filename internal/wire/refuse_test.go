@@ -135,8 +135,8 @@ func TestResumedInNoState(t *testing.T) {
 	}
 }
 
-// TestAcceptingToAnOlderNode checks that an older node reads the report as "seen", because it ignores the unknown field
-// and understands the rest.
+// TestAcceptingToAnOlderNode checks that an older node reads the report "accepting" as "seen", because it ignores the
+// unknown field and understands the rest.
 func TestAcceptingToAnOlderNode(t *testing.T) {
 	data, err := wire.EncodeUp(nil, wire.Binary, wordSample(acceptingWord))
 	if err != nil {
@@ -162,7 +162,7 @@ func TestMalformedIDInACall(t *testing.T) {
 }
 
 // TestTextsThatAreNone uses frames that protobuf rejects because of text that a user typed. The rest of each frame is
-// decoded, so that the request can be answered. The text is replaced by one that every rule rejects.
+// decoded, so that the request can be answered. The text is replaced by a text that fails every validation.
 func TestTextsThatAreNone(t *testing.T) {
 	const broken, none = "ab\xffcd", "\x00\x00\x00\x00\x00"
 	field := func(b []byte, number protowire.Number, text string) []byte {
@@ -276,7 +276,8 @@ func TestTextsThatAreNone(t *testing.T) {
 	}
 }
 
-// TestOutline finds the request in frames that are too large, however they are cut, and nothing else.
+// TestOutline checks that the request in an oversized frame is found, however the frame is split into pieces, and that
+// no request is found where there is none.
 func TestOutline(t *testing.T) {
 	large := strings.Repeat(`x\"}{\"\\`, 100_000)
 	binary := func(f wire.ClientFrame) string {

@@ -221,8 +221,8 @@ func TestRoundTripDown(t *testing.T) {
 	})
 }
 
-// TestScratchIsClean encodes one frame after another with the same reused messages: nothing of one
-// may show in the next.
+// TestScratchIsClean encodes one frame after another with the same reused messages: nothing of one frame may appear in
+// the next frame.
 func TestScratchIsClean(t *testing.T) {
 	for first, full := range serverSamples {
 		for second, frame := range serverSamples {

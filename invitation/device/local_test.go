@@ -113,8 +113,8 @@ func checkLocal(before Local, s localStep) (Local, error) {
 }
 
 // TestLocalExhaustively applies every input to every reachable state of the machine. Because each step keeps the
-// promises, each sequence does too. There is at most one terminal event, no event follows it, and the device never both
-// confirms and cancels.
+// promises, each sequence does too. The promises are that there is at most one terminal event, no event follows it, and
+// the device never both confirms and cancels.
 func TestLocalExhaustively(t *testing.T) {
 	seen := map[Local]bool{{}: true}
 	cells := map[[2]uint8]bool{}
@@ -177,7 +177,8 @@ func TestLocalNotLoggedIn(t *testing.T) {
 	}
 }
 
-// TestLocalSendRejected: the invitation is as if it had not been sent, and can be sent again.
+// TestLocalSendRejected: after a rejection the invitation is in the same state as before the send, and can be sent
+// again.
 func TestLocalSendRejected(t *testing.T) {
 	for _, row := range invitation.Codes[1:] {
 		var l Local

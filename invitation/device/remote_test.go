@@ -212,8 +212,8 @@ func TestEventNames(t *testing.T) {
 	}
 }
 
-// TestEdges: every edge of the diagrams belongs to a cell that changes the state, and every state except IDLE is
-// reached.
+// TestEdges: every edge of the diagrams corresponds to a cell of the transition table that changes the state, and every
+// state except IDLE is reached.
 func TestEdges(t *testing.T) {
 	for name, edges := range map[string][]Edge{"local": LocalEdges(), "remote": RemoteEdges()} {
 		reached := map[string]bool{}

@@ -117,8 +117,8 @@ func TestRandomFactsSetAllFields(t *testing.T) {
 	}
 }
 
-// TestLaterLogin: a later login has reported nothing, but "accepted" stays true. A home's facts are valid until the
-// device has a later home.
+// TestLaterLogin: a later login of a device starts without reports, but an earlier report "accepted" stays true. A
+// home's facts are valid until the device has a later home.
 func TestLaterLogin(t *testing.T) {
 	place := func(login, connection uint64) Place { return Place{Number: LoginNumber(login) + connection} }
 	for _, c := range []struct {

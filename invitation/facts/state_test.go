@@ -138,7 +138,7 @@ func TestRecipientNotice(t *testing.T) {
 	}
 }
 
-// TestOutcomeOf: an invitation that ends for a reason without an outcome would not end.
+// TestOutcomeOf: every reason must have an outcome, because otherwise an invitation with that reason would never end.
 func TestOutcomeOf(t *testing.T) {
 	for r := invitation.NoReason + 1; r < invitation.Reasons; r++ {
 		if OutcomeOf(r) == invitation.NoOutcome {

@@ -10,7 +10,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// The host reuses these inputs. A machine that kept a pointer to one would see another user's call.
+// The host reuses these inputs. A machine that kept a pointer to an input would later see another user's call.
 func TestMachinesKeepNoInput(t *testing.T) {
 	reused := []reflect.Type{
 		reflect.TypeFor[*facts.Message](), reflect.TypeFor[*facts.Register](), reflect.TypeFor[*facts.Registered](),

@@ -62,7 +62,7 @@ func TestMerge(t *testing.T) {
 		sum.Workers != 2 {
 		t.Errorf("%+v", sum)
 	}
-	// A tenth took a second: the mean of the parts' percentiles would say otherwise.
+	// A tenth of the calls took a second. Averaging the parts' percentiles would give a different result.
 	if p := sum.Latency[Ringing]; p.Count != 1000 || p.P50 > 2 || p.P90 > 2 || p.P99 < 990 {
 		t.Errorf("%+v", p)
 	}

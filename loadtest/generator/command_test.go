@@ -14,7 +14,7 @@ import (
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if parallel := flag.Lookup("test.parallel"); parallel.Value.String() == parallel.DefValue {
-		_ = parallel.Value.Set("8") // the tests wait for calls that ring most of the time
+		_ = parallel.Value.Set("8") // the tests mostly wait for ringing calls
 	}
 	os.Exit(m.Run())
 }

@@ -138,7 +138,7 @@ func TestJudgeBites(t *testing.T) {
 	}
 }
 
-// TestTogetherBites: two of a group are told that they have accepted.
+// TestTogetherBites: it is a violation if two callees of a group are both told that their accept has won.
 func TestTogetherBites(t *testing.T) {
 	group, both := scenarioNamed("group"), &together{}
 	for i, want := range []int{0, 0, 1} {

@@ -86,7 +86,7 @@ mix: {held: 3, unheard: 1}
 	}
 }
 
-// TestThresholds passes the verdict, and fails for what was not measured.
+// TestThresholds: thresholds decide the verdict, and a threshold for a figure that was not measured fails.
 func TestThresholds(t *testing.T) {
 	res, out := runs(t, exitOK, "--self-host", "--users", "10", "--calls", "20", "--mix", "accept=1", "--fail-if",
 		"setup.p99 > 60s", "--fail-if", "violations > 0")

@@ -37,8 +37,8 @@ func (d *door) Dial(ctx context.Context, login invitation.Login, receiver client
 	return d.node.Dial(ctx, login, receiver)
 }
 
-// close closes the connections and accepts no new ones. If told is set it acts like a node that shuts down, and
-// otherwise like a node that is cut off.
+// close closes the connections and accepts no new ones. If the argument `told` is true, the door acts like a node that
+// shuts down, and otherwise like a node that is cut off.
 func (d *door) close(told bool) {
 	d.bar()
 	d.mu.Lock()
@@ -67,7 +67,7 @@ func (d *door) open() {
 	d.shut = false
 }
 
-// scene is a run against three nodes in a bubble, whose doors a play shuts and opens.
+// scene is a run against three nodes in a bubble, whose doors a test function (the play) shuts and opens.
 type scene struct {
 	*testing.T
 	doors map[string]*door
@@ -182,7 +182,7 @@ func TestAwayWithinTheGrace(t *testing.T) {
 	}
 }
 
-// TestAwayForLongerThanTheContractWaits wants calls to users who stay away to be excused, by cause.
+// TestAwayForLongerThanTheContractWaits checks that calls to users who stay away are excused, and counted by cause.
 func TestAwayForLongerThanTheContractWaits(t *testing.T) {
 	t.Parallel()
 	res := perform(t, homeless(50*time.Second), "--allow-reconnects", "--reconnect-timeout", "90s")
@@ -196,7 +196,8 @@ func TestAwayForLongerThanTheContractWaits(t *testing.T) {
 	}
 }
 
-// TestAwayForLongerThanUsersTake wants an error for each user who stays away too long, and for nothing else.
+// TestAwayForLongerThanUsersTake checks that the run has one error for each user who stays away too long, and no other
+// errors.
 func TestAwayForLongerThanUsersTake(t *testing.T) {
 	t.Parallel()
 	res := perform(t, homeless(20*time.Second), "--allow-reconnects", "--mix", "accept=1,refuse=1")

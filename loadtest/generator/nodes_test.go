@@ -17,8 +17,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// startNodes starts nodes of one cluster, which are shut down at the end of the test. address is where
-// each listens for clients and for admins; "" is not to listen.
+// startNodes starts nodes of one cluster, which are shut down at the end of the test. Each node listens on `address`
+// for clients and for operators. If address is "", the nodes do not listen.
 func startNodes(t *testing.T, names []string, address string) []*ringfleet.Node {
 	t.Helper()
 	network := peers.NewNetwork(peers.NetworkOptions{})

@@ -78,7 +78,8 @@ func TestParts(t *testing.T) {
 	}
 }
 
-// TestShare divides users, calls and connections so that nothing is lost, and draws nothing twice.
+// TestShare checks that the parts of a run together have all users, calls and connections, and that no two parts draw
+// the same calls.
 func TestShare(t *testing.T) {
 	args := []string{
 		"--target", "ws://x", "--metrics", "http://x/metrics", "--users", "100", "--calls", "1001", "--rate", "90",

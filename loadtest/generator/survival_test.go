@@ -58,8 +58,8 @@ func judged(s *scenario, records []faults.Record, observed ...client.Observation
 	return h
 }
 
-// TestSurvivalBites shows that what an invitation must keep is checked: its id, its content, its deadlines, and that it
-// can be answered; and that a fault excuses only what the contract allows.
+// TestSurvivalBites shows that the generator checks what an invitation must keep: its id, its content, its deadlines,
+// and that it can be answered. It also shows that a fault excuses only what the contract allows.
 func TestSurvivalBites(t *testing.T) {
 	const (
 		caller, callee = invitation.Caller, invitation.Callee

@@ -91,8 +91,8 @@ func TestRunEndsWhileGuestsLogIn(t *testing.T) {
 	})
 }
 
-// TestHistoriesOfOthers: a call's history is followed by the histories of the calls that were made together with it, on
-// its clock.
+// TestHistoriesOfOthers: a call's history is followed by the histories of the calls that were made together with it.
+// All times count from the first call's send.
 func TestHistoriesOfOthers(t *testing.T) {
 	var both together
 	begin := time.Now()

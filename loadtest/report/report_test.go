@@ -83,7 +83,7 @@ func TestPageIsSelfContained(t *testing.T) {
 	}
 }
 
-// TestNothingIsDrawnOutside wants every coordinate to be in its picture, whatever the result has.
+// TestNothingIsDrawnOutside checks that every coordinate lies within its plot, whatever the values in the result.
 func TestNothingIsDrawnOutside(t *testing.T) {
 	empty := &figures.Run{Latency: map[string]stats.Percentiles{}}
 	long := sampleRun()

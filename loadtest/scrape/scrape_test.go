@@ -60,7 +60,7 @@ func TestMeter(t *testing.T) {
 	}
 }
 
-// TestSamplesAreThinned bounds what a long run keeps, and keeps its whole time.
+// TestSamplesAreThinned: a long run keeps a limited number of samples, and they still cover the whole run.
 func TestSamplesAreThinned(t *testing.T) {
 	var m Meter
 	m.Begin(epoch)
@@ -119,7 +119,7 @@ func TestDiscover(t *testing.T) {
 	if err := os.WriteFile(token, []byte("secret\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// The admin server's port is the candidate of this clients' port.
+	// Return the client address for which Discover would try this admin server's port.
 	clients := func(of *httptest.Server) string {
 		var port int
 		if _, err := fmt.Sscanf(of.URL[strings.LastIndexByte(of.URL, ':')+1:], "%d", &port); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/ringfleet/ringfleet/cluster/membership"
 )
 
-// TestObstacle: when a node that joins may own shards.
+// TestObstacle checks when a joining node may own shards.
 func TestObstacle(t *testing.T) {
 	type seen struct {
 		serving, linked, joining int // other members

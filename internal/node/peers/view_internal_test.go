@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestTakesOver: for which changes of owners node a must wait for registrations before it reports a user as offline.
+// TestTakesOver checks after which changes of owners the node "a" must wait for registrations before it reports a user
+// as offline.
 func TestTakesOver(t *testing.T) {
 	for _, c := range []struct {
 		what, before, after string

@@ -19,7 +19,7 @@ func TestSinglePolicyRingsTheDeviceThatRegisteredLast(t *testing.T) {
 		if p := w.last; p.Content != "" || !p.ContentOmitted || time.Until(p.ExpiresAt) != 30*time.Second {
 			t.Errorf("the ring is %+v", p)
 		}
-		time.Sleep(80 * time.Second) // after ringing_url an invitation outlasts its ring
+		time.Sleep(80 * time.Second) // after ringing_url, an invitation lasts longer than its ring push
 		i.canceled(invitation.CallerCanceled).expectRecords("ring OtherDevice, ring, close")
 		w.expect("missed new at 1m20s")
 	})

@@ -21,8 +21,8 @@ import (
 	"github.com/ringfleet/ringfleet/push"
 )
 
-// world is the pushes of one node in a synctest bubble. It is also the provider of all apps. The part of a token before
-// a slash is its host.
+// world runs the push delivery of one node in a synctest bubble. It also acts as the provider of all apps. The part of
+// a token before a slash names the provider's host.
 type world struct {
 	*Pushes
 	t        *testing.T

@@ -84,7 +84,7 @@ func serve(t *testing.T, n *ringfleet.Node) node {
 	}
 }
 
-// talk has alice call bob on another node, who accepts. She hangs up after 20 ms.
+// talk has alice call bob, who is on another node and accepts. She hangs up after 20 ms.
 func (n node) talk(other node) {
 	t := n.t
 	t.Helper()
@@ -327,7 +327,7 @@ func TestHangingDatabase(t *testing.T) {
 	testOutage(t, s, func() { h.down.Store(true) }, func() { h.down.Store(false) })
 }
 
-// A node that cannot reach the database leaves. Another node has copies of its changes, and saves them.
+// A node that cannot reach the database leaves. Another node has copies of its unsaved changes, and saves them.
 func TestUnsavedChangesOfAnotherNode(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "store.db")

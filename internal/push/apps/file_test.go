@@ -124,7 +124,8 @@ func TestManualsAppsFile(t *testing.T) {
 	}
 }
 
-// TestVAPIDKeyOfOtherLibraries: operators who come from another sender must keep their key, and so their subscriptions.
+// TestVAPIDKeyOfOtherLibraries: operators who come from another sender must be able to keep their key, because their
+// subscriptions depend on it.
 func TestVAPIDKeyOfOtherLibraries(t *testing.T) {
 	encoded := pushmock.NewKey()
 	key, err := keys.P256(encoded)

@@ -24,7 +24,7 @@ func deliver(t *testing.T, mock *pushmock.Mock, app string, payload push.Payload
 	return mock.Requests(r.Token)[0]
 }
 
-// rules returns how a request asks to be treated, and the time at which it expires.
+// rules returns the delivery options of a request, and the time at which the request expires.
 func rules(t *testing.T, r pushmock.Request) (string, time.Time) {
 	t.Helper()
 	var body struct {

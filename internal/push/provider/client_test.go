@@ -17,7 +17,7 @@ import (
 type network struct {
 	accepted chan net.Conn
 	closed   chan struct{}
-	// Connections are numbered from 1. Those up to silenced lose their data.
+	// Connections are numbered from 1. A connection loses its data if its number is at most the value of `silenced`.
 	dialed, silenced atomic.Int32
 }
 

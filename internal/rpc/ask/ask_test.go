@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/rpc/ask"
 )
 
-// pair returns an asker, and a send function for requests to another one that serves them.
+// pair returns an Asker, and a function that sends its requests to a second Asker, which serves them.
 func pair(config ask.Config, serve ask.Handler) (a *ask.Asker, send func(*ask.Request) error) {
 	var one, other *ask.Asker
 	config.Self = "b"

@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/sys/alignedtick"
 )
 
-// TestNext: timers fire at the same moments, once an interval, whenever they start.
+// TestNext: timers fire once per interval and at the same moments, no matter when they were started.
 func TestNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, begin := range []time.Duration{

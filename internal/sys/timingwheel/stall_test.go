@@ -17,7 +17,8 @@ type jumpy struct {
 
 func (c *jumpy) Now() invitation.Time { return c.clock().Add(time.Duration(c.ahead.Load())) }
 
-// TestStall: Stall is called before a deadline in that time is due, and not for a shorter stall.
+// TestStall: after a pause the wheel calls Stall before it fires a deadline that passed during the pause. A short pause
+// does not cause a call.
 func TestStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		clock := &jumpy{clock: newClock()}

@@ -45,8 +45,8 @@ func still(between func() bool) *Wheel[owned] {
 	return w
 }
 
-// The wheel against a model that is only a formula: whatever was armed, moved and canceled before, a
-// timer fires once, at the first tick at or after its last deadline.
+// This test compares the wheel with a simple rule: whatever was armed, moved and canceled before, a timer fires once,
+// at the first tick at or after its last deadline.
 func TestWheelFiresAtTheFirstTickAtOrAfterTheDeadline(t *testing.T) {
 	for _, tick := range []time.Duration{50 * time.Millisecond, 7 * time.Millisecond, time.Second} {
 		t.Run(tick.String(), func(t *testing.T) {
@@ -82,7 +82,7 @@ func checkAgainstFormula(t *testing.T, tick time.Duration) {
 			want[i] = 0
 			continue
 		}
-		// Most are near; some have passed already.
+		// Most deadlines are near, and some have passed already.
 		ahead := time.Duration(random.Int64N(int64(horizon)>>random.IntN(24)+1)) - tick
 		deadline := max(clock().Add(ahead), 1)
 		later := max(deadline, clock()+1) // a tick that has passed is over
@@ -153,7 +153,7 @@ func TestWheelCatchesUpAfterAStall(t *testing.T) {
 	}
 }
 
-// A timer can be moved or canceled while others of its tick fire.
+// A timer can be moved or canceled while other timers of the same tick fire.
 func TestWheelChangesBetweenBatches(t *testing.T) {
 	const timers = 10 * batch
 	w := still(nil)
@@ -186,7 +186,7 @@ func TestWheelChangesBetweenBatches(t *testing.T) {
 	}
 }
 
-// The wheel lets its owners catch up, which costs time but loses no timer.
+// The wheel pauses so that the owners of timers can catch up. That costs time, but loses no timer.
 func TestWheelWaitsForOwnersThatAreBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var behind atomic.Bool
@@ -213,8 +213,8 @@ func TestWheelWaitsForOwnersThatAreBehind(t *testing.T) {
 	})
 }
 
-// Many owners at once, going to rest and waking up: no timer is lost (the bubble would deadlock) and
-// none fires once it is canceled.
+// Many owners use the wheel at once, while it goes to sleep and wakes up. No timer is lost (the bubble would deadlock),
+// and no timer fires after it was canceled.
 func TestWheelIsSafeForConcurrentUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		clock := newClock()

@@ -79,8 +79,8 @@ func TestCausesAreBounded(t *testing.T) {
 	logsample.New(nil).Log(slog.LevelError, "k", "to nowhere")
 }
 
-// TestSampled: the first hundred lines of a warning are logged, then each power of ten. Info lines and lines of
-// Unsampled are always logged.
+// TestSampled: the first hundred lines of a warning are logged, and after that only the 1,000th, the 10,000th and so
+// on. Info lines and lines of Unsampled are always logged.
 func TestSampled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer

@@ -60,7 +60,8 @@ func open(t *testing.T, c tracing.Config) *tracing.Tracer {
 	return tracer
 }
 
-// TestTraces: all tracers of a ratio choose the same invitations, in that proportion, and none without an exporter.
+// TestTraces: all tracers with the same ratio choose the same invitations, in that proportion. Without an exporter they
+// choose none.
 func TestTraces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := open(t, tracing.Config{Exporter: new(kept), Ratio: .2}), open(t, tracing.Config{

@@ -157,7 +157,8 @@ func TestAbandonedConnections(t *testing.T) {
 }
 
 // TestReaderThatStops: a client queries a call again and again and reads no answer, until the buffers of both ends are
-// full. The node closes the connection, and the client finds the reason when it reads again. The user's calls continue.
+// full. The node closes the connection, and the client receives the reason when it starts to read again. The user's
+// calls continue.
 func TestReaderThatStops(t *testing.T) {
 	const queries = 5_000
 	w := loopback(t, ringfleet.Config{Session: quick, Gateway: gateway.Config{

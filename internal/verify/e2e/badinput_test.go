@@ -122,7 +122,7 @@ func (w *world) badRequests(t *testing.T) {
 	}
 }
 
-// request0123 makes a call, and replaces a text of four digits after it was encoded.
+// request0123 encodes a request, replaces the text "0123" in the encoded bytes by the given text, and sends the result.
 func (d *device) request0123(call invitation.Call, text string) *invitation.Answer {
 	d.w.t.Helper()
 	d.last++
@@ -223,7 +223,7 @@ func (w *world) randomBytes(t *testing.T) {
 			d.ends(invitation.EndBadFrame)
 			continue
 		}
-		d.bytes(noise(256 << 10)) // any frame that it begins is complete or too long
+		d.bytes(noise(256 << 10)) // enough to complete any frame that it begins, or to exceed the limit
 		e := d.until("an Ending", func(f wire.ServerFrame) bool { return f.Down.Ending != nil }).Down.Ending
 		if e.End != invitation.EndBadFrame && e.End != invitation.EndFrameTooLarge {
 			t.Errorf("noise ended a connection with %v", e.End)

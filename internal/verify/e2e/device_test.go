@@ -166,13 +166,13 @@ func (d *device) seen(id invitation.ID) {
 	d.word(invitation.Word{ID: id, Side: invitation.Callee, Kind: invitation.WordSeen})
 }
 
-// request makes a call and waits for its answer. What comes before it is dropped.
+// request sends a request and waits for its answer. Frames that come before the answer are dropped.
 func (d *device) request(call invitation.Call) *invitation.Answer {
 	d.w.t.Helper()
 	return d.answer(d.startRequest(call))
 }
 
-// startRequest makes a call, and returns its request id without waiting for the answer.
+// startRequest sends a request, and returns its request id without waiting for the answer.
 func (d *device) startRequest(call invitation.Call) uint64 {
 	d.w.t.Helper()
 	d.last++
@@ -188,7 +188,7 @@ func (d *device) answer(id uint64) *invitation.Answer {
 	}).Down.Answer
 }
 
-// invite makes the call that sends an invitation, with a key of its own.
+// invite returns the request that sends an invitation, with a new key.
 func (d *device) invite(callee invitation.User) invitation.Call {
 	return invitation.Call{Request: invitation.Send, Key: fmt.Sprint("key-", d.last+1), Callee: callee}
 }

@@ -21,8 +21,8 @@ func (d *device) doNotDisturb() wire.DoNotDisturbState {
 	return *d.until("a DoNotDisturbState", func(f wire.ServerFrame) bool { return f.DoNotDisturb != nil }).DoNotDisturb
 }
 
-// TestDoNotDisturbInJSON: the requests as docs/protocol.md writes them. A bad value is rejected, changes nothing, and
-// does not end the connection.
+// TestDoNotDisturbInJSON: the node accepts the requests in the form that docs/protocol.md shows. A bad value is
+// rejected, changes nothing, and does not end the connection.
 func TestDoNotDisturbInJSON(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		bob := w.connect(wire.JSON)

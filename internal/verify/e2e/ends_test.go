@@ -33,21 +33,21 @@ func remoteOf(w *world, r *client.RemoteInvitation) remoteEnd {
 	return remoteEnd{r.State(), r.Code(), r.Reason()}
 }
 
-// localTold waits until the device is told an end.
+// localTold waits until the caller's device receives an outcome.
 func localTold(d *device) localEnd {
 	d.w.t.Helper()
 	n := d.notice(func(n *invitation.Notice) bool { return n.Side == invitation.Caller && n.Local.Terminal() })
 	return localEnd{n.Local, invitation.LocalError(n.Code), n.Reason}
 }
 
-// remoteTold waits until the device is told an end.
+// remoteTold waits until a callee's device receives an outcome.
 func remoteTold(d *device) remoteEnd {
 	d.w.t.Helper()
 	n := d.notice(func(n *invitation.Notice) bool { return n.Side == invitation.Callee && n.Remote.Terminal() })
 	return remoteEnd{n.Remote, invitation.RemoteError(n.Code), n.Reason}
 }
 
-// wantLocal compares, and notes what was seen.
+// wantLocal compares the caller's outcome, and records its code and reason as seen.
 func (w *world) wantLocal(got, want localEnd) {
 	w.t.Helper()
 	if got != want {
@@ -56,7 +56,7 @@ func (w *world) wantLocal(got, want localEnd) {
 	w.seen[got.Code], w.seen[got.Reason], w.seen[got] = true, true, true
 }
 
-// wantRemote compares, and notes what was seen.
+// wantRemote compares the callee's outcome, and records its code and reason as seen.
 func (w *world) wantRemote(got, want remoteEnd) {
 	w.t.Helper()
 	if got != want {
@@ -65,7 +65,7 @@ func (w *world) wantRemote(got, want remoteEnd) {
 	w.seen[got.Code], w.seen[got.Reason], w.seen[got] = true, true, true
 }
 
-// wantCall compares, and notes what was seen.
+// wantCall compares the error of a request, and records it as seen.
 func (w *world) wantCall(got, want invitation.CallError) {
 	w.t.Helper()
 	if got != want {

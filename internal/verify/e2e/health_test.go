@@ -27,12 +27,13 @@ func (w *world) run(name string, f func(t *testing.T)) {
 	})
 }
 
-// health describes the resources that a node uses. It must not use more after its clients have gone.
+// health describes the resources that a node uses. After its clients have gone, the node must not use more than before
+// they came.
 type health struct {
 	goroutines, files int
 }
 
-// healthOf returns the resources of a node that has served a call. Its timers must be quick.
+// healthOf returns the resources of a node that has served a call. The node must use the timers of the variable quick.
 func healthOf(w *world) health {
 	w.t.Helper()
 	w.wholeCall("before-a", "before-b")

@@ -13,7 +13,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// The frames of calls, as a client that is not ours sends them.
+// These tests send the frames of calls directly, as a third-party client would.
 
 // side is a device with its leg of a call.
 type side struct {
@@ -256,7 +256,8 @@ func TestMessageSize(t *testing.T) {
 	})
 }
 
-// TestAcknowledgementsAreFree: bob sends as many frames as he may, and has to acknowledge as many more.
+// TestAcknowledgementsAreFree: bob sends frames at his rate limit, and also has to acknowledge the same number of
+// frames. The acknowledgements do not count toward the limit.
 func TestAcknowledgementsAreFree(t *testing.T) {
 	config := ringfleet.Config{}
 	config.Gateway.FrameRate, config.Gateway.FrameBurst = 10, 50

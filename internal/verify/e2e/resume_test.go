@@ -15,7 +15,7 @@ import (
 )
 
 // TestSocketDropsInEveryStage repeats a call, and cuts one side's connection after the first step of its client, after
-// the second, and so on. The client reconnects, and the call ends as without the cut.
+// the second, and so on. The client reconnects, and the call ends as it would without the cut.
 func TestSocketDropsInEveryStage(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -74,7 +74,7 @@ type cutter struct {
 	step client.Step // the step after which it cut
 }
 
-// observe counts the steps of a call, without those of the session.
+// observe counts the steps of a call, and ignores the steps of the session.
 func (c *cutter) observe(o client.Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -102,7 +102,7 @@ func (w *world) observed(user invitation.User, c *cutter, watched bool) *phone {
 	return p
 }
 
-// TestLiveInvitationSurvives: both sides are disconnected for most of the grace while it rings.
+// TestLiveInvitationSurvives: both sides are disconnected for most of the grace while the call rings.
 func TestLiveInvitationSurvives(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		alice, bob := w.phone("alice", "phone"), w.phone("bob", "tablet")
@@ -165,8 +165,8 @@ func TestCalleeComesOnline(t *testing.T) {
 	})
 }
 
-// TestSecondLoginSingle: a second login ends the first device's, which does not reconnect, and cancels the calls that
-// it has sent.
+// TestSecondLoginSingle: a second login ends the first device's login, and cancels the calls that the first device has
+// sent. The first device does not reconnect.
 func TestSecondLoginSingle(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		desk, bob := w.phone("alice", "desk"), w.phone("bob", "tablet")
@@ -238,9 +238,9 @@ func TestSameDeviceReplaces(t *testing.T) {
 	})
 }
 
-// TestTwoProgramsWithOneDevice: when a second program logs in as the same device, the first one is told not to
-// reconnect, or to wait. If it reconnects anyway it is accepted, because it may be the only one left. A program that
-// replaces its own connection may reconnect at once.
+// TestTwoProgramsWithOneDevice: when a second program logs in as the same device, the first program is told not to
+// reconnect, or to wait. If it reconnects anyway, the node accepts it, because it may be the only program left. A
+// program that replaces its own connection may reconnect at once.
 func TestTwoProgramsWithOneDevice(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		login := invitation.Login{User: "alice", Device: "browser"}

@@ -23,7 +23,7 @@ var (
 	chaosTrace = flag.Bool("chaos.trace", false, "list every step of an invitation that fails in TestChaos")
 )
 
-// toldEvents is what one run of a device's program was told of one invitation.
+// toldEvents has the events about one invitation that one run of a device's program has received.
 type toldEvents struct {
 	who    string
 	kinds  []client.EventKind
@@ -249,7 +249,7 @@ func (b *eventBook) judge() {
 				gone++
 			case p.end() == client.RemoteInvitationAccepted:
 				n++
-				// A program that ended before it could send its last report is a device that is lost.
+				// A program that ended before it could send its last report counts as a lost device.
 				mute = !p.shut.IsZero() && p.shut.Sub(p.last) < time.Minute
 			}
 		}
@@ -346,7 +346,7 @@ func (p *randomPhone) restart(ctx context.Context, b *eventBook, rng *rand.Rand)
 	who := p.who()
 	p.locals = nil
 	var mu sync.Mutex
-	rng = rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())) // not shared with p.livebecause callbacks run concurrently
+	rng = rand.New(rand.NewPCG(rng.Uint64(), rng.Uint64())) // a separate source, because callbacks run concurrently
 	p.c = client.New(p.net, client.Options{
 		User: p.user, Device: p.device,
 		OnRemoteInvitation: func(r *client.RemoteInvitation) {

@@ -15,8 +15,8 @@ type downQueue chan invitation.Down
 func (h downQueue) Receive(d invitation.Down) { h <- d }
 func (h downQueue) Lost(error)                {}
 
-// TestForgedStamp: with the policy "single", no device can keep its login the newest one forever by sending a stamp
-// that no node has assigned.
+// TestForgedStamp: with the policy "single", a device cannot make its login win forever by sending a stamp that no node
+// has assigned.
 func TestForgedStamp(t *testing.T) {
 	node := testnode.Start(t, ringfleet.Config{})
 	login := func(device invitation.Device, resume bool, stamp uint64) downQueue {

@@ -67,8 +67,9 @@ func TestForgedLogins(t *testing.T) {
 	w.stillWorks()
 }
 
-// revealsNothing reports whether an answer reveals nothing about an invitation: an error, without the users. For an
-// invitation that the device has reported itself, the answer is that nobody knows it.
+// revealsNothing reports whether an answer reveals nothing about an invitation. Such an answer is an error that does
+// not name the users. If the device has reported the invitation itself, the answer may also say that no node knows the
+// invitation.
 func revealsNothing(a *invitation.Answer) bool {
 	return a.Error != invitation.OK &&
 		(a.Notice == nil || a.Notice.Reason == invitation.OutcomeForgotten && a.Notice.Peer == "")
@@ -102,7 +103,7 @@ func TestOthersInvitation(t *testing.T) {
 	if answer := eve.request(invitation.Call{Request: invitation.Query, ID: id}); !revealsNothing(answer) {
 		t.Errorf("after her words eve is answered with %+v", answer)
 	}
-	// Neither may the callee cancel, nor the caller accept.
+	// The callee may not cancel, and the caller may not accept.
 	if answer := bob.request(invitation.Call{Request: invitation.Cancel, ID: id}); answer.Error == invitation.OK {
 		t.Error("the callee canceled")
 	}
@@ -119,8 +120,8 @@ func TestOthersInvitation(t *testing.T) {
 	w.stillWorks()
 }
 
-// TestInventedResume: a login that resumes reports invitations that do not exist, or are other users'. Nobody else is
-// told of them, and none is created.
+// TestInventedResume: a resuming login has reports on invitations that do not exist, or that belong to other users.
+// Nobody else is told of them, and none is created.
 func TestInventedResume(t *testing.T) {
 	w := secured(t, shortGrace)
 	alice, bob := w.online("alice", "d"), w.online("bob", "d")
@@ -177,7 +178,7 @@ func TestFloods(t *testing.T) {
 		g.FrameRate, g.FrameBurst, g.MaxPerAddress, g.LoginRatePerAddress = 50, 50, 20, 3
 		c.Session.SendRate, c.Session.SendBurst, c.Session.MaxOutgoing, c.Session.MaxDevices = 1, 10, 5, 3
 	})
-	// Live invitations: five ring, then LIMIT_EXCEEDED.
+	// The limit of live invitations: five ring, and the next gets LIMIT_EXCEEDED.
 	eve := w.online("eve", "d")
 	limited := 0
 	for range 20 {
@@ -193,7 +194,7 @@ func TestFloods(t *testing.T) {
 		eve.frame(ws.NewPingFrame(nil))
 	}
 	eve.ends(invitation.EndRateExceeded)
-	// Devices of a user: TOO_MANY_DEVICES.
+	// The limit of a user's devices causes TOO_MANY_DEVICES.
 	var ends []invitation.End
 	for i := range 5 {
 		d := w.tryLogin("mallory", invitation.Device(fmt.Sprint("d", i)), w.token("mallory"))

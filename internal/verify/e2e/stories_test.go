@@ -23,7 +23,7 @@ type story struct {
 	play   func(w *world)
 }
 
-// Ends that several stories have.
+// Outcomes that several stories share.
 var (
 	localExpired  = localEnd{invitation.LocalFailure, invitation.LocalExpire, invitation.Expired}
 	remoteExpired = remoteEnd{invitation.RemoteFailure, invitation.RemoteExpire, invitation.Expired}
@@ -109,8 +109,8 @@ func callerLogsOut(w *world) {
 	w.wantRemote(remoteOf(w, r), remote)
 }
 
-// callerGone cuts the caller off for the 30 s of the grace: the callee is told then, the caller when
-// it is back.
+// callerGone disconnects the caller for the 30 s of the grace. The callee gets its outcome when the grace is over, and
+// the caller when it has reconnected.
 func callerGone(w *world) {
 	alice := w.phone("alice", "phone")
 	l, r := w.call(alice, w.phone("bob", "tablet"))
@@ -158,7 +158,8 @@ func noResponse(w *world) {
 	w.after(sent, 30*time.Second)
 }
 
-// unanswered has a callee's device that acknowledges 10 s after the send: the 60 s begin there.
+// unanswered has a callee's device that acknowledges the offer 10 s after the send. The 60 s until the expiry start at
+// that moment.
 func unanswered(w *world) {
 	bob := w.online("bob", "tablet")
 	l := w.send(w.phone("alice", "phone"), "bob")
@@ -172,7 +173,7 @@ func unanswered(w *world) {
 	w.after(seen, 60*time.Second)
 }
 
-// callerOffline cuts the caller off before the accept, for longer than the 15 s to confirm.
+// callerOffline cuts the caller off before the accept, for longer than the accept window of 15 s.
 func callerOffline(w *world) {
 	alice := w.phone("alice", "phone")
 	l, r := w.call(alice, w.phone("bob", "tablet"))
@@ -202,8 +203,8 @@ func acceptNotConfirmed(w *world) {
 	w.wantLocal(localTold(alice), localEnd{invitation.LocalFailure, invitation.LocalExpire, invitation.AcceptNotConfirmed})
 }
 
-// calleeLost has a callee's device that vanishes when it receives the commit. Its verdict is awaited for the grace,
-// counted from its loss or from the end of the accept window.
+// calleeLost has a callee's device that vanishes when it receives the commit. The node waits for that device's verdict
+// for the grace, counted from the device's loss or from the end of the accept window.
 func calleeLost(w *world) {
 	alice, bob := w.phone("alice", "phone"), w.online("bob", "tablet")
 	l := w.send(alice, "bob")
@@ -240,7 +241,8 @@ func rejectedElsewhere(w *world) {
 	w.wantRemote(remoteOf(w, atCell), remoteEnd{State: invitation.RemoteCanceled, Reason: invitation.RejectedElsewhere})
 }
 
-// outcomeForgotten keeps both devices away, while it rings, until the outcome is forgotten.
+// outcomeForgotten disconnects both devices while the call rings, and keeps them away until the node has forgotten the
+// outcome.
 func outcomeForgotten(w *world) {
 	alice, bob := w.phone("alice", "phone"), w.phone("bob", "tablet")
 	l, r := w.call(alice, bob)
@@ -332,7 +334,7 @@ var callErrors = []story{
 	},
 }
 
-// hooked is a deployment whose MayInvite always says the same.
+// hooked is a deployment whose MayInvite always returns the given result.
 func hooked(may bool, err error) ringfleet.Config {
 	var c ringfleet.Config
 	c.Gateway.MayInvite = func(context.Context, invitation.User, invitation.User) (bool, error) { return may, err }

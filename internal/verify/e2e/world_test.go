@@ -100,7 +100,7 @@ func (l *line) dial(context.Context, string, string) (net.Conn, error) {
 	return c, err
 }
 
-// cut closes every connection of the line, which then stays down or not.
+// cut closes every connection of the line. If down is true, new connections fail afterwards.
 func (l *line) cut(down bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -101,8 +101,8 @@ func TestStreamsStandStill(t *testing.T) {
 	}
 }
 
-// TestNoStreamsThroughACut: a connection that is made during a cut of either direction arrives after it, unless its
-// dialer has given up.
+// TestNoStreamsThroughACut: a connection that is made during a cut of either direction reaches the node after the cut
+// has ended, unless its dialer has given up.
 func TestNoStreamsThroughACut(t *testing.T) {
 	w := newWorld(t)
 	b := w.server("b", nil)
@@ -145,7 +145,8 @@ func TestStreamsAreDelayed(t *testing.T) {
 	}
 }
 
-// framing describes frames with one byte that says whether they are loose, and one byte for their length.
+// framing describes frames with one byte that says whether the proxy may drop, duplicate and reorder them (they are
+// then called loose), and one byte for their length.
 var framing = &faultproxy.Framing{
 	Prefix: []byte("magic"), Header: 2,
 	Frame: func(h []byte) (int, bool, bool) { return int(h[1]), h[0] == 1, h[0] <= 1 },

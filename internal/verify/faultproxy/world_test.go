@@ -18,7 +18,7 @@ const (
 	quiet = 150 * time.Millisecond
 )
 
-// makers are the nodes that have made connections, by the address they made them from.
+// makers maps the source address of each connection to the node that has made it.
 type makers struct {
 	mu    sync.Mutex
 	names map[netip.AddrPort]string
@@ -67,7 +67,7 @@ func (w *world) port(node string) *port {
 	return &port{w, conn, door}
 }
 
-// say sends datagrams to another node, each of one number.
+// say sends datagrams to another node, each containing one number.
 func (p *port) say(to *port, numbers ...uint32) {
 	p.Helper()
 	address := net.UDPAddrFromAddrPort(netip.MustParseAddrPort(to.door))
@@ -115,7 +115,7 @@ func (w *world) server(node string, framing *faultproxy.Framing) *server {
 	return &server{w, listener, door}
 }
 
-// dial makes a connection as a node.
+// dial makes a connection on behalf of the node with the given name.
 func (s *server) dial(as string) *net.TCPConn {
 	s.Helper()
 	s.makers.mu.Lock() // until the name is known

@@ -216,9 +216,9 @@ func (d *dispatcher) awaitEnds(ids []string) (missing, notAccepted int) {
 	return missing, notAccepted
 }
 
-// sendsThroughRestarts: a back end calls drivers, who accept after 20 s. While all nodes restart, each send is taken
-// and each call is accepted. Then the node that has the caller is killed while calls to offline users wait, and each
-// call gets an end.
+// sendsThroughRestarts: a back end calls drivers, who accept after 20 s. While all nodes restart, each send succeeds
+// and each call is accepted. Then the caller's node is killed while calls to offline users are waiting, and each of
+// these calls still gets an outcome.
 func sendsThroughRestarts(t *testing.T, way string) {
 	s := newSite(t, way, "--max-outgoing", "1000")
 	s.startNodes(3)

@@ -128,7 +128,7 @@ func (b *testCluster) epochs() string {
 	return text
 }
 
-// label is the prefix of the gossip's messages to a part of a cluster. Memberlist logs which part it is.
+// label is the first byte of a gossip message that has a memberlist label. Memberlist logs the label of such a message.
 const label = 244
 
 // garbage sends invalid messages to all ports of all nodes.
@@ -272,8 +272,8 @@ func (b *testCluster) loggedOnce(parts []string) {
 	}
 }
 
-// differs matches what may differ between two lines about the same thing: time, numbers, and everything from a quoted
-// part on, which a peer may choose.
+// differs matches what may differ between two lines about the same thing: time, numbers, and everything from the first
+// quoted part on, because a peer may choose that text.
 var differs = regexp.MustCompile(`^time=\S+|\b[0-9a-f]{6,}\b|\d+|label \\".*`)
 
 // nothingTwice checks that a node has not logged two warnings about the same thing.

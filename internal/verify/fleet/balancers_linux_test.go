@@ -168,7 +168,7 @@ func drainsBehindBalancer(t *testing.T, way string) {
 }
 
 // relievesFullNode: one node has all 600 phones, which are in a call for about half of the time, and two nodes are
-// added. Within four minutes no node has a fifth more than its share.
+// added. Within four minutes no node exceeds its share by more than a fifth.
 func relievesFullNode(t *testing.T, way string) {
 	const phones = 600
 	s := newSite(t, way)

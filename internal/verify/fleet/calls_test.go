@@ -24,8 +24,8 @@ func TestRandomUsers(t *testing.T) {
 	b.quiet()
 }
 
-// TestFourPlaces: a call works wherever its four parts are: two nodes have the caller and the callee in their part of
-// the directory, and the users are connected to two others.
+// TestFourPlaces: a call works even if it involves four different nodes. Two nodes have the caller and the callee in
+// their part of the directory, and the users are connected to the two other nodes.
 func TestFourPlaces(t *testing.T) {
 	full := requireSize(t)
 	b := startCluster(t, fleet.Config{}, numbered("node-", 5)...)
@@ -90,7 +90,7 @@ func everyThird(all []places) []places {
 	return some
 }
 
-// supply returns users who are in a given node's part of the directory.
+// supply provides users whose directory entries are on a chosen node.
 type supply struct {
 	t     *testing.T
 	table *placement.Table

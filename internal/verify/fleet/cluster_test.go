@@ -25,8 +25,8 @@ var (
 	seed = flag.Uint64("fleet.seed", 1, "seed of the load and of the proxy")
 )
 
-// requireSize skips the test without -fleet.size, and reports whether its long form is wanted. Short tests run in
-// parallel.
+// requireSize skips the test without -fleet.size, and reports whether the long form of the test is wanted. Short tests
+// run in parallel.
 func requireSize(t *testing.T) (full bool) {
 	t.Helper()
 	if *size != "short" && *size != "full" {

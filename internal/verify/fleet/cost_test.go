@@ -42,8 +42,8 @@ func TestCost(t *testing.T) {
 	}
 }
 
-// costOf prints and returns the CPU time of a call on a number of nodes, in µs. alone is the CPU time on a single node,
-// or 0 if that is unknown.
+// costOf prints and returns the CPU time of a call on a number of nodes, in µs. The argument `alone` is the CPU time on
+// a single node, or 0 if that is unknown.
 func costOf(t *testing.T, nodes int, alone float64) float64 {
 	t.Helper()
 	b := startCluster(t, fleet.Config{}, numbered("node-", nodes)...)

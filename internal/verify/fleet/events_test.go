@@ -131,7 +131,7 @@ func TestEventsSurviveAKill(t *testing.T) {
 	t.Logf("all %d outcomes were told %v after the kill", calls, time.Since(up).Round(100*time.Millisecond))
 }
 
-// copies returns the number of outcomes of other nodes of which a node has a replica.
+// copies returns how many replicas of other nodes' outcomes a node holds.
 func copies(t *testing.T, n *fleet.Node) float64 {
 	t.Helper()
 	answer, err := http.Get(n.AdminURL() + "/metrics") //nolint:noctx // a node on this machine

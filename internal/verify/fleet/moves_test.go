@@ -99,8 +99,8 @@ func TestViewsDisagree(t *testing.T) {
 	b.quiet()
 }
 
-// newsDelay is the longest delay of the gossip at which the others do not declare the node dead: they suspect it, and
-// it denies that in time.
+// newsDelay is the longest delay of the gossip at which the others do not declare the node dead: they suspect the node,
+// and the node refutes the suspicion in time.
 const newsDelay = 1200 * time.Millisecond
 
 // delayNews delays the gossip to one node.
@@ -110,7 +110,8 @@ func (b *testCluster) delayNews(to *fleet.Node) {
 	})
 }
 
-// watch compares the nodes' views until the returned function is called, which returns how long they differed.
+// watch compares the nodes' views until the returned function is called. That function returns how long the views
+// differed.
 func (b *testCluster) watch() func() time.Duration {
 	ctx, cancel := context.WithCancel(b.Context())
 	var disagreed time.Duration
@@ -164,7 +165,7 @@ func TestUpgrade(t *testing.T) {
 	commit := *old
 	if commit == "" {
 		var err error
-		// The first commit with this protocol between nodes. Older nodes form clusters of their own.
+		// Find the first commit with the current protocol between nodes. Nodes of older commits form separate clusters.
 		if commit, err = fleet.FirstWith(t.Context(), fmt.Sprint("ProtocolVersion = ", cluster.ProtocolVersion),
 			"cluster/view.go"); err != nil {
 			t.Skipf("an older commit cannot be had: %v", err)

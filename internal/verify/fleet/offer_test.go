@@ -249,7 +249,8 @@ func (o *offer) closed(ctx context.Context, calls int, d time.Duration) {
 	callers.Wait()
 }
 
-// pace makes calls at a rate that it gets ten times a second, and returns its longest delay.
+// pace makes calls at a rate, which it reads from the function `rate` ten times a second. It returns how far it fell
+// behind its schedule at most.
 func (o *offer) pace(ctx context.Context, d time.Duration, rate func() float64) (late time.Duration) {
 	begin := time.Now()
 	ticker := time.NewTicker(time.Millisecond)

@@ -16,8 +16,8 @@ import (
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
 
-// promised is the first commit whose clients, flags and files work with every later release. [fleet.Promised] is
-// the latest.
+// promised is the first commit whose clients, flags and files work with every later release. [fleet.Promised] is the
+// latest such commit.
 const promised = "1337613"
 
 // olderPrograms has a function for each commit that builds its programs, once.
@@ -184,8 +184,8 @@ func runs(t *testing.T, name string, args ...string) {
 
 var flagLine = regexp.MustCompile(`(?m)^  --?([a-z][a-z0-9-]*)`)
 
-// takesFlag reports whether a command knows a flag that its help may not list. A second flag, which does not exist,
-// keeps the command from running.
+// takesFlag reports whether a command knows a flag that its help may not list. It also passes a flag that does not
+// exist, to keep the command from running.
 func takesFlag(t *testing.T, name string, words []string, flag string) bool {
 	t.Helper()
 	args := slices.Concat(words, []string{"--" + flag + "=1", "--zzz"})

@@ -66,8 +66,8 @@ func (s *strain) burst(calls int) {
 }
 
 // TestOverload sends a node twice the calls that it can handle. It must continue to complete calls, reject the others
-// soon and with a time to retry, and recover soon after. Without its limit calls wait for seconds, or few of them
-// complete.
+// soon and with a time to retry, and recover soon after. Without the node's overload limit, calls wait for seconds, or
+// few of them complete.
 //
 // The node has one processor and the clients another, but other programs run, too. So the node's work is compared with
 // the time for which it could have run. This is a measurement, which needs a quiet machine.
@@ -151,7 +151,7 @@ type work struct {
 	codes                    map[invitation.CallError]int
 }
 
-// could returns how long the node could have run.
+// could returns how long the node could have run, which excludes the time that it waited for the processor.
 func (w *work) could() time.Duration { return max(w.end.Sub(w.begin)-w.waited, w.ran) }
 
 // capacity returns the calls per second that the node would complete with the whole processor.
@@ -276,7 +276,7 @@ func (s *strain) want(got, most *work) {
 	}
 }
 
-// wantNothingLost checks that each call was completed for both sides, or refused and may be sent again.
+// wantNothingLost checks that each call was completed for both sides, or was rejected with a retryable error.
 func (s *strain) wantNothingLost() {
 	s.Helper()
 	// a callee may receive the outcome after its caller

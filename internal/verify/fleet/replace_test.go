@@ -100,9 +100,9 @@ func TestReplaceCluster(t *testing.T) {
 	b := newBalancer(t, before.Nodes()[:3])
 	l := startLoad(t, nil, "--target", "ws://"+b.Addr().String(), "--users", pick(full, "600", "150"), "--rate",
 		pick(full, "200", "60"),
-		// the new cluster does not know callees who are still connected to the old one
+		// The new cluster does not know the callees who are still connected to the old cluster.
 		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s",
-		// when all older nodes stop, they report some calls that expire just then twice
+		// When all older nodes stop, they report the outcome twice for some calls that expire just then.
 		"--mix", "accept=50,refuse=15,cancel=10,cancel-before=5,race=10,late=2,offline=3")
 	l.running()
 	l.phase("older cluster")

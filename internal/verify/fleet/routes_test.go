@@ -35,7 +35,8 @@ type httpAnswer struct {
 }
 
 // TestOlderRoutes sends the same requests to a node of the promised commit and to a node of this one, after the same
-// calls. Each answer has the same status and type, and all JSON fields and metrics that it had.
+// calls. Each answer of the new node must have the same status and content type as the old node's answer, and all of
+// its JSON fields and metrics.
 func TestOlderRoutes(t *testing.T) {
 	requireSize(t)
 	before, now := answersOf(t, builtAt(t, fleet.Promised).Path("node")), answersOf(t, built(t).Path("node"))

@@ -59,7 +59,7 @@ type site struct {
 	dir     string
 	ends    endedEvents
 	// idlePhonesLate is set while idle phones may take 40 s to notice that their node is silent. A new call to such a
-	// phone may be undelivered, if the back end was told to wake the phone.
+	// phone may end as undelivered, provided that the back end was told to wake the phone.
 	idlePhonesLate bool
 }
 
@@ -331,7 +331,7 @@ func (e *endedEvents) undeliveredAfterPush() (count int64) {
 	return count
 }
 
-// last returns the outcome that counts for an invitation, "" if there is none.
+// last returns the last outcome of an invitation, which is the valid one, or "" if there is none.
 func (e *endedEvents) last(id string) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()

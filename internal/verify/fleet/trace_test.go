@@ -75,8 +75,8 @@ func attributeOf(all []*common.KeyValue, key string) string {
 	return ""
 }
 
-// of returns the spans of an invitation: its own, those of its stages, and those of connections in the order of their
-// start.
+// of returns the spans of an invitation: first the invitation's own span, then the spans of its stages, and then the
+// spans of connections in the order of their start.
 func (s *spans) of(id invitation.ID) []nodeSpan {
 	s.mu.Lock()
 	defer s.mu.Unlock()

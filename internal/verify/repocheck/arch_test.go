@@ -239,7 +239,8 @@ var rules = []rule{
 	},
 	{
 		in: []string{"./..."},
-		// The load generator has a command that injects faults, and the conformance suite is a rig with a public command.
+		// The load generator has a command that injects faults, and the conformance suite is a test tool with a public
+		// command.
 		except: []string{"./internal/verify/...", "./loadtest", "./sdk/conformance"},
 		never:  []string{"./internal/verify/..."},
 		reason: "internal/verify has the test rigs; the node, the commands and the SDKs ship without them",

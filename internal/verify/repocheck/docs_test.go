@@ -164,7 +164,7 @@ func sections(text string) []string {
 	return names
 }
 
-// documentPath matches what the comments of the code refer to.
+// documentPath matches the path of a document in a comment.
 var documentPath = regexp.MustCompile(`\bdocs/[\w/.-]+\.md\b`)
 
 // TestReferredDocuments follows each document that a comment names.
@@ -189,8 +189,8 @@ var (
 	makefilePath = regexp.MustCompile(`(?:^|\s)(\./[\w/]+|scripts/[\w-]+|\.ci/run)`)
 )
 
-// TestMakeTargets compares the targets that documents, comments and CI name with those that exist, and looks for
-// the folders and scripts that the targets run.
+// TestMakeTargets compares the targets that documents, comments and CI name with those that exist, and checks that the
+// folders and scripts that the targets use exist.
 func TestMakeTargets(t *testing.T) {
 	makefile := read(t, "Makefile")
 	exists := map[string]bool{}

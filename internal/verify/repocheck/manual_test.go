@@ -41,8 +41,8 @@ var (
 	indentation = regexp.MustCompile(`(?m)^[ \t]+`)
 )
 
-// TestReadmeSnippets checks that some test runs each snippet of the README. A snippet for phones must be a part of the
-// program that its SDK's installation check takes from the SDK's page.
+// TestReadmeSnippets checks that some test runs each snippet of the README. Each SDK for phones has an installation
+// check, which runs the program on that SDK's page. A snippet for such an SDK must be a part of that program.
 func TestReadmeSnippets(t *testing.T) {
 	programs := map[string]struct{ page, heading string }{
 		"swift":  {"docs/swift.md", "## Ring in 15 lines"},

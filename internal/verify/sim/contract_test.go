@@ -9,7 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// scripted is a device that a test speaks for.
+// scripted is a device whose messages a test writes itself.
 type scripted struct {
 	w        *World
 	n        *node
@@ -186,9 +186,9 @@ func TestQueryAfterLoss(t *testing.T) {
 	}
 }
 
-// TestRequestAfterForgottenEnd: a device that repeats its requests at a node that does not know the invitation is
-// answered ALREADY_END, as after any end: at once if it has reported the end, and after the grace if it does not send
-// the invitation again.
+// TestRequestAfterForgottenEnd: a device repeats its requests at a node that does not know the invitation. The node
+// answers ALREADY_END, as it does for any ended invitation. It answers at once if the device has reported the outcome,
+// and after the grace if the device does not send the invitation again.
 func TestRequestAfterForgottenEnd(t *testing.T) {
 	id := invitation.NewID("alice", "a", "k")
 	for _, c := range []struct {
@@ -259,7 +259,7 @@ func TestKeyIsUsedAgain(t *testing.T) {
 	}
 }
 
-// TestBounds: over a bound a send is rejected with its cause, and nothing of it is left.
+// TestBounds: a send that exceeds a limit is rejected with its cause, and leaves no state behind.
 func TestBounds(t *testing.T) {
 	w := quietWorld()
 	alice, busy := w.open(0, "alice", "a", invitation.Login{}), w.open(1, "busy", "b", invitation.Login{})
@@ -363,8 +363,8 @@ func TestBoundsOfDevices(t *testing.T) {
 		invitation.SendRate)
 }
 
-// TestRepeatedSendEndsInTime: a call that has not rung ends at its deadline (P2), also when its device repeats the send
-// while the directory cannot say yet that the callee is offline.
+// TestRepeatedSendEndsInTime: a call that has not rung ends at its deadline (P2), even if its device repeats the send
+// while the directory does not know yet whether the callee is offline.
 func TestRepeatedSendEndsInTime(t *testing.T) {
 	const noResponse = 2 * time.Second
 	for name, resumed := range map[string]invitation.Resumed{
@@ -476,7 +476,7 @@ func TestStranger(t *testing.T) {
 	}
 }
 
-// TestAgent: a request of the API is served by a home without a place in the directory, on any node.
+// TestAgent: a request of the API is served by a home that is not registered in the directory, on any node.
 func TestAgent(t *testing.T) {
 	w := quietWorld()
 	alice := w.open(0, "alice", "a", invitation.Login{})

@@ -19,7 +19,8 @@ var (
 	only    = flag.String("homes.only", "", "a call of TestEverywhere to trace, as it names those that fail")
 )
 
-// mishap is what happens as a message is sent from one node to another. It reports whether the message is sent.
+// mishap is a fault that strikes just as a message is sent from one node to another. Its function reports whether the
+// message is still sent.
 type mishap struct {
 	what string
 	do   func(w *World, c *call, bob *handset, n *node, m *facts.Message) bool
@@ -68,7 +69,7 @@ func (w *World) suspendNode(p *handset) {
 	}
 }
 
-// happening is a mishap at the message with a number, counted from the send of the call.
+// happening is a mishap that strikes at one message. Messages are numbered from the send of the call.
 type happening struct {
 	message int
 	mishap
@@ -93,7 +94,7 @@ var everyWay = []way{
 	{what: "accept-on-one-of-two", second: true, answer: accept},
 }
 
-// callWith has alice call bob, and mishaps happen. It returns how many messages there were between nodes.
+// callWith has alice call bob while the given mishaps happen. It returns how many messages there were between nodes.
 func callWith(way *way, happen []happening, trace io.Writer) (messages int, f Failure) {
 	var c *call
 	var bob *handset

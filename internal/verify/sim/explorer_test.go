@@ -94,7 +94,8 @@ var secondPhone = Small{
 	Phones: []SmallPhone{alice, bob, {User: "bob", Name: "other", Node: 2, Late: true}},
 }
 
-// smallWorlds are worlds with the faults with which they are explored: always, and with -homes.large.
+// smallWorlds lists small worlds with the faults to explore in each. Some faults are always explored, and others only
+// with -homes.large.
 var smallWorlds = []struct {
 	name          string
 	world         Small

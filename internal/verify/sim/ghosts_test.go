@@ -8,8 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
-// lateOffer: bob changes networks while alice calls him. She cancels, and all that knew of the call forget it, while an
-// offer is on its way to his new home.
+// lateOffer: bob changes networks while alice calls him. While an offer is on its way to his new home, she cancels, and
+// every machine that knew of the call forgets it.
 func lateOffer(seed uint64, delay time.Duration) (w *World, bob *handset, c *call) {
 	var late *facts.Message
 	moved := false
@@ -76,7 +76,7 @@ func TestSlowOffers(t *testing.T) {
 	}
 }
 
-// userOf returns a user whose part of the directory a node has.
+// userOf returns a user whose directory entry is on the given node.
 func (w *World) userOf(node int) invitation.User {
 	for v := w.nodes[node].View; ; {
 		if u := w.anyUser(); v.Owner(u) == v.Self {
@@ -93,7 +93,7 @@ func TestSendThatWaitedInASuspendedNode(t *testing.T) {
 		alice, bob := w.phone(w.userOf(1), "a"), w.phone(w.userOf(0), "b")
 		alice.connectTo(w.nodes[0])
 		w.run(10 * time.Second)
-		// the news that she has left does not wait in the first node
+		// The message that she has left must not be among the messages that wait in the first node.
 		w.mutant.Message = func(_ *node, m *facts.Message) bool {
 			return m.To.Node != w.nodes[0].View.Self || !w.nodes[0].suspended
 		}
@@ -114,7 +114,7 @@ func TestSendThatWaitedInASuspendedNode(t *testing.T) {
 }
 
 // TestCancelWhileOneDeviceIsGone: the first answer to alice's offer is that one of bob's phones is gone. She cancels
-// before the answer of the other one arrives. That phone stops ringing, and is told why.
+// before the answer from his other phone arrives. That phone stops ringing, and is told why.
 func TestCancelWhileOneDeviceIsGone(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)

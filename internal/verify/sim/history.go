@@ -32,7 +32,8 @@ func newRecord(n *node, m *facts.Message) record {
 // about reports whether the message is about a call.
 func (r *record) about(c *call) bool { return r.Sync != nil && r.Sync.ID == c.id }
 
-// reaches reports whether the message is addressed to a phone's home or to one of that phone's invitations.
+// reaches reports whether the message is addressed to a phone's home or to one of that phone's invitations. Lookups in
+// the directory do not count.
 func (r *record) reaches(p *handset) bool {
 	return r.To.Device == p.device() && r.Route != facts.Lookup
 }

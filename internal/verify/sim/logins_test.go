@@ -43,9 +43,8 @@ func TestNewsOfLoginIsLost(t *testing.T) {
 	}
 }
 
-// TestAcceptedIsLost: bob's phone disconnects while it rings, so alice's invitation is told that he is offline. The
-// invitation is not told that he is back on the same node, and the message that he has accepted is lost, too. Alice
-// still learns of the accept soon.
+// TestAcceptedIsLost: bob's phone disconnects while it rings, so alice's invitation is told that he is offline. He
+// reconnects to the same node and accepts, but the messages about both are lost. Alice still learns of the accept soon.
 func TestAcceptedIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		back, accepted := false, false
@@ -73,9 +72,9 @@ func TestAcceptedIsLost(t *testing.T) {
 	}
 }
 
-// TestAnswerOfAwayHomeIsLost: a call has expired while alice's phone was away. She cancels it as the phone comes back,
-// on another node, and only the home of bob's phone, which is away by then, knows the end. Its first answer is lost.
-// Alice gets the same outcome as bob.
+// TestAnswerOfAwayHomeIsLost: a call has expired while alice's phone was away. Her phone reconnects to another node,
+// and she cancels at that moment. Only the home of bob's phone knows the outcome, and his phone is away by then. That
+// home's first answer is lost. Alice gets the same outcome as bob.
 func TestAnswerOfAwayHomeIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		back := false
@@ -103,8 +102,8 @@ func TestAnswerOfAwayHomeIsLost(t *testing.T) {
 	}
 }
 
-// TestNewsOfMoveIsLost: alice changes networks, which her first node does not notice, and the message that tells that
-// node about it is lost. Her home on that node still stops.
+// TestNewsOfMoveIsLost: alice changes networks. Her first node does not notice the disconnect, and the message that
+// tells it about her new connection is lost. Her home on that node still stops.
 func TestNewsOfMoveIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, loseOnce(func(m *facts.Message) bool {
@@ -160,9 +159,9 @@ func TestClockAhead(t *testing.T) {
 	}
 }
 
-// TestRaisedNumberIsLost: bob logs in on a second device while the clock of the first one's node is ahead, so that his
-// login gets a higher number. He changes networks before he has received it, and comes back to the same node. He stays
-// logged in.
+// TestRaisedNumberIsLost: bob logs in on a second device. The clock of the first device's node is ahead, so the epoch
+// of his new login must be increased. He changes networks before he has received the new epoch, and comes back to the
+// same node. He stays logged in.
 func TestRaisedNumberIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := oneDevice(seed, time.Minute)
@@ -183,8 +182,8 @@ func TestRaisedNumberIsLost(t *testing.T) {
 	}
 }
 
-// TestOlderNumber: bob starts his app again, and it connects to a node whose wall clock is behind. It loses that
-// connection before it has received a number above its first login's number, and comes back to the first node, which
+// TestOlderNumber: bob starts his app again, and it connects to a node whose wall clock is behind. The app loses that
+// connection before it has received an epoch above the epoch of its first login. It comes back to the first node, which
 // has not noticed that the first connection is gone. The login succeeds.
 func TestOlderNumber(t *testing.T) {
 	for seed := range uint64(50) {
@@ -211,9 +210,9 @@ func TestOlderNumber(t *testing.T) {
 	}
 }
 
-// TestLoginAfterLoss: a user may be logged in on one device. The login on the first device got its number from a clock
-// that was ahead, and all nodes were lost since, so that nobody knows when it was. The first device is away, or not,
-// when the user logs in on a second device. The second device stays logged in.
+// TestLoginAfterLoss: a user may be logged in on one device. The first device's login got its epoch from a clock that
+// was ahead. All nodes were lost since then, so nobody knows the time of that login. Then the user logs in on a second
+// device, while the first device is either connected or away. The second device stays logged in.
 func TestLoginAfterLoss(t *testing.T) {
 	for seed := range uint64(50) {
 		w := oneDevice(seed, time.Hour)
@@ -236,9 +235,9 @@ func TestLoginAfterLoss(t *testing.T) {
 	}
 }
 
-// TestBothMoveAtAccept: bob accepts on one of two devices. When his other device has been told, alice's phone and the
-// accepting phone change networks at once, so for a moment only the other device knows of the call. The call is still
-// accepted.
+// TestBothMoveAtAccept: bob accepts on one of two devices. When his other device has learned of the accept, alice's
+// phone and the accepting phone change networks at the same moment, so for a moment only the other device knows of the
+// call. The call is still accepted.
 func TestBothMoveAtAccept(t *testing.T) {
 	for seed := range uint64(200) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -264,9 +263,9 @@ func TestBothMoveAtAccept(t *testing.T) {
 	}
 }
 
-// TestWelcomeIsLost: while it rings, alice's phone changes networks, to the node that has her part of the directory.
-// That node is lost before the phone has received the number of its connection, so the next connection gets the same
-// number. Bob accepts, and both are told so.
+// TestWelcomeIsLost: while the call rings, alice's phone changes networks, to the node that has her part of the
+// directory. That node is lost before the phone has received the epoch of its connection, so the next connection gets
+// the same epoch. Bob accepts, and both are told so.
 func TestWelcomeIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -337,8 +336,9 @@ func TestLateAnswer(t *testing.T) {
 	}
 }
 
-// TestSameNumber: a phone loses its connection before it has received the connection's number, and names an earlier one
-// when it is back, on the same node or on one that was started again under its name. It rings.
+// TestSameNumber: a phone loses its connection before it has received the connection's epoch, so it sends an earlier
+// epoch when it reconnects. It reconnects to the same node, or to a restarted node with the same name. The phone still
+// rings.
 func TestSameNumber(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -370,9 +370,9 @@ func TestSameNumber(t *testing.T) {
 	}
 }
 
-// TestNodeDiesBeforeItsWelcome: a phone connects to a node while it rings, and the node dies when the other side has
-// heard of that connection and the phone has not. The phone's next connection gets the same number. The call goes on,
-// and is accepted.
+// TestNodeDiesBeforeItsWelcome: a phone connects to a node while a call rings. The node dies after the other side has
+// learned of that connection, but before the phone has received its Welcome. The phone's next connection gets the same
+// epoch. The call goes on, and is accepted.
 func TestNodeDiesBeforeItsWelcome(t *testing.T) {
 	for _, side := range []invitation.Side{invitation.Caller, invitation.Callee} {
 		for seed := range uint64(20) {
@@ -405,7 +405,7 @@ func TestNodeDiesBeforeItsWelcome(t *testing.T) {
 }
 
 // TestLoginWhileTheCallersNodeIsSuspended: bob connects while alice's node is suspended, and the directory cannot tell
-// it so. His phone rings soon after the node continues.
+// her node about him. His phone rings soon after the node continues.
 func TestLoginWhileTheCallersNodeIsSuspended(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)

@@ -8,8 +8,9 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// logoutOvertakesConfirm runs a call in which alice logs out just after bob's accept. Bob disconnects for bobAway as
-// soon as he receives the outcome, so his report is lost. It returns the records of both phones a minute later.
+// logoutOvertakesConfirm runs a call in which alice logs out just after bob's accept. Bob disconnects for the duration
+// bobAway as soon as he receives the outcome, so his report is lost. It returns the records of both phones a minute
+// later.
 func logoutOvertakesConfirm(seed uint64, bobAway time.Duration) (caller, callee *judge.Record) {
 	w := newWorld(seed, 3, Mutant{}, nil)
 	alice, bob, c := w.ringing(invitation.Timers{})
@@ -26,8 +27,8 @@ func logoutOvertakesConfirm(seed uint64, bobAway time.Duration) (caller, callee 
 	return c.parts[alice], c.parts[bob]
 }
 
-// TestLogoutOvertakesConfirm: a caller who has confirmed ends only by the callee's report. She gets the callee's end if
-// he is back within the grace, and otherwise CALLEE_LOST.
+// TestLogoutOvertakesConfirm: once a caller has confirmed, only the callee's report decides her outcome. She gets the
+// callee's outcome if he is back within the grace, and otherwise CALLEE_LOST.
 func TestLogoutOvertakesConfirm(t *testing.T) {
 	lost := 0
 	for seed := range uint64(200) {

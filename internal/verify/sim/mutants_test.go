@@ -10,8 +10,8 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// mutants are worlds without one of the rules of docs/adr/0015-homes.md. Each has to fail within some seeds, in worlds
-// that do not fail with the rule.
+// mutants are worlds without one of the rules of docs/adr/0015-homes.md. Each mutant must fail for one of a limited
+// number of seeds, and the same world must pass when the rule is intact.
 var mutants = []struct {
 	without string
 	scene   func(*World) // what happens; nil: anything, as in TestWorlds
@@ -21,7 +21,7 @@ var mutants = []struct {
 		"of two homes of the caller's device the later one counts", callerMovesWhileItRings,
 		Mutant{Message: func(n *node, m *facts.Message) bool {
 			if m.Sync != nil && m.Sync.Side == invitation.Callee && m.Sync.Facts.Invite != nil {
-				m.Sync.Facts.Caller = n.world.registered[m.From.Device].Place // as if it said nothing of where it comes from
+				m.Sync.Facts.Caller = n.world.registered[m.From.Device].Place // as if the message did not say where it comes from
 			}
 			return m.Registered == nil || m.Registered.Place.Node == m.To.Node // the earlier home is not told
 		}},

@@ -56,8 +56,8 @@ func TestDeviceThatWasNotAwaited(t *testing.T) {
 	}
 }
 
-// TestCallOfAnEarlierLogin: alice's node is lost with her call, and her app is restarted. Bob gets CANCELED,
-// also if his phone has changed nodes, so that only the directory knows who called.
+// TestCallOfAnEarlierLogin: alice's node is lost with her call, and her app is restarted. Bob gets CANCELED, even if
+// his phone has changed nodes, so that only the directory knows who called.
 func TestCallOfAnEarlierLogin(t *testing.T) {
 	for _, bobMoves := range []bool{false, true} {
 		for seed := range uint64(20) {
@@ -82,8 +82,8 @@ func TestCallOfAnEarlierLogin(t *testing.T) {
 	}
 }
 
-// TestOutcomeFromTheCallersReport: alice cancels while bob's phone is away, and her node is lost. Only her phone's
-// report is left when his is back.
+// TestOutcomeFromTheCallersReport: alice cancels while bob's phone is away, and her node is lost. When his phone
+// reconnects, the only record of the cancel is her phone's report.
 func TestOutcomeFromTheCallersReport(t *testing.T) {
 	for seed := range uint64(20) {
 		w := newWorld(seed, 4, Mutant{}, nil)

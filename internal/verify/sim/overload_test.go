@@ -74,8 +74,8 @@ func TestWorkAfterLoss(t *testing.T) {
 	}
 }
 
-// TestResumedSendsDuringOverload: while a node rejects new sends, one that claims to be repeated makes no phone ring
-// either.
+// TestResumedSendsDuringOverload: while a node rejects new sends, a new send that claims to be a repetition makes no
+// phone ring either.
 func TestResumedSendsDuringOverload(t *testing.T) {
 	for _, state := range []invitation.LocalState{invitation.LocalIdle, invitation.LocalSentToRemote} {
 		w, overloaded := quietWorld(), true

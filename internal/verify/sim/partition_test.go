@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
 
-// split cuts the first two of four nodes off from the others, and heal ends that. Both halves go on.
+// split cuts the first two of four nodes off from the others, until heal is called. Both halves keep serving.
 func (w *World) split() {
 	w.faults++
 	w.cuts++
@@ -58,8 +58,8 @@ func TestLoginsInAPartition(t *testing.T) {
 	}
 }
 
-// TestMoveInAPartition: bob's phone changes networks, to the other half of the nodes, which its first node does not
-// notice. His home there ends when the halves reach each other again, and he stays connected.
+// TestMoveInAPartition: bob's phone changes networks, and connects to the other half of the nodes. Its first node does
+// not notice the disconnect. His home on that node ends when the halves reach each other again, and he stays connected.
 func TestMoveInAPartition(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)

@@ -31,7 +31,7 @@ func TestManyDevicesRing(t *testing.T) {
 	w.loss = 1 // the end is repeated to the directory, with all recipients
 	c.cancel()
 	w.run(5 * time.Second)
-	// those of the invitation, and those that the directory adds
+	// The limit covers the invitation's recipients, and the recipients that the directory adds.
 	if most > (4+2)*config.MaxDevices || w.failure.Kind != "" {
 		t.Errorf("a message has %d recipients; %+v", most, w.failure)
 	}
@@ -55,8 +55,9 @@ func TestExpiryIsRepeated(t *testing.T) {
 	}
 }
 
-// TestEarlierHomeIsAsked: bob's phone leaves a home that has not shown it the call, and accepts at another one. The
-// earlier home has not noticed that, and does not mistake the accept for an accept from a program that has exited.
+// TestEarlierHomeIsAsked: bob's phone leaves a home before that home has offered it the call, and accepts at another
+// home. The earlier home has not noticed the move, and does not mistake the accept for an accept from a program that
+// has exited.
 func TestEarlierHomeIsAsked(t *testing.T) {
 	for _, knowsPlace := range []bool{false, true} {
 		w := quietWorld()
@@ -103,8 +104,8 @@ func TestLoggedOutDeviceIsNotAwaited(t *testing.T) {
 	}
 }
 
-// TestEndedLoginFindsCallers: a device comes back with an accept to report after another login has logged it out. The
-// caller learns where it is.
+// TestEndedLoginFindsCallers: a device that another login has logged out reconnects to report an accept. The caller's
+// invitation learns the device's location.
 func TestEndedLoginFindsCallers(t *testing.T) {
 	w := quietWorld()
 	w.single = true

@@ -41,8 +41,8 @@ func TestFinal(t *testing.T) {
 	}
 }
 
-// TestConfirmOfAnother: the caller's device confirms another accept than the invitation has chosen, because a lost node
-// asked it first. The device that it names gets the call.
+// TestConfirmOfAnother: the invitation has chosen one accept, but the caller's device confirms another, because a node
+// that is now lost had asked it first. The device that the confirm names gets the call.
 func TestConfirmOfAnother(t *testing.T) {
 	w := quietWorld()
 	alice := w.open(0, "alice", "a", invitation.Login{})
@@ -67,8 +67,8 @@ func TestConfirmOfAnother(t *testing.T) {
 	}
 }
 
-// TestLoginThatWasHeldBack: the directory receives a login after a later one. The later login stays, although its
-// node's clock is behind.
+// TestLoginThatWasHeldBack: the directory receives an earlier login after a later login. The later login stays,
+// although its node's clock is behind.
 func TestLoginThatWasHeldBack(t *testing.T) {
 	for name, want := range map[invitation.Device]invitation.End{
 		"phone": invitation.EndReplaced, "tablet": invitation.EndRemoteLogin,
@@ -126,8 +126,8 @@ func TestExpiresWithoutCaller(t *testing.T) {
 	}
 }
 
-// TestExpiresBeforeCallerKnowsOfRing: the caller's node is lost before her phone has learned that it rings. The call
-// expires for bob while she is away, and she gets the same reason.
+// TestExpiresBeforeCallerKnowsOfRing: the caller's node is lost before her phone has learned that the call rings. The
+// call expires for bob while she is away, and she gets the same reason.
 func TestExpiresBeforeCallerKnowsOfRing(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{Message: func(_ *node, m *facts.Message) bool {

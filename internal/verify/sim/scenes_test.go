@@ -29,8 +29,7 @@ func loginWhileCalled(w *World) {
 	bob.connect()
 }
 
-// callerMovesWhileItRings: alice changes networks, which her first node notices late, and bob answers after a long
-// time.
+// callerMovesWhileItRings: alice changes networks, and her first node notices that late. Bob answers after a long time.
 func callerMovesWhileItRings(w *World) {
 	alice, bob := w.phone("alice"+w.anyUser(), "a"), w.phone(w.anyUser(), "b")
 	alice.connectTo(w.nodes[0])
@@ -77,8 +76,8 @@ func callerLostAtRefuse(w *World) {
 	w.phone(bob, "second").connectTo(w.nodes[2])
 }
 
-// callerMovesFromCutOff: alice's node is cut off from all others. She connects elsewhere, which it does not notice, and
-// cancels. Bob connects to the first node, which sends him to another one a second later.
+// callerMovesFromCutOff: alice's node is cut off from all others. She connects elsewhere and cancels, and her first
+// node does not notice. Bob connects to that first node, which sends him to another node a second later.
 func callerMovesFromCutOff(w *World) {
 	alice, bob, c := w.callOffline()
 	w.faults++
@@ -117,7 +116,7 @@ func loginWaits(w *World) {
 	w.send(alice, "bob", invitation.Timers{})
 }
 
-// callerLostAtConfirm: alice's node is lost while she confirms bob's accept, and bob's may be, too.
+// callerLostAtConfirm: alice's node is lost while she confirms bob's accept, and bob's node may be lost, too.
 func callerLostAtConfirm(w *World) {
 	alice, bob := w.phone("alice", "a"), w.phone(w.anyUser(), "b")
 	alice.connectTo(w.nodes[0])
@@ -181,7 +180,7 @@ func confirmAtTheLast(w *World) {
 	alice.connectTo(w.nodes[0])
 }
 
-// callerBackAtTheLast: alice changes networks when bob's phone has been ringing for almost as long as it may.
+// callerBackAtTheLast: alice changes networks when bob's phone has been ringing for almost the whole ringing time.
 func callerBackAtTheLast(w *World) {
 	alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
 	alice.connectTo(w.nodes[0])
@@ -195,7 +194,7 @@ func callerBackAtTheLast(w *World) {
 	alice.connectTo(w.nodes[2])
 }
 
-// callerStaysAway: alice's phone is away for longer than the grace, after which bob's has to stop ringing.
+// callerStaysAway: alice's phone is away for longer than the grace, after which bob's phone has to stop ringing.
 func callerStaysAway(w *World) {
 	alice, bob, c := w.ringing(invitation.Timers{})
 	alice.disconnect(0, 50*time.Second)
@@ -226,8 +225,8 @@ func longConnected(w *World) {
 	w.send(alice, bob.User, invitation.Timers{})
 }
 
-// secondLogin: a user may be logged in on one device, and bob logs in on a second one. The clock of the first one's
-// node is ahead.
+// secondLogin: a user may be logged in on one device, and bob logs in on a second device. The clock of the first
+// device's node is ahead.
 func secondLogin(w *World) {
 	w.single = true
 	for _, n := range w.nodes {
@@ -242,7 +241,8 @@ func secondLogin(w *World) {
 	w.judgeAll()
 }
 
-// acceptAndLogout: bob logs out as soon as he is told "accepted", and the node of both is lost.
+// acceptAndLogout: bob logs out as soon as he is told "accepted", and the node that both users are connected to is
+// lost.
 func acceptAndLogout(w *World) {
 	alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
 	alice.connectTo(w.nodes[0])
@@ -293,7 +293,7 @@ func callerLostAtConfirmOfLargeUser(w *World) {
 }
 
 // raisedWelcomeIsMissed: alice's app is restarted on a node whose clock is behind, so that her login gets a higher
-// number in a second Welcome. She has called bob by then, misses that Welcome, and connects to another node.
+// epoch in a second Welcome. She has called bob by then, misses that Welcome, and connects to another node.
 func raisedWelcomeIsMissed(w *World) {
 	w.nodes[0].wallClock = time.Hour
 	first, bob := w.phone(w.anyUser(), "a"), w.phone("bob", "b")

@@ -23,15 +23,15 @@ var (
 	trace  = flag.Bool("homes.trace", false, "print what happens in the first one, and run no other")
 )
 
-// How rare failures are: one world in this many has one (docs/verification.md).
+// The expected rates of failures (docs/verification.md). Each constant is the number of worlds per failure.
 const (
 	worldsPerPhoneFailure = 17_000
 	worldsPerOverwritten  = 3_100
 	worldsPerUnexplained  = 170_000 // see limits.rarelyUnexplained
 )
 
-// maxFailures returns how many of so many worlds may fail. That number has a Poisson distribution, and at the expected
-// rate fewer than one in a million sets of seeds exceed this limit.
+// maxFailures returns how many of the given number of worlds may fail. The number of failures has a Poisson
+// distribution, and at the expected rate fewer than one in a million sets of seeds exceed this limit.
 func maxFailures(worlds, worldsPerFailure uint64) uint64 {
 	expected := float64(worlds) / float64(worldsPerFailure)
 	return uint64(expected + 5*math.Sqrt(expected) + 4)
@@ -45,7 +45,7 @@ func TestWorlds(t *testing.T) {
 	})
 }
 
-// TestSleep is TestWorlds for worlds in which a device sleeps. No cause excuses a phone that rings because of that.
+// TestSleep is TestWorlds for worlds in which a device sleeps. No cause excuses a phone that rings because of a sleep.
 // The causes do not cover devices that are away for minutes, so for the lesser failures only the rate is checked.
 func TestSleep(t *testing.T) {
 	testWorlds(t, RunWithSleep, *sleeps, limits{
@@ -71,11 +71,12 @@ func TestSleepNeedsTheWallClock(t *testing.T) {
 
 // limits says which failures a set of worlds may have.
 type limits struct {
-	perFailure, perOverwritten uint64 // one world in this many may have one
+	perFailure, perOverwritten uint64 // the allowed rates, as worlds per failure
 	unexplained                []Kind // these need no known cause
 
-	// rarelyUnexplained are the kinds for which evidence.go misses the cause in one of worldsPerUnexplained worlds. Only
-	// that rate is checked, because otherwise almost every second set of 100,000 new seeds would fail by chance.
+	// rarelyUnexplained are the kinds of failure for which evidence.go finds no cause in one of every worldsPerUnexplained
+	// worlds. For them only that rate is checked, because otherwise almost every second set of 100,000 new seeds would
+	// fail by chance.
 	rarelyUnexplained []Kind
 }
 
@@ -187,15 +188,15 @@ func (w *row) add(seed uint64, r Result) {
 }
 
 // TestConfirmedDeviceIsAskedAgain: an earlier home of the confirmed device answers a recreated invitation, and the
-// question to its current home is lost.
+// invitation's question to the device's current home is lost.
 func TestConfirmedDeviceIsAskedAgain(t *testing.T) {
 	if f := Run(116413, Mutant{}, nil).Failure; f.Kind != "" {
 		t.Errorf("%s: %s", f.Kind, f.What)
 	}
 }
 
-// TestAnsweredElsewhereWhileAway: the caller's phone changes networks while it cancels the calls of a group that it
-// does not need any longer.
+// TestAnsweredElsewhereWhileAway: the caller's phone changes networks while it cancels the remaining calls of a group,
+// after one callee has answered.
 func TestAnsweredElsewhereWhileAway(t *testing.T) {
 	if f := Run(400002696, Mutant{}, nil).Failure; f.Kind != "" {
 		t.Errorf("%s: %s", f.Kind, f.What)

@@ -75,7 +75,7 @@ func resumed(change func(m *home.ToInvitation, r *invitation.Resumed)) Mutant {
 	}}
 }
 
-// sender returns what a message says of the device from whose home it is.
+// sender returns what a message says about the device whose home has sent the message.
 func sender(m *facts.Message, f *facts.Facts) (r facts.Recipient, fromCallee bool) {
 	return f.Recipient(m.From.Device.Name), m.Sync.Side == invitation.Caller && m.From.Device.Name != ""
 }
@@ -286,7 +286,7 @@ var forgetsTime = Mutant{
 	}).ToInvitation,
 }
 
-// toldEvent returns an event that no phone should tell.
+// toldEvent returns an event that a correct phone would never give to its app.
 func toldEvent(n *invitation.Notice, e device.Event) phone.Event {
 	told := judge.Event{Side: n.Side, Event: e, State: uint8(n.Local) + uint8(n.Remote), Code: n.Code, Reason: n.Reason}
 	return phone.Event{ID: n.ID, Event: told}

@@ -198,8 +198,8 @@ func TestSuspendedUntilAfterTheEnd(t *testing.T) {
 	}
 }
 
-// TestRestart: the caller's app is started again while it rings, and has forgotten the call, on the same node or on
-// another. The phone stops ringing as soon as the app has logged in.
+// TestRestart: the caller's app is started again while the call rings, and has forgotten the call. It connects to the
+// same node or to another. The callee's phone stops ringing as soon as the caller's app has logged in.
 func TestRestart(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -214,9 +214,9 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestOtherDeviceWhileAway: a user may be logged in on one device. Alice calls from the first one, which is away while
-// she logs in on a second one. When it comes back, on another node, its login is over: bob's phone stops ringing, and
-// the first device is told the same.
+// TestOtherDeviceWhileAway: a user may be logged in on one device. Alice calls from her first device, which then goes
+// away while she logs in on a second device. When the first device comes back, on another node, its login is over.
+// Bob's phone stops ringing, and the first device gets the same outcome as bob.
 func TestOtherDeviceWhileAway(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -245,7 +245,7 @@ func TestOtherDeviceWhileAway(t *testing.T) {
 
 // TestBackAfterUnheardEnd: a user may be logged in on one device. Bob's first device is away while he logs in on a
 // second one, and his part of the directory is lost. The first device has not heard that its login is over, comes back
-// to its node and accepts. Both sides agree on that.
+// to its node and accepts. Both sides get the same outcome.
 func TestBackAfterUnheardEnd(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)
@@ -279,8 +279,8 @@ func TestBackAfterUnheardEnd(t *testing.T) {
 	}
 }
 
-// TestBackAfterTheEnd: nobody has answered when the caller's phone comes back, and the callee's app was started again
-// and was not shown the call. The caller is told so at once.
+// TestBackAfterTheEnd: a call has ended unanswered by the time the caller's phone reconnects. The callee's app was
+// restarted, and was not shown the call. The caller gets the outcome at once.
 func TestBackAfterTheEnd(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -297,8 +297,8 @@ func TestBackAfterTheEnd(t *testing.T) {
 	}
 }
 
-// TestBackBeforeDeadline: a node goes, and alice, who calls a user who is offline, changes networks shortly before the
-// call is over. She is told in time that it is.
+// TestBackBeforeDeadline: a node is lost. Alice calls a user who is offline, and changes networks shortly before the
+// call expires. She still gets the outcome in time.
 func TestBackBeforeDeadline(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -317,8 +317,8 @@ func TestBackBeforeDeadline(t *testing.T) {
 	}
 }
 
-// TestColdStart: the only node is killed while it rings, and is started again. Alice reconnects first, and has either
-// canceled or already seen the call end. Bob gets the same outcome.
+// TestColdStart: the only node is killed while a call rings, and is started again. Alice reconnects first, and has
+// either canceled or already seen the call end. Bob gets the same outcome.
 func TestColdStart(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 1, Mutant{}, nil)
@@ -344,8 +344,8 @@ func TestColdStart(t *testing.T) {
 	}
 }
 
-// TestCanceledAndLost: alice has canceled as bob accepts, and all nodes are lost before he is told. Her phone has
-// nothing more to say, so he is told that she is gone, which is no error.
+// TestCanceledAndLost: alice cancels just as bob accepts, and all nodes are lost before he learns of the cancel. Her
+// phone has nothing more to report, so he is told that she is gone. That outcome is allowed.
 func TestCanceledAndLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -395,8 +395,8 @@ func TestEndedAndLost(t *testing.T) {
 	}
 }
 
-// TestEndsWhileBothMove: nobody answers, and both phones leave a node that drains about when alice is told so. Bob is
-// told it as soon as he is back.
+// TestEndsWhileBothMove: nobody answers a call. At about the time when alice gets the outcome, both phones leave a
+// draining node. Bob gets the outcome as soon as he has reconnected.
 func TestEndsWhileBothMove(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -446,8 +446,8 @@ func TestRefusedAndLost(t *testing.T) {
 	}
 }
 
-// TestCalleeGoneForGood: all nodes are lost while alice confirms bob's accept, and so is bob's phone. His other device
-// is connected, but knows nothing of the accept. Alice is told how it ended.
+// TestCalleeGoneForGood: all nodes are lost while alice confirms bob's accept, and bob's phone is lost, too. His other
+// device is connected, but knows nothing of the accept. Alice is told how it ended.
 func TestCalleeGoneForGood(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -472,11 +472,11 @@ func TestCalleeGoneForGood(t *testing.T) {
 }
 
 // TestBackAtEarlierHome: bob's app is started again as alice calls, so that the home of its first login has a copy of
-// the call. The node at which the app is told "accepted" is lost with the report of that, and the app connects to the
-// first home again.
+// the call. The app is told "accepted" at another node. That node is lost together with the app's report, and the app
+// connects to the first home again.
 func TestBackAtEarlierHome(t *testing.T) {
 	for seed := range uint64(100) {
-		// the first home is not told that it is over
+		// The first home is not told that the call is over.
 		w := newWorld(seed, 3, Mutant{Message: func(_ *node, m *facts.Message) bool {
 			return m.Registered == nil || m.Registered.Place.Node == m.To.Node
 		}}, nil)
@@ -503,8 +503,8 @@ func TestBackAtEarlierHome(t *testing.T) {
 	}
 }
 
-// TestBackAfterUnheardCancel: bob's phone changes networks while it rings, and its first node learns neither of that
-// nor of alice's cancel. When the phone returns to that node, the ended call is not shown again.
+// TestBackAfterUnheardCancel: bob's phone changes networks while it rings, and its first node learns neither of the
+// move nor of alice's cancel. When the phone returns to that node, the ended call is not shown again.
 func TestBackAfterUnheardCancel(t *testing.T) {
 	for seed := range uint64(50) {
 		moved := false
@@ -562,8 +562,9 @@ func TestToldOneSide(t *testing.T) {
 	}
 }
 
-// TestAcceptAfterTheEnd: bob accepts as alice cancels, and loses his connection before that is answered. When he is
-// back nobody knows of the call any more. He is told that he was late, not that the call does not exist.
+// TestAcceptAfterTheEnd: bob accepts just as alice cancels, and loses his connection before the node has answered his
+// accept. When he is back nobody knows of the call any more. He is told that he was late, not that the call does not
+// exist.
 func TestAcceptAfterTheEnd(t *testing.T) {
 	for seed := range uint64(200) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -598,7 +599,7 @@ func saysWhatPhoneSaid(sync *facts.Sync) bool {
 func TestCost(t *testing.T) {
 	for _, c := range []struct {
 		nodes, devices int
-		phones         time.Duration // they take so long to say that they show the invitation, and to confirm the accept
+		phones         time.Duration // how long phones take to acknowledge an offer, and to confirm an accept
 		most           float64
 	}{{1, 1, 0, 0}, {3, 1, 0, 5}, {5, 1, 0, 5.8}, {50, 1, 0, 7}, {5, 2, 0, 12}, {5, 1, 600 * time.Millisecond, 5.8}} {
 		const calls = 300

@@ -52,7 +52,7 @@ func changedBusy(by time.Duration) Mutant {
 }
 
 // talkMutants are worlds without one of the rules of docs/adr/0018-calls.md and docs/protocol-calls.md, with the
-// failure that must follow. The search begins at a seed that has found it.
+// failure that must follow. The search begins at a seed that is known to produce that failure.
 var talkMutants = []struct {
 	without string
 	want    Kind
@@ -133,7 +133,7 @@ var talkMutants = []struct {
 	}}},
 }
 
-// posesAsOtherSide passes the liar's question to a call on as a text of that call's other side, as if homes did not
+// posesAsOtherSide turns the liar's query about a call into a text from that call's other side, as if homes did not
 // compare the sender with the paired leg.
 func posesAsOtherSide(n *node, e *legs.Envelope) bool {
 	t := n.world.talks

@@ -27,7 +27,7 @@ func TestVectorsAreCurrent(t *testing.T) {
 	}
 }
 
-// TestEveryInput finds a method that changes a machine and that no vector has.
+// TestEveryInput fails if a method changes a machine but occurs in no vector.
 func TestEveryInput(t *testing.T) {
 	local, err := walkLocal()
 	if err != nil {

@@ -128,8 +128,8 @@ func TestUsualFramesTakeFastPath(t *testing.T) {
 	}
 }
 
-// TestOddValuesDecodeAlike gives each odd value to each field of the schema, and each field twice, under an odd name,
-// and beside each other field of its message.
+// TestOddValuesDecodeAlike gives each odd value to each field of the schema. It also writes each field twice, under an
+// odd name, and next to each other field of its message.
 func TestOddValuesDecodeAlike(t *testing.T) {
 	for _, frame := range frames {
 		eachField(frame.ProtoReflect().Descriptor(), nil, func(p path) {

@@ -77,7 +77,8 @@ var oddValues = slices.Concat(
 	},
 )
 
-// The fast decoder leaves negative numbers to protojson. No other random value contains the text of this one.
+// The fast decoder leaves negative numbers to protojson. No other random value contains the text of the negative number
+// below.
 const (
 	negativeEnum     = math.MinInt32
 	negativeEnumText = "-2147483648"

@@ -24,7 +24,7 @@ type failer interface {
 	Fatalf(format string, args ...any)
 }
 
-// writesAlike returns the encoding of a message.
+// writesAlike checks that both encoders give the same bytes for a message, and returns these bytes.
 func writesAlike(t failer, m *facts.Message) []byte {
 	t.Helper()
 	got, err := codecAt(now).Append(nil, peerwire.KindHome, m)
@@ -113,8 +113,8 @@ func TestFastPathIsUsed(t *testing.T) {
 	}
 }
 
-// TestFastChecksUTF8 adds invalid UTF-8 in each string field of the schema to valid messages. Add a field that it
-// names to fast.go.
+// TestFastChecksUTF8 adds invalid UTF-8 in each string field of the schema to valid messages. If the test fails for a
+// field, add that field to fast.go.
 func TestFastChecksUTF8(t *testing.T) {
 	for name, s := range samples {
 		for path, text := range invalidTexts(s.proto().ProtoReflect().Descriptor()) {

@@ -93,7 +93,7 @@ func difference(path string, got, want reflect.Value) string {
 	return ""
 }
 
-// TestHomeMessages finds fields that are lost on the way. A field belongs in peer.proto, and in both conversions in
+// TestHomeMessages finds fields that are lost on the way. Add each new field to peer.proto, and to both conversions in
 // home.go.
 func TestHomeMessages(t *testing.T) {
 	for name, want := range homeMessages() {

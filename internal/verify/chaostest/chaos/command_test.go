@@ -58,7 +58,7 @@ func TestLeft(t *testing.T) {
 	}
 }
 
-// TestRepeat wants a command that has the seeds, whether they were given or drawn.
+// TestRepeat checks that the command for repeating a run has the seeds, whether they were given or drawn.
 func TestRepeat(t *testing.T) {
 	for _, test := range []struct {
 		args []string

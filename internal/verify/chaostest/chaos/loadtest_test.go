@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestLoadtest: --chaos decides which program gets the flags, and the flags for faults are taken either way.
+// TestLoadtest: --chaos decides which program gets the flags, and the flags for faults are accepted with or without it.
 func TestLoadtest(t *testing.T) {
 	for _, c := range []struct {
 		args   string

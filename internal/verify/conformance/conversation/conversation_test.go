@@ -13,8 +13,9 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/conformance/adapter"
 )
 
-// startParrot returns an adapter whose client connects on the command login. On the command send it sends the text as a
-// frame after ms, and on the command accept it writes the text as an event.
+// startParrot returns an adapter whose client connects on the command login. On the command send, the client sends the
+// command's text as a frame, after the delay in the field ms. On the command accept, the adapter writes the text as an
+// event.
 func startParrot(t *testing.T) *adapter.Process {
 	t.Helper()
 	commands, stdin := io.Pipe()

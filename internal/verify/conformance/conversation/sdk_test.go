@@ -39,7 +39,8 @@ func startAdapter(t *testing.T, name string, args ...string) *adapter.Process {
 	return p
 }
 
-// TestConversations only loads the conversations unless -sdk is set, because it needs nothing but Go then.
+// TestConversations plays the conversations if -sdk is set. Otherwise it only loads them, so that the test needs
+// nothing but Go.
 func TestConversations(t *testing.T) {
 	all := loadAll(t)
 	if *sdk == "" {
