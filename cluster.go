@@ -153,7 +153,7 @@ func (c *ClusterConfig) check(name string) error {
 	}
 	if c.Link == nil {
 		errs = append(errs,
-			errors.New("ringfleet: Cluster.Link: want one, as of link.NewNetwork, where Cluster.Members are given"))
+			errors.New("ringfleet: Cluster.Link: must be set with Cluster.Members: see link.NewNetwork"))
 	}
 	if !slices.Contains(c.Members, name) {
 		errs = append(errs, fmt.Errorf("ringfleet: Cluster.Members: this node's name %q is not among them", name))

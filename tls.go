@@ -50,7 +50,7 @@ func (t *TLS) checkServer(field string) error {
 // checkLink checks the settings between nodes.
 func (t *TLS) checkLink() error {
 	if t.CA == "" {
-		return errors.New("ringfleet: Cluster.TLS: want CA, as nodes check each other's certificates")
+		return errors.New("ringfleet: Cluster.TLS: want CA, because nodes check each other's certificates")
 	}
 	return t.link().Check()
 }

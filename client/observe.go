@@ -49,7 +49,7 @@ const (
 // String returns the name of the violation.
 func (v Violation) String() string {
 	return [...]string{
-		"none", "offer after end", "other ending", "backward state", "ending of an unshown invitation",
+		"none", "offer after end", "other ending", "backward state", "outcome of an invitation that never rang",
 		"accepted without confirm", "accepted without accept",
 	}[v]
 }

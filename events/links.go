@@ -46,7 +46,7 @@ func (l *Links) check() error {
 	case len(l.Key) < minKey:
 		return fmt.Errorf("events: Links.Key has %d bytes: want %d or more", len(l.Key), minKey)
 	case !strings.HasPrefix(l.Base, "http://") && !strings.HasPrefix(l.Base, "https://") || strings.HasSuffix(l.Base, "/"):
-		return fmt.Errorf("events: Links.Base %q: want http:// or https:// and a host, as https://ring.example", l.Base)
+		return fmt.Errorf("events: Links.Base %q: want http:// or https:// and a host, such as https://ring.example", l.Base)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ const Tolerance = 5 * time.Minute
 type Secret []byte
 
 // ErrSecret is returned for a malformed secret.
-var ErrSecret = errors.New(`events: not a secret: want "whsec_" and 24 to 64 bytes in base64, as of: ` +
+var ErrSecret = errors.New(`events: not a secret: want "whsec_" and 24 to 64 bytes in base64, such as the output of: ` +
 	`echo "whsec_$(openssl rand -base64 32)"`)
 
 const secretPrefix = "whsec_"

@@ -230,7 +230,7 @@ func (s *Stream) Drain(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("events: %d were not delivered: %w", left, context.Cause(ctx))
+			return fmt.Errorf("events: %d events were not delivered: %w", left, context.Cause(ctx))
 		case <-s.drained:
 		}
 	}

@@ -49,7 +49,7 @@ func NewWebhook(config WebhookConfig) (*Webhook, error) {
 		return nil, fmt.Errorf("events: a webhook's %w", err)
 	}
 	if len(config.Secrets) < 1 || len(config.Secrets) > 2 {
-		return nil, fmt.Errorf("events: a webhook has one secret or, while one is being replaced, two, not %d",
+		return nil, fmt.Errorf("events: a webhook needs one secret, or two during a rotation, not %d",
 			len(config.Secrets))
 	}
 	for _, s := range config.Secrets {

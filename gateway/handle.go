@@ -164,7 +164,7 @@ func (c *conn) beforeLogin(up invitation.Up) {
 	case up.Talk != nil:
 		c.badFrame("a leg or a message before the login")
 	case up.Call == nil:
-		c.badFrame("a word before the login")
+		c.badFrame("a report before the login")
 	case up.Call.Request == invitation.Send:
 		// The contract has no call error for a Send before the login. Instead the invitation begins, and ends as a failure.
 		c.answer(up.Call, invitation.Answer{Notice: &invitation.Notice{

@@ -54,13 +54,13 @@ var (
 		"not_ready", http.StatusServiceUnavailable, "this node is not ready; connect to another",
 	}
 	refusedFull = upgradeRefusal{
-		"connections", http.StatusServiceUnavailable, "this node has as many connections as it may; try again later",
+		"connections", http.StatusServiceUnavailable, "this node has reached its limit of connections; try again later",
 	}
 	refusedPending = upgradeRefusal{
 		"pending", http.StatusServiceUnavailable, "too many connections are logging in; try again later",
 	}
 	refusedAddress = upgradeRefusal{
-		"address", http.StatusTooManyRequests, "this address has as many connections as it may",
+		"address", http.StatusTooManyRequests, "this address has reached its limit of connections",
 	}
 )
 

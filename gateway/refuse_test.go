@@ -79,7 +79,7 @@ func TestPagesLearnWhyTheyAreRefused(t *testing.T) {
 
 		w.page(gateway.Path, here, wire.SubprotocolJSON).login("bob")
 		w.online("carol")
-		w.refusedPage(invitation.EndOverloaded, "as many connections", gateway.Path, here, wire.SubprotocolJSON)
+		w.refusedPage(invitation.EndOverloaded, "limit of connections", gateway.Path, here, wire.SubprotocolJSON)
 		w.refused(http.StatusServiceUnavailable) // a program that sends no Origin reads the status
 		w.g.StopAccepting()
 		w.refusedPage(invitation.EndShutdown, "going down", gateway.Path, here, wire.SubprotocolJSON)

@@ -121,7 +121,7 @@ func gauge(n int64) uint64 { return uint64(max(n, 0)) }
 var metrics = []metricRow{
 	newMetric(prometheus.GaugeValue, "connections", "WebSocket connections, logged in or not.",
 		func(g *Gateway) uint64 { return gauge(g.admission.sockets.Load()) }),
-	newMetric(prometheus.GaugeValue, "connections_pending", "WebSocket connections that have yet to log in.",
+	newMetric(prometheus.GaugeValue, "connections_pending", "WebSocket connections that have not logged in yet.",
 		func(g *Gateway) uint64 { return gauge(g.admission.pending.Load()) }),
 	newMetric(prometheus.GaugeValue, "local_connections", "In-process connections.",
 		func(g *Gateway) uint64 { return gauge(g.admission.local.Load()) }),
@@ -150,7 +150,7 @@ var metrics = []metricRow{
 		func(g *Gateway) uint64 { return g.stats.forbidden.Load() }),
 	newMetric(prometheus.CounterValue, "may_invite_errors_total", "Calls of MayInvite that failed.",
 		func(g *Gateway) uint64 { return g.stats.hookErrors.Load() }),
-	newMetric(prometheus.CounterValue, "panics_total", "Connections ended because handling a frame panicked.",
+	newMetric(prometheus.CounterValue, "panics_total", "Connections closed because handling a frame panicked.",
 		func(g *Gateway) uint64 { return g.stats.panics.Load() }),
 }
 

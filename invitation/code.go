@@ -101,7 +101,7 @@ var Codes = []Code{
 	},
 	{
 		NotFound, "NOT_FOUND", false, 404, "NOT_FOUND",
-		"no such invitation, or one of other users", "forget the invitation",
+		"no such invitation, or it belongs to other users", "forget the invitation",
 	},
 	{
 		Forbidden, "FORBIDDEN", false, 403, "PERMISSION_DENIED",

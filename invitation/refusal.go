@@ -118,11 +118,11 @@ var Causes = []CauseRow{
 	},
 	{
 		TokenKey, "UNAUTHORIZED", "the node does not know the key that the token names",
-		"check that the node's keys are those of the token's issuer",
+		"check that the node's keys come from the token's issuer",
 	},
 	{
 		TokenSignature, "UNAUTHORIZED", "the token's signature does not match the node's keys",
-		"check that the node's keys are those of the token's issuer",
+		"check that the node's keys come from the token's issuer",
 	},
 	{TokenExpired, "UNAUTHORIZED", "the token has expired", "get a new token; check the clocks if it is new"},
 	{TokenNoExpiry, "UNAUTHORIZED", "the token has no exp", "issue tokens that expire"},
@@ -147,7 +147,7 @@ var Causes = []CauseRow{
 	{UserID, "BAD_LOGIN", "the login's user is not a user id", "correct the client"},
 	{
 		DeviceID, "BAD_LOGIN", "the login's device is missing or not a device id",
-		"use 1 to 64 letters, digits and some signs; `api` is taken",
+		"use 1 to 64 letters, digits and some punctuation; `api` is reserved",
 	},
 	{
 		KeysUnavailable, "OVERLOADED", "the node cannot read the keys of the tokens' issuer",
@@ -181,12 +181,12 @@ var Causes = []CauseRow{
 	{FrameRate, "LIMIT_EXCEEDED", "this connection sends frames too fast", "retry after the given time"},
 	{SendRate, "LIMIT_EXCEEDED", "this user sends invitations too fast", "retry after the given time"},
 	{
-		OutgoingLimit, "LIMIT_EXCEEDED", "this user has as many live outgoing invitations as a user may have",
+		OutgoingLimit, "LIMIT_EXCEEDED", "this user has reached the limit of live outgoing invitations",
 		"end one of them first, or raise `--max-outgoing`",
 	},
 	{
 		IncomingLimit, "LIMIT_EXCEEDED",
-		"the callee has as many live incoming invitations as a user may have, of all callers or of this one", "retry later",
+		"the callee has reached the limit of live incoming invitations, from all callers or from this caller", "retry later",
 	},
 	{
 		ClientLimit, "LIMIT_EXCEEDED",
@@ -204,13 +204,13 @@ var Causes = []CauseRow{
 	},
 	{
 		MessageBacklog, "LIMIT_EXCEEDED", "too many messages wait for the other side; raised by the SDK",
-		"wait until earlier ones have arrived",
+		"wait until earlier messages have arrived",
 	},
 	{
 		PeerMessagesOff, "FORBIDDEN", "the node does not carry messages outside of calls",
 		"start it with `--peer-messages`",
 	},
-	{NodeBusy, "OVERLOADED or UNAVAILABLE", "the node has too much to do", "retry after the given time"},
+	{NodeBusy, "OVERLOADED or UNAVAILABLE", "the node is overloaded", "retry after the given time"},
 	{HookUndecided, "UNAVAILABLE", "the deployment's check of who may invite whom failed", "retry after the given time"},
 	{NodeRecovering, "UNAVAILABLE", "the node is recovering after the loss of another one", "retry after the given time"},
 }

@@ -45,7 +45,7 @@ func New(config Config) (*Backend, error) {
 	}
 	switch {
 	case len(config.Secrets) < 1 || len(config.Secrets) > 2:
-		return nil, fmt.Errorf("permission: want one secret or, while one is being replaced, two, not %d",
+		return nil, fmt.Errorf("permission: want one secret, or two during a rotation, not %d",
 			len(config.Secrets))
 	case config.Remember < 0:
 		return nil, errors.New("permission: Remember: want 0 or more")

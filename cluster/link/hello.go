@@ -14,12 +14,12 @@ import (
 
 // refusals are the texts for the reasons to reject a peer.
 var refusals = map[peerpb.Refusal]string{
-	peerpb.Refusal_REFUSAL_CLUSTER:  "it is of another cluster",
+	peerpb.Refusal_REFUSAL_CLUSTER:  "it belongs to another cluster",
 	peerpb.Refusal_REFUSAL_VERSION:  "there is no version of the peer protocol in common",
 	peerpb.Refusal_REFUSAL_SHARDS:   "it has another number of shards",
 	peerpb.Refusal_REFUSAL_NODE:     "another node is at this address, or the same one was started again",
 	peerpb.Refusal_REFUSAL_STRANGER: "it is not a member there, or not yet",
-	peerpb.Refusal_REFUSAL_FULL:     "there are as many connections as there may be",
+	peerpb.Refusal_REFUSAL_FULL:     "it has reached its limit of connections",
 }
 
 // refusedError is the error of a connection that the other node has rejected.

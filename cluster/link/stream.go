@@ -85,11 +85,11 @@ const (
 
 func (c StreamConfig) withDefaults() (StreamConfig, error) {
 	if c.Node == "" || len(c.Node) > cluster.MaxName || c.Boot == 0 {
-		return c, fmt.Errorf("link: a node has a name of 1 to %d bytes and a boot number", cluster.MaxName)
+		return c, fmt.Errorf("link: a node needs a name of 1 to %d bytes and a boot number", cluster.MaxName)
 	}
 	if c.MaxEnvelope > largestEnvelope || c.MaxEnvelope < 0 || c.Queue < 0 || c.MaxPeers < 0 || c.Ping < 0 ||
 		c.Timeout < 0 {
-		return c, errors.New("link: a bound is below 0, or the largest envelope over 8 MiB")
+		return c, errors.New("link: a limit is negative, or the envelope limit is over 8 MiB")
 	}
 	setDefault(&c.Listen, "127.0.0.1:7947")
 	setDefault(&c.Queue, defaultQueue)

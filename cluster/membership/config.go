@@ -176,7 +176,7 @@ func (c *Config) check() error {
 			return err
 		}
 		if port == 0 || net.ParseIP(ip).IsUnspecified() {
-			return fmt.Errorf("membership: the advertised address %s is none that others could connect to: want an IP of "+
+			return fmt.Errorf("membership: the advertised address %s is not reachable for other nodes: want an IP of "+
 				"this machine, "+
 				"and a port", c.Advertise)
 		}

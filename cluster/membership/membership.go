@@ -312,7 +312,7 @@ func (m *Membership) SetKeys(keys [][]byte) error {
 	case ring == nil:
 		return errors.New("membership: the gossip was started without keys; start it again with keys")
 	case len(keys) == 0:
-		return errors.New("membership: no gossip key; the gossip cannot become plain while it runs")
+		return errors.New("membership: no gossip key; encryption cannot be turned off at run time")
 	}
 	for i, key := range keys {
 		if err := checkKey(key); err != nil {

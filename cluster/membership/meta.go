@@ -78,9 +78,9 @@ func decodeMeta(in place, gossip, address string, data []byte) (cluster.Member, 
 	}
 	switch {
 	case meta.GetCluster() != in.cluster:
-		return m, refuse("cluster", "it is of cluster %q, this node is of %q", meta.GetCluster(), in.cluster)
+		return m, refuse("cluster", "it belongs to cluster %q, this node to %q", meta.GetCluster(), in.cluster)
 	case meta.GetNamespace() != in.namespace && meta.GetNamespace() != "" && in.namespace != "":
-		return m, refuse("cluster", "it is of cluster %q in the namespace %q, this node is of the one in %q",
+		return m, refuse("cluster", "it belongs to cluster %q in the namespace %q, but this node is in %q",
 			meta.GetCluster(), meta.GetNamespace(), in.namespace)
 	case meta.GetShards() != invitation.Shards:
 		return m, refuse("shards", "it has %d shards, this node has %d", meta.GetShards(), invitation.Shards)

@@ -30,7 +30,7 @@ const (
 func checkSeed(seed string) error {
 	if path, ok := strings.CutPrefix(seed, filePrefix); ok {
 		if path == "" {
-			return errors.New("membership: a seed is file: without a path")
+			return errors.New("membership: a file: seed needs a path")
 		}
 		return nil
 	}

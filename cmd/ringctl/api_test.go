@@ -87,7 +87,7 @@ func TestSavedToken(t *testing.T) {
 		var out bytes.Buffer
 		run(t.Context(), []string{"cluster", "--api", node.URL, "--token", "-"}, strings.NewReader(""), &out, &out)
 		if got != want || want == "" &&
-			(!strings.Contains(out.String(), "want the token alone") || strings.Contains(out.String(), "sesame")) {
+			(!strings.Contains(out.String(), "want only the token") || strings.Contains(out.String(), "sesame")) {
 			t.Errorf("%s in the variable: it brings %q, want %q; %s", text, got, want, out.String())
 		}
 	}

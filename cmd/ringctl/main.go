@@ -41,12 +41,14 @@ Over the API of a node, for the whole cluster:
   ringctl get invitation ID    the state of an invitation
   ringctl get user ID          a user's devices, live invitations and last outcomes
   ringctl send --from USER --to USER --key KEY
-                               call on behalf of a user; the same key again is the
-                               same invitation. With --to several times a team rings,
-                               and the first to answer has the call
+                               call on behalf of a user. Repeating a key returns the
+                               same invitation. Repeat --to to ring a team, in which
+                               the first to accept gets the call
   ringctl get group USER KEY   the state of a user's call to a team, with each callee
-  ringctl cancel ID            withdraw what send has sent; with --any-device also
-                               what a phone has sent; cancel group USER KEY a team's call
+  ringctl cancel ID            cancel an invitation that send created; with
+                               --any-device, also one that a phone sent
+  ringctl cancel group USER KEY
+                               cancel a user's call to a team
   ringctl accept ID            answer for the callee, with --response TEXT; also refuse ID
   ringctl why USER             why the latest calls to a user did not ring; also why ID
   ringctl push test USER       send a push to each of a user's devices
@@ -55,15 +57,15 @@ Over the API of a node, for the whole cluster:
   ringctl end USER [DEVICE]    log a user out, on all devices or on one
   ringctl cluster              the nodes
   ringctl watch                the nodes, printed again after each change
-  ringctl drain NODE           have the clients of a node connect to others
+  ringctl drain NODE           move a node's devices and shards to other nodes
   ringctl accept-members       tell one node, at its --admin URL, that the members it
-                               sees are all there are: it serves again when more than
-                               half of its cluster is gone for good
+                               sees are the whole cluster. Use it to resume service
+                               after more than half of the nodes are permanently lost
 
 Flags of these:
   --api URL       the API, default http://127.0.0.1:9190
-  --admin URL     a node's admin address, default http://127.0.0.1:9090
-  --token FILE    file with the token for it; "-" as above
+  --admin URL     a node's operator address, default http://127.0.0.1:9090
+  --token FILE    file with the API or operator token; "-" reads RINGCTL_TOKEN
   --output FORM   table (default), or json: one line for each answer
 More flags of send:
   --content TEXT, --channel ID

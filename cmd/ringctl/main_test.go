@@ -251,7 +251,7 @@ func TestPhones(t *testing.T) {
 	alice.expect("carol is offline")
 
 	alice.types("call carol")
-	alice.expect("invitation 1: carol has no device connected")
+	alice.expect("invitation 1: carol is offline")
 	carol := startPhone(t, ctx, "--target", url, "--user", "carol")
 	alice.expect("invitation 1: a device of carol has connected")
 	alice.types("cancel")

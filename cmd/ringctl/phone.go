@@ -180,7 +180,7 @@ func (h *handset) call(rest string) error {
 	n := h.add(l)
 	l.OnCalleeOffline(func(offline bool) {
 		if offline {
-			h.trace.printf("   invitation %d: %s has no device connected; one that connects in time is shown it", n, user)
+			h.trace.printf("   invitation %d: %s is offline; the call rings if a device connects in time", n, user)
 		} else {
 			h.trace.printf("   invitation %d: a device of %s has connected", n, user)
 		}

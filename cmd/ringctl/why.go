@@ -43,7 +43,7 @@ func (c *apiClient) explanation(e *apipb.ExplainResponse) {
 		c.table(lines...)
 	}
 	if len(e.GetCalls()) == 0 {
-		fmt.Fprintln(c.out, "\nNo call to this user is remembered.")
+		fmt.Fprintln(c.out, "\nThere is no record of a call to this user.")
 	}
 	for _, call := range e.GetCalls() {
 		lines := []string{"", call.GetInvitation().GetId() + ": " + printable.Text(call.GetSummary())}

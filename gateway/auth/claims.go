@@ -123,11 +123,11 @@ func (j *JWT) user(claims jwt.MapClaims) (invitation.User, error) {
 	case json.Number:
 		if _, err := strconv.ParseInt(value.String(), 10, 64); err != nil {
 			return "", refuse(ErrSubject,
-				fmt.Sprintf("the token's %s is a number that is not whole or too large: want a text", name), "")
+				fmt.Sprintf("the token's %s is a number that is not whole or too large: want a string", name), "")
 		}
 		user = invitation.User(value.String())
 	default:
-		return "", refuse(ErrSubject, fmt.Sprintf("the token's %s is neither a text nor a whole number", name), "")
+		return "", refuse(ErrSubject, fmt.Sprintf("the token's %s is neither a string nor a whole number", name), "")
 	}
 	if err := user.Check(); err != nil {
 		return "", refuse(ErrSubject, fmt.Sprintf("the token's %s is not a user id: %v", name, err), "")

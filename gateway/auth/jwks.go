@@ -31,7 +31,7 @@ const (
 
 // ErrKeysAway means that the key set could not be fetched, so that a token cannot be verified. It is not a rejection,
 // so the client retries.
-var ErrKeysAway = errors.New("auth: the keys of the token's issuer cannot be had")
+var ErrKeysAway = errors.New("auth: the keys of the token's issuer are unavailable")
 
 // JWKSConfig configures a [JWKS]. Each zero field has a default, except URL.
 type JWKSConfig struct {
@@ -74,7 +74,7 @@ func NewJWKS(c JWKSConfig) (*JWKS, error) {
 	case err != nil || u.Host == "":
 		return nil, fmt.Errorf("auth: JWKS: %q is not the URL of a key set", redacted(u))
 	case !isSecure(u):
-		return nil, fmt.Errorf("auth: JWKS: %s: want https, as otherwise others on the network could replace the keys",
+		return nil, fmt.Errorf("auth: JWKS: %s: want https, because otherwise others on the network could replace the keys",
 			redacted(u))
 	case c.Refresh < 0 || c.Keep < 0:
 		return nil, fmt.Errorf("auth: JWKS: Refresh is %v and Keep %v: want 0 (the default) or more", c.Refresh, c.Keep)
@@ -340,7 +340,7 @@ func ParseJWKS(text []byte) ([]Key, error) {
 		keys = append(keys, key.WithID(k.KeyID))
 	}
 	if len(keys) == 0 || len(keys) > MaxJWKSKeys {
-		return nil, fmt.Errorf("auth: a key set of %d keys, %d of use: want 1 to %d for EdDSA, ES256 or RS256",
+		return nil, fmt.Errorf("auth: a key set of %d keys, %d usable: want 1 to %d for EdDSA, ES256 or RS256",
 			len(set.Keys), len(keys), MaxJWKSKeys)
 	}
 	return keys, nil

@@ -181,7 +181,7 @@ func malformed(text string) string {
 	case dots == 4:
 		return no + "it is an encrypted one"
 	case dots != 2:
-		return no + "it does not have three parts with dots between them, as an opaque access token"
+		return no + "it does not have three parts with dots between them; it may be an opaque access token"
 	}
 	return no + "a part of it cannot be decoded"
 }

@@ -76,7 +76,7 @@ func PublicKey(key any) (Key, error) {
 		return Key{algorithm: "EdDSA", material: key}, nil
 	case *ecdsa.PublicKey:
 		if key.Curve != elliptic.P256() {
-			return Key{}, errors.New("auth: an elliptic curve key for ES256 is on P-256")
+			return Key{}, errors.New("auth: an elliptic curve key for ES256 must be on P-256")
 		}
 		return Key{algorithm: "ES256", material: key}, nil
 	case *rsa.PublicKey:

@@ -206,8 +206,8 @@ func TestBodiesThatAreNone(t *testing.T) {
 	const isJSON = "application/json"
 	w := newWorld(t, "", nil)
 	for _, tt := range []struct{ contentType, body, want string }{
-		{isJSON, `{"user":`, "it ends too early"},
-		{isJSON, `{"user":"\ud83d"}`, "half of a character"},
+		{isJSON, `{"user":`, "it is truncated"},
+		{isJSON, `{"user":"\ud83d"}`, "unpaired surrogate"},
 		{isJSON, "{\n\"user\": 4711}", "see the schema: line 2, character 9, user"},
 		{isJSON, "{'user': 'sesame'}", "see the schema: line 1, character 2"},
 		{isJSON + "; charset=utf-8", `[]`, "see the schema: line 1, character 1"},

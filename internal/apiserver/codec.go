@@ -84,7 +84,7 @@ var (
 // placeOf returns the position in the body that an error refers to, if the error names one.
 func placeOf(err error) string {
 	if strings.HasSuffix(err.Error(), io.ErrUnexpectedEOF.Error()) { // protobuf does not wrap this error
-		return `: it ends too early, or has half of a character, as \ud83d`
+		return `: it is truncated, or has an unpaired surrogate such as \ud83d`
 	}
 	place := jsonPlace.FindStringSubmatch(err.Error())
 	if place == nil {

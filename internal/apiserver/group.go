@@ -83,7 +83,7 @@ func targetOfGroup(caller, key string, callees []string) (Target, error) {
 	case err != nil:
 		return to, err
 	case !invitation.ValidKey(key):
-		return to, invalid("key: want 1 to %d letters, digits, spaces and most punctuation, others for each call",
+		return to, invalid("key: want 1 to %d letters, digits, spaces and most punctuation, unique for each call",
 			invitation.MaxKey)
 	case len(callees) > maxCallees:
 		return to, invalid("%d callees: want at most %d", len(callees), maxCallees)

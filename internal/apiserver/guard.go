@@ -178,7 +178,7 @@ func (g guard) end(
 	ctx context.Context, spec connect.Spec, peer connect.Peer, name string, about subject, began time.Time, err error,
 ) error {
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = apierror.New(connect.CodeDeadlineExceeded, "the deadline of the request is over") // the client's deadline
+		err = apierror.New(connect.CodeDeadlineExceeded, "the request's deadline has passed") // the client's deadline
 	}
 	err = apierror.Typed(err)
 	took := time.Since(began)

@@ -20,7 +20,7 @@ func newMetrics() *metrics {
 		}, []string{"procedure", "code"}),
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "ringfleet_api_request_seconds",
-			Help:    "Duration of requests to the API, by procedure; of streams until their end.",
+			Help:    "Duration of API requests, by procedure. A stream is measured until it closes.",
 			Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10},
 		}, []string{"procedure"}),
 	}

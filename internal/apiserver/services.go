@@ -123,7 +123,7 @@ func checkSend(r *apipb.SendInvitationRequest) error {
 	case r.GetCallee() == r.GetCaller():
 		return invalid("callee: is the caller")
 	case !invitation.ValidKey(r.GetKey()):
-		return invalid("key: want 1 to %d letters, digits, spaces and most punctuation, others for each call",
+		return invalid("key: want 1 to %d letters, digits, spaces and most punctuation, unique for each call",
 			invitation.MaxKey)
 	case !invitation.ValidText(r.GetContent(), invitation.MaxContent):
 		return invalid("content: %s", invitation.TextRefusal(invitation.ContentText, r.GetContent()).Message)

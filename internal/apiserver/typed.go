@@ -120,7 +120,8 @@ func errorFor(status int, code connect.Code, message string) (int, *connect.Erro
 		return status, apierror.New(connect.CodeUnimplemented, "want a POST; a procedure that changes nothing may be a GET")
 	case status == http.StatusUnsupportedMediaType:
 		return status, apierror.Call(invitation.InvalidArgument,
-			"want a body of application/json or application/proto, of a GET none, and of a stream application/connect+json")
+			"want the Content-Type application/json or application/proto (application/connect+json for a stream); "+
+				"a GET must have no body")
 	case code == connect.CodeResourceExhausted: // the library uses this code only for large requests
 		return http.StatusRequestEntityTooLarge, apierror.New(code, "the body is larger than %d bytes", MaxRequest)
 	case code == connect.CodeUnknown: // the library could not parse the request

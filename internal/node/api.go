@@ -87,7 +87,7 @@ func requireLocalHost(next http.Handler) http.Handler {
 		}
 		ip := net.ParseIP(strings.Trim(host, "[]"))
 		if host != "localhost" && !ip.IsLoopback() {
-			http.Error(w, "without tokens the API is for this machine: ask 127.0.0.1 or localhost", http.StatusForbidden)
+			http.Error(w, "without tokens the API serves only this machine: use 127.0.0.1 or localhost", http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)

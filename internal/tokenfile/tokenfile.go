@@ -54,10 +54,10 @@ const All = "*"
 
 // The reasons to reject a request.
 var (
-	ErrMissing = errors.New("a bearer token is needed")           // 401, or UNAUTHENTICATED
-	ErrUnknown = errors.New("the bearer token is not known")      // 401, or UNAUTHENTICATED
-	ErrScope   = errors.New("the bearer token is not for this")   // 403, or PERMISSION_DENIED
-	ErrClosed  = errors.New("this needs a file of bearer tokens") // 403: no file is configured
+	ErrMissing = errors.New("a bearer token is needed")                  // 401, or UNAUTHENTICATED
+	ErrUnknown = errors.New("the bearer token is not known")             // 401, or UNAUTHENTICATED
+	ErrScope   = errors.New("the bearer token lacks the required scope") // 403, or PERMISSION_DENIED
+	ErrClosed  = errors.New("no file of bearer tokens is configured")    // 403: no file is configured
 )
 
 // Config names the file of tokens and their scopes.

@@ -167,11 +167,11 @@ func TestRequire(t *testing.T) {
 	}{
 		{tokens, "Bearer " + secret, "read", http.StatusOK, "reader"},
 		{tokens, "bearer  " + secret, "read", http.StatusOK, "reader"},
-		{tokens, "Bearer " + secret, "write", http.StatusForbidden, "not for this"},
+		{tokens, "Bearer " + secret, "write", http.StatusForbidden, "lacks the required scope"},
 		{tokens, "Bearer " + other, "read", http.StatusUnauthorized, "not known"},
 		{tokens, "Basic " + secret, "read", http.StatusUnauthorized, "needed"},
 		{tokens, "", "read", http.StatusUnauthorized, "needed"},
-		{nil, "Bearer " + secret, "read", http.StatusForbidden, "a file of bearer tokens"},
+		{nil, "Bearer " + secret, "read", http.StatusForbidden, "no file of bearer tokens"},
 	} {
 		r := httptest.NewRequest(http.MethodGet, "/", nil)
 		r.Header.Set("Authorization", tt.header)

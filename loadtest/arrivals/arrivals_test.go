@@ -151,8 +151,8 @@ func TestWrongStages(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                 "how long",
 		"100":              "how long",
-		"100/fast":         "no time",
-		"100/-1s":          "no time",
+		"100/fast":         "not a duration",
+		"100/-1s":          "not a duration",
 		"-1/1s":            "want a number",
 		"NaN/1s":           "want a number",
 		"1e9/1s":           "want a number",

@@ -16,7 +16,8 @@ type StageError struct {
 
 // Error implements error.
 func (e *StageError) Error() string {
-	return fmt.Sprintf("stage %q: %s; stages are RATE/TIME, FROM..TO/TIME or FROM..TO+STEP/TIME, as 100/30s,100..500/1m",
+	return fmt.Sprintf("stage %q: %s; stages are RATE/TIME, FROM..TO/TIME or FROM..TO+STEP/TIME, "+
+		"such as 100/30s,100..500/1m",
 		e.Stage, e.Want)
 }
 
@@ -43,7 +44,7 @@ func parseStage(text string) ([]Stage, error) {
 	}
 	lasts, err := time.ParseDuration(lasting)
 	if err != nil || lasts <= 0 {
-		return nil, &StageError{text, fmt.Sprintf("%q is no time, as 30s or 1m30s", lasting)}
+		return nil, &StageError{text, fmt.Sprintf("%q is not a duration such as 30s or 1m30s", lasting)}
 	}
 	begin, end, ramp := strings.Cut(rates, "..")
 	from, err := rate(text, begin)
@@ -71,7 +72,7 @@ func parseStage(text string) ([]Stage, error) {
 // staircase returns the stages from one rate to another in steps of equal length.
 func staircase(text string, from, to, step float64, lasts time.Duration) ([]Stage, error) {
 	if step == 0 || math.Abs(to-from)/step >= MaxStages {
-		return nil, &StageError{text, fmt.Sprintf("want a step that leads there in less than %d stages", MaxStages)}
+		return nil, &StageError{text, fmt.Sprintf("want a step that reaches the last rate in under %d stages", MaxStages)}
 	}
 	var stages []Stage
 	for i := range int(math.Abs(to-from)/step+tiny) + 1 {

@@ -163,7 +163,7 @@ func TestOthersAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"version": 99, "latency": {}}`: "version 99",
 		`{}`:                             "no latencies",
-		`[]`:                             "no result of loadtest",
+		`[]`:                             "not a result file",
 		`{"latency": {}, "histograms": {"x": "!"}}`: "histogram",
 	} {
 		if _, err := Decode([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {

@@ -24,7 +24,7 @@ func Read(path string) (*Run, error) {
 func Decode(text []byte) (*Run, error) {
 	r := &Run{}
 	if err := textfile.UnmarshalJSON(string(text), r, false); err != nil {
-		return nil, fmt.Errorf("this is no result of loadtest, as --json writes it: %w", err)
+		return nil, fmt.Errorf("this is not a result file from loadtest --json: %w", err)
 	}
 	if r.Version > Version {
 		return nil,
@@ -33,7 +33,7 @@ func Decode(text []byte) (*Run, error) {
 				r.Version, Version)
 	}
 	if r.Latency == nil {
-		return nil, fmt.Errorf("this is no result of loadtest, as --json writes it: it has no latencies")
+		return nil, fmt.Errorf("this is not a result file from loadtest --json: it has no latencies")
 	}
 	return r, nil
 }

@@ -75,8 +75,8 @@ func compare(_ context.Context, args []string, stdout, stderr io.Writer) int {
 	f.SetOutput(io.Discard)
 	var failIf list
 	f.Var(&failIf, "fail-if",
-		"`rule` that fails the comparison if it holds: for the second run, as 'setup.p99 > 5ms', or for the change, as "+
-			"'setup.p99 > +20%'")
+		"`rule` that fails the comparison if it holds: for the second run, such as 'setup.p99 > 5ms', or for the change, "+
+			"such as 'setup.p99 > +20%'")
 	tolerance := f.Float64("tolerance", 0.2, "without rules: the fraction by which a figure may be worse")
 	err := flagset.Arguments(f, args, nil)
 	if errors.Is(err, flag.ErrHelp) {

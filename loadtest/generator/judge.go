@@ -202,7 +202,7 @@ func (h *history) finish(now time.Time, cond conditions) invitation.Outcome {
 		h.allowed = "it ended in two kinds, as a fault separated the sides"
 	}
 	if h.callee.Involved && h.scenario.callee == absent {
-		h.violate(judge.P4, "a user who is not there was shown it")
+		h.violate(judge.P4, "it rang for a user who is absent")
 	}
 	outcome := outcomeOf(&h.caller)
 	if h.caller.Ended() && !slices.Contains(h.scenario.outcomes, outcome) {

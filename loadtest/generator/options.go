@@ -123,7 +123,8 @@ func NewOptions(f *flag.FlagSet) *Options {
 	f.Float64Var(&o.Rate, "rate", 0,
 		"calls per second, started on schedule (open loop); default: a call starts when an earlier one ends (closed loop)")
 	f.IntVar(&o.concurrency, "concurrency", 0, "concurrent calls in the closed loop; default: half the number of users")
-	f.StringVar(&o.mixText, "mix", "", "weights of the scenarios, as accept=80,refuse=20, or a `file` with one per line")
+	f.StringVar(&o.mixText, "mix", "",
+		"weights of the scenarios, such as accept=80,refuse=20, or a `file` with one per line")
 	f.StringVar(&o.jsonFile, "json", "", "`file` for the result as JSON")
 	f.BoolVar(&o.json, "json-protocol", false, "use the JSON subprotocol instead of protobuf")
 	f.IntVar(&o.contentBytes, "content-bytes", 64, "size of each invitation's content, in bytes")
@@ -145,14 +146,14 @@ func NewOptions(f *flag.FlagSet) *Options {
 			"for each phase")
 	f.IntVar(&o.slowLog, "slow-log", 0, "print the histories of this many of the slowest calls")
 	f.DurationVar(&o.Timers.NoResponse, "no-response", o.Timers.NoResponse,
-		"this time limit of the nodes, if it is not their default")
-	f.DurationVar(&o.Timers.Expire, "expire", o.Timers.Expire, "this time limit of the nodes, if it is not their default")
+		"the nodes' setting with this name, if not the default")
+	f.DurationVar(&o.Timers.Expire, "expire", o.Timers.Expire, "the nodes' setting with this name, if not the default")
 	f.DurationVar(&o.Timers.AcceptWindow, "accept-window", o.Timers.AcceptWindow,
-		"this time limit of the nodes, if it is not their default")
-	f.DurationVar(&o.Timers.Grace, "grace", o.Timers.Grace, "this time limit of the nodes, if it is not their default")
+		"the nodes' setting with this name, if not the default")
+	f.DurationVar(&o.Timers.Grace, "grace", o.Timers.Grace, "the nodes' setting with this name, if not the default")
 	f.DurationVar(&o.callGrace, "call-grace", invitation.DefaultCallGrace,
-		"this time limit of the nodes, if it is not their default")
-	f.DurationVar(&o.Timers.Linger, "linger", o.Timers.Linger, "this time limit of the nodes, if it is not their default")
+		"the nodes' setting with this name, if not the default")
+	f.DurationVar(&o.Timers.Linger, "linger", o.Timers.Linger, "the nodes' setting with this name, if not the default")
 	o.tokens.register(f)
 	o.register(f)
 	return o

@@ -34,7 +34,7 @@ func (p *part) Set(text string) error {
 	number, err1 := strconv.Atoi(first)
 	of, err2 := strconv.Atoi(second)
 	if err1 != nil || err2 != nil || of < 1 || of > maxParts || number < 0 || number > of {
-		return fmt.Errorf("want K/N, as 2/4 for the second of four parts, and at most %d parts", maxParts)
+		return fmt.Errorf("want K/N, such as 2/4 for the second of four parts, and at most %d parts", maxParts)
 	}
 	*p = part{number: number, of: of}
 	return nil
@@ -148,7 +148,7 @@ func readParts(files []string) (*Result, error) {
 			return nil, fmt.Errorf("%s and %s are both part %s", other, file, run.Part)
 		}
 		if of > 0 && p.of != of {
-			return nil, fmt.Errorf("%s is part %s, of another run than the files before", file, run.Part)
+			return nil, fmt.Errorf("%s is part %s of a different run than the previous files", file, run.Part)
 		}
 		from[p.index()], of = file, p.of
 		runs = append(runs, run)

@@ -45,8 +45,8 @@ func (s *shapeOptions) register(f *flag.FlagSet) {
 	f.StringVar(&s.planFile, "plan", "",
 		"YAML or JSON `file` with users, rates, scenarios and thresholds; flags on the command line override it")
 	f.StringVar(&s.stages, "stages", "",
-		"successive rates instead of --rate, as `100/30s,100..500/1m,500..800+100/30s` for a constant rate, a ramp and "+
-			"steps; the run ends after the last one")
+		"successive rates instead of --rate, such as `100/30s,100..500/1m,500..800+100/30s` for a constant rate, a ramp "+
+			"and steps; the run ends after the last one")
 	f.TextVar(&s.process, "arrivals", arrivals.Constant, "intervals between calls in the open loop: constant or poisson")
 	f.BoolVar(&s.storm, "storm", false,
 		"measure connecting: users log in at --connect-rate, and are disconnected --storm-cuts times; calls are made "+
@@ -58,12 +58,12 @@ func (s *shapeOptions) register(f *flag.FlagSet) {
 		"time between two cuts, and before the first and after the last")
 	f.Float64Var(&s.cutShare, "storm-share", 1, "fraction of the connections that is cut each time, 0 to 1")
 	f.StringVar(&s.html, "html", "", "`file` for a report with plots, a self-contained page")
-	f.Var(&s.failIf, "fail-if", "`rule` that fails the run if it holds, as 'setup.p99 > 5ms'; may be repeated")
+	f.Var(&s.failIf, "fail-if", "`rule` that fails the run if it holds, such as 'setup.p99 > 5ms'; may be repeated")
 	f.DurationVar(&s.scrapeEvery, "scrape-every", time.Second, "how often --metrics are read")
 	f.StringVar(&s.progress, "progress", "auto",
 		"how the status is shown: line (a single line that is updated), lines or none; auto: line on a terminal, else lines")
 	f.Var(&s.part, "part",
-		"make one part of the run, as `2/4` for the second of four; loadtest merge puts the results together")
+		"make one part of the run, such as `2/4` for the second of four; loadtest merge puts the results together")
 }
 
 // Bounds of the flags.

@@ -38,7 +38,7 @@ type tokenOptions struct {
 
 func (t *tokenOptions) register(f *flag.FlagSet) {
 	f.StringVar(&t.token, "token", "",
-		"the `token` of every user, for nodes whose authenticator takes one for all; others on this machine can see it")
+		"the `token` of every user, for nodes whose authenticator accepts a shared token; others on this machine can see it")
 	f.StringVar(&t.file, "token-file", "", "`file` with such a token, read for each login")
 	f.StringVar(&t.keyFile, "jwt-key-file", "",
 		"PEM `file` of a private key (Ed25519, P-256, RSA), or with an HS256 secret: each user's tokens are signed with it")

@@ -30,7 +30,7 @@ func object(key string, n *yaml.Node, keys map[string]reader) error {
 // each parses an object with arbitrary keys. Duplicates are errors.
 func each(key string, n *yaml.Node, read reader) error {
 	if n.Kind != yaml.MappingNode {
-		return bad(key, n, "an object, as key: value")
+		return bad(key, n, "an object, such as key: value")
 	}
 	there := map[string]bool{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -48,7 +48,7 @@ func each(key string, n *yaml.Node, read reader) error {
 
 func list(key string, n *yaml.Node, read func(*yaml.Node) error) error {
 	if n.Kind != yaml.SequenceNode || len(n.Content) == 0 {
-		return bad(key, n, "a list, as - value")
+		return bad(key, n, "a list, such as - value")
 	}
 	for _, one := range n.Content {
 		if err := read(one); err != nil {

@@ -48,11 +48,11 @@ func (s *Scenario) check() error {
 	case s.Least > s.Most:
 		return wrong("after", fmt.Sprintf("%v to %v", s.Least, s.Most), "least, then most")
 	case s.Callee == "absent" && s.Answer != "none":
-		return wrong("answer", s.Answer, "none, as the callee is absent")
+		return wrong("answer", s.Answer, "none, because the callee is absent")
 	case s.Callee != "connected" && s.Cancel == "ringing":
 		return wrong("cancel", s.Cancel, "never or at-once: it is not sure to ring")
 	case s.Callee != "absent" && s.Cancel == "at-once":
-		return wrong("cancel", s.Cancel, "never or ringing: when it rings before, how it ends is luck")
+		return wrong("cancel", s.Cancel, "never or ringing, because otherwise the outcome depends on timing")
 	case s.Answer == "refuse" && s.Cancel != "never":
 		return wrong("cancel", s.Cancel, "never, where the callee refuses")
 	case s.Most > 0 && s.Answer == "none" && s.Cancel != "ringing":

@@ -82,7 +82,7 @@ func facts(run *figures.Run) string {
 		run.Mode, run.Calls, run.Users, max(len(run.Targets), 1), run.Seconds, run.CallsPerS, loop,
 		run.Started.Format(time.DateTime+" MST"), run.Seed)
 	if late := run.Latency[figures.Sent].P99; late > 1 {
-		text += fmt.Sprintf(" The generator made one call in a hundred %.1f ms late or more: it was short of CPU.", late)
+		text += fmt.Sprintf(" The generator started 1%% of the calls at least %.1f ms late: it was short of CPU.", late)
 	}
 	if run.SelfHosted {
 		text += " CPU and memory are those of node and generator together."

@@ -100,7 +100,7 @@ func notes(from, to *figures.Run) []string {
 	for i, r := range []*figures.Run{from, to} {
 		if late := r.Latency[figures.Sent]; late.P99 > 1 {
 			found = append(found,
-				fmt.Sprintf("the generator of the %s run made one call in a hundred %.1f ms late or more: it was short of CPU",
+				fmt.Sprintf("the generator of the %s run started 1%% of the calls at least %.1f ms late: it was short of CPU",
 					[]string{"first", "second"}[i], late.P99))
 		}
 	}

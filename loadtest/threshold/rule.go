@@ -31,8 +31,8 @@ type SyntaxError struct {
 
 // Error implements error.
 func (e *SyntaxError) Error() string {
-	return fmt.Sprintf("rule %q: %s; a rule is FIGURE OP VALUE and says when the run fails, as \"setup.p99 > 5ms\" or "+
-		"\"throughput < 450/s\"", e.Rule, e.Want)
+	return fmt.Sprintf("rule %q: %s; a rule is FIGURE OP VALUE and says when the run fails, such as \"setup.p99 > 5ms\" "+
+		"or \"throughput < 450/s\"", e.Rule, e.Want)
 }
 
 // ops are the operators. Longer ones come before their prefixes.
@@ -85,7 +85,7 @@ func (r *Rule) value(text, value string) error {
 	}
 	if r.Relative = strings.HasPrefix(value, "+") || strings.HasPrefix(value, "-"); r.Relative {
 		if unit != "%" {
-			return &SyntaxError{text, "a change is told in percent, as +20%"}
+			return &SyntaxError{text, "write a change in percent, such as +20%"}
 		}
 		r.Value = n / 100
 		return nil

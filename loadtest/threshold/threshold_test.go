@@ -165,7 +165,7 @@ func TestNotes(t *testing.T) {
 	a.Users, b.Users, b.Loop = 10, 20, "open"
 	b.Latency[figures.Sent] = stats.Percentiles{Count: 1, P99: 7}
 	_, text := compare(t, a, b)
-	for _, want := range []string{"users: 10 and 20", "loop", "second run made one call in a hundred 7.0 ms late"} {
+	for _, want := range []string{"users: 10 and 20", "loop", "second run started 1% of the calls at least 7.0 ms late"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in\n%s", want, text)
 		}

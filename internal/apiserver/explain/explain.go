@@ -146,7 +146,7 @@ func summary(i *apipb.Invitation, pushes []*apipb.PushRecord) string {
 	case i.GetOutcome() == apipb.Outcome_OUTCOME_UNDELIVERED:
 		return "It did not ring. " + ending(i) + pushed(pushes)
 	case i.GetOutcome() == apipb.Outcome_OUTCOME_CANCELED: // a lost or older node does not record when it rang
-		return "No ringing is on record. " + ending(i) + pushed(pushes)
+		return "There is no record that it rang. " + ending(i) + pushed(pushes)
 	}
 	return ending(i)
 }

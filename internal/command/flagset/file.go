@@ -28,7 +28,7 @@ func (r *Result) file(s Sources, path string) {
 		return
 	}
 	if strings.HasPrefix(textfile.Trim(text), "{") {
-		r.mistake(s.File, r.origins[s.File], ": "+path+" is in JSON: want one setting a line, as expire 30s")
+		r.mistake(s.File, r.origins[s.File], ": "+path+" is in JSON: want one setting per line, such as expire 30s")
 		return
 	}
 	all := names(r.flags)
@@ -78,7 +78,7 @@ func unknownSetting(word string, known map[string]string, all []string) string {
 	})
 	if end > 0 {
 		if name, ok := known[plainName(word[:end])]; ok {
-			return fmt.Sprintf("%q: want a blank or an = behind %s", word, name)
+			return fmt.Sprintf("%q: want a space or = after %s", word, name)
 		}
 	}
 	if strings.HasPrefix(word, "[") {
@@ -127,9 +127,9 @@ func openQuote(value string) bool {
 var (
 	errNoValue = errors.New(
 		`there is no value: give one, write "" for an empty one, or leave the line out for the default`)
-	errTrailingText = errors.New("there is more behind the value: comments begin with #, and lines have no ; or , at " +
+	errTrailingText = errors.New("extra text after the value: comments begin with #, and lines have no ; or , at " +
 		"the end; put a value with such characters in quotes")
-	errEncoding = errors.New("the value is not in UTF-8, as the file has an older encoding, such as Windows-1252: " +
+	errEncoding = errors.New("the value is not in UTF-8, because the file has an older encoding, such as Windows-1252: " +
 		"save it as UTF-8")
 )
 

@@ -163,14 +163,14 @@ func TestLines(t *testing.T) {
 		"a-file no-such-\xf6":    "save it as UTF-8",
 		"a-txt x":                `"a-txt" names no setting; did you mean a-text?`,
 		"zzzzzz x":               "(see --help)",
-		"a-text:x":               `"a-text:x": want a blank or an = behind a-text`,
-		"time,2s":                `"time,2s": want a blank or an = behind time`,
+		"a-text:x":               `"a-text:x": want a space or = after a-text`,
+		"time,2s":                `"time,2s": want a space or = after time`,
 		"[node]":                 `"[node]": the file has no sections`,
-		"{\n\"time\": \"2s\"\n}": "is in JSON: want one setting a line",
-		"a-text x ; old":         "more behind the value",
-		"a-text x // old":        "more behind the value",
-		"a-text x;":              "more behind the value",
-		`a-text = "x",`:          "more behind the value",
+		"{\n\"time\": \"2s\"\n}": "is in JSON: want one setting per line",
+		"a-text x ; old":         "extra text after the value",
+		"a-text x // old":        "extra text after the value",
+		"a-text x;":              "extra text after the value",
+		`a-text = "x",`:          "extra text after the value",
 		`a-text "x; y" # old`:    "",
 		"# gr\xf6\xdfer\nyes no": "",
 	} {
@@ -210,9 +210,9 @@ func TestAllAtOnce(t *testing.T) {
 		errors.Join(errors.New("whole is 1: want more"), errors.New("word is odd"))), errors.New("word is odd"))
 	lines := strings.Split(err.Error(), "\n")
 	want := []string{
-		"8 mistakes in the settings:", `--whole "x": want a whole number, as 5000`,
+		"8 mistakes in the settings:", `--whole "x": want a whole number, such as 5000`,
 		"there is no setting --no-such (see --help)", "--count needs a value",
-		`APP_NUMBER: number "x": want a number, as 0.5`,
+		`APP_NUMBER: number "x": want a number, such as 0.5`,
 		"environment variable APP_TEXT names no setting; did you mean APP_A_TEXT?",
 		args[1] + `:1: time "5": want a time with its unit, as 5s`, args[1] + ":2: a-text is too short", "word is odd",
 	}

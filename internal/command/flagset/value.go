@@ -120,11 +120,11 @@ func Duration(text string) (string, error) {
 	}
 	switch {
 	case plainNumber.MatchString(text):
-		return "", fmt.Errorf("want a time with its unit, as %ss", text)
+		return "", fmt.Errorf("want a time with its unit, such as %ss", text)
 	case decimalComma.MatchString(text):
-		return "", fmt.Errorf("want a time with a point, not a comma, as %s", strings.Replace(text, ",", ".", 1))
+		return "", fmt.Errorf("want a time with a point, not a comma, such as %s", strings.Replace(text, ",", ".", 1))
 	}
-	return "", errors.New("want a time with its unit (ms, s, m or h), as 30s or 1m30s")
+	return "", errors.New("want a time with its unit (ms, s, m or h), such as 30s or 1m30s")
 }
 
 var (
@@ -137,9 +137,10 @@ func readWhole(text string, unsigned bool) (string, error) {
 	digits := regexp.MustCompile(`[^0-9]`).ReplaceAllString(text, "")
 	switch {
 	case leadingZero.MatchString(text):
-		return "", fmt.Errorf("want a whole number without a 0 before it, as %s", cmp.Or(strings.TrimLeft(digits, "0"), "0"))
+		return "", fmt.Errorf("want a whole number without a leading 0, such as %s",
+			cmp.Or(strings.TrimLeft(digits, "0"), "0"))
 	case grouped.MatchString(text):
-		return "", fmt.Errorf("want a whole number without separators, as %s", digits)
+		return "", fmt.Errorf("want a whole number without separators, such as %s", digits)
 	}
 	var err error
 	if unsigned {
@@ -153,7 +154,7 @@ func readWhole(text string, unsigned bool) (string, error) {
 	case err != nil && unsigned:
 		return "", errors.New("want a whole number, 0 or more")
 	case err != nil:
-		return "", errors.New("want a whole number, as 5000")
+		return "", errors.New("want a whole number, such as 5000")
 	}
 	return text, nil
 }
@@ -165,7 +166,7 @@ func Number(text string) (string, error) {
 	case err == nil && !math.IsNaN(value):
 		return text, nil
 	case decimalComma.MatchString(text):
-		return "", fmt.Errorf("want a number with a point, not a comma, as %s", strings.Replace(text, ",", ".", 1))
+		return "", fmt.Errorf("want a number with a point, not a comma, such as %s", strings.Replace(text, ",", ".", 1))
 	}
-	return "", errors.New("want a number, as 0.5")
+	return "", errors.New("want a number, such as 0.5")
 }

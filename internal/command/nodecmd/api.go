@@ -29,7 +29,7 @@ const (
 
 func (a *apiSettings) register(f *flag.FlagSet) {
 	flagset.Text(f, &a.address, "api-address", auto, "`host:port` for the API of back ends; off: none; auto: "+apiAddress+
-		" or, if that is in use, another port, with auth development or api-tokens-file; otherwise none", off, auto)
+		" (or a free port if that is in use) if auth is development or api-tokens-file is set, otherwise off", off, auto)
 	f.StringVar(&a.tokens, "api-tokens-file", "",
 		"`file` of tokens for the API, one a line: name, scopes (read, call, admin, or *), token or sha256:HASH; read "+
 			"again when it changes")
@@ -53,7 +53,7 @@ func (a *apiSettings) resolve(development bool) (*ringfleet.APIConfig, error) {
 	case a.address == auto && open && !development:
 		return nil, nil //nolint:nilnil // no API: no client could use it
 	case open && !development:
-		return nil, errors.New("api-address needs api-tokens-file, as auth is not development")
+		return nil, errors.New("api-address needs api-tokens-file, because auth is not development")
 	case a.rate <= 0:
 		return nil, fmt.Errorf("api-rate is %v: want more than 0", a.rate)
 	}

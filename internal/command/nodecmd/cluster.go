@@ -44,7 +44,7 @@ func (c *clusterSettings) register(f *flag.FlagSet) {
 	flagset.Text(f, &c.gossip, "gossip-address", "127.0.0.1:7946",
 		"`IP:port` where nodes find each other (UDP and TCP); off: a single node", off)
 	f.StringVar(&c.gossipAdvertise, "gossip-advertise", "",
-		"`IP:port` at which other nodes reach gossip-address; default: gossip-address or, if that is every interface, "+
+		"`IP:port` at which other nodes reach gossip-address; default: gossip-address or, if that is all interfaces, "+
 			"this machine's address on the route to the nodes to join")
 	f.StringVar(&c.keysFile, "gossip-keys-file", "",
 		"`file` of base64 keys of 16, 24 or 32 bytes, one a line: the first encrypts the gossip, all decrypt; read again "+
@@ -52,8 +52,8 @@ func (c *clusterSettings) register(f *flag.FlagSet) {
 	f.StringVar(&c.join, "join", "",
 		"comma-separated `places` to find other nodes: IP:port, name:port, file:PATH with one a line")
 	f.DurationVar(&c.joinTimeout, "join-timeout", 5*time.Second,
-		"time to wait for a node in join; then this node serves alone and keeps trying; "+
-			"also the time to wait for another node with this name to end; more than 0")
+		"how long to wait for a node in join before serving alone (the node keeps retrying), "+
+			"and for another node with this name to stop; more than 0")
 	f.StringVar(&c.peer, "peer-address", "127.0.0.1:7947", "`host:port` for the messages of other nodes")
 	f.StringVar(&c.peerAdvertise, "peer-advertise", "",
 		"`host:port` at which other nodes reach peer-address; default: peer-address")
@@ -131,7 +131,8 @@ func (c *clusterSettings) resolveAlone() error {
 func (c *clusterSettings) addresses() error {
 	var errs []error
 	if _, err := netip.ParseAddrPort(c.gossip); err != nil {
-		errs = append(errs, fmt.Errorf("gossip-address %q: want IP:port, as 0.0.0.0:7946 or [::]:7946, or off", c.gossip))
+		errs = append(errs,
+			fmt.Errorf("gossip-address %q: want IP:port, such as 0.0.0.0:7946 or [::]:7946, or off", c.gossip))
 	} else if !isLoopback(c.gossip) && c.keysFile == "" && !c.insecure {
 		errs = append(errs,
 			fmt.Errorf("gossip-address %q is not on loopback, and without keys anyone who reaches it can join: give all nodes "+

@@ -373,7 +373,7 @@ func TestRotateKeys(t *testing.T) {
 		}
 	}
 	give("open sesame\n")
-	again(a, "the gossip keys stay as they were", 1)
+	again(a, "gossip key reload failed", 1)
 	if strings.Contains(a.stderr.String(), "sesame") {
 		t.Errorf("it logs the key: %s", a.stderr.String())
 	}

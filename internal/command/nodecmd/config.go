@@ -72,8 +72,8 @@ or open:  http://127.0.0.1:8080 (three phones), http://127.0.0.1:9090 (the nodes
 
 Each setting is a flag, a variable in the environment (--client-address is
 RINGFLEET_CLIENT_ADDRESS), or a line of the file that --config names
-(client-address 127.0.0.1:8080). A flag wins over the environment, and that over
-the file. Unknown names are errors.
+(client-address 127.0.0.1:8080). A flag overrides the environment, and the
+environment overrides the file. Unknown names are errors.
 
   NODE config check FLAGS   lists all mistakes in the settings, and starts nothing
   NODE config print FLAGS   prints the settings in use as such a file, each with its origin
@@ -115,7 +115,7 @@ func (s *settings) register(f *flag.FlagSet) {
 		"for development: start this `number` of nodes on this machine, as one cluster; 0: only this one")
 	s.tokens.register(f)
 	flagset.Choice(f, &s.policy, "device-policy", "single",
-		"single: a newer login ends the older device; multi: all devices ring", "single", "multi")
+		"single: a new login logs the other device out; multi: all devices ring", "single", "multi")
 	f.DurationVar(&u.Timers.NoResponse, "no-response", d.Timers.NoResponse,
 		"time for a callee's device to acknowledge; 0: the default")
 	f.DurationVar(&u.Timers.Expire, "expire", d.Timers.Expire, "time to answer, from the acknowledgement; 0: the default")
@@ -138,21 +138,21 @@ func (s *settings) register(f *flag.FlagSet) {
 	f.IntVar(&u.MaxPerCaller, "max-incoming-per-caller", d.MaxPerCaller,
 		"live incoming invitations of a user from one caller; 0: the default")
 	f.Float64Var(&u.SendRate, "send-rate", d.SendRate, "sends per second of a user on one node, sustained; 0: the default")
-	f.IntVar(&u.SendBurst, "send-burst", d.SendBurst, "sends of a user on one node at once; 0: the default")
-	f.IntVar(&g.MaxConnections, "max-connections", 0, "connections of the node; 0: what the limit of open files allows")
+	f.IntVar(&u.SendBurst, "send-burst", d.SendBurst, "burst of sends per user on one node; 0: the default")
+	f.IntVar(&g.MaxConnections, "max-connections", 0, "connections of the node; 0: as many as ulimit -n allows")
 	f.IntVar(&g.MaxPerAddress, "max-connections-per-address", 0, "connections from one address; 0: no limit")
 	f.IntVar(&g.LoginRate, "login-rate", 5_000, "logins per second of the node; 0: the default")
 	f.IntVar(&g.LoginRatePerAddress, "login-rate-per-address", 0,
-		"logins per second from one address, ten times that at once; 0: no limit")
+		"logins per second from one address, with a burst of ten times that; 0: no limit")
 	f.IntVar(&g.LoginRatePerUser, "login-rate-per-user", 2,
-		"logins per second of one user, ten times that at once; 0: no limit")
+		"logins per second of one user, with a burst of ten times that; 0: no limit")
 	f.IntVar(&g.PresenceRate, "presence-rate", 2,
-		"presence, missed-call and do-not-disturb requests per second of one user, ten times that at once; 0: no "+
+		"presence, missed-call and do-not-disturb requests per second of one user, with a burst of ten times that; 0: no "+
 			"presence queries")
 	f.IntVar(&g.FrameRate, "frame-rate", 100,
 		"frames per second of a connection, sustained; 0: the default, which grows with max-incoming and max-outgoing")
 	f.IntVar(&g.FrameBurst, "frame-burst", 3_000,
-		"frames of a connection at once; 0: the default, which grows with max-incoming and max-outgoing")
+		"burst of frames per connection; 0: the default, which grows with max-incoming and max-outgoing")
 	f.IntVar(&g.MaxFrame, "max-frame", 128<<10, "`bytes` of the largest frame a client may send; 0: the default")
 	f.DurationVar(&g.MaxDelay, "max-queue-delay", 100*time.Millisecond,
 		"queueing delay above which new sends are rejected with UNAVAILABLE; 0: the default; negative: no limit")
@@ -250,7 +250,7 @@ func checkListen(name, address string) error {
 		_, err = net.LookupPort("tcp", port)
 	}
 	if err != nil {
-		return fmt.Errorf("%s %q: want host:port, as 127.0.0.1:8080, or :8080 for every interface", name, address)
+		return fmt.Errorf("%s %q: want host:port, such as 127.0.0.1:8080, or :8080 for every interface", name, address)
 	}
 	return nil
 }

@@ -23,13 +23,13 @@ type edgeSettings struct {
 
 func (s *edgeSettings) register(f *flag.FlagSet) {
 	f.StringVar(&s.cert, "client-tls-cert-file", "",
-		"PEM `file` with the certificate for clients, and its chain; read again when it changes; default: no TLS, as "+
-			"behind a proxy that has it")
+		"PEM `file` with the certificate for clients, and its chain; read again when it changes; default: no TLS, for "+
+			"use behind a proxy that terminates TLS")
 	f.StringVar(&s.key, "client-tls-key-file", "", "PEM `file` with the key of client-tls-cert-file")
 	flagset.Choice(f, &s.minVersion, "client-tls-min-version", "1.2", "lowest version of TLS for clients: 1.2 or 1.3",
 		"1.2", "1.3")
 	f.StringVar(&s.proxies, "trusted-proxies", "",
-		"comma-separated `addresses` of proxies in front, as 10.0.0.0/8, that are trusted to name the client's address")
+		"comma-separated `addresses` of proxies that are trusted to report the client's address, such as 10.0.0.0/8")
 	flagset.Choice(f, &s.proxyHeader, "proxy-header", gateway.XForwardedFor,
 		"header in which trusted-proxies send the client's address: X-Forwarded-For or Forwarded", gateway.XForwardedFor,
 		gateway.Forwarded)
@@ -86,7 +86,7 @@ func prefixes(text string) ([]netip.Prefix, error) {
 			return nil, fmt.Errorf("trusted-proxies: %q: want addresses like 10.0.0.0/8, 192.0.2.1 or fd00::/8", entry)
 		}
 		if p.Bits() == 0 {
-			return nil, fmt.Errorf("trusted-proxies: %s is everybody: any client could forge its address", entry)
+			return nil, fmt.Errorf("trusted-proxies: %s matches every address, so any client could forge its address", entry)
 		}
 		list = append(list, p.Masked())
 	}

@@ -64,7 +64,7 @@ func (l *list) Set(value string) error {
 func (s *eventSettings) register(f *flag.FlagSet) {
 	f.Var(&s.urls, "webhook-url", "`URL` that events of invitations are posted to; may be given more than once")
 	f.StringVar(&s.secretFile, "webhook-secret-file", "",
-		"`file` with the secret (whsec_…) that signs requests to webhook-url; while you replace it, the old one on a "+
+		"`file` with the secret (whsec_…) that signs requests to webhook-url; during a rotation, put the old secret on a "+
 			"second line")
 	f.IntVar(&s.batch, "webhook-batch", 100,
 		"events in a request, as a list; 1: a single event, without a list; 0: the default")
@@ -128,7 +128,7 @@ type webhook struct {
 func (h *webhook) addTo(config *events.Config, setting, secretSetting string) error {
 	h.URL, h.SecretFile = textfile.Trim(h.URL), textfile.Trim(h.SecretFile)
 	if h.SecretFile == "" {
-		return fmt.Errorf("%s: %s is missing: want a file with the secret that signs events, as of: echo "+
+		return fmt.Errorf("%s: %s is missing: want a file with the secret that signs events, such as the output of: echo "+
 			"\"whsec_$(openssl rand -base64 32)\"", setting, secretSetting)
 	}
 	contentType := strings.ToLower(textfile.Trim(h.ContentType))
@@ -190,7 +190,7 @@ func (s *eventSettings) addWebhooksFile(config *events.Config) error {
 		if !invitation.Device(hooks[i].Name).Valid() {
 			errs = append(errs,
 				fmt.Errorf("webhooks-file: %s, webhook %d: name %q: want 1 to %d bytes of letters, digits and some "+
-					"signs, as push-1",
+					"punctuation, such as push-1",
 					s.file, i+1, hooks[i].Name, invitation.MaxDevice))
 			continue
 		}
@@ -212,7 +212,7 @@ func (s *eventSettings) resolveLinks(config *events.Config) error {
 	}
 	key, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return errors.New("links-key-file: want base64, as of: openssl rand -base64 32")
+		return errors.New("links-key-file: want base64, such as the output of: openssl rand -base64 32")
 	}
 	config.Links = &events.Links{Base: strings.TrimSuffix(s.linksURL, "/"), Key: key}
 	return nil

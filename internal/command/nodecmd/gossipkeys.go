@@ -22,7 +22,7 @@ type gossipKeys struct {
 
 // errKeyInUse is why a changed file is ignored.
 var errKeyInUse = errors.New("the file lacks the key that encrypts now, and other nodes may still use it: " +
-	"add the new key below it first, and remove it last; SIGHUP loads the file all the same")
+	"add the new key below it first, and remove it last; SIGHUP loads the file anyway")
 
 // followGossipKeys returns nil for a node without a file of keys. The caller calls reloadIfChanged at an interval, from
 // one goroutine.
@@ -32,7 +32,7 @@ func (s *settings) followGossipKeys(node *ringfleet.Node) *gossipKeys {
 	}
 	k := &gossipKeys{settings: &s.cluster, node: node, inUse: s.node.Cluster.GossipKeys, logger: s.node.Logger}
 	if err := k.open(); err != nil { // the file has changed since the settings were read
-		k.logger.Error("the gossip keys stay as they were", "error", err)
+		k.logger.Error("gossip key reload failed: keeping the previous keys", "error", err)
 	}
 	return k
 }

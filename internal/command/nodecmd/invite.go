@@ -24,8 +24,8 @@ func (s *inviteSettings) register(f *flag.FlagSet) {
 	f.StringVar(&s.url, "may-invite-url", "",
 		"`URL` of a back end that decides whether a user may call another; default: every user may call every other")
 	f.StringVar(&s.secretFile, "may-invite-secret-file", "",
-		"`file` with the secret (whsec_…) that signs requests to may-invite-url; while you replace it, the old one on "+
-			"a second line")
+		"`file` with the secret (whsec_…) that signs requests to may-invite-url; during a rotation, put the old secret "+
+			"on a second line")
 	f.DurationVar(&s.timeout, "may-invite-timeout", time.Second, "timeout of requests to may-invite-url; more than 0")
 	flagset.Choice(f, &s.unanswered, "may-invite-unanswered", "refuse",
 		"decision when may-invite-url does not answer: refuse (with UNAVAILABLE, so that the caller can retry) or allow",

@@ -218,7 +218,7 @@ func (s *settings) reload(node *ringfleet.Node, gossip *gossipKeys) {
 	}
 	keys, err := gossip.forceReload()
 	if err != nil {
-		log.Error("the gossip keys stay as they were", "error", err)
+		log.Error("gossip key reload failed: keeping the previous keys", "error", err)
 		return
 	}
 	log.Info("gossip keys read again", "file", s.cluster.keysFile, "keys", keys)

@@ -154,8 +154,8 @@ func (s *tokenSettings) readSecret() ([]auth.Key, error) {
 	case err != nil && otherErr != nil:
 		return nil, err
 	case err != nil: // only the exact bytes are long enough
-		s.logger.Warn("the token secret is too short without the blanks, quotes or marks around it: tokens are checked "+
-			"with the whole file",
+		s.logger.Warn("the token secret is too short without its surrounding spaces, quotes or byte-order mark: "+
+			"tokens are checked with the whole file",
 			"file", s.secret, "want_bytes", auth.MinSecretBytes, "bytes", len(meant))
 		return []auth.Key{other}, nil
 	case otherErr != nil:

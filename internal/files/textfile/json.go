@@ -23,7 +23,7 @@ func UnmarshalJSON(text string, into any, strict bool) error {
 	err := decoder.Decode(into)
 	if err == nil {
 		if _, more := decoder.Token(); !errors.Is(more, io.EOF) {
-			return fmt.Errorf("line %d: there is more behind the end of the first value", lineAt(text, decoder.InputOffset()))
+			return fmt.Errorf("line %d: extra text after the first value", lineAt(text, decoder.InputOffset()))
 		}
 		return nil
 	}
@@ -64,9 +64,9 @@ func syntaxCause(text string, err *json.SyntaxError) string {
 	case strings.HasPrefix(rest, "```"):
 		return "take out the ``` of the page that it was copied from"
 	case rest[0] == '\'' || strings.HasPrefix(rest, "“") || strings.HasPrefix(rest, "„") || strings.HasPrefix(rest, "‘"):
-		return `text is in plain quotes: "`
+		return `strings need straight double quotes: "`
 	case strings.HasSuffix(before, ",") && rest[0] >= '0' && rest[0] <= '9':
-		return "a number has a point, not a comma, as 0.5"
+		return "a number has a point, not a comma, such as 0.5"
 	case strings.HasPrefix(rest, "NaN"), strings.HasPrefix(rest, "Infinity"):
 		return "want a number"
 	}

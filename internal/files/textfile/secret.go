@@ -18,7 +18,7 @@ import (
 var ErrNoSecret = errors.New("this is a public key or a certificate, not a secret")
 
 // ErrJWK is returned by [Secret] for a key in JSON.
-var ErrJWK = errors.New("this is a JSON Web Key: want the secret alone, which is its k, decoded from base64")
+var ErrJWK = errors.New("this is a JSON Web Key: want only the secret, which is its field k, decoded from base64")
 
 // public matches the first line of public keys and certificates, even if the rest of the block is damaged.
 var public = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*(?:PUBLIC KEY|CERTIFICATE)-----`)

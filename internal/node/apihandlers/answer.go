@@ -45,7 +45,7 @@ func (h *Handlers) answerHere(ctx context.Context, r *peerpb.AnswerRequest) (*pe
 	}
 	switch code, known := errors.AsType[invitation.CallError](a.err); {
 	case a.accept != r.GetAccept():
-		return nil, apierror.Call(invitation.AlreadyEnd, "it was answered otherwise at the same time")
+		return nil, apierror.Call(invitation.AlreadyEnd, "a concurrent request gave a different answer")
 	case a.err == nil:
 		return &peerpb.AnswerResponse{}, nil
 	case apierror.IsMoved(a.err):

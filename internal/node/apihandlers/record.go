@@ -108,7 +108,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 	return proto.Marshal(m) //nolint:wrapcheck // the caller adds the table's name
 }
 
-var errMalformedRecord = errors.New("methods: malformed record of a call")
+var errMalformedRecord = errors.New("apihandlers: malformed record of a call")
 
 // DecodeRecord decodes the result of [EncodeRecord].
 func DecodeRecord(data []byte) (*Record, error) {

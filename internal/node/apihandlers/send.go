@@ -48,7 +48,8 @@ func (h *Handlers) known(ctx context.Context, terms *invitation.Terms) (*apipb.I
 	case err == nil:
 		return found, nil
 	case h.config.Users.Forgotten(terms.ID):
-		return nil, apierror.Call(invitation.AlreadyEnd, "it was sent before and is over, and its outcome has expired")
+		return nil, apierror.Call(invitation.AlreadyEnd,
+			"an invitation with this key has ended, and its outcome has expired")
 	case connect.CodeOf(err) == connect.CodeNotFound:
 		return nil, nil //nolint:nilnil // the invitation is new
 	}
@@ -166,7 +167,7 @@ func refused(err error) error {
 		return apierror.Call(invitation.LimitExceeded, "%s", err.Error())
 	case ended && end == invitation.EndTooMany:
 		return apierror.Call(invitation.LimitExceeded,
-			"the caller has as many devices as it may have, and sending needs one more")
+			"the caller has reached the limit of devices, and sending needs one more")
 	case ended && !end.Reconnect():
 		return apierror.New(connect.CodeFailedPrecondition, "the caller could not be logged in: %s", end.Row().When)
 	}
@@ -187,7 +188,7 @@ func (h *Handlers) cancel(
 		return nil, err
 	case found.GetCallerDevice() != string(Device) && !r.GetAnyDevice():
 		return nil, apierror.Call(invitation.Forbidden,
-			"a device of the caller sent it: with any_device it is canceled all the same")
+			"one of the caller's devices sent this invitation: set any_device to cancel it")
 	case wasCanceled(found):
 		return &apipb.CancelInvitationResponse{Invitation: found}, nil
 	case found.GetStage() == apipb.Stage_STAGE_ENDED:

@@ -81,7 +81,7 @@ func (u *Users) setUserBusy(ctx context.Context, r *apipb.SetUserBusyRequest) (*
 	}
 	e := entryOf(r)
 	if _, isBusy := u.table.Get(e.Key); !isBusy && !e.Deleted && u.table.Len() >= maxUsers {
-		return nil, apierror.Call(invitation.LimitExceeded, "%d users are busy: no more can be", maxUsers)
+		return nil, apierror.Call(invitation.LimitExceeded, "%d users have do-not-disturb, which is the limit", maxUsers)
 	}
 	u.table.Put(e)
 	u.changed(e.Key)

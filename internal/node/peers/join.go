@@ -33,13 +33,13 @@ const (
 
 // Reasons why a joining node does not serve yet.
 const (
-	waitsForName   = "another node with this name still answers; this node exits unless that one ends soon"
+	waitsForName   = "another node with this name still answers; this node exits unless the other node stops soon"
 	waitsForAnswer = "none of the addresses to join has answered yet"
 	waitsForSeeds  = "the addresses to join answer, but have other gossip keys, another cluster name or " +
 		"another version, " +
 		"and the log names them; correct the settings, or have it serve without them (ringctl accept-members)"
 	waitsForLinks = "it has no connections to and from other nodes at their peer addresses, and the log says why; " +
-		"compare the peer certificates, and let TCP through both ways"
+		"compare the peer certificates, and allow TCP in both directions"
 	waitsForView = "the other nodes do not see it as serving yet"
 )
 

@@ -50,7 +50,7 @@ func NewInvitations() *Invitations {
 		ring: histogram("ringfleet_invitation_answer_seconds", "From the callee's ack to the accept.",
 			[]float64{.1, .5, 1, 2, 5, 10, 15, 20, 30, 45, 60, 120, 600}),
 		commit: histogram("ringfleet_invitation_commit_seconds", "From the accept to the end of the handshake.", fast),
-		late: histogram("ringfleet_timer_lateness_seconds", "By how much deadlines of invitations were late.",
+		late: histogram("ringfleet_timer_lateness_seconds", "How late the timers of invitations fired.",
 			[]float64{.01, .025, .05, .075, .1, .25, .5, 1, 5}),
 		liveDesc: prometheus.NewDesc("ringfleet_invitations", "Invitations on this node now, by stage; ENDED is lingering.",
 			[]string{"stage"}, nil),

@@ -4,7 +4,8 @@ import "github.com/prometheus/client_golang/prometheus"
 
 var (
 	spansDesc = prometheus.NewDesc("ringfleet_trace_spans_total",
-		"Spans by result: exported, failed (the collector did not take them), lost (too many had begun).", []string{"result"},
+		"Spans by result: exported, failed (the collector did not take them), lost (too many were open).",
+		[]string{"result"},
 		nil)
 	openDesc = prometheus.NewDesc("ringfleet_trace_spans_open", "Spans that have begun and not ended.", nil, nil)
 )

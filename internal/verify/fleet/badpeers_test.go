@@ -105,7 +105,7 @@ func badPeers(t *testing.T, full bool, args []string, key secret, causes [][]str
 	}
 	l.flawless(l.stop())
 	b.quiet()
-	for _, cause := range append(causes, []string{"it is of cluster", "another"}, []string{
+	for _, cause := range append(causes, []string{"it belongs to cluster", "another"}, []string{
 		fmt.Sprintf("it speaks versions %d to %d", cluster.ProtocolVersion+1, cluster.ProtocolVersion+2),
 	},
 		[]string{"claims a name that is in use"}) {

@@ -20,7 +20,7 @@ func CheckURL(text string) error {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "":
 		return errors.New("URL: want http:// or https://, and a host")
 	case u.Fragment != "":
-		return errors.New("URL: want no #: the part behind it is not sent")
+		return errors.New("URL: want no # fragment, because it is not sent")
 	case u.User != nil:
 		return errors.New("URL must have no user and password: requests are signed")
 	}

@@ -33,7 +33,7 @@ export const checkText = (name: string, text: unknown, max: number): void => {
     throw invalid(`${name} must be a string, not ${describe(text)}: convert it with JSON.stringify`);
   let bytes = 0;
   for (const char of text) {
-    if (isHalf(char)) throw invalid(`${name} has half of a character, as when slice() cuts through an emoji`);
+    if (isHalf(char)) throw invalid(`${name} has half of a character: did slice() cut through an emoji?`);
     if (char === "\0") throw invalid(`${name} must not have the character U+0000`);
     if ((bytes += bytesOf(char)) > max) throw invalid(`${name} has more than ${max} bytes of UTF-8`);
   }

@@ -19,7 +19,7 @@ export function encodeMessage(message: unknown): string {
     return plain ? text : marker + JSON.stringify({ text });
   }
   if (messageType === "TEXT" || !ArrayBuffer.isView(rawMessage) || typeof description !== "string")
-    throw new Error("a message is like { text: string } or { rawMessage: Uint8Array, description?: string }");
+    throw new Error("a message must be { text: string } or { rawMessage: Uint8Array, description?: string }");
   const bytes = new Uint8Array(rawMessage.buffer, rawMessage.byteOffset, rawMessage.byteLength);
   const raw = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
   return marker + JSON.stringify({ raw, description });

@@ -352,7 +352,7 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
       } catch (error) {
         const { code, message } = error as RingfleetError;
         if (code !== "UNAVAILABLE") throw rtmError(code === "LIMIT_EXCEEDED" ? 5 : code === "TIMEOUT" ? 4 : 2, message);
-        warnOnce("this node cannot tell who is online: everybody counts as online, and an invitation finds out");
+        warnOnce("this node cannot tell who is online: all users are reported as online");
         return Object.fromEntries(ids.map((id) => [id, true]));
       }
     },

@@ -428,7 +428,7 @@ export function newSession(host: SessionHost) {
 
   const receiveWelcome = (w: Welcome) => {
     if (lastWelcome?.user && w.user && w.user !== lastWelcome.user) {
-      const text = `the token is for ${JSON.stringify(w.user)}, but this session is of ${JSON.stringify(lastWelcome.user)}`;
+      const text = `the token is for ${JSON.stringify(w.user)}, but this session is for ${JSON.stringify(lastWelcome.user)}`;
       endSession(End.Unauthorized, new RingfleetError("UNAUTHORIZED", text, undefined, "TOKEN_OTHER_USER"));
       return;
     }
@@ -596,7 +596,7 @@ export function newSession(host: SessionHost) {
 
   const newLogin = () => {
     if (!webSocket())
-      return Promise.reject(invalid("no WebSocket here: pass one as option, like that of the package ws"));
+      return Promise.reject(invalid("no global WebSocket: set the option WebSocket, for example to the class from ws"));
     setState("connecting");
     unwatchPage = watchPage({ resumed: reconnect, left: leavePage, returned: returnToPage });
     loggedIn = new Promise((resolve, reject) => {

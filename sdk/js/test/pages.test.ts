@@ -170,7 +170,7 @@ describe("pages", { concurrency: 2, timeout: 600_000 }, () => {
     await click(page.locator("#wire"), "alice and bob call each other");
     for (const side of [alice, bob]) await plays(side);
     await hangUp(alice, bob);
-    await shows(page.locator("#log"), "bob: two calls are one now");
+    await shows(page.locator("#log"), "bob: the crossing calls were merged");
     assert.ok(await fits(page), "the page is wider than the screen");
     assert.deepEqual(problems, []);
   });

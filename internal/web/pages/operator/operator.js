@@ -19,9 +19,9 @@ const kinds = [
 // reasons says what happened, and where to look if it happens often.
 const reasons = {
   CALLER_OFFLINE: ["The caller was gone when the call was accepted", "Its device did not come back in time."],
-  ACCEPT_NOT_CONFIRMED: ["The caller's device did not confirm the accept", "Often: the caller's app sleeps while it rings."],
+  ACCEPT_NOT_CONFIRMED: ["The caller's device did not confirm the accept", "The caller's app may have been suspended."],
   CALLEE_LOST: ["The callee was lost right after accepting", "Its device stayed away for longer than the grace."],
-  OUTCOME_FORGOTTEN: ["How it ended is forgotten", "The nodes that knew were lost. See the log of the nodes."],
+  OUTCOME_FORGOTTEN: ["How it ended is forgotten", "The nodes that knew the outcome were lost. See the nodes' logs."],
 };
 
 const id = (name) => document.getElementById(name);
@@ -240,10 +240,10 @@ function showExplanation({ user, findings, registrations, calls }) {
   };
   id("explanation").replaceChildren(
     ...list(`${user.user} now`, findings),
-    ...list("Devices", user.devices.map((d) => `${d.device}: ${d.connected ? "connected to" : "away, last on"} ${d.node}`)),
+    ...list("Devices", user.devices.map((d) => `${d.device}: ${d.connected ? "connected to" : "offline, last on"} ${d.node}`)),
     ...list("Registered for pushes", registrations.map((r) =>
       `${r.device}: ${r.app} (${r.provider}), since ${time(r.registeredTimeMs)}${r.error && `; rejected with ${r.error}`}`)),
-    element("h3", {}, calls.length ? "Calls" : "No call to this user is remembered"),
+    element("h3", {}, calls.length ? "Calls" : "There is no record of a call to this user"),
     ...calls.map(report),
   );
 }
@@ -288,7 +288,7 @@ id("login").addEventListener("submit", (event) => {
   if (/^[!-~]+$/.test(token)) {
     refresh();
   } else {
-    askForToken("A token has letters, digits and signs of ASCII only, and no spaces.");
+    askForToken("A token contains only printable ASCII characters, and no spaces.");
   }
 });
 document.addEventListener("visibilitychange", refresh);

@@ -110,7 +110,7 @@ function summary(frame) {
     case "busy":
       return body.remainingMs ? "no calls, please" : "calls again";
     case "retell":
-      return "what do you know of it?";
+      return "please report this call";
     case "leg":
       return body.end?.reason?.endsWith("HUNG_UP") ? "hang up" : undefined;
     case "callMessage":
@@ -281,7 +281,7 @@ function newPhone(user, side) {
     missed.length = 0;
     const { direction } = call;
     await call.answered;
-    if (call.direction !== direction) logNote(side, `${user}: two calls are one now`);
+    if (call.direction !== direction) logNote(side, `${user}: the crossing calls were merged`);
     await call.ended;
     if (accepted(call)) logNote(side, `${user}: talked ${clock(call.end.talkMs)}`);
     setTimeout(() => close(call), endTime);
@@ -334,7 +334,7 @@ function newPhone(user, side) {
   const callView = (call) => {
     const outgoing = call.direction === "outgoing";
     const state = {
-      sending: call.invitation.calleeOffline ? `${call.peer} has no phone online: it rings when one comes` : `calling ${call.peer} …`,
+      sending: call.invitation.calleeOffline ? `${call.peer} is offline: it rings when a phone connects` : `calling ${call.peer} …`,
       ringing: outgoing ? `ringing at ${call.peer}` : `${call.peer} calls you`,
       accepting: "connecting …",
       ending: "ending …",
