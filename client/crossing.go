@@ -66,9 +66,10 @@ func (inv *common) unanswered() bool {
 	return inv.remote.machine.State() == invitation.RemoteInvitationReceived && !inv.remote.replied
 }
 
-// cancelToJoin supersedes own and returns the waiter for the node's answer, or nil if it is too late for that.
+// cancelToJoin supersedes own and returns the waiter for the node's answer, or nil if it is too late for that. A
+// group needs no waiter, because its call ends even if the node rejects its sends.
 func (c *Client) cancelToJoin(own *LocalInvitation) *waiter {
-	if !own.supersede() {
+	if !own.supersede() || own.group != nil {
 		return nil
 	}
 	return c.addWaiter(own.cancel)
@@ -87,18 +88,23 @@ func (l *LocalInvitation) supersede() bool {
 	return true
 }
 
-// joinCrossing waits until the outgoing invitation `own` is canceled, and then accepts the incoming invitation `call`.
-// The node's timers bound both steps.
+// joinCrossing waits until the outgoing invitation `own` is canceled and the rest of its group has ended without an
+// accept. Then it accepts the incoming invitation `call`. The node's timers bound both steps.
 func (c *Client) joinCrossing(call *RemoteInvitation, own *LocalInvitation, canceled *waiter) {
 	ctx := context.Background()
 	var err error
 	if canceled != nil {
 		_, err = c.awaitAnswer(ctx, canceled)
 	}
-	if err == nil || errors.Is(err, invitation.AlreadyEnd) {
-		_ = own.Wait(ctx) // it fails only if the client is closed, and then Accept fails, too
+	taken := false
+	switch { // Wait fails only if the client is closed, and then Accept fails, too
+	case own.group != nil:
+		_ = own.group.Wait(ctx)
+		taken = own.group.Accepted() != nil
+	case err == nil || errors.Is(err, invitation.AlreadyEnd):
+		_ = own.Wait(ctx)
 	}
-	if own.State() != invitation.LocalCanceled || call.Accept(ctx, "") != nil {
+	if taken || own.State() != invitation.LocalCanceled || call.Accept(ctx, "") != nil {
 		c.showCrossing(call)
 		return
 	}

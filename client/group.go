@@ -21,6 +21,7 @@ type GroupInvitation struct {
 	c       *Client
 	name    string
 	members []*LocalInvitation // excludes the invitations that the node rejected
+	keySet  bool               // the name is from SetKey or from a saved call
 	open    bool
 	sent    bool
 	over    bool
@@ -77,7 +78,7 @@ func (g *GroupInvitation) SetTimers(t invitation.Timers) error {
 // SetKey names the group, for a program that may have to send the same call again after a restart, as
 // [LocalInvitation.SetKey] does.
 func (g *GroupInvitation) SetKey(key string) error {
-	return g.set(func() { g.name = key })
+	return g.set(func() { g.name, g.keySet = key, true })
 }
 
 // SetOpen lets all callees join: an accept does not end the other invitations.

@@ -250,6 +250,10 @@ func (c *Client) checkSend(l *LocalInvitation) error {
 // Cancel withdraws the invitation and returns when the node has answered. If it returns nil, a LocalInvitationCanceled
 // event follows or was already delivered.
 //
+// If no node can have received the send, for example without a connection, the client drops it. The invitation then
+// ends as canceled without an id, and both Send and Cancel return nil. An invitation with a key from SetKey is still
+// sent and then canceled, because an earlier process may have sent it.
+//
 // The error is NOT_STARTED before Send, or if the node rejects the send. It is ALREADY_END if the invitation has ended
 // or this device has confirmed an accept. In that case the terminal event follows or was already delivered. If ctx is
 // done first, the invitation may still be canceled, because the client repeats the request.
@@ -286,8 +290,18 @@ func (l *LocalInvitation) withdraw(elsewhere bool) invitation.CallError {
 	}
 	if out.Request == invitation.Cancel {
 		l.c.sendDeferredCancel(&l.common)
+	} else { // the timer calls dropCanceledSend, because the callers of withdraw expect the invitation to stay live
+		l.c.armTimer(l.c.now())
 	}
 	return invitation.OK
+}
+
+// hasOwnKey reports whether the program has chosen the key. An earlier process may have sent such an invitation.
+func (l *LocalInvitation) hasOwnKey() bool {
+	if l.group != nil {
+		return l.group.keySet
+	}
+	return l.keySet
 }
 
 // sendDeferredCancel sends a cancel that waited for the invitation's id.

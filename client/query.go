@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -72,6 +73,9 @@ var (
 	errWrongAnswer = errors.New("client: the node answered a query of another kind")
 )
 
+// queryInterval is how often an unanswered query is repeated on its connection.
+const queryInterval = 3 * time.Second
+
 // query sends a query and returns the frame that answers it. supported is whether the node answers such queries.
 func (l *socket) query(
 	ctx context.Context, supported bool, frame func(id uint64) wire.ClientFrame,
@@ -98,17 +102,20 @@ func (l *socket) query(
 		defer l.mu.Unlock()
 		delete(l.queries.waiting, id)
 	}()
-	if err := l.sendFrame(frame(id)); err != nil {
-		return wire.ServerFrame{}, err
-	}
-	select {
-	case f, ok := <-answer:
-		if !ok {
-			return f, errQueryLost
+	for {
+		if err := l.sendFrame(frame(id)); err != nil {
+			return wire.ServerFrame{}, err
 		}
-		return f, nil
-	case <-ctx.Done():
-		return wire.ServerFrame{}, context.Cause(ctx)
+		select {
+		case f, ok := <-answer:
+			if !ok {
+				return f, errQueryLost
+			}
+			return f, nil
+		case <-ctx.Done():
+			return wire.ServerFrame{}, context.Cause(ctx)
+		case <-time.After(queryInterval):
+		}
 	}
 }
 

@@ -82,6 +82,30 @@ func (c *Client) loginReports() (reports []invitation.Word, more bool) {
 	return reports, len(rest) > 0
 }
 
+// deferReports queues the reports that the carrier has removed from the login, ahead of the reports that loginReports
+// has queued. conn may be nil.
+func (conn *connection) deferReports(reports []invitation.Word) {
+	if conn == nil || len(reports) == 0 {
+		return
+	}
+	c := conn.c
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.conn != conn {
+		return
+	}
+	var rest []*common
+	for i := range reports {
+		if inv := c.byID.get(reports[i].ID); inv != nil {
+			rest = append(rest, inv)
+		}
+	}
+	if queued := c.readLazy().unsentReports; queued != nil {
+		rest = append(rest, queued.invitations...)
+	}
+	c.queueReports(rest)
+}
+
 // urgency is 1 if the other side's outcome may depend on the report about inv, and otherwise 0.
 func (inv *common) urgency() int {
 	w := inv.stateReport()

@@ -98,6 +98,9 @@ func (c *Client) resend(p *pending) {
 		c.resolve(p, nil)
 		return
 	}
+	if c.dropCanceledSend(p) {
+		return
+	}
 	if l := p.maybeReceived(); l != nil {
 		call := p.call
 		call.Resumed = l.resumed()
@@ -119,6 +122,29 @@ func (p *pending) maybeReceived() *LocalInvitation {
 		return p.inv.local
 	}
 	return nil
+}
+
+// dropCanceledSend drops p if it is the send of a canceled invitation that no node can have, and reports whether it
+// did. The invitation then ends as canceled without ringing.
+func (c *Client) dropCanceledSend(p *pending) bool {
+	if p.call.Request != invitation.Send {
+		return false
+	}
+	l := p.inv.local
+	mayExist := !l.id().IsZero() || l.hasOwnKey() || p.sent && p.maybeReceived() != nil
+	if l.cancel == nil || mayExist {
+		return false
+	}
+	reason := invitation.CallerCanceled
+	if l.cancel.call.Elsewhere {
+		reason = invitation.AnsweredElsewhere
+	}
+	c.resolve(p, nil)
+	l.endedLocally = true
+	out := endAbandoned(reason)(p.inv)
+	out.Word = invitation.Word{} // a report needs an id
+	c.applyOutput(p.inv, out)
+	return true
 }
 
 func (c *Client) sendRequest(p *pending) {
@@ -277,6 +303,9 @@ func (c *Client) onTimer() {
 		}
 		c.checkLiveness(now)
 	case away:
+		for _, p := range c.sortedPending() {
+			c.dropCanceledSend(p)
+		}
 		r := c.readLazy()
 		if r.forgetAt != 0 && now >= r.forgetAt {
 			r.forgetAt = 0
@@ -301,6 +330,8 @@ func (c *Client) checkPending(now time.Duration) {
 			continue
 		case p.inv != nil && p.inv.terminal() && now-p.inv.endedAt >= answerTimeout && p.call.Request != invitation.Send:
 			c.resolve(p, p.inv.impliedAnswer(p.call.Request).Err())
+			continue
+		case c.dropCanceledSend(p):
 			continue
 		case p.retryAt <= now:
 			c.resend(p)

@@ -335,6 +335,53 @@ func TestCancelOvertakesTheAnswerToTheSend(t *testing.T) {
 	})
 }
 
+// TestCancelOfASendThatNoNodeHas: the client drops the send, and sends no frame about an invitation without an id.
+func TestCancelOfASendThatNoNodeHas(t *testing.T) {
+	withClient(t, Options{}, func(f *fixture) {
+		l, send, sent := f.pendingSend()
+		f.link().answer(invitation.Answer{RequestID: send.RequestID, Error: invitation.Unavailable})
+		start := time.Now()
+		f.wantErr(l.Cancel(f.Context()), nil)
+		f.wantErr(<-sent, nil)
+		f.wantEvents(LocalInvitationCanceled)
+		if took := time.Since(start); took != 0 || l.Reason() != invitation.CallerCanceled {
+			f.Fatalf("ended with %v after %v", l.Reason(), took)
+		}
+		time.Sleep(time.Minute)
+		if frames := f.link().takeSent(); len(frames) != 0 {
+			f.Fatalf("sent %+v", frames)
+		}
+	})
+}
+
+// TestCancelOfASendWithAnOwnKey: an earlier process may have sent the invitation, so only the node knows the outcome.
+func TestCancelOfASendWithAnOwnKey(t *testing.T) {
+	for _, group := range []bool{false, true} {
+		withClient(t, Options{}, func(f *fixture) {
+			var call interface {
+				SetKey(key string) error
+				Send(ctx context.Context) error
+				Cancel(ctx context.Context) error
+			} = f.client.NewLocalInvitation("bob")
+			if group {
+				call = f.client.NewGroupInvitation("bob")
+			}
+			f.wantErr(call.SetKey("k"), nil)
+			results := make(chan error, 2)
+			go func() { results <- call.Send(f.Context()) }()
+			id := f.wantRequest(invitation.Send).RequestID
+			f.link().answer(invitation.Answer{RequestID: id, Error: invitation.Unavailable})
+			go func() { results <- call.Cancel(f.Context()) }()
+			time.Sleep(2 * minRetryInterval)
+			f.wantEvents()
+			f.wantRequest(invitation.Send)
+			f.link().answer(invitation.Answer{RequestID: id, ID: invitation.ID{1}})
+			f.link().answer(invitation.Answer{RequestID: f.wantRequest(invitation.Cancel).RequestID})
+			f.wantErr(errors.Join(<-results, <-results), nil)
+		})
+	}
+}
+
 func TestCancelOfASendThatIsRejected(t *testing.T) {
 	withClient(t, Options{}, func(f *fixture) {
 		l, send, sent := f.pendingSend()

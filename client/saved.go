@@ -117,6 +117,7 @@ func (c *Client) RestoreGroup(s *Saved) (*GroupInvitation, error) {
 	}
 	g := c.NewGroupInvitation()
 	g.name, g.content, g.channelID, g.timers, g.open, g.sent = s.Key, s.Content, s.ChannelID, s.Timers, s.Open, true
+	g.keySet = true
 	for i := range s.Invitations {
 		saved := &s.Invitations[i]
 		l := g.invite(saved.Callee)

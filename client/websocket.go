@@ -134,6 +134,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 		}
 	}
 	s.fitLogin(frame)
+	conn.deferReports(login.Words[len(frame.Words):])
 	l, err := s.open(ctx, receiver, conn.urgent())
 	if err != nil {
 		return nil, err
@@ -148,7 +149,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	return l, nil
 }
 
-// fitLogin removes reports from a login that is larger than nodes accept. The node asks for them.
+// fitLogin removes the last reports from a login that is larger than nodes accept.
 func (s *WebSocket) fitLogin(l *wire.Login) {
 	for limit := int(s.maxSent.Load()); limit > 0 && len(l.Words) > 0; l.Words, l.MoreWords =
 		l.Words[:len(l.Words)/2], true {

@@ -24,16 +24,12 @@ type (
 var lacks = []string{
 	"suspend", // it is not made for apps that a system suspends
 	"resume",
-	"sleep",                   // it handles sleep, but the wall clock of package synctest cannot jump
-	"user-from-token",         // Options.User is required
-	"login-by-push",           // the program calls Login after Expect
-	"call-for-every-push",     // Expect returns an error for a push to another user
-	"send-timeout",            // the caller's context limits a Send
-	"dropped-sends",           // a Send that was canceled without a connection is sent, and then canceled
-	"repeated-queries",        // a query is repeated only on a new connection, or after UNAVAILABLE
-	"reports-after-welcome",   // the node has to ask for the reports that exceed its frame size
-	"crossing-waits-for-team", // it accepts a crossing invitation as soon as it has canceled the whole team's
-	"turned-away-by-device",   // a refusal by the client during a call has the events of any other refusal
+	"sleep",                 // it handles sleep, but the wall clock of package synctest cannot jump
+	"user-from-token",       // Options.User is required
+	"login-by-push",         // the program calls Login after Expect
+	"call-for-every-push",   // Expect returns an error for a push to another user
+	"send-timeout",          // the caller's context limits a Send
+	"turned-away-by-device", // a refusal by the client during a call has the events of any other refusal
 }
 
 func main() {
