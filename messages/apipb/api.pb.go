@@ -4,11 +4,12 @@
 // 	protoc        (unknown)
 // source: ringfleet/api/v1/api.proto
 
-// The API for the servers of a platform and for operators: look at invitations, users and the cluster, call and
-// cancel for users, end sessions, drain nodes. docs/api.md tells how to use it. It is served as gRPC, as gRPC-Web, and
-// as HTTP with JSON: POST a request's JSON to /ringfleet.api.v1.InvitationService/GetInvitation and so on.
+// The API for the servers of a platform and for operators: it reads invitations, users and the cluster, calls and
+// cancels for users, ends sessions and drains nodes. docs/api.md explains how to use it. It is served as gRPC, as
+// gRPC-Web, and as HTTP with JSON: POST a request's JSON to /ringfleet.api.v1.InvitationService/GetInvitation and so
+// on.
 //
-// Any node answers for the whole cluster. Every error has a code of gRPC and an ErrorDetail.
+// Any node answers for the whole cluster. Every error has a gRPC code and an ErrorDetail.
 
 package apipb
 
@@ -91,7 +92,7 @@ func (Stage) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{0}
 }
 
-// Outcome is the kind of ending.
+// Outcome is how an invitation ended.
 type Outcome int32
 
 const (
@@ -105,7 +106,7 @@ const (
 	Outcome_OUTCOME_EXPIRED Outcome = 5
 	// Accepted, but not confirmed in time by the caller's device.
 	Outcome_OUTCOME_UNCONFIRMED Outcome = 6
-	// Confirmed, but the callee's device stayed away.
+	// Confirmed, but the callee's device did not reconnect in time.
 	Outcome_OUTCOME_CALLEE_LOST Outcome = 7
 	// The server no longer knows.
 	Outcome_OUTCOME_FORGOTTEN Outcome = 8
@@ -164,7 +165,7 @@ func (Outcome) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{1}
 }
 
-// PushResult is what became of a push.
+// PushResult is the result of a push.
 type PushResult int32
 
 const (
@@ -177,7 +178,7 @@ const (
 	PushResult_PUSH_RESULT_TOKEN_REJECTED PushResult = 3
 	// The provider rejects the app's settings.
 	PushResult_PUSH_RESULT_MISCONFIGURED PushResult = 4
-	// The provider was not reached, or asks to wait. The push is repeated while it is of use.
+	// The provider was not reached, or asks to wait. The push is retried while it is still useful.
 	PushResult_PUSH_RESULT_RETRY PushResult = 5
 	// The provider has rejected this push only.
 	PushResult_PUSH_RESULT_DROPPED PushResult = 6
@@ -236,16 +237,16 @@ func (PushResult) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{2}
 }
 
-// Lifecycle is what a member says of itself.
+// Lifecycle is the state that a member announces.
 type Lifecycle int32
 
 const (
 	Lifecycle_LIFECYCLE_UNSPECIFIED Lifecycle = 0
-	// It is there, and owns nothing yet.
+	// It has joined, and owns no shards yet.
 	Lifecycle_LIFECYCLE_JOINING Lifecycle = 1
 	// It owns shards.
 	Lifecycle_LIFECYCLE_SERVING Lifecycle = 2
-	// It gives its shards away, or has.
+	// It is handing over its shards, or has done so.
 	Lifecycle_LIFECYCLE_DRAINING Lifecycle = 3
 )
 
@@ -297,12 +298,12 @@ type ErrorDetail struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The contract's code, where there is one; else OK.
 	Code clientpb.InvitationApiCallError `protobuf:"varint,1,opt,name=code,proto3,enum=ringfleet.client.v1.InvitationApiCallError" json:"code,omitempty"`
-	// The same request may succeed later. One that sends has the same key then.
+	// The same request may succeed later. A retried send must use the same key.
 	Retryable bool `protobuf:"varint,2,opt,name=retryable,proto3" json:"retryable,omitempty"`
 	// When to try again, if known.
 	RetryAfterMs uint32 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// The rule that was applied, where the code does not say all, like "SEND_RATE". docs/codes.md has the list, which
-	// grows.
+	// The rule that was applied, if the code alone does not identify it, such as "SEND_RATE". docs/codes.md has the list,
+	// which grows.
 	Cause         string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -377,7 +378,7 @@ type Invitation struct {
 	// The callee's device that answered; empty while none has, and if none did.
 	CalleeDevice string `protobuf:"bytes,5,opt,name=callee_device,json=calleeDevice,proto3" json:"callee_device,omitempty"`
 	Stage        Stage  `protobuf:"varint,6,opt,name=stage,proto3,enum=ringfleet.api.v1.Stage" json:"stage,omitempty"`
-	// What the caller is told.
+	// The state that the caller sees.
 	LocalState clientpb.LocalInvitationState `protobuf:"varint,7,opt,name=local_state,json=localState,proto3,enum=ringfleet.client.v1.LocalInvitationState" json:"local_state,omitempty"`
 	// With local_state FAILURE.
 	LocalError clientpb.LocalInvitationError `protobuf:"varint,8,opt,name=local_error,json=localError,proto3,enum=ringfleet.client.v1.LocalInvitationError" json:"local_error,omitempty"`
@@ -385,26 +386,26 @@ type Invitation struct {
 	Reason clientpb.Reason `protobuf:"varint,9,opt,name=reason,proto3,enum=ringfleet.client.v1.Reason" json:"reason,omitempty"`
 	// With stage ENDED.
 	Outcome Outcome `protobuf:"varint,10,opt,name=outcome,proto3,enum=ringfleet.api.v1.Outcome" json:"outcome,omitempty"`
-	// What the caller set. Only from GetInvitation, SendInvitation and CancelInvitation, while it is kept.
+	// The caller's content. Only GetInvitation, SendInvitation and CancelInvitation return it, while the node keeps it.
 	Content   string `protobuf:"bytes,11,opt,name=content,proto3" json:"content,omitempty"`
 	ChannelId string `protobuf:"bytes,12,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	// What the callee responded. Like content.
+	// The callee's response. It is returned in the same cases as content.
 	Response string `protobuf:"bytes,13,opt,name=response,proto3" json:"response,omitempty"`
-	// Until the stage ends by itself; 0 after the end.
+	// The time left until the stage times out; 0 after the end.
 	RemainingMs uint32 `protobuf:"varint,14,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
 	// When it was sent, by the wall clock of the node, in milliseconds since 1970. 0: not known there.
 	SentTimeMs uint64 `protobuf:"varint,15,opt,name=sent_time_ms,json=sentTimeMs,proto3" json:"sent_time_ms,omitempty"`
-	// When it ended, likewise; 0 before the end.
+	// When it ended, in milliseconds since 1970; 0 before the end.
 	EndedTimeMs uint64 `protobuf:"varint,16,opt,name=ended_time_ms,json=endedTimeMs,proto3" json:"ended_time_ms,omitempty"`
 	// The 128 bits of the id in the form of a UUID, without a version and a variant. Prefer call_uuid.
 	Uuid string `protobuf:"bytes,17,opt,name=uuid,proto3" json:"uuid,omitempty"`
 	// With stage OFFERING: the callee has no connected device.
 	CalleeOffline bool `protobuf:"varint,18,opt,name=callee_offline,json=calleeOffline,proto3" json:"callee_offline,omitempty"`
-	// Of one call to several users: the same in all its invitations.
+	// The name of the group call, which all its invitations share.
 	Group string `protobuf:"bytes,19,opt,name=group,proto3" json:"group,omitempty"`
 	// A UUID of version 4 for CallKit and others (docs/protocol.md). It cannot be passed in place of the id.
 	CallUuid string `protobuf:"bytes,20,opt,name=call_uuid,json=callUuid,proto3" json:"call_uuid,omitempty"`
-	// When a device of the callee first showed it, like sent_time_ms. 0: none did, or that is not known there.
+	// When a device of the callee first rang, in milliseconds since 1970. 0: none did, or that is not known there.
 	RangTimeMs    uint64 `protobuf:"varint,21,opt,name=rang_time_ms,json=rangTimeMs,proto3" json:"rang_time_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -735,18 +736,18 @@ func (x *GetInvitationResponse) GetInvitation() *Invitation {
 // SendInvitationRequest says who calls whom.
 type SendInvitationRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// On whose behalf.
+	// The user on whose behalf the call is made.
 	Caller string `protobuf:"bytes,1,opt,name=caller,proto3" json:"caller,omitempty"`
-	// 1 to 64 bytes of the characters of a user id, one for each call: the same key again is the same invitation.
+	// 1 to 64 bytes of the characters of a user id, unique for each call. Repeating a key returns the same invitation.
 	Key    string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Callee string `protobuf:"bytes,3,opt,name=callee,proto3" json:"callee,omitempty"`
 	// At most 8,192 bytes.
 	Content string `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
 	// At most 64 bytes.
 	ChannelId string `protobuf:"bytes,5,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	// Absent: the deployment's.
+	// If absent, the node's settings apply.
 	Timers *clientpb.Timers `protobuf:"bytes,6,opt,name=timers,proto3" json:"timers,omitempty"`
-	// It rings although the callee wants no calls at the moment (CALLEE_BUSY).
+	// The call rings even if the callee is busy (CALLEE_BUSY).
 	Important     bool `protobuf:"varint,8,opt,name=important,proto3" json:"important,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -831,7 +832,7 @@ func (x *SendInvitationRequest) GetImportant() bool {
 	return false
 }
 
-// SendInvitationResponse has the invitation as it stands.
+// SendInvitationResponse has the invitation in its current state.
 type SendInvitationResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Invitation    *Invitation            `protobuf:"bytes,1,opt,name=invitation,proto3" json:"invitation,omitempty"`
@@ -881,7 +882,7 @@ type CancelInvitationRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The invitation's id or uuid, but not its call_uuid.
 	InvitationId string `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	// Cancel it also if a device of the caller sent it. Otherwise that is FORBIDDEN.
+	// Cancel the invitation even if one of the caller's devices sent it. Without this field, such a request is FORBIDDEN.
 	AnyDevice     bool `protobuf:"varint,2,opt,name=any_device,json=anyDevice,proto3" json:"any_device,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -931,7 +932,7 @@ func (x *CancelInvitationRequest) GetAnyDevice() bool {
 	return false
 }
 
-// CancelInvitationResponse has the invitation as it stands.
+// CancelInvitationResponse has the invitation in its current state.
 type CancelInvitationResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Invitation    *Invitation            `protobuf:"bytes,1,opt,name=invitation,proto3" json:"invitation,omitempty"`
@@ -1031,7 +1032,7 @@ func (x *AcceptInvitationRequest) GetResponse() string {
 	return ""
 }
 
-// AcceptInvitationResponse has the invitation as it stands.
+// AcceptInvitationResponse has the invitation in its current state.
 type AcceptInvitationResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Invitation    *Invitation            `protobuf:"bytes,1,opt,name=invitation,proto3" json:"invitation,omitempty"`
@@ -1131,7 +1132,7 @@ func (x *RefuseInvitationRequest) GetResponse() string {
 	return ""
 }
 
-// RefuseInvitationResponse has the invitation as it stands.
+// RefuseInvitationResponse has the invitation in its current state.
 type RefuseInvitationResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Invitation    *Invitation            `protobuf:"bytes,1,opt,name=invitation,proto3" json:"invitation,omitempty"`
@@ -1180,12 +1181,13 @@ func (x *RefuseInvitationResponse) GetInvitation() *Invitation {
 type Group struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Caller string                 `protobuf:"bytes,1,opt,name=caller,proto3" json:"caller,omitempty"`
-	// The key that it was sent with, or what the phone has named it.
+	// The key that it was sent with, or the name that the phone gave it.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// How the whole call stands: ACCEPTED_BY_REMOTE once a callee has accepted; else, while a callee may still answer,
-	// RECEIVED_BY_REMOTE if one was shown the call, or SENT_TO_REMOTE; and then how it ended with the last of them.
+	// The state of the whole call. It is ACCEPTED_BY_REMOTE once a callee has accepted. Otherwise, while a callee may
+	// still answer, it is RECEIVED_BY_REMOTE if the call rang for any callee, and SENT_TO_REMOTE if not. After that it is
+	// the outcome of the last invitation to end.
 	LocalState clientpb.LocalInvitationState `protobuf:"varint,3,opt,name=local_state,json=localState,proto3,enum=ringfleet.client.v1.LocalInvitationState" json:"local_state,omitempty"`
-	// By callee, and for each the newest.
+	// The newest invitation of each callee, sorted by callee.
 	Invitations   []*Invitation `protobuf:"bytes,4,rep,name=invitations,proto3" json:"invitations,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1314,9 +1316,9 @@ func (x *NotCalled) GetCause() string {
 // SendGroupRequest says who calls whom.
 type SendGroupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// On whose behalf.
+	// The user on whose behalf the call is made.
 	Caller string `protobuf:"bytes,1,opt,name=caller,proto3" json:"caller,omitempty"`
-	// 1 to 64 bytes of the characters of a user id, one for each call: the same key again is the same call.
+	// 1 to 64 bytes of the characters of a user id, unique for each call. Repeating a key returns the same call.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	// 1 to 1,000 users.
 	Callees []string `protobuf:"bytes,3,rep,name=callees,proto3" json:"callees,omitempty"`
@@ -1324,9 +1326,9 @@ type SendGroupRequest struct {
 	Content string `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
 	// At most 64 bytes.
 	ChannelId string `protobuf:"bytes,5,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	// Of each invitation. Absent: the deployment's.
+	// The timers of each invitation. If absent, the node's settings apply.
 	Timers *clientpb.Timers `protobuf:"bytes,6,opt,name=timers,proto3" json:"timers,omitempty"`
-	// Everybody may join: each callee's invitation ends for itself.
+	// Makes the call a conference: every callee may accept, and each invitation has its own outcome.
 	Open          bool `protobuf:"varint,7,opt,name=open,proto3" json:"open,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1411,7 +1413,7 @@ func (x *SendGroupRequest) GetOpen() bool {
 	return false
 }
 
-// SendGroupResponse has the call as it stands.
+// SendGroupResponse has the call in its current state.
 type SendGroupResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Group *Group                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -1518,7 +1520,7 @@ func (x *GetGroupRequest) GetKey() string {
 	return ""
 }
 
-// GetGroupResponse has the call as it stands.
+// GetGroupResponse has the call in its current state.
 type GetGroupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         *Group                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -1563,14 +1565,14 @@ func (x *GetGroupResponse) GetGroup() *Group {
 	return nil
 }
 
-// ChangeGroupRequest names a call to several users, and who is to be called, and who no more.
+// ChangeGroupRequest names a call to several users, and the callees to add and to remove.
 type ChangeGroupRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Caller string                 `protobuf:"bytes,1,opt,name=caller,proto3" json:"caller,omitempty"`
 	Key    string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// At most 1,000 users. Who is being called is not called again.
+	// At most 1,000 users. A user who is already being called is not called again.
 	Add []string `protobuf:"bytes,3,rep,name=add,proto3" json:"add,omitempty"`
-	// Likewise. Who has answered stays as it is.
+	// At most 1,000 users. A user who has answered is not affected.
 	Remove        []string `protobuf:"bytes,4,rep,name=remove,proto3" json:"remove,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1634,7 +1636,7 @@ func (x *ChangeGroupRequest) GetRemove() []string {
 	return nil
 }
 
-// ChangeGroupResponse has the call as it stands.
+// ChangeGroupResponse has the call in its current state.
 type ChangeGroupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         *Group                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -1740,7 +1742,7 @@ func (x *CancelGroupRequest) GetKey() string {
 	return ""
 }
 
-// CancelGroupResponse has the call as it stands.
+// CancelGroupResponse has the call in its current state.
 type CancelGroupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         *Group                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -3392,7 +3394,7 @@ func (x *GetUserResponse) GetUser() *User {
 type User struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
-	// By name, without the one that sends on behalf of the user. Empty: the user is not logged in.
+	// Sorted by name, without the API's device, which sends on behalf of the user. Empty: the user is not logged in.
 	Devices []*Device `protobuf:"bytes,2,rep,name=devices,proto3" json:"devices,omitempty"`
 	// Live invitations.
 	Outgoing uint32 `protobuf:"varint,3,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
@@ -3748,7 +3750,7 @@ type ListUserOutcomesRequest struct {
 	PageSize uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// The next_page_token of the page before; empty for the first page.
 	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// A device of the user: only the calls to the user that it has missed. Empty: all.
+	// A device of the user: return only the calls that this device has missed. Empty: all.
 	MissedBy string `protobuf:"bytes,4,opt,name=missed_by,json=missedBy,proto3" json:"missed_by,omitempty"`
 	// Only the calls to the user that the user did not accept or decline on any device, and that were not answered by
 	// another user of a group.
@@ -4020,7 +4022,7 @@ func (x *EndDeviceRequest) GetDevice() string {
 	return ""
 }
 
-// EndDeviceResponse is empty: it is done.
+// EndDeviceResponse is empty. The device is logged out.
 type EndDeviceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -4072,7 +4074,7 @@ type ListHistoryRequest struct {
 	UntilTimeMs uint64 `protobuf:"varint,5,opt,name=until_time_ms,json=untilTimeMs,proto3" json:"until_time_ms,omitempty"`
 	// Only the calls in which the user has this side.
 	Side clientpb.Side `protobuf:"varint,6,opt,name=side,proto3,enum=ringfleet.client.v1.Side" json:"side,omitempty"`
-	// Only the records with unanswered. With a user, only calls to that user.
+	// Only the records in which unanswered is set. With a user, only calls to that user.
 	Unanswered    bool `protobuf:"varint,7,opt,name=unanswered,proto3" json:"unanswered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4299,7 +4301,7 @@ type EndedCall struct {
 	// The time from the accept to the end.
 	TalkMs uint32                 `protobuf:"varint,1,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
 	Reason clientpb.CallEndReason `protobuf:"varint,2,opt,name=reason,proto3,enum=ringfleet.client.v1.CallEndReason" json:"reason,omitempty"`
-	// Who has hung up, has logged out or was lost. Unspecified: the back end has hung up.
+	// The side that hung up, logged out or was lost. Unspecified: the back end has hung up.
 	EndedBy clientpb.Side `protobuf:"varint,3,opt,name=ended_by,json=endedBy,proto3,enum=ringfleet.client.v1.Side" json:"ended_by,omitempty"`
 	// In milliseconds since 1970.
 	EndedTimeMs   uint64 `protobuf:"varint,4,opt,name=ended_time_ms,json=endedTimeMs,proto3" json:"ended_time_ms,omitempty"`
@@ -4582,7 +4584,7 @@ func (*WatchClusterRequest) Descriptor() ([]byte, []int) {
 	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{67}
 }
 
-// WatchClusterResponse has the cluster as it is from now on.
+// WatchClusterResponse has the cluster in its current state.
 type WatchClusterResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cluster       *Cluster               `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -4631,9 +4633,9 @@ func (x *WatchClusterResponse) GetCluster() *Cluster {
 type Cluster struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Who sees it so.
+	// The node whose view this is.
 	Node string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	// Grows with each change that this node saw; the epochs of two nodes have nothing in common.
+	// Grows with each change that this node saw; the epochs of two nodes cannot be compared.
 	Epoch uint64 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// By name.
 	Members       []*Member `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
@@ -4711,7 +4713,7 @@ type Member struct {
 	ClientAddress string `protobuf:"bytes,5,opt,name=client_address,json=clientAddress,proto3" json:"client_address,omitempty"`
 	GossipAddress string `protobuf:"bytes,6,opt,name=gossip_address,json=gossipAddress,proto3" json:"gossip_address,omitempty"`
 	Build         string `protobuf:"bytes,7,opt,name=build,proto3" json:"build,omitempty"`
-	// Shards that are its, of 4,096.
+	// How many of the 4,096 shards it owns.
 	Shards        uint32 `protobuf:"varint,8,opt,name=shards,proto3" json:"shards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4893,7 +4895,7 @@ func (x *GetNodeResponse) GetNode() *Node {
 	return nil
 }
 
-// Node is what a node says of itself.
+// Node is the status that a node reports.
 type Node struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -4901,12 +4903,12 @@ type Node struct {
 	// Why it is not ready.
 	Reason   string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	Sessions uint32 `protobuf:"varint,4,opt,name=sessions,proto3" json:"sessions,omitempty"`
-	// Live, by stage: OFFERING, RINGING, ACCEPTING, CONFIRMED, and ENDED for those that linger.
+	// The number of invitations in each stage: OFFERING, RINGING, ACCEPTING, CONFIRMED, and ENDED for those that linger.
 	Invitations map[string]uint32 `protobuf:"bytes,5,rep,name=invitations,proto3" json:"invitations,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// Shards whose sessions and invitations live there, and those on their way there.
+	// The shards that the node serves, and the shards that are moving to it.
 	ShardsHeld    uint32 `protobuf:"varint,6,opt,name=shards_held,json=shardsHeld,proto3" json:"shards_held,omitempty"`
 	ShardsAwaited uint32 `protobuf:"varint,7,opt,name=shards_awaited,json=shardsAwaited,proto3" json:"shards_awaited,omitempty"`
-	// Calls in progress whose caller is on this node, and those whose callee is.
+	// Calls in progress whose caller is on this node, and calls whose callee is on this node.
 	Callers       uint32 `protobuf:"varint,8,opt,name=callers,proto3" json:"callers,omitempty"`
 	Callees       uint32 `protobuf:"varint,9,opt,name=callees,proto3" json:"callees,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -5051,7 +5053,7 @@ func (x *DrainNodeRequest) GetNode() string {
 	return ""
 }
 
-// DrainNodeResponse is empty: it has begun.
+// DrainNodeResponse is empty. The drain has started.
 type DrainNodeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields

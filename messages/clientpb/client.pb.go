@@ -4,8 +4,8 @@
 // 	protoc        (unknown)
 // source: ringfleet/client/v1/client.proto
 
-// The public client protocol: what a device and a node say to each other over one WebSocket
-// connection. docs/protocol.md tells the whole story; docs/spec.md is the contract behind it.
+// The public client protocol: the frames that a device and a node exchange over one WebSocket connection.
+// docs/protocol.md describes it; docs/spec.md is the contract behind it.
 //
 // Every frame of a device is one ClientFrame, every frame of a node one ServerFrame, each in one
 // WebSocket message: binary protobuf with the subprotocol "ringfleet.v1.proto", protobuf's JSON
@@ -332,7 +332,7 @@ func (InvitationApiCallError) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{4}
 }
 
-// Reason is the finer cause of an ending, beside state and code.
+// Reason is the finer explanation of an outcome, in addition to state and code.
 type Reason int32
 
 const (
@@ -529,10 +529,10 @@ func (CallEndReason) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{7}
 }
 
-// ClientFrame is what a device says. The first is a Login; it is said once per connection.
+// ClientFrame is a frame from a device. The first frame is a Login, which is sent once per connection.
 type ClientFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Exactly one is set; a frame without one that the node knows ends the connection (BAD_FRAME).
+	// Exactly one is set. If the node knows none of the frame's fields, it closes the connection with BAD_FRAME.
 	//
 	// Types that are valid to be assigned to Frame:
 	//
@@ -918,7 +918,7 @@ func (*ClientFrame_UnregisterPush) isClientFrame_Frame() {}
 
 func (*ClientFrame_QueryHistory) isClientFrame_Frame() {}
 
-// ServerFrame is what a node says. A device ignores a frame it does not know.
+// ServerFrame is a frame from a node. A device ignores a frame it does not know.
 type ServerFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Exactly one is set.
@@ -1281,21 +1281,20 @@ type Login struct {
 	// The protocol versions the device speaks, lowest and highest. This file is version 1.
 	MinVersion uint32 `protobuf:"varint,1,opt,name=min_version,json=minVersion,proto3" json:"min_version,omitempty"`
 	MaxVersion uint32 `protobuf:"varint,2,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"`
-	// The user; must be the token's subject. May be empty when a token tells it.
+	// The user; must be the token's subject. May be empty if the token names the user.
 	User string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
 	// The device: 1 to 64 bytes of the characters of a user id, kept over reconnects.
 	Device string `protobuf:"bytes,4,opt,name=device,proto3" json:"device,omitempty"`
 	// The token. Absent when the WebSocket request carried it as "Authorization: Bearer …".
 	Token string `protobuf:"bytes,5,opt,name=token,proto3" json:"token,omitempty"`
-	// A re-attach of an earlier login, which stamp names. A re-attach is not a login: it ends no
-	// other device.
+	// Resumes the session that stamp names. A resume is not a new login, so it logs no other device out.
 	Resume bool   `protobuf:"varint,6,opt,name=resume,proto3" json:"resume,omitempty"`
 	Stamp  uint64 `protobuf:"varint,7,opt,name=stamp,proto3" json:"stamp,omitempty"`
-	// On resume, the device's last word about each invitation that it has not been told is settled.
+	// On resume, the device's latest report about each invitation that it does not know to be settled.
 	Words []*Word `protobuf:"bytes,8,rep,name=words,proto3" json:"words,omitempty"`
-	// The node shall send Heartbeat frames: for clients that cannot see WebSocket pings (browsers).
+	// Asks the node to send Heartbeat frames. It is for clients that cannot see WebSocket pings (browsers).
 	Heartbeat bool `protobuf:"varint,9,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
-	// As the device has said it last, with the time that remains. Absent: its user takes calls.
+	// The device's latest Busy, with the remaining time. Absent: its user takes calls.
 	Busy *Busy `protobuf:"bytes,10,opt,name=busy,proto3" json:"busy,omitempty"`
 	// On resume: the device keeps more invitations than words has room for. The node then asks for the reports that it
 	// needs.
@@ -1421,13 +1420,13 @@ func (x *Login) GetMissedWelcomes() uint32 {
 }
 
 // Busy says that the device's user wants no calls for a while, on any device. New invitations are refused at once, with
-// the reason CALLEE_BUSY. It replaces what the device has said of this before, and holds until the time is over, the
-// device's login ends, or the device has been away for long. It is said only to a node whose Welcome has busy.
+// the reason CALLEE_BUSY. It replaces the device's previous Busy, and lasts until the time is over, the device's login
+// ends, or the device has been disconnected for a long time. Send it only to a node whose Welcome has busy.
 type Busy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// For how long from now on. 0: the user takes calls.
 	RemainingMs uint32 `protobuf:"varint,1,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
-	// At most 8,192 bytes. The callers are told, as with any refusal.
+	// At most 8,192 bytes. Callers receive it as the response of the refusal.
 	Response      string `protobuf:"bytes,2,opt,name=response,proto3" json:"response,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1617,43 +1616,42 @@ func (x *DoNotDisturbState) GetResponse() string {
 	return ""
 }
 
-// Welcome answers a Login that was taken. The state of every live invitation that concerns the
-// device follows, one view each.
+// Welcome answers a successful Login. The state of every live invitation that concerns the device follows, one view
+// each.
 type Welcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The version both speak from here on.
 	Version uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
 	// The user the token named.
 	User string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
-	// Names this login; brought back on resume.
+	// Identifies this login. The device sends it back when it resumes.
 	Stamp uint64 `protobuf:"varint,3,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	// The node's wall clock, in milliseconds since 1970. For display only.
 	ServerTimeMs uint64 `protobuf:"varint,4,opt,name=server_time_ms,json=serverTimeMs,proto3" json:"server_time_ms,omitempty"`
-	// The node sends a WebSocket ping when nothing was said for this long, and ends the connection
-	// after idle_timeout_ms without a frame or a pong.
+	// The node sends a WebSocket ping after this much silence, and closes the connection after idle_timeout_ms without a
+	// frame or a pong.
 	PingIntervalMs uint32 `protobuf:"varint,5,opt,name=ping_interval_ms,json=pingIntervalMs,proto3" json:"ping_interval_ms,omitempty"`
 	IdleTimeoutMs  uint32 `protobuf:"varint,6,opt,name=idle_timeout_ms,json=idleTimeoutMs,proto3" json:"idle_timeout_ms,omitempty"`
-	// The largest frame the node takes, in bytes.
+	// The largest frame the node accepts, in bytes.
 	MaxFrameBytes uint32 `protobuf:"varint,7,opt,name=max_frame_bytes,json=maxFrameBytes,proto3" json:"max_frame_bytes,omitempty"`
 	// The deployment's timers, for invitations that set none.
 	Timers *Timers `protobuf:"bytes,8,opt,name=timers,proto3" json:"timers,omitempty"`
 	// The name of the node, for support.
 	Node string `protobuf:"bytes,9,opt,name=node,proto3" json:"node,omitempty"`
-	// The node has forgotten what it knew of this user: the device says its word about every invitation
-	// that it keeps, and repeats its unanswered requests. A Welcome that says so may come at any time,
-	// also when there was one on this connection before. On an answer to a Login the words that the Login
-	// brought need not be said again.
+	// The node has forgotten what it knew of this user: the device must report every invitation that it keeps, and repeat
+	// its unanswered requests. Such a Welcome may arrive at any time, even after an earlier Welcome on this connection.
+	// If it answers a Login, the device need not repeat the reports that were in the Login.
 	Tell bool `protobuf:"varint,10,opt,name=tell,proto3" json:"tell,omitempty"`
-	// Until the token expires, and with it the connection; at most 4,294,967,295, which stands for longer, too.
-	// 0: it does not, or the node is one that does not know Renew.
+	// The time left until the token expires and the node closes the connection. It is capped at 4,294,967,295. 0: the
+	// token does not expire, or the node does not know Renew.
 	TokenRemainingMs uint32 `protobuf:"varint,11,opt,name=token_remaining_ms,json=tokenRemainingMs,proto3" json:"token_remaining_ms,omitempty"`
 	// How many users a QueryPresence may name. 0: the node does not know QueryPresence, and must not be sent one.
 	MaxPresenceUsers uint32 `protobuf:"varint,13,opt,name=max_presence_users,json=maxPresenceUsers,proto3" json:"max_presence_users,omitempty"`
 	// The node sends a Heartbeat at least every ping_interval_ms, as the Login asked for. A client that has received
-	// nothing for that time and some seconds more has lost the connection. False: it was not asked for, or the node does
-	// not know it; then the client sends Pings.
+	// nothing for that time plus a few seconds has lost the connection. False: it was not asked for, or the node does not
+	// know it; then the client sends Pings.
 	Heartbeat bool `protobuf:"varint,14,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
-	// The node takes Busy.
+	// The node supports Busy.
 	Busy bool `protobuf:"varint,15,opt,name=busy,proto3" json:"busy,omitempty"`
 	// How many calls a Missed has at most. 0: the node does not know QueryMissed, and must not be sent one.
 	MaxMissedCalls uint32 `protobuf:"varint,16,opt,name=max_missed_calls,json=maxMissedCalls,proto3" json:"max_missed_calls,omitempty"`
@@ -1844,8 +1842,8 @@ func (x *Welcome) GetHistory() bool {
 	return false
 }
 
-// Renew brings a new token of the same user, which counts from then on instead of the one of the Login. It is
-// answered by a TokenState. It is said only to a node whose Welcome had token_remaining_ms; at most once per second.
+// Renew replaces the connection's token with a new token of the same user. It is answered by a TokenState. Send it only
+// to a node whose Welcome had token_remaining_ms, and at most once per second.
 type Renew struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
@@ -1890,16 +1888,16 @@ func (x *Renew) GetToken() string {
 	return ""
 }
 
-// TokenState is said some time before the token expires, and in answer to a Renew.
+// TokenState is sent some time before the token expires, and in answer to a Renew.
 type TokenState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As in Welcome; 0: it does not expire.
 	RemainingMs uint32 `protobuf:"varint,1,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
-	// Not empty: the token of a Renew was not taken, and why, for people. The one before still counts.
+	// If not empty, the token of a Renew was rejected, and this text tells people why. The previous token stays valid.
 	Refused string `protobuf:"bytes,2,opt,name=refused,proto3" json:"refused,omitempty"`
-	// With refused: the Renew may be said again with that token, after this time. 0: it would be refused again.
+	// With refused: the Renew may be retried with the same token after this time. 0: it would be rejected again.
 	RetryAfterMs uint32 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// With refused: the rule that was applied, for programs, like "TOKEN_EXPIRED". docs/codes.md has the list, which
+	// With refused: the rule that was applied, for programs, such as "TOKEN_EXPIRED". docs/codes.md has the list, which
 	// grows.
 	Cause         string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1964,9 +1962,9 @@ func (x *TokenState) GetCause() string {
 	return ""
 }
 
-// QueryPresence asks which users are online: which have a device connected now. It is answered by a Presence with the
-// same request_id, within about a second. It is not repeated by the node or remembered: a client that gets no answer
-// may send it again.
+// QueryPresence asks which users are online, that is, which have a device connected now. It is answered by a Presence
+// with the same request_id, within about a second. The node neither retries nor remembers it, so a client that gets no
+// answer may send it again.
 type QueryPresence struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Not 0; chosen by the device.
@@ -2033,7 +2031,7 @@ type Presence struct {
 	RetryAfterMs uint32   `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
 	Online       []string `protobuf:"bytes,4,rep,name=online,proto3" json:"online,omitempty"`
 	Offline      []string `protobuf:"bytes,5,rep,name=offline,proto3" json:"offline,omitempty"`
-	// The node that knows did not answer in time. An invitation may still reach them.
+	// The users whose node did not answer in time. An invitation may still reach them.
 	Unknown       []string `protobuf:"bytes,6,rep,name=unknown,proto3" json:"unknown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2173,7 +2171,7 @@ type Missed struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// OK; LIMIT_EXCEEDED: asked too often; UNAVAILABLE: the node is too busy, or a node was lost a moment ago and the
-	// others still send each other what they know. Without OK there are no calls.
+	// other nodes are still exchanging their records. Without OK there are no calls.
 	Error InvitationApiCallError `protobuf:"varint,2,opt,name=error,proto3,enum=ringfleet.client.v1.InvitationApiCallError" json:"error,omitempty"`
 	// With LIMIT_EXCEEDED and UNAVAILABLE: when to ask again.
 	RetryAfterMs uint32 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
@@ -2241,8 +2239,7 @@ func (x *Missed) GetCalls() []*MissedCall {
 	return nil
 }
 
-// MissedCall is a call to the user that has ended and that this device has not answered, also if the device was shown
-// it.
+// MissedCall is a call to the user that has ended and that this device has not answered, even if the device rang.
 type MissedCall struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
@@ -2468,7 +2465,7 @@ type PastCall struct {
 	// The other user.
 	Peer      string `protobuf:"bytes,3,opt,name=peer,proto3" json:"peer,omitempty"`
 	ChannelId string `protobuf:"bytes,4,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	// Of one call to several users: the same in all its invitations.
+	// The name of the group call, which all its invitations share.
 	Group    string `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
 	Accepted bool   `protobuf:"varint,6,opt,name=accepted,proto3" json:"accepted,omitempty"`
 	// The user was the callee, no device accepted or declined the call, and no other user of a group took it.
@@ -2620,8 +2617,8 @@ func (*Heartbeat) Descriptor() ([]byte, []int) {
 	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{17}
 }
 
-// Retell asks for one invitation that the node may have forgotten. The sending device of a live one
-// repeats its Send, with a new request id and with resumed; every device that keeps it says its word.
+// Retell asks about one invitation that the node may have forgotten. If the invitation is live, the sending device
+// repeats its Send, with a new request id and with resumed. Every device that keeps the invitation sends its report.
 type Retell struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
@@ -2752,28 +2749,26 @@ func (x *Timers) GetLingerMs() uint32 {
 	return 0
 }
 
-// Send starts an invitation. Repeating it with the same key, after a lost answer, is the same
-// invitation.
+// Send starts an invitation. Repeating it with the same key, after a lost answer, returns the same invitation.
 type Send struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Not 0; unique per device, over reconnects too (start at a random number).
 	RequestId uint64 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// 1 to 64 bytes of the characters of a user id, never used again by this device (128 random bits
-	// are right).
+	// 1 to 64 bytes of the characters of a user id, never used again by this device (for example 128 random bits).
 	Key    string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Callee string `protobuf:"bytes,3,opt,name=callee,proto3" json:"callee,omitempty"`
 	// At most 8,192 bytes.
 	Content string `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
 	// At most 64 bytes.
 	ChannelId string `protobuf:"bytes,5,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	// Absent: the deployment's.
+	// If absent, the node's settings apply.
 	Timers *Timers `protobuf:"bytes,6,opt,name=timers,proto3" json:"timers,omitempty"`
-	// Set when this Send was said before: in a repetition of one that is not answered, and in answer to a
-	// Retell. All else is as it was in the first Send, but that the answer to a Retell has a new request id.
-	// A node that knows the invitation pays no attention to it.
+	// Set when this Send was sent before: in a retry of an unanswered Send, and in answer to a Retell. All other fields
+	// are the same as in the first Send, except that the answer to a Retell has a new request id. A node that knows the
+	// invitation ignores this field.
 	Resumed *Resumed `protobuf:"bytes,7,opt,name=resumed,proto3" json:"resumed,omitempty"`
-	// The same in the Sends of one call to several users, each with a key of its own: they count as one towards the rate.
-	// 1 to 64 bytes, as in key. Empty: one user is called.
+	// The name of a group call. The Sends of the group share this name, each has its own key, and together they count as
+	// one send towards the rate limit. The name has 1 to 64 bytes, as in key. Empty: one user is called.
 	Group         string `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2865,13 +2860,13 @@ func (x *Send) GetGroup() string {
 	return ""
 }
 
-// Resumed is how an invitation stands, as its sending device knows it.
+// Resumed is the state of an invitation, as its sending device knows it.
 type Resumed struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// IDLE: the Send was not answered. Else SENT_TO_REMOTE or RECEIVED_BY_REMOTE.
 	State LocalInvitationState `protobuf:"varint,1,opt,name=state,proto3,enum=ringfleet.client.v1.LocalInvitationState" json:"state,omitempty"`
-	// Until that state ends by itself, counted down by the device since a node told it last; at most
-	// 600,000. 0: the time is over. Not used with IDLE.
+	// The time left until that state times out. The device counts it down from the last value that a node sent. It is at
+	// most 600,000. 0: the time is over. Not used with IDLE.
 	RemainingMs uint32 `protobuf:"varint,2,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
 	// The device of the callee whose accept this device has confirmed; empty: none.
 	ConfirmedDevice string `protobuf:"bytes,3,opt,name=confirmed_device,json=confirmedDevice,proto3" json:"confirmed_device,omitempty"`
@@ -2993,7 +2988,7 @@ func (x *Cancel) GetAnsweredElsewhere() bool {
 	return false
 }
 
-// Accept accepts an invitation that this device was shown.
+// Accept accepts an invitation that was offered to this device.
 type Accept struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	RequestId    uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -3055,7 +3050,7 @@ func (x *Accept) GetResponse() string {
 	return ""
 }
 
-// Refuse refuses an invitation that this device was shown.
+// Refuse refuses an invitation that was offered to this device.
 type Refuse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	RequestId    uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -3170,7 +3165,7 @@ func (x *Query) GetInvitationId() string {
 	return ""
 }
 
-// Word is what a device says about an invitation by itself: the answer to a view.
+// Word is a report: the device's automatic answer to a view of an invitation.
 type Word struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
@@ -3301,8 +3296,8 @@ type Word_RemoteDone struct {
 }
 
 type Word_Sent struct {
-	// Caller: it was sent, and lives. Said only in a Login that resumes, and after a Welcome with tell: a
-	// node that does not ask does not know it.
+	// Caller: the invitation was sent and is live. It is reported only in a Login that resumes and after a Welcome with
+	// tell, because a node that does not ask for this report does not understand it.
 	Sent *Sent `protobuf:"bytes,6,opt,name=sent,proto3,oneof"`
 }
 
@@ -3316,10 +3311,10 @@ func (*Word_RemoteDone) isWord_Word() {}
 
 func (*Word_Sent) isWord_Word() {}
 
-// Sent is the word of the sending device of an invitation that it has neither confirmed nor seen end.
+// Sent is the sending device's report about a live invitation that it has not confirmed.
 type Sent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As in Resumed, but 0: not known. Where the time is over it is 1.
+	// As in Resumed, except that 0 means unknown, and 1 means that the time is over.
 	RemainingMs   uint32 `protobuf:"varint,1,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3362,13 +3357,13 @@ func (x *Sent) GetRemainingMs() uint32 {
 	return 0
 }
 
-// Seen is the ack of an offer. Its fields are set only in a Login that resumes, after a Welcome with tell,
+// Seen is the acknowledgement of an offer. Its fields are set only in a Login that resumes, after a Welcome with tell,
 // and in answer to a Retell.
 type Seen struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// This device has asked to accept.
 	Accepting *Accepting `protobuf:"bytes,1,opt,name=accepting,proto3" json:"accepting,omitempty"`
-	// Until the state ends by itself, as in Sent.
+	// The time left until the state times out, as in Sent.
 	RemainingMs   uint32 `protobuf:"varint,2,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3418,7 +3413,7 @@ func (x *Seen) GetRemainingMs() uint32 {
 	return 0
 }
 
-// Accepting is what a device said when it asked to accept.
+// Accepting repeats the data of the device's Accept.
 type Accepting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 8,192 bytes.
@@ -3464,7 +3459,7 @@ func (x *Accepting) GetResponse() string {
 	return ""
 }
 
-// Confirmed is the caller's device's word that the accept of the named device counts.
+// Confirmed is the report in which the caller's device agrees to the accept of the named device.
 type Confirmed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CalleeDevice  string                 `protobuf:"bytes,1,opt,name=callee_device,json=calleeDevice,proto3" json:"callee_device,omitempty"`
@@ -3509,7 +3504,7 @@ func (x *Confirmed) GetCalleeDevice() string {
 	return ""
 }
 
-// LocalDone is the caller's device's last word.
+// LocalDone is the final report of the caller's device.
 type LocalDone struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	State         LocalInvitationState   `protobuf:"varint,1,opt,name=state,proto3,enum=ringfleet.client.v1.LocalInvitationState" json:"state,omitempty"`
@@ -3554,7 +3549,7 @@ func (x *LocalDone) GetState() LocalInvitationState {
 	return LocalInvitationState_LOCAL_INVITATION_STATE_IDLE_UNSPECIFIED
 }
 
-// RemoteDone is a callee's device's last word. ACCEPTED is said only after a view in state ACCEPTED
+// RemoteDone is the final report of a device of the callee. ACCEPTED is reported only after a view in state ACCEPTED
 // that came while the device was in ACCEPT_SENT_TO_LOCAL.
 type RemoteDone struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3741,10 +3736,10 @@ type Answer struct {
 	// is known.
 	Local  *LocalView  `protobuf:"bytes,5,opt,name=local,proto3" json:"local,omitempty"`
 	Remote *RemoteView `protobuf:"bytes,6,opt,name=remote,proto3" json:"remote,omitempty"`
-	// With an error, where it does not say all: the rule that was applied, for programs, like "SEND_RATE". docs/codes.md
-	// has the list, which grows.
+	// With an error, if the code alone does not identify the rule: the rule that was applied, for programs, such as
+	// "SEND_RATE". docs/codes.md has the list, which grows.
 	Cause string `protobuf:"bytes,7,opt,name=cause,proto3" json:"cause,omitempty"`
-	// With cause: the same for people.
+	// With cause: an explanation for people.
 	Message       string `protobuf:"bytes,8,opt,name=message,proto3" json:"message,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3836,8 +3831,8 @@ func (x *Answer) GetMessage() string {
 	return ""
 }
 
-// LocalView is an invitation as its caller's sending device is told of it: state, not a command. It
-// may come any number of times.
+// LocalView is the state of an invitation, for the device that sent it. It is not a command, and may arrive any number
+// of times.
 type LocalView struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
@@ -3847,16 +3842,16 @@ type LocalView struct {
 	// With CANCELED and FAILURE.
 	Reason Reason `protobuf:"varint,4,opt,name=reason,proto3,enum=ringfleet.client.v1.Reason" json:"reason,omitempty"`
 	Callee string `protobuf:"bytes,5,opt,name=callee,proto3" json:"callee,omitempty"`
-	// What the callee responded, from the accept or refuse on.
+	// The callee's response, once the callee has accepted or refused.
 	Response string `protobuf:"bytes,6,opt,name=response,proto3" json:"response,omitempty"`
-	// Not empty: this device of the callee accepted, and awaits the word Confirmed with this name.
+	// Not empty: this device of the callee accepted, and awaits the report Confirmed with this name.
 	ConfirmDevice string `protobuf:"bytes,7,opt,name=confirm_device,json=confirmDevice,proto3" json:"confirm_device,omitempty"`
-	// On an ending: it is final, as a device of the callee has said its word, or none can any more (CALLEE_LOST). A
-	// device that has confirmed believes no other ending.
+	// With an outcome: the outcome is final, because a device of the callee has sent its final report, or no device can
+	// any more (CALLEE_LOST). A device that has confirmed ignores any outcome without this flag.
 	Verdict bool `protobuf:"varint,8,opt,name=verdict,proto3" json:"verdict,omitempty"`
-	// Both sides have concluded: the device may forget its word.
+	// Both sides have reported the outcome, so the device may forget the invitation.
 	Settled bool `protobuf:"varint,9,opt,name=settled,proto3" json:"settled,omitempty"`
-	// Until the current state ends by itself; 0 after the end.
+	// The time left until the current state times out; 0 after the end.
 	RemainingMs uint32 `protobuf:"varint,10,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
 	// The node's wall clock, in milliseconds since 1970. For display only.
 	ServerTimeMs uint64 `protobuf:"varint,11,opt,name=server_time_ms,json=serverTimeMs,proto3" json:"server_time_ms,omitempty"`
@@ -3981,8 +3976,8 @@ func (x *LocalView) GetCalleeOffline() bool {
 	return false
 }
 
-// RemoteView is an invitation as one device of its callee is told of it: state, not a command. It
-// may come any number of times.
+// RemoteView is the state of an invitation, for one device of the callee. It is not a command, and may arrive any
+// number of times.
 type RemoteView struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
@@ -3994,10 +3989,10 @@ type RemoteView struct {
 	Caller    string `protobuf:"bytes,5,opt,name=caller,proto3" json:"caller,omitempty"`
 	Content   string `protobuf:"bytes,6,opt,name=content,proto3" json:"content,omitempty"`
 	ChannelId string `protobuf:"bytes,7,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	// What this device responded, once it counts.
+	// This device's response, once its answer has taken effect.
 	Response string `protobuf:"bytes,8,opt,name=response,proto3" json:"response,omitempty"`
 	Settled  bool   `protobuf:"varint,9,opt,name=settled,proto3" json:"settled,omitempty"`
-	// Until the current state ends by itself; 0 after the end.
+	// The time left until the current state times out; 0 after the end.
 	RemainingMs uint32 `protobuf:"varint,10,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
 	// The node's wall clock, in milliseconds since 1970. For display only.
 	ServerTimeMs  uint64 `protobuf:"varint,11,opt,name=server_time_ms,json=serverTimeMs,proto3" json:"server_time_ms,omitempty"`
@@ -4115,14 +4110,14 @@ func (x *RemoteView) GetServerTimeMs() uint64 {
 // Ending is the last frame of a connection; the WebSocket close frame follows with the same code.
 type Ending struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 4000 to 4499: reconnect and resume. 4500 to 4999: do not reconnect by itself.
+	// 4000 to 4499: reconnect and resume. 4500 to 4999: do not reconnect automatically.
 	Code uint32 `protobuf:"varint,1,opt,name=code,proto3" json:"code,omitempty"`
 	// Spread the reconnect over this time.
 	RetryAfterMs uint32 `protobuf:"varint,2,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
 	// For people.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	// The rule that was applied, for programs, like "TOKEN_EXPIRED"; empty where the code says all. docs/codes.md has the
-	// list, which grows.
+	// The rule that was applied, for programs, such as "TOKEN_EXPIRED"; empty if the code alone identifies the rule.
+	// docs/codes.md has the list, which grows.
 	Cause         string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4192,7 +4187,8 @@ func (x *Ending) GetCause() string {
 type Leg struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	// Not 0; chosen at random. It tells this leg from one that an earlier run of the app had for the same invitation.
+	// Not 0; chosen at random. It distinguishes this leg from one that an earlier run of the app had for the same
+	// invitation.
 	LegId uint32 `protobuf:"varint,2,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
 	// This device's side of the invitation.
 	Side Side `protobuf:"varint,3,opt,name=side,proto3,enum=ringfleet.client.v1.Side" json:"side,omitempty"`
@@ -4209,7 +4205,7 @@ type Leg struct {
 	Busy bool `protobuf:"varint,8,opt,name=busy,proto3" json:"busy,omitempty"`
 	// With answered: the time since then, or until the end. A node uses it only for the time that it could not measure.
 	TalkMs uint32 `protobuf:"varint,9,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
-	// Absent: the call goes on. It is the device's own end, or the one that a LegView had.
+	// Absent: the call goes on. Otherwise it is the device's own CallEnd, or the CallEnd from a LegView.
 	End           *CallEnd `protobuf:"bytes,10,opt,name=end,proto3" json:"end,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4323,7 +4319,7 @@ type CallEnd struct {
 	By Side `protobuf:"varint,2,opt,name=by,proto3,enum=ringfleet.client.v1.Side" json:"by,omitempty"`
 	// At most 256 bytes, for the app on the other side. The node drops a longer one.
 	Text string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
-	// In a LegView: the time from the accept to the end, without a last absence of a device.
+	// In a LegView: the time from the accept to the end, excluding a final period in which a device was disconnected.
 	TalkMs        uint32 `protobuf:"varint,4,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4547,7 +4543,8 @@ type CallMessage struct {
 	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
 	// The leg of the other side, from a LegView: the receiver in a ClientFrame, the sender in a ServerFrame.
 	PeerLegId uint32 `protobuf:"varint,2,opt,name=peer_leg_id,json=peerLegId,proto3" json:"peer_leg_id,omitempty"`
-	// The number of text between these two legs in this direction, from 1. 0: the frame only acknowledges.
+	// The sequence number of the text, counted from 1 for these two legs and this direction. 0: the frame only
+	// acknowledges.
 	Seq uint32 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// The sender has received all texts of the other leg up to this number.
 	Ack uint32 `protobuf:"varint,4,opt,name=ack,proto3" json:"ack,omitempty"`
@@ -5035,7 +5032,7 @@ func (x *RegisterPush) GetAuth() []byte {
 }
 
 // UnregisterPush removes registrations of the user. An app sends it when its user signs out, before the Logout. It is
-// answered like a RegisterPush. It is no error if there is nothing to remove.
+// answered like a RegisterPush. It is not an error if there is nothing to remove.
 type UnregisterPush struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Not 0; chosen by the device.

@@ -4,11 +4,11 @@
 // 	protoc        (unknown)
 // source: ringfleet/peer/v1/peer.proto
 
-// The internal peer protocol: what two nodes of a cluster say to each other; docs/cluster.md tells the story.
+// The internal peer protocol: the messages that the nodes of a cluster exchange. docs/cluster.md describes it.
 //
-// Every message may be lost, doubled, reordered or late without harm. A node ignores fields that it does not know, and
-// counts and drops envelopes whose kind, or whose message, it does not know: that is what lets two versions work
-// together. Points in time do not travel; what travels is the time that remains, in microseconds.
+// Every message may be lost, duplicated, reordered or late without harm. A node ignores fields that it does not know,
+// and counts and drops envelopes whose kind, or whose message, it does not know. This lets two versions work together.
+// Deadlines are sent as the remaining time, in microseconds.
 
 package peerpb
 
@@ -334,7 +334,7 @@ func (Stage) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{4}
 }
 
-// Outcome is the kind of an ending.
+// Outcome is how an invitation ended.
 type Outcome int32
 
 const (
@@ -518,7 +518,7 @@ func (EventKind) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{7}
 }
 
-// Lifecycle is what a node says of itself.
+// Lifecycle is the state that a node announces.
 type Lifecycle int32
 
 const (
@@ -571,11 +571,11 @@ func (Lifecycle) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{8}
 }
 
-// Refusal says why a peer is not let in.
+// Refusal says why a peer is rejected.
 type Refusal int32
 
 const (
-	// It is let in.
+	// The peer is accepted.
 	Refusal_REFUSAL_UNSPECIFIED Refusal = 0
 	Refusal_REFUSAL_CLUSTER     Refusal = 1
 	Refusal_REFUSAL_VERSION     Refusal = 2
@@ -584,7 +584,7 @@ const (
 	Refusal_REFUSAL_NODE Refusal = 4
 	// The node is not in the view, or not yet.
 	Refusal_REFUSAL_STRANGER Refusal = 5
-	// There are as many connections as there may be.
+	// The node has reached its limit of connections.
 	Refusal_REFUSAL_FULL Refusal = 6
 )
 
@@ -690,20 +690,20 @@ func (HomeRoute) EnumDescriptor() ([]byte, []int) {
 // Envelope carries one message to a node, or to the owner of a shard.
 type Envelope struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The version of this protocol that the payload is of. This file is version 3.
+	// The protocol version of the payload. This file is version 3.
 	ProtocolVersion uint32 `protobuf:"varint,1,opt,name=protocol_version,json=protocolVersion,proto3" json:"protocol_version,omitempty"`
 	// What the payload is.
 	Kind Kind `protobuf:"varint,2,opt,name=kind,proto3,enum=ringfleet.peer.v1.Kind" json:"kind,omitempty"`
-	// How many nodes have passed it on since the one that wrote it.
+	// How many nodes have forwarded it.
 	Hops uint32 `protobuf:"varint,3,opt,name=hops,proto3" json:"hops,omitempty"`
-	// 0 to 4,095. Only where node is empty.
+	// 0 to 4,095. Used only if node is empty.
 	Shard uint32 `protobuf:"varint,4,opt,name=shard,proto3" json:"shard,omitempty"`
-	// The name of the node that it is for. Only where no shard is meant.
+	// The name of the node that it is for. Empty if the envelope is for the owner of a shard.
 	Node string `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`
 	// The message, as kind says.
 	Payload []byte `protobuf:"bytes,7,opt,name=payload,proto3" json:"payload,omitempty"`
-	// How long it was under way before the node that passes it on got it, as far as that node can tell: what remained
-	// when the message was written is less by this, in microseconds.
+	// How long the envelope was in transit before the forwarding node received it, as far as that node can tell, in
+	// microseconds. The receiver subtracts this from the remaining times in the message.
 	AgeUs         uint64 `protobuf:"varint,8,opt,name=age_us,json=ageUs,proto3" json:"age_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -788,19 +788,19 @@ func (x *Envelope) GetAgeUs() uint64 {
 	return 0
 }
 
-// NodeRequest asks a node for something that it knows or can do. Whoever asks waits for the NodeResponse, and tries
-// nothing again by itself.
+// NodeRequest asks a node for something that it knows or can do. The sender waits for the NodeResponse, and does not
+// retry automatically.
 type NodeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Named in the response; not 0, and not used again by the node that asks.
+	// The response repeats this id. It is not 0, and the sender never reuses it.
 	Id uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The node that asks.
 	Node string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	// What is asked for. A node that does not know it says so.
+	// The name of the operation. A node that does not know it returns an error.
 	Method string `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`
-	// How long the answer is waited for.
+	// How long the sender waits for the response.
 	RemainingUs uint64 `protobuf:"varint,4,opt,name=remaining_us,json=remainingUs,proto3" json:"remaining_us,omitempty"`
-	// What the method says.
+	// The arguments, in the format that the method defines.
 	Body          []byte `protobuf:"bytes,5,opt,name=body,proto3" json:"body,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -875,13 +875,13 @@ func (x *NodeRequest) GetBody() []byte {
 type NodeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	// A code of gRPC; 0: it was done.
+	// A gRPC code; 0 means success.
 	Code uint32 `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"`
-	// For people, with a code.
+	// With a code: an explanation for people.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	// With a code: more about it, as the method says.
+	// With a code: details, in the format that the method defines.
 	Detail []byte `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
-	// Without a code: as the method says.
+	// Without a code: the result, in the format that the method defines.
 	Body          []byte `protobuf:"bytes,5,opt,name=body,proto3" json:"body,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1040,7 +1040,7 @@ type Terms struct {
 	Content      string  `protobuf:"bytes,5,opt,name=content,proto3" json:"content,omitempty"`
 	ChannelId    string  `protobuf:"bytes,6,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
 	Timers       *Timers `protobuf:"bytes,7,opt,name=timers,proto3" json:"timers,omitempty"`
-	// The caller's name for the group that the invitation is one of.
+	// The caller's name for the group that the invitation belongs to.
 	Group string `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`
 	// From the back end: it rings although the callee is busy.
 	Important     bool `protobuf:"varint,9,opt,name=important,proto3" json:"important,omitempty"`
@@ -1141,8 +1141,8 @@ func (x *Terms) GetImportant() bool {
 	return false
 }
 
-// Outcomes are what is remembered of invitations that have ended: those of users that move, or those that a node knows
-// from the other side where the node that knew was lost.
+// Outcomes carries records of ended invitations. A node sends them when their users move to another node. It also sends
+// the records that it has from the other side of a call, after the node that kept them was lost.
 type Outcomes struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 1,024.
@@ -1188,7 +1188,7 @@ func (x *Outcomes) GetOutcomes() []*RememberedOutcome {
 	return nil
 }
 
-// OutcomesHeard says that Outcomes are remembered.
+// OutcomesHeard acknowledges Outcomes.
 type OutcomesHeard struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1225,7 +1225,7 @@ func (*OutcomesHeard) Descriptor() ([]byte, []int) {
 	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{6}
 }
 
-// TakeEventsRequest has a node deliver events to the deployment's back-end, as the sender ends.
+// TakeEventsRequest asks a node to deliver events to the back end, because the sender is stopping.
 type TakeEventsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 32, in order.
@@ -1271,7 +1271,7 @@ func (x *TakeEventsRequest) GetEvents() []*Event {
 	return nil
 }
 
-// TakeEventsResponse says that it does.
+// TakeEventsResponse confirms that the node will deliver the events.
 type TakeEventsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1348,7 +1348,7 @@ func (*StatusRequest) Descriptor() ([]byte, []int) {
 // StatusResponse answers a StatusRequest.
 type StatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What the node shows at /status of its admin address, as JSON.
+	// What the node shows at /status of its operator address, as JSON.
 	Status        []byte `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1505,8 +1505,8 @@ func (x *PresenceResponse) GetOffline() []string {
 // has sent.
 type HomeLookRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Exactly one is set. The invitation's id has 16 bytes. A device without a name stands for all of a user whom the
-	// node has in its part of the directory.
+	// Exactly one is set. The invitation's id has 16 bytes. A device without a name stands for all devices of a user who
+	// is in this node's part of the directory.
 	Device        *DeviceName `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
 	InvitationId  []byte      `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1689,7 +1689,7 @@ func (x *KnownDevice) GetLoggedOut() bool {
 	return false
 }
 
-// KnownInvitation is how an invitation stands.
+// KnownInvitation is the state of an invitation.
 type KnownInvitation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Terms *Terms                 `protobuf:"bytes,1,opt,name=terms,proto3" json:"terms,omitempty"`
@@ -1702,8 +1702,8 @@ type KnownInvitation struct {
 	Reason        uint32 `protobuf:"varint,6,opt,name=reason,proto3" json:"reason,omitempty"`
 	Settled       bool   `protobuf:"varint,7,opt,name=settled,proto3" json:"settled,omitempty"`
 	CalleeOffline bool   `protobuf:"varint,8,opt,name=callee_offline,json=calleeOffline,proto3" json:"callee_offline,omitempty"`
-	// When the stage ends by itself, when the invitation was sent, and when its stage was reached; in microseconds from
-	// when this was written, below 0 for the past. Absent: never, or not known.
+	// When the stage times out, when the invitation was sent, and when it reached its stage. Each is in microseconds from
+	// the time at which this message was written, and negative for the past. Absent: never, or not known.
 	DeadlineUs    *int64 `protobuf:"varint,9,opt,name=deadline_us,json=deadlineUs,proto3,oneof" json:"deadline_us,omitempty"`
 	SentUs        *int64 `protobuf:"varint,10,opt,name=sent_us,json=sentUs,proto3,oneof" json:"sent_us,omitempty"`
 	ReachedUs     *int64 `protobuf:"varint,11,opt,name=reached_us,json=reachedUs,proto3,oneof" json:"reached_us,omitempty"`
@@ -1818,7 +1818,7 @@ func (x *KnownInvitation) GetReachedUs() int64 {
 	return 0
 }
 
-// SayForRequest has a node go on as if a device that is connected there had logged out, or canceled what it has sent.
+// SayForRequest asks a node to act as if one of its devices had logged out, or had canceled an invitation.
 type SayForRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Device *DeviceName            `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
@@ -1922,7 +1922,7 @@ func (*SayForResponse) Descriptor() ([]byte, []int) {
 type AgentCall struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Caller string                 `protobuf:"bytes,1,opt,name=caller,proto3" json:"caller,omitempty"`
-	// Of the invitation or, with group, of the call to several users.
+	// The key of the invitation or, with group, of the group call.
 	Key   string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Group bool   `protobuf:"varint,3,opt,name=group,proto3" json:"group,omitempty"`
 	// Who makes the call. The higher epoch wins, and then the earlier time, in Unix nanoseconds.
@@ -1936,9 +1936,9 @@ type AgentCall struct {
 	Ended bool `protobuf:"varint,9,opt,name=ended,proto3" json:"ended,omitempty"`
 	// With ended: the send was not rejected.
 	Admitted bool `protobuf:"varint,10,opt,name=admitted,proto3" json:"admitted,omitempty"`
-	// The remaining times of the invitations count from so long before the entry expires.
+	// The remaining times of the invitations are counted from this long before the entry expires.
 	LastsUs int64 `protobuf:"varint,11,opt,name=lasts_us,json=lastsUs,proto3" json:"lasts_us,omitempty"`
-	// Of the last Welcome of the API's device.
+	// The stamp from the last Welcome of the API's device.
 	Stamp     uint64 `protobuf:"varint,12,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	Content   string `protobuf:"bytes,13,opt,name=content,proto3" json:"content,omitempty"`
 	ChannelId string `protobuf:"bytes,14,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
@@ -2229,7 +2229,7 @@ func (x *AgentInvitation) GetCancel() uint32 {
 	return 0
 }
 
-// AnswerRequest has the node that has the callee's session answer an invitation on the callee's behalf.
+// AnswerRequest asks the node with the callee's session to answer an invitation on the callee's behalf.
 type AnswerRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Caller string                 `protobuf:"bytes,1,opt,name=caller,proto3" json:"caller,omitempty"`
@@ -2350,12 +2350,12 @@ type RememberedOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 16 bytes.
 	InvitationId []byte `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	// Whose it is.
+	// The side that this record is for.
 	Side         Side   `protobuf:"varint,2,opt,name=side,proto3,enum=ringfleet.peer.v1.Side" json:"side,omitempty"`
 	Caller       string `protobuf:"bytes,3,opt,name=caller,proto3" json:"caller,omitempty"`
 	CallerDevice string `protobuf:"bytes,4,opt,name=caller_device,json=callerDevice,proto3" json:"caller_device,omitempty"`
 	Callee       string `protobuf:"bytes,5,opt,name=callee,proto3" json:"callee,omitempty"`
-	// That answered.
+	// The callee's device that answered.
 	CalleeDevice string     `protobuf:"bytes,6,opt,name=callee_device,json=calleeDevice,proto3" json:"callee_device,omitempty"`
 	ChannelId    string     `protobuf:"bytes,7,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
 	Outcome      Outcome    `protobuf:"varint,8,opt,name=outcome,proto3,enum=ringfleet.peer.v1.Outcome" json:"outcome,omitempty"`
@@ -2369,7 +2369,7 @@ type RememberedOutcome struct {
 	Group   string `protobuf:"bytes,14,opt,name=group,proto3" json:"group,omitempty"`
 	// A device of the callee had accepted or refused, even if the caller's cancel then ended the invitation.
 	Replied bool `protobuf:"varint,15,opt,name=replied,proto3" json:"replied,omitempty"`
-	// When a device first showed it, like sent_us. 0: none did, or that is not known.
+	// When a device first rang, in the same form as sent_us. 0: none did, or that is not known.
 	RangUs        int64 `protobuf:"varint,16,opt,name=rang_us,json=rangUs,proto3" json:"rang_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2517,10 +2517,10 @@ func (x *RememberedOutcome) GetRangUs() int64 {
 	return 0
 }
 
-// Events is what two nodes say to each other about events that are to be delivered to the deployment's back-end.
+// Events is a message between two nodes about events that await delivery to the back end.
 type Events struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node that says it.
+	// The sending node.
 	From string `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`
 	// Exactly one is set.
 	//
@@ -2610,7 +2610,7 @@ type isEvents_Message interface {
 }
 
 type Events_Copy struct {
-	// Keep this, and deliver it if the sender is lost before it has said "delivered".
+	// A copy that the receiver keeps. The receiver delivers it if the sender is lost before it has sent "delivered".
 	Copy *Event `protobuf:"bytes,1,opt,name=copy,proto3,oneof"`
 }
 
@@ -2675,8 +2675,8 @@ func (x *InvitationIds) GetIds() [][]byte {
 	return nil
 }
 
-// Event is one step of an invitation's life, for the deployment's back-end. Which fields are set beside the first seven
-// is said at the type of package invitation.
+// Event is one step of an invitation's life, for the back end. The type Event of package invitation documents which
+// fields are set in addition to the first seven.
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  EventKind              `protobuf:"varint,1,opt,name=kind,proto3,enum=ringfleet.peer.v1.EventKind" json:"kind,omitempty"`
@@ -2702,11 +2702,11 @@ type Event struct {
 	RingUs    int64  `protobuf:"varint,18,opt,name=ring_us,json=ringUs,proto3" json:"ring_us,omitempty"`
 	TotalUs   int64  `protobuf:"varint,19,opt,name=total_us,json=totalUs,proto3" json:"total_us,omitempty"`
 	Recovered bool   `protobuf:"varint,20,opt,name=recovered,proto3" json:"recovered,omitempty"`
-	// Since it was queued first.
+	// The time since the event was first queued.
 	AgeUs int64 `protobuf:"varint,21,opt,name=age_us,json=ageUs,proto3" json:"age_us,omitempty"`
-	// The names of the sinks that it is to be delivered to, at most 64; none: to all.
+	// The names of the sinks that must receive it, at most 64. Empty: all sinks.
 	Sinks []string `protobuf:"bytes,22,rep,name=sinks,proto3" json:"sinks,omitempty"`
-	// Of a close: only a link in the event "sent" gave reason to wake a device.
+	// For a close: a device can have been woken only because of a link in the event "sent".
 	SentOnly bool   `protobuf:"varint,23,opt,name=sent_only,json=sentOnly,proto3" json:"sent_only,omitempty"`
 	Group    string `protobuf:"bytes,24,opt,name=group,proto3" json:"group,omitempty"`
 	// Only a call_ended event has these two fields.
@@ -2941,7 +2941,7 @@ func (x *Event) GetReplied() bool {
 // the entries of a table that it does not have, and drops them.
 type Replicas struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node that says it.
+	// The sending node.
 	From string `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
 	// The name of the table.
 	Table string `protobuf:"bytes,2,opt,name=table,proto3" json:"table,omitempty"`
@@ -3016,7 +3016,7 @@ type ReplicaEntry struct {
 	Key   []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// Below 2^63.
 	Version uint64 `protobuf:"fixed64,2,opt,name=version,proto3" json:"version,omitempty"`
-	// As the table says. Empty if the entry is deleted.
+	// The table defines the format. Empty if the entry is deleted.
 	Value   []byte `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
 	Deleted bool   `protobuf:"varint,4,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	// How long the value is valid, and how long the version has to be remembered.
@@ -3151,8 +3151,8 @@ func (x *ReplicaAck) GetVersion() uint64 {
 	return 0
 }
 
-// NodeMeta is what a node says about itself in the gossip, at most 512 bytes. Nodes of another
-// cluster or with another number of shards, or without a protocol version in common, do not let it in.
+// NodeMeta is what a node says about itself in the gossip, at most 512 bytes. Other nodes reject the node if its
+// cluster or its number of shards differs, or if they have no protocol version in common with it.
 type NodeMeta struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -3171,8 +3171,8 @@ type NodeMeta struct {
 	Lifecycle  Lifecycle `protobuf:"varint,9,opt,name=lifecycle,proto3,enum=ringfleet.peer.v1.Lifecycle" json:"lifecycle,omitempty"`
 	// The version of the software, for people.
 	Build string `protobuf:"bytes,10,opt,name=build,proto3" json:"build,omitempty"`
-	// Where the cluster lives, as a namespace of Kubernetes. Nodes that name different ones do not let each other in; a
-	// node that names none is let in.
+	// Where the cluster runs, for example a Kubernetes namespace. Nodes with different namespaces reject each other. A
+	// node without a namespace is accepted.
 	Namespace string `protobuf:"bytes,11,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	// The additions to this version of the protocol that the node understands, one bit each (cluster.Features). A node
 	// ignores the bits that it does not know, and sends a member only the messages that the member understands.
@@ -3295,7 +3295,7 @@ func (x *NodeMeta) GetFeatures() uint64 {
 	return 0
 }
 
-// GossipMessage is what two nodes say to each other over the gossip's transport.
+// GossipMessage is a message between two nodes over the gossip's transport.
 type GossipMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Exactly one is set.
@@ -3431,9 +3431,9 @@ func (*GossipMessage_Pong) isGossipMessage_Message() {}
 // Ping asks a node for a Pong. It is sent only to members that have announced the feature.
 type Ping struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Who is meant, by its name in the gossip. Any other node at the address does not answer.
+	// The gossip name of the intended receiver. Any other node at the address does not answer.
 	ToName string `protobuf:"bytes,1,opt,name=to_name,json=toName,proto3" json:"to_name,omitempty"`
-	// Whom to answer.
+	// The node that the answer goes to.
 	FromName    string `protobuf:"bytes,2,opt,name=from_name,json=fromName,proto3" json:"from_name,omitempty"`
 	FromAddress string `protobuf:"bytes,3,opt,name=from_address,json=fromAddress,proto3" json:"from_address,omitempty"`
 	// The sender's clock, in microseconds since its start.
@@ -3629,12 +3629,12 @@ func (x *Connections) GetCount() uint32 {
 // Probe asks a node to see whether it can reach a third one.
 type Probe struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Names the question.
+	// Identifies the probe.
 	Number uint64 `protobuf:"fixed64,1,opt,name=number,proto3" json:"number,omitempty"`
 	// The third node's name and address in the gossip.
 	GossipName    string `protobuf:"bytes,2,opt,name=gossip_name,json=gossipName,proto3" json:"gossip_name,omitempty"`
 	GossipAddress string `protobuf:"bytes,3,opt,name=gossip_address,json=gossipAddress,proto3" json:"gossip_address,omitempty"`
-	// Whom to answer.
+	// The node that the answer goes to.
 	FromName      string `protobuf:"bytes,4,opt,name=from_name,json=fromName,proto3" json:"from_name,omitempty"`
 	FromAddress   string `protobuf:"bytes,5,opt,name=from_address,json=fromAddress,proto3" json:"from_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3759,20 +3759,21 @@ func (x *ProbeAnswer) GetReached() bool {
 	return false
 }
 
-// Hello is the first thing that a node says on a connection to a peer. Only it and what follows it
-// come on this connection; the peer's messages come on one that the peer opened.
+// Hello is the first message that a node sends on a connection to a peer. The connection carries this node's messages
+// only. The peer sends its messages on a connection that it has opened.
 type Hello struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	Node    string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	Boot    uint64                 `protobuf:"fixed64,3,opt,name=boot,proto3" json:"boot,omitempty"`
-	// Who is meant: an address may have changed hands.
+	// The intended receiver, because another node may have the address by now.
 	ToNode     string `protobuf:"bytes,4,opt,name=to_node,json=toNode,proto3" json:"to_node,omitempty"`
 	ToBoot     uint64 `protobuf:"fixed64,5,opt,name=to_boot,json=toBoot,proto3" json:"to_boot,omitempty"`
 	MinVersion uint32 `protobuf:"varint,6,opt,name=min_version,json=minVersion,proto3" json:"min_version,omitempty"`
 	MaxVersion uint32 `protobuf:"varint,7,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"`
 	Shards     uint32 `protobuf:"varint,8,opt,name=shards,proto3" json:"shards,omitempty"`
-	// What the clock says by which the node stamps what it sends, in microseconds; its origin is the node's own.
+	// The current value of the clock with which the node stamps its messages, in microseconds. Each node's clock has its
+	// own origin.
 	ClockUs       uint64 `protobuf:"varint,9,opt,name=clock_us,json=clockUs,proto3" json:"clock_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3875,12 +3876,12 @@ func (x *Hello) GetClockUs() uint64 {
 type HelloAnswer struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Refusal Refusal                `protobuf:"varint,1,opt,name=refusal,proto3,enum=ringfleet.peer.v1.Refusal" json:"refusal,omitempty"`
-	// The version to be spoken, where there is no refusal.
+	// The agreed version, if there is no refusal.
 	Version uint32 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
-	// Who answers.
+	// The answering node.
 	Node string `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
 	Boot uint64 `protobuf:"fixed64,4,opt,name=boot,proto3" json:"boot,omitempty"`
-	// The largest envelope that is taken, in bytes.
+	// The largest envelope that the node accepts, in bytes.
 	MaxEnvelope uint32 `protobuf:"varint,5,opt,name=max_envelope,json=maxEnvelope,proto3" json:"max_envelope,omitempty"`
 	// As in the Hello.
 	ClockUs       uint64 `protobuf:"varint,6,opt,name=clock_us,json=clockUs,proto3" json:"clock_us,omitempty"`
@@ -3967,7 +3968,7 @@ type HomeMessage struct {
 	From  *HomeAddress           `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
 	To    *HomeAddress           `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
 	Route HomeRoute              `protobuf:"varint,3,opt,name=route,proto3,enum=ringfleet.peer.v1.HomeRoute" json:"route,omitempty"`
-	// Until it was first sent; 0 or less.
+	// When the message was first sent, as a relative time: 0 or less.
 	SentUs int64 `protobuf:"varint,4,opt,name=sent_us,json=sentUs,proto3" json:"sent_us,omitempty"`
 	// Exactly one is set.
 	//
@@ -4331,11 +4332,11 @@ type Register struct {
 	ConnectedUs *int64                 `protobuf:"varint,3,opt,name=connected_us,json=connectedUs,proto3,oneof" json:"connected_us,omitempty"`
 	LoginUs     *int64                 `protobuf:"varint,4,opt,name=login_us,json=loginUs,proto3,oneof" json:"login_us,omitempty"`
 	FindCallers bool                   `protobuf:"varint,5,opt,name=find_callers,json=findCallers,proto3" json:"find_callers,omitempty"`
-	// Until the user wants calls again; absent: the user does.
+	// The time left until the user takes calls again. Absent: the user takes calls.
 	BusyUs *int64 `protobuf:"varint,6,opt,name=busy_us,json=busyUs,proto3,oneof" json:"busy_us,omitempty"`
-	// What callers are told meanwhile. Bytes, as it comes from a device.
+	// The response that callers receive meanwhile. The type is bytes because the value comes from a device.
 	BusyResponse []byte `protobuf:"bytes,7,opt,name=busy_response,json=busyResponse,proto3" json:"busy_response,omitempty"`
-	// The login that the place had before its number was raised; 0: it was not raised.
+	// The login that the location had before its epoch was increased. 0: the epoch was not increased.
 	RaisedFrom uint64 `protobuf:"varint,8,opt,name=raised_from,json=raisedFrom,proto3" json:"raised_from,omitempty"`
 	// The device has said that its user takes calls: the Busy of each other device ends when that device is disconnected.
 	ReleaseBusy   bool `protobuf:"varint,9,opt,name=release_busy,json=releaseBusy,proto3" json:"release_busy,omitempty"`
@@ -4444,7 +4445,7 @@ type Registered struct {
 	Round   uint64                 `protobuf:"varint,3,opt,name=round,proto3" json:"round,omitempty"`
 	LoginUs *int64                 `protobuf:"varint,4,opt,name=login_us,json=loginUs,proto3,oneof" json:"login_us,omitempty"`
 	Raise   bool                   `protobuf:"varint,5,opt,name=raise,proto3" json:"raise,omitempty"`
-	// An end of the client protocol, by number.
+	// A close code of the client protocol, by number.
 	End uint32 `protobuf:"varint,6,opt,name=end,proto3" json:"end,omitempty"`
 	// The ids of the invitations to the user; 16 bytes each.
 	Callers [][]byte `protobuf:"bytes,7,rep,name=callers,proto3" json:"callers,omitempty"`
@@ -4778,7 +4779,7 @@ type Recipient struct {
 	Place *Place                 `protobuf:"bytes,2,opt,name=place,proto3" json:"place,omitempty"`
 	Seen  bool                   `protobuf:"varint,3,opt,name=seen,proto3" json:"seen,omitempty"`
 	Reply Request                `protobuf:"varint,4,opt,name=reply,proto3,enum=ringfleet.peer.v1.Request" json:"reply,omitempty"`
-	// Bytes, as it comes from a device.
+	// The type is bytes because the value comes from a device.
 	Response []byte      `protobuf:"bytes,5,opt,name=response,proto3" json:"response,omitempty"`
 	End      RemoteState `protobuf:"varint,6,opt,name=end,proto3,enum=ringfleet.peer.v1.RemoteState" json:"end,omitempty"`
 	Skipped  bool        `protobuf:"varint,7,opt,name=skipped,proto3" json:"skipped,omitempty"`
@@ -4882,7 +4883,7 @@ func (x *Recipient) GetExpired() uint32 {
 	return 0
 }
 
-// Decision is what no device reports.
+// Decision is the part of the outcome that no device reports.
 type Decision struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
@@ -5108,7 +5109,7 @@ type LegSync struct {
 	// The side and the id of the sender's leg.
 	Side  Side   `protobuf:"varint,2,opt,name=side,proto3,enum=ringfleet.peer.v1.Side" json:"side,omitempty"`
 	LegId uint32 `protobuf:"varint,3,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
-	// The number of the sender's place, and a count of the changes of its leg. Together they order these messages.
+	// The epoch of the sender's location, and a count of the changes of its leg. Together they order these messages.
 	Number uint64 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`
 	Round  uint32 `protobuf:"varint,5,opt,name=round,proto3" json:"round,omitempty"`
 	// The number and round of the receiver that the sender has seen last; 0: none.
@@ -5118,7 +5119,7 @@ type LegSync struct {
 	WantReply bool `protobuf:"varint,8,opt,name=want_reply,json=wantReply,proto3" json:"want_reply,omitempty"`
 	// The caller may invite the callee.
 	Permitted bool `protobuf:"varint,9,opt,name=permitted,proto3" json:"permitted,omitempty"`
-	// The sender's device has no such leg. Only invitation_id, side and number are set beside it.
+	// The sender's device has no such leg. Only invitation_id, side and number are set with it.
 	Gone bool `protobuf:"varint,10,opt,name=gone,proto3" json:"gone,omitempty"`
 	// Present if the call was answered on the sender's side: for how long.
 	TalkUs *int64 `protobuf:"varint,11,opt,name=talk_us,json=talkUs,proto3,oneof" json:"talk_us,omitempty"`

@@ -2,11 +2,12 @@
 //
 // Source: ringfleet/api/v1/api.proto
 
-// The API for the servers of a platform and for operators: look at invitations, users and the cluster, call and
-// cancel for users, end sessions, drain nodes. docs/api.md tells how to use it. It is served as gRPC, as gRPC-Web, and
-// as HTTP with JSON: POST a request's JSON to /ringfleet.api.v1.InvitationService/GetInvitation and so on.
+// The API for the servers of a platform and for operators: it reads invitations, users and the cluster, calls and
+// cancels for users, ends sessions and drains nodes. docs/api.md explains how to use it. It is served as gRPC, as
+// gRPC-Web, and as HTTP with JSON: POST a request's JSON to /ringfleet.api.v1.InvitationService/GetInvitation and so
+// on.
 //
-// Any node answers for the whole cluster. Every error has a code of gRPC and an ErrorDetail.
+// Any node answers for the whole cluster. Every error has a gRPC code and an ErrorDetail.
 package apipbconnect
 
 import (
@@ -137,14 +138,14 @@ const (
 
 // InvitationServiceClient is a client for the ringfleet.api.v1.InvitationService service.
 type InvitationServiceClient interface {
-	// GetInvitation returns an invitation that lives, or that ended not longer ago than outcomes linger. NOT_FOUND: there
-	// is none, or nobody remembers. Scope read.
+	// GetInvitation returns a live invitation, or one that ended within the linger time. NOT_FOUND: it does not exist, or
+	// has been forgotten. Scope read.
 	GetInvitation(context.Context, *connect.Request[apipb.GetInvitationRequest]) (*connect.Response[apipb.GetInvitationResponse], error)
 	// SendInvitation sends on behalf of a user, from a device of the server named "api", which confirms an accept as a
-	// client does. Repeated with the same key it is the same invitation. Scope call.
+	// client does. Repeating the request with the same key returns the same invitation. Scope call.
 	SendInvitation(context.Context, *connect.Request[apipb.SendInvitationRequest]) (*connect.Response[apipb.SendInvitationResponse], error)
-	// CancelInvitation withdraws an invitation that SendInvitation sent or, with any_device, a phone. FAILED_PRECONDITION
-	// with ALREADY_END: it has ended, or the accept is confirmed. Scope call.
+	// CancelInvitation withdraws an invitation that SendInvitation sent. With any_device it also withdraws one that a
+	// phone sent. FAILED_PRECONDITION with ALREADY_END: it has ended, or the accept is confirmed. Scope call.
 	CancelInvitation(context.Context, *connect.Request[apipb.CancelInvitationRequest]) (*connect.Response[apipb.CancelInvitationResponse], error)
 }
 
@@ -207,14 +208,14 @@ func (c *invitationServiceClient) CancelInvitation(ctx context.Context, req *con
 
 // InvitationServiceHandler is an implementation of the ringfleet.api.v1.InvitationService service.
 type InvitationServiceHandler interface {
-	// GetInvitation returns an invitation that lives, or that ended not longer ago than outcomes linger. NOT_FOUND: there
-	// is none, or nobody remembers. Scope read.
+	// GetInvitation returns a live invitation, or one that ended within the linger time. NOT_FOUND: it does not exist, or
+	// has been forgotten. Scope read.
 	GetInvitation(context.Context, *connect.Request[apipb.GetInvitationRequest]) (*connect.Response[apipb.GetInvitationResponse], error)
 	// SendInvitation sends on behalf of a user, from a device of the server named "api", which confirms an accept as a
-	// client does. Repeated with the same key it is the same invitation. Scope call.
+	// client does. Repeating the request with the same key returns the same invitation. Scope call.
 	SendInvitation(context.Context, *connect.Request[apipb.SendInvitationRequest]) (*connect.Response[apipb.SendInvitationResponse], error)
-	// CancelInvitation withdraws an invitation that SendInvitation sent or, with any_device, a phone. FAILED_PRECONDITION
-	// with ALREADY_END: it has ended, or the accept is confirmed. Scope call.
+	// CancelInvitation withdraws an invitation that SendInvitation sent. With any_device it also withdraws one that a
+	// phone sent. FAILED_PRECONDITION with ALREADY_END: it has ended, or the accept is confirmed. Scope call.
 	CancelInvitation(context.Context, *connect.Request[apipb.CancelInvitationRequest]) (*connect.Response[apipb.CancelInvitationResponse], error)
 }
 
@@ -278,10 +279,10 @@ func (UnimplementedInvitationServiceHandler) CancelInvitation(context.Context, *
 // AnswerServiceClient is a client for the ringfleet.api.v1.AnswerService service.
 type AnswerServiceClient interface {
 	// AcceptInvitation accepts on behalf of the callee, from a device of the server named "api", and returns when the
-	// caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended otherwise. Scope call.
+	// caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended with another outcome. Scope call.
 	AcceptInvitation(context.Context, *connect.Request[apipb.AcceptInvitationRequest]) (*connect.Response[apipb.AcceptInvitationResponse], error)
 	// RefuseInvitation refuses on behalf of the callee: nothing rings any more. FAILED_PRECONDITION with ALREADY_END: it
-	// has ended otherwise. Scope call.
+	// has ended with another outcome. Scope call.
 	RefuseInvitation(context.Context, *connect.Request[apipb.RefuseInvitationRequest]) (*connect.Response[apipb.RefuseInvitationResponse], error)
 }
 
@@ -332,10 +333,10 @@ func (c *answerServiceClient) RefuseInvitation(ctx context.Context, req *connect
 // AnswerServiceHandler is an implementation of the ringfleet.api.v1.AnswerService service.
 type AnswerServiceHandler interface {
 	// AcceptInvitation accepts on behalf of the callee, from a device of the server named "api", and returns when the
-	// caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended otherwise. Scope call.
+	// caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended with another outcome. Scope call.
 	AcceptInvitation(context.Context, *connect.Request[apipb.AcceptInvitationRequest]) (*connect.Response[apipb.AcceptInvitationResponse], error)
 	// RefuseInvitation refuses on behalf of the callee: nothing rings any more. FAILED_PRECONDITION with ALREADY_END: it
-	// has ended otherwise. Scope call.
+	// has ended with another outcome. Scope call.
 	RefuseInvitation(context.Context, *connect.Request[apipb.RefuseInvitationRequest]) (*connect.Response[apipb.RefuseInvitationResponse], error)
 }
 
@@ -386,16 +387,16 @@ func (UnimplementedAnswerServiceHandler) RefuseInvitation(context.Context, *conn
 // GroupServiceClient is a client for the ringfleet.api.v1.GroupService service.
 type GroupServiceClient interface {
 	// SendGroup calls several users, from a device of the server named "api". The first to answer takes the call, and the
-	// others stop ringing. Repeated with the same key it is the same call. Scope call.
+	// others stop ringing. Repeating the request with the same key returns the same call. Scope call.
 	SendGroup(context.Context, *connect.Request[apipb.SendGroupRequest]) (*connect.Response[apipb.SendGroupResponse], error)
-	// GetGroup returns how a call to several users stands, with each of them and as a whole, also of one that a phone
-	// made. NOT_FOUND: there is none, or nobody remembers. Scope read.
+	// GetGroup returns the state of a group call, as a whole and for each callee, whether a server or a phone started it.
+	// NOT_FOUND: it does not exist, or has been forgotten. Scope read.
 	GetGroup(context.Context, *connect.Request[apipb.GetGroupRequest]) (*connect.Response[apipb.GetGroupResponse], error)
-	// ChangeGroup calls more users, and withdraws the call for others, while a call of SendGroup lasts.
-	// FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken it. Scope call.
+	// ChangeGroup adds callees to a live call that SendGroup started, or removes callees from it. FAILED_PRECONDITION
+	// with ALREADY_END: it is over, or a callee has taken it. Scope call.
 	ChangeGroup(context.Context, *connect.Request[apipb.ChangeGroupRequest]) (*connect.Response[apipb.ChangeGroupResponse], error)
-	// CancelGroup withdraws a call of SendGroup. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken
-	// it. Scope call.
+	// CancelGroup withdraws a call that SendGroup started. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee
+	// has taken it. Scope call.
 	CancelGroup(context.Context, *connect.Request[apipb.CancelGroupRequest]) (*connect.Response[apipb.CancelGroupResponse], error)
 }
 
@@ -472,16 +473,16 @@ func (c *groupServiceClient) CancelGroup(ctx context.Context, req *connect.Reque
 // GroupServiceHandler is an implementation of the ringfleet.api.v1.GroupService service.
 type GroupServiceHandler interface {
 	// SendGroup calls several users, from a device of the server named "api". The first to answer takes the call, and the
-	// others stop ringing. Repeated with the same key it is the same call. Scope call.
+	// others stop ringing. Repeating the request with the same key returns the same call. Scope call.
 	SendGroup(context.Context, *connect.Request[apipb.SendGroupRequest]) (*connect.Response[apipb.SendGroupResponse], error)
-	// GetGroup returns how a call to several users stands, with each of them and as a whole, also of one that a phone
-	// made. NOT_FOUND: there is none, or nobody remembers. Scope read.
+	// GetGroup returns the state of a group call, as a whole and for each callee, whether a server or a phone started it.
+	// NOT_FOUND: it does not exist, or has been forgotten. Scope read.
 	GetGroup(context.Context, *connect.Request[apipb.GetGroupRequest]) (*connect.Response[apipb.GetGroupResponse], error)
-	// ChangeGroup calls more users, and withdraws the call for others, while a call of SendGroup lasts.
-	// FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken it. Scope call.
+	// ChangeGroup adds callees to a live call that SendGroup started, or removes callees from it. FAILED_PRECONDITION
+	// with ALREADY_END: it is over, or a callee has taken it. Scope call.
 	ChangeGroup(context.Context, *connect.Request[apipb.ChangeGroupRequest]) (*connect.Response[apipb.ChangeGroupResponse], error)
-	// CancelGroup withdraws a call of SendGroup. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken
-	// it. Scope call.
+	// CancelGroup withdraws a call that SendGroup started. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee
+	// has taken it. Scope call.
 	CancelGroup(context.Context, *connect.Request[apipb.CancelGroupRequest]) (*connect.Response[apipb.CancelGroupResponse], error)
 }
 
@@ -559,7 +560,7 @@ func (UnimplementedGroupServiceHandler) CancelGroup(context.Context, *connect.Re
 type CallServiceClient interface {
 	// ListUserCalls returns the calls that a user's devices are in. Scope read.
 	ListUserCalls(context.Context, *connect.Request[apipb.ListUserCallsRequest]) (*connect.Response[apipb.ListUserCallsResponse], error)
-	// HangUp ends a call of a user, or all of them, for both sides. It is no error if there is none. Scope call.
+	// HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. Scope call.
 	HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error)
 }
 
@@ -611,7 +612,7 @@ func (c *callServiceClient) HangUp(ctx context.Context, req *connect.Request[api
 type CallServiceHandler interface {
 	// ListUserCalls returns the calls that a user's devices are in. Scope read.
 	ListUserCalls(context.Context, *connect.Request[apipb.ListUserCallsRequest]) (*connect.Response[apipb.ListUserCallsResponse], error)
-	// HangUp ends a call of a user, or all of them, for both sides. It is no error if there is none. Scope call.
+	// HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. Scope call.
 	HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error)
 }
 
@@ -665,7 +666,7 @@ type PushServiceClient interface {
 	PutRegistration(context.Context, *connect.Request[apipb.PutRegistrationRequest]) (*connect.Response[apipb.PutRegistrationResponse], error)
 	// ListRegistrations returns a user's registrations. Scope read.
 	ListRegistrations(context.Context, *connect.Request[apipb.ListRegistrationsRequest]) (*connect.Response[apipb.ListRegistrationsResponse], error)
-	// DeleteRegistrations removes registrations of a user. It is no error if there are none. Scope call.
+	// DeleteRegistrations removes registrations of a user. It is not an error if there are none. Scope call.
 	DeleteRegistrations(context.Context, *connect.Request[apipb.DeleteRegistrationsRequest]) (*connect.Response[apipb.DeleteRegistrationsResponse], error)
 	// TestPush sends a push of the kind "test" to a user's registrations, without retries, and returns the providers'
 	// answers. It also tries the registrations that are being skipped. Scope call.
@@ -763,7 +764,7 @@ type PushServiceHandler interface {
 	PutRegistration(context.Context, *connect.Request[apipb.PutRegistrationRequest]) (*connect.Response[apipb.PutRegistrationResponse], error)
 	// ListRegistrations returns a user's registrations. Scope read.
 	ListRegistrations(context.Context, *connect.Request[apipb.ListRegistrationsRequest]) (*connect.Response[apipb.ListRegistrationsResponse], error)
-	// DeleteRegistrations removes registrations of a user. It is no error if there are none. Scope call.
+	// DeleteRegistrations removes registrations of a user. It is not an error if there are none. Scope call.
 	DeleteRegistrations(context.Context, *connect.Request[apipb.DeleteRegistrationsRequest]) (*connect.Response[apipb.DeleteRegistrationsResponse], error)
 	// TestPush sends a push of the kind "test" to a user's registrations, without retries, and returns the providers'
 	// answers. It also tries the registrations that are being skipped. Scope call.
@@ -857,9 +858,9 @@ func (UnimplementedPushServiceHandler) ListPushes(context.Context, *connect.Requ
 
 // BusyServiceClient is a client for the ringfleet.api.v1.BusyService service.
 type BusyServiceClient interface {
-	// SetUserBusy has new invitations to a user refused at once for a time, with the reason CALLEE_BUSY, or has the user
-	// take calls again. This is the user's do-not-disturb, which the user's devices can read and change, too. GetUser
-	// shows it. UNAVAILABLE: no second node has the change yet; try again. Scope call.
+	// SetUserBusy turns a user's do-not-disturb on for a time, or off. While it is on, new invitations to the user are
+	// refused at once with the reason CALLEE_BUSY. The user's devices can read and change it, too. GetUser shows it.
+	// UNAVAILABLE: no second node has the change yet; try again. Scope call.
 	SetUserBusy(context.Context, *connect.Request[apipb.SetUserBusyRequest]) (*connect.Response[apipb.SetUserBusyResponse], error)
 }
 
@@ -896,9 +897,9 @@ func (c *busyServiceClient) SetUserBusy(ctx context.Context, req *connect.Reques
 
 // BusyServiceHandler is an implementation of the ringfleet.api.v1.BusyService service.
 type BusyServiceHandler interface {
-	// SetUserBusy has new invitations to a user refused at once for a time, with the reason CALLEE_BUSY, or has the user
-	// take calls again. This is the user's do-not-disturb, which the user's devices can read and change, too. GetUser
-	// shows it. UNAVAILABLE: no second node has the change yet; try again. Scope call.
+	// SetUserBusy turns a user's do-not-disturb on for a time, or off. While it is on, new invitations to the user are
+	// refused at once with the reason CALLEE_BUSY. The user's devices can read and change it, too. GetUser shows it.
+	// UNAVAILABLE: no second node has the change yet; try again. Scope call.
 	SetUserBusy(context.Context, *connect.Request[apipb.SetUserBusyRequest]) (*connect.Response[apipb.SetUserBusyResponse], error)
 }
 
@@ -935,8 +936,9 @@ func (UnimplementedBusyServiceHandler) SetUserBusy(context.Context, *connect.Req
 
 // DiagnosisServiceClient is a client for the ringfleet.api.v1.DiagnosisService service.
 type DiagnosisServiceClient interface {
-	// Explain returns what the cluster knows about the latest calls to a user, or about one call, in sentences for people.
-	// The sentences may change; programs use the other procedures. NOT_FOUND: nobody remembers the call. Scope read.
+	// Explain returns what the cluster knows about the latest calls to a user, or about one call, in sentences for
+	// people. The sentences may change; programs use the other procedures. NOT_FOUND: the call does not exist, or has
+	// been forgotten. Scope read.
 	Explain(context.Context, *connect.Request[apipb.ExplainRequest]) (*connect.Response[apipb.ExplainResponse], error)
 }
 
@@ -973,8 +975,9 @@ func (c *diagnosisServiceClient) Explain(ctx context.Context, req *connect.Reque
 
 // DiagnosisServiceHandler is an implementation of the ringfleet.api.v1.DiagnosisService service.
 type DiagnosisServiceHandler interface {
-	// Explain returns what the cluster knows about the latest calls to a user, or about one call, in sentences for people.
-	// The sentences may change; programs use the other procedures. NOT_FOUND: nobody remembers the call. Scope read.
+	// Explain returns what the cluster knows about the latest calls to a user, or about one call, in sentences for
+	// people. The sentences may change; programs use the other procedures. NOT_FOUND: the call does not exist, or has
+	// been forgotten. Scope read.
 	Explain(context.Context, *connect.Request[apipb.ExplainRequest]) (*connect.Response[apipb.ExplainResponse], error)
 }
 
@@ -1011,15 +1014,16 @@ func (UnimplementedDiagnosisServiceHandler) Explain(context.Context, *connect.Re
 
 // UserServiceClient is a client for the ringfleet.api.v1.UserService service.
 type UserServiceClient interface {
-	// GetUser returns a user's session and devices. A user that nobody knows has none; that is no error. Scope read.
+	// GetUser returns a user's session and devices. An unknown user has none, which is not an error. Scope read.
 	GetUser(context.Context, *connect.Request[apipb.GetUserRequest]) (*connect.Response[apipb.GetUserResponse], error)
-	// ListUserInvitations returns the live invitations of a user, and those that have ended and of which a device's last
-	// word is awaited, by id. Scope read.
+	// ListUserInvitations returns the live invitations of a user, and the ended invitations that still await a device's
+	// final report, sorted by id. Scope read.
 	ListUserInvitations(context.Context, *connect.Request[apipb.ListUserInvitationsRequest]) (*connect.Response[apipb.ListUserInvitationsResponse], error)
-	// ListUserOutcomes returns the invitations of a user that ended last, the newest first, for as long as outcomes
-	// linger, from the memory of the node that has the user. Scope read.
+	// ListUserOutcomes returns a user's invitations that ended within the linger time, the newest first. They come from
+	// the memory of the user's node. Scope read.
 	ListUserOutcomes(context.Context, *connect.Request[apipb.ListUserOutcomesRequest]) (*connect.Response[apipb.ListUserOutcomesResponse], error)
-	// EndSession logs all devices of a user out; what they had sent and not confirmed is canceled. Scope admin.
+	// EndSession logs all devices of a user out, and cancels their outgoing invitations that are not confirmed.
+	// Scope admin.
 	EndSession(context.Context, *connect.Request[apipb.EndSessionRequest]) (*connect.Response[apipb.EndSessionResponse], error)
 	// EndDevice logs one device of a user out. NOT_FOUND: it is not logged in. Scope admin.
 	EndDevice(context.Context, *connect.Request[apipb.EndDeviceRequest]) (*connect.Response[apipb.EndDeviceResponse], error)
@@ -1110,15 +1114,16 @@ func (c *userServiceClient) EndDevice(ctx context.Context, req *connect.Request[
 
 // UserServiceHandler is an implementation of the ringfleet.api.v1.UserService service.
 type UserServiceHandler interface {
-	// GetUser returns a user's session and devices. A user that nobody knows has none; that is no error. Scope read.
+	// GetUser returns a user's session and devices. An unknown user has none, which is not an error. Scope read.
 	GetUser(context.Context, *connect.Request[apipb.GetUserRequest]) (*connect.Response[apipb.GetUserResponse], error)
-	// ListUserInvitations returns the live invitations of a user, and those that have ended and of which a device's last
-	// word is awaited, by id. Scope read.
+	// ListUserInvitations returns the live invitations of a user, and the ended invitations that still await a device's
+	// final report, sorted by id. Scope read.
 	ListUserInvitations(context.Context, *connect.Request[apipb.ListUserInvitationsRequest]) (*connect.Response[apipb.ListUserInvitationsResponse], error)
-	// ListUserOutcomes returns the invitations of a user that ended last, the newest first, for as long as outcomes
-	// linger, from the memory of the node that has the user. Scope read.
+	// ListUserOutcomes returns a user's invitations that ended within the linger time, the newest first. They come from
+	// the memory of the user's node. Scope read.
 	ListUserOutcomes(context.Context, *connect.Request[apipb.ListUserOutcomesRequest]) (*connect.Response[apipb.ListUserOutcomesResponse], error)
-	// EndSession logs all devices of a user out; what they had sent and not confirmed is canceled. Scope admin.
+	// EndSession logs all devices of a user out, and cancels their outgoing invitations that are not confirmed.
+	// Scope admin.
 	EndSession(context.Context, *connect.Request[apipb.EndSessionRequest]) (*connect.Response[apipb.EndSessionResponse], error)
 	// EndDevice logs one device of a user out. NOT_FOUND: it is not logged in. Scope admin.
 	EndDevice(context.Context, *connect.Request[apipb.EndDeviceRequest]) (*connect.Response[apipb.EndDeviceResponse], error)
@@ -1321,12 +1326,12 @@ func (UnimplementedHistoryServiceHandler) EraseUser(context.Context, *connect.Re
 type ClusterServiceClient interface {
 	// GetCluster returns the cluster as the node that answers sees it. Scope read.
 	GetCluster(context.Context, *connect.Request[apipb.GetClusterRequest]) (*connect.Response[apipb.GetClusterResponse], error)
-	// WatchCluster returns the cluster, and again with each change that the node that answers sees. Scope read.
+	// WatchCluster returns the cluster at once, and again after each change that the answering node sees. Scope read.
 	WatchCluster(context.Context, *connect.Request[apipb.WatchClusterRequest]) (*connect.ServerStreamForClient[apipb.WatchClusterResponse], error)
-	// GetNode returns what one node says of itself. NOT_FOUND: it is not in the cluster. Scope read.
+	// GetNode returns the status of one node. NOT_FOUND: it is not in the cluster. Scope read.
 	GetNode(context.Context, *connect.Request[apipb.GetNodeRequest]) (*connect.Response[apipb.GetNodeResponse], error)
-	// DrainNode makes a node send its devices, and their calls with them, to other nodes. It begins, and does not
-	// wait: the node's lifecycle tells how far it is. The node stays up, without devices, until its process is stopped or
+	// DrainNode makes a node move its devices and their calls to other nodes. It returns when the drain has started, and
+	// the node's lifecycle shows the progress. The node stays up, without devices, until its process is stopped or
 	// started again. FAILED_PRECONDITION: there is no other node. Scope admin.
 	DrainNode(context.Context, *connect.Request[apipb.DrainNodeRequest]) (*connect.Response[apipb.DrainNodeResponse], error)
 }
@@ -1404,12 +1409,12 @@ func (c *clusterServiceClient) DrainNode(ctx context.Context, req *connect.Reque
 type ClusterServiceHandler interface {
 	// GetCluster returns the cluster as the node that answers sees it. Scope read.
 	GetCluster(context.Context, *connect.Request[apipb.GetClusterRequest]) (*connect.Response[apipb.GetClusterResponse], error)
-	// WatchCluster returns the cluster, and again with each change that the node that answers sees. Scope read.
+	// WatchCluster returns the cluster at once, and again after each change that the answering node sees. Scope read.
 	WatchCluster(context.Context, *connect.Request[apipb.WatchClusterRequest], *connect.ServerStream[apipb.WatchClusterResponse]) error
-	// GetNode returns what one node says of itself. NOT_FOUND: it is not in the cluster. Scope read.
+	// GetNode returns the status of one node. NOT_FOUND: it is not in the cluster. Scope read.
 	GetNode(context.Context, *connect.Request[apipb.GetNodeRequest]) (*connect.Response[apipb.GetNodeResponse], error)
-	// DrainNode makes a node send its devices, and their calls with them, to other nodes. It begins, and does not
-	// wait: the node's lifecycle tells how far it is. The node stays up, without devices, until its process is stopped or
+	// DrainNode makes a node move its devices and their calls to other nodes. It returns when the drain has started, and
+	// the node's lifecycle shows the progress. The node stays up, without devices, until its process is stopped or
 	// started again. FAILED_PRECONDITION: there is no other node. Scope admin.
 	DrainNode(context.Context, *connect.Request[apipb.DrainNodeRequest]) (*connect.Response[apipb.DrainNodeResponse], error)
 }

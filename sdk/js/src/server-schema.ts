@@ -5,59 +5,59 @@ import type { RequestOptions } from "./server-api.js";
 /** The procedures of the API. Responses leave out fields that are zero or empty. */
 export interface Api {
   /**
-   * GetInvitation returns an invitation that lives, or that ended not longer ago than outcomes linger. NOT_FOUND: there
-   * is none, or nobody remembers. Scope read.
+   * GetInvitation returns a live invitation, or one that ended within the linger time. NOT_FOUND: it does not exist, or
+   * has been forgotten. Scope read.
    */
   getInvitation(request: GetInvitationRequest, options?: RequestOptions): Promise<GetInvitationResponse>;
   /**
    * SendInvitation sends on behalf of a user, from a device of the server named "api", which confirms an accept as a
-   * client does. Repeated with the same key it is the same invitation. Scope call.
+   * client does. Repeating the request with the same key returns the same invitation. Scope call.
    */
   sendInvitation(request: SendInvitationRequest, options?: RequestOptions): Promise<SendInvitationResponse>;
   /**
-   * CancelInvitation withdraws an invitation that SendInvitation sent or, with anyDevice, a phone. FAILED_PRECONDITION
-   * with ALREADY_END: it has ended, or the accept is confirmed. Scope call.
+   * CancelInvitation withdraws an invitation that SendInvitation sent. With anyDevice it also withdraws one that a
+   * phone sent. FAILED_PRECONDITION with ALREADY_END: it has ended, or the accept is confirmed. Scope call.
    */
   cancelInvitation(request: CancelInvitationRequest, options?: RequestOptions): Promise<CancelInvitationResponse>;
   /**
    * AcceptInvitation accepts on behalf of the callee, from a device of the server named "api", and returns when the
-   * caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended otherwise. Scope call.
+   * caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended with another outcome. Scope call.
    */
   acceptInvitation(request: AcceptInvitationRequest, options?: RequestOptions): Promise<AcceptInvitationResponse>;
   /**
    * RefuseInvitation refuses on behalf of the callee: nothing rings any more. FAILED_PRECONDITION with ALREADY_END: it
-   * has ended otherwise. Scope call.
+   * has ended with another outcome. Scope call.
    */
   refuseInvitation(request: RefuseInvitationRequest, options?: RequestOptions): Promise<RefuseInvitationResponse>;
   /**
    * SendGroup calls several users, from a device of the server named "api". The first to answer takes the call, and the
-   * others stop ringing. Repeated with the same key it is the same call. Scope call.
+   * others stop ringing. Repeating the request with the same key returns the same call. Scope call.
    */
   sendGroup(request: SendGroupRequest, options?: RequestOptions): Promise<SendGroupResponse>;
   /**
-   * GetGroup returns how a call to several users stands, with each of them and as a whole, also of one that a phone
-   * made. NOT_FOUND: there is none, or nobody remembers. Scope read.
+   * GetGroup returns the state of a group call, as a whole and for each callee, whether a server or a phone started it.
+   * NOT_FOUND: it does not exist, or has been forgotten. Scope read.
    */
   getGroup(request: GetGroupRequest, options?: RequestOptions): Promise<GetGroupResponse>;
   /**
-   * ChangeGroup calls more users, and withdraws the call for others, while a call of SendGroup lasts.
-   * FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken it. Scope call.
+   * ChangeGroup adds callees to a live call that SendGroup started, or removes callees from it. FAILED_PRECONDITION
+   * with ALREADY_END: it is over, or a callee has taken it. Scope call.
    */
   changeGroup(request: ChangeGroupRequest, options?: RequestOptions): Promise<ChangeGroupResponse>;
   /**
-   * CancelGroup withdraws a call of SendGroup. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee has taken
-   * it. Scope call.
+   * CancelGroup withdraws a call that SendGroup started. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee
+   * has taken it. Scope call.
    */
   cancelGroup(request: CancelGroupRequest, options?: RequestOptions): Promise<CancelGroupResponse>;
   /** ListUserCalls returns the calls that a user's devices are in. Scope read. */
   listUserCalls(request: ListUserCallsRequest, options?: RequestOptions): Promise<ListUserCallsResponse>;
-  /** HangUp ends a call of a user, or all of them, for both sides. It is no error if there is none. Scope call. */
+  /** HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. Scope call. */
   hangUp(request: HangUpRequest, options?: RequestOptions): Promise<HangUpResponse>;
   /** PutRegistration registers a device, as the device's own RegisterPush does. Scope call. */
   putRegistration(request: PutRegistrationRequest, options?: RequestOptions): Promise<PutRegistrationResponse>;
   /** ListRegistrations returns a user's registrations. Scope read. */
   listRegistrations(request: ListRegistrationsRequest, options?: RequestOptions): Promise<ListRegistrationsResponse>;
-  /** DeleteRegistrations removes registrations of a user. It is no error if there are none. Scope call. */
+  /** DeleteRegistrations removes registrations of a user. It is not an error if there are none. Scope call. */
   deleteRegistrations(request: DeleteRegistrationsRequest, options?: RequestOptions): Promise<DeleteRegistrationsResponse>;
   /**
    * TestPush sends a push of the kind "test" to a user's registrations, without retries, and returns the providers'
@@ -70,30 +70,33 @@ export interface Api {
    */
   listPushes(request: ListPushesRequest, options?: RequestOptions): Promise<ListPushesResponse>;
   /**
-   * SetUserBusy has new invitations to a user refused at once for a time, with the reason CALLEE_BUSY, or has the user
-   * take calls again. This is the user's do-not-disturb, which the user's devices can read and change, too. GetUser
-   * shows it. UNAVAILABLE: no second node has the change yet; try again. Scope call.
+   * SetUserBusy turns a user's do-not-disturb on for a time, or off. While it is on, new invitations to the user are
+   * refused at once with the reason CALLEE_BUSY. The user's devices can read and change it, too. GetUser shows it.
+   * UNAVAILABLE: no second node has the change yet; try again. Scope call.
    */
   setUserBusy(request: SetUserBusyRequest, options?: RequestOptions): Promise<SetUserBusyResponse>;
   /**
    * Explain returns what the cluster knows about the latest calls to a user, or about one call, in sentences for
-   * people. The sentences may change; programs use the other procedures. NOT_FOUND: nobody remembers the call. Scope
-   * read.
+   * people. The sentences may change; programs use the other procedures. NOT_FOUND: the call does not exist, or has
+   * been forgotten. Scope read.
    */
   explain(request: ExplainRequest, options?: RequestOptions): Promise<ExplainResponse>;
-  /** GetUser returns a user's session and devices. A user that nobody knows has none; that is no error. Scope read. */
+  /** GetUser returns a user's session and devices. An unknown user has none, which is not an error. Scope read. */
   getUser(request: GetUserRequest, options?: RequestOptions): Promise<GetUserResponse>;
   /**
-   * ListUserInvitations returns the live invitations of a user, and those that have ended and of which a device's last
-   * word is awaited, by id. Scope read.
+   * ListUserInvitations returns the live invitations of a user, and the ended invitations that still await a device's
+   * final report, sorted by id. Scope read.
    */
   listUserInvitations(request: ListUserInvitationsRequest, options?: RequestOptions): Promise<ListUserInvitationsResponse>;
   /**
-   * ListUserOutcomes returns the invitations of a user that ended last, the newest first, for as long as outcomes
-   * linger, from the memory of the node that has the user. Scope read.
+   * ListUserOutcomes returns a user's invitations that ended within the linger time, the newest first. They come from
+   * the memory of the user's node. Scope read.
    */
   listUserOutcomes(request: ListUserOutcomesRequest, options?: RequestOptions): Promise<ListUserOutcomesResponse>;
-  /** EndSession logs all devices of a user out; what they had sent and not confirmed is canceled. Scope admin. */
+  /**
+   * EndSession logs all devices of a user out, and cancels their outgoing invitations that are not confirmed. Scope
+   * admin.
+   */
   endSession(request: EndSessionRequest, options?: RequestOptions): Promise<EndSessionResponse>;
   /** EndDevice logs one device of a user out. NOT_FOUND: it is not logged in. Scope admin. */
   endDevice(request: EndDeviceRequest, options?: RequestOptions): Promise<EndDeviceResponse>;
@@ -110,11 +113,11 @@ export interface Api {
   eraseUser(request: EraseUserRequest, options?: RequestOptions): Promise<EraseUserResponse>;
   /** GetCluster returns the cluster as the node that answers sees it. Scope read. */
   getCluster(request: GetClusterRequest, options?: RequestOptions): Promise<GetClusterResponse>;
-  /** GetNode returns what one node says of itself. NOT_FOUND: it is not in the cluster. Scope read. */
+  /** GetNode returns the status of one node. NOT_FOUND: it is not in the cluster. Scope read. */
   getNode(request: GetNodeRequest, options?: RequestOptions): Promise<GetNodeResponse>;
   /**
-   * DrainNode makes a node send its devices, and their calls with them, to other nodes. It begins, and does not wait:
-   * the node's lifecycle tells how far it is. The node stays up, without devices, until its process is stopped or
+   * DrainNode makes a node move its devices and their calls to other nodes. It returns when the drain has started, and
+   * the node's lifecycle shows the progress. The node stays up, without devices, until its process is stopped or
    * started again. FAILED_PRECONDITION: there is no other node. Scope admin.
    */
   drainNode(request: DrainNodeRequest, options?: RequestOptions): Promise<DrainNodeResponse>;
@@ -141,7 +144,7 @@ export interface Invitation {
   /** The callee's device that answered; empty while none has, and if none did. */
   calleeDevice?: string;
   stage?: Stage;
-  /** What the caller is told. */
+  /** The state that the caller sees. */
   localState?: LocalInvitationState;
   /** With localState FAILURE. */
   localError?: LocalInvitationError;
@@ -149,43 +152,47 @@ export interface Invitation {
   reason?: Reason;
   /** With stage ENDED. */
   outcome?: Outcome;
-  /** What the caller set. Only from GetInvitation, SendInvitation and CancelInvitation, while it is kept. */
+  /**
+   * The caller's content. Only GetInvitation, SendInvitation and CancelInvitation return it, while the node keeps it.
+   */
   content?: string;
   channelId?: string;
-  /** What the callee responded. Like content. */
+  /** The callee's response. It is returned in the same cases as content. */
   response?: string;
-  /** Until the stage ends by itself; 0 after the end. */
+  /** The time left until the stage times out; 0 after the end. */
   remainingMs?: number;
   /** When it was sent, by the wall clock of the node, in milliseconds since 1970. 0: not known there. */
   sentTimeMs?: string;
-  /** When it ended, likewise; 0 before the end. */
+  /** When it ended, in milliseconds since 1970; 0 before the end. */
   endedTimeMs?: string;
   /** The 128 bits of the id in the form of a UUID, without a version and a variant. Prefer callUuid. */
   uuid?: string;
   /** With stage OFFERING: the callee has no connected device. */
   calleeOffline?: boolean;
-  /** Of one call to several users: the same in all its invitations. */
+  /** The name of the group call, which all its invitations share. */
   group?: string;
   /** A UUID of version 4 for CallKit and others (docs/protocol.md). It cannot be passed in place of the id. */
   callUuid?: string;
-  /** When a device of the callee first showed it, like sentTimeMs. 0: none did, or that is not known there. */
+  /** When a device of the callee first rang, in milliseconds since 1970. 0: none did, or that is not known there. */
   rangTimeMs?: string;
 }
 
 /** SendInvitationRequest says who calls whom. */
 export interface SendInvitationRequest {
-  /** On whose behalf. */
+  /** The user on whose behalf the call is made. */
   caller?: string;
-  /** 1 to 64 bytes of the characters of a user id, one for each call: the same key again is the same invitation. */
+  /**
+   * 1 to 64 bytes of the characters of a user id, unique for each call. Repeating a key returns the same invitation.
+   */
   key?: string;
   callee?: string;
   /** At most 8,192 bytes. */
   content?: string;
   /** At most 64 bytes. */
   channelId?: string;
-  /** Absent: the deployment's. */
+  /** If absent, the node's settings apply. */
   timers?: Timers;
-  /** It rings although the callee wants no calls at the moment (CALLEE_BUSY). */
+  /** The call rings even if the callee is busy (CALLEE_BUSY). */
   important?: boolean;
 }
 
@@ -198,7 +205,7 @@ export interface Timers {
   lingerMs?: number;
 }
 
-/** SendInvitationResponse has the invitation as it stands. */
+/** SendInvitationResponse has the invitation in its current state. */
 export interface SendInvitationResponse {
   invitation?: Invitation;
 }
@@ -207,11 +214,13 @@ export interface SendInvitationResponse {
 export interface CancelInvitationRequest {
   /** The invitation's id or uuid, but not its callUuid. */
   invitationId?: string;
-  /** Cancel it also if a device of the caller sent it. Otherwise that is FORBIDDEN. */
+  /**
+   * Cancel the invitation even if one of the caller's devices sent it. Without this field, such a request is FORBIDDEN.
+   */
   anyDevice?: boolean;
 }
 
-/** CancelInvitationResponse has the invitation as it stands. */
+/** CancelInvitationResponse has the invitation in its current state. */
 export interface CancelInvitationResponse {
   invitation?: Invitation;
 }
@@ -224,7 +233,7 @@ export interface AcceptInvitationRequest {
   response?: string;
 }
 
-/** AcceptInvitationResponse has the invitation as it stands. */
+/** AcceptInvitationResponse has the invitation in its current state. */
 export interface AcceptInvitationResponse {
   invitation?: Invitation;
 }
@@ -237,16 +246,16 @@ export interface RefuseInvitationRequest {
   response?: string;
 }
 
-/** RefuseInvitationResponse has the invitation as it stands. */
+/** RefuseInvitationResponse has the invitation in its current state. */
 export interface RefuseInvitationResponse {
   invitation?: Invitation;
 }
 
 /** SendGroupRequest says who calls whom. */
 export interface SendGroupRequest {
-  /** On whose behalf. */
+  /** The user on whose behalf the call is made. */
   caller?: string;
-  /** 1 to 64 bytes of the characters of a user id, one for each call: the same key again is the same call. */
+  /** 1 to 64 bytes of the characters of a user id, unique for each call. Repeating a key returns the same call. */
   key?: string;
   /** 1 to 1,000 users. */
   callees?: string[];
@@ -254,13 +263,13 @@ export interface SendGroupRequest {
   content?: string;
   /** At most 64 bytes. */
   channelId?: string;
-  /** Of each invitation. Absent: the deployment's. */
+  /** The timers of each invitation. If absent, the node's settings apply. */
   timers?: Timers;
-  /** Everybody may join: each callee's invitation ends for itself. */
+  /** Makes the call a conference: every callee may accept, and each invitation has its own outcome. */
   open?: boolean;
 }
 
-/** SendGroupResponse has the call as it stands. */
+/** SendGroupResponse has the call in its current state. */
 export interface SendGroupResponse {
   group?: Group;
   /** Only in the answer to the request that made the call. */
@@ -270,14 +279,15 @@ export interface SendGroupResponse {
 /** Group is one call to several users. */
 export interface Group {
   caller?: string;
-  /** The key that it was sent with, or what the phone has named it. */
+  /** The key that it was sent with, or the name that the phone gave it. */
   key?: string;
   /**
-   * How the whole call stands: ACCEPTED_BY_REMOTE once a callee has accepted; else, while a callee may still answer,
-   * RECEIVED_BY_REMOTE if one was shown the call, or SENT_TO_REMOTE; and then how it ended with the last of them.
+   * The state of the whole call. It is ACCEPTED_BY_REMOTE once a callee has accepted. Otherwise, while a callee may
+   * still answer, it is RECEIVED_BY_REMOTE if the call rang for any callee, and SENT_TO_REMOTE if not. After that it is
+   * the outcome of the last invitation to end.
    */
   localState?: LocalInvitationState;
-  /** By callee, and for each the newest. */
+  /** The newest invitation of each callee, sorted by callee. */
   invitations?: Invitation[];
 }
 
@@ -295,22 +305,22 @@ export interface GetGroupRequest {
   key?: string;
 }
 
-/** GetGroupResponse has the call as it stands. */
+/** GetGroupResponse has the call in its current state. */
 export interface GetGroupResponse {
   group?: Group;
 }
 
-/** ChangeGroupRequest names a call to several users, and who is to be called, and who no more. */
+/** ChangeGroupRequest names a call to several users, and the callees to add and to remove. */
 export interface ChangeGroupRequest {
   caller?: string;
   key?: string;
-  /** At most 1,000 users. Who is being called is not called again. */
+  /** At most 1,000 users. A user who is already being called is not called again. */
   add?: string[];
-  /** Likewise. Who has answered stays as it is. */
+  /** At most 1,000 users. A user who has answered is not affected. */
   remove?: string[];
 }
 
-/** ChangeGroupResponse has the call as it stands. */
+/** ChangeGroupResponse has the call in its current state. */
 export interface ChangeGroupResponse {
   group?: Group;
   notCalled?: NotCalled[];
@@ -322,7 +332,7 @@ export interface CancelGroupRequest {
   key?: string;
 }
 
-/** CancelGroupResponse has the call as it stands. */
+/** CancelGroupResponse has the call in its current state. */
 export interface CancelGroupResponse {
   group?: Group;
 }
@@ -531,7 +541,7 @@ export interface ExplainResponse {
 /** User is a user's session. */
 export interface User {
   user?: string;
-  /** By name, without the one that sends on behalf of the user. Empty: the user is not logged in. */
+  /** Sorted by name, without the API's device, which sends on behalf of the user. Empty: the user is not logged in. */
   devices?: Device[];
   /** Live invitations. */
   outgoing?: number;
@@ -625,7 +635,7 @@ export interface ListUserOutcomesRequest {
   pageSize?: number;
   /** The nextPageToken of the page before; empty for the first page. */
   pageToken?: string;
-  /** A device of the user: only the calls to the user that it has missed. Empty: all. */
+  /** A device of the user: return only the calls that this device has missed. Empty: all. */
   missedBy?: string;
   /**
    * Only the calls to the user that the user did not accept or decline on any device, and that were not answered by
@@ -658,7 +668,7 @@ export interface EndDeviceRequest {
   device?: string;
 }
 
-/** EndDeviceResponse is empty: it is done. */
+/** EndDeviceResponse is empty. The device is logged out. */
 export type EndDeviceResponse = Record<string, never>;
 
 /** ListHistoryRequest selects records, and a page of them. */
@@ -675,7 +685,7 @@ export interface ListHistoryRequest {
   untilTimeMs?: string;
   /** Only the calls in which the user has this side. */
   side?: Side;
-  /** Only the records with unanswered. With a user, only calls to that user. */
+  /** Only the records in which unanswered is set. With a user, only calls to that user. */
   unanswered?: boolean;
 }
 
@@ -705,7 +715,7 @@ export interface EndedCall {
   /** The time from the accept to the end. */
   talkMs?: number;
   reason?: CallEndReason;
-  /** Who has hung up, has logged out or was lost. Unspecified: the back end has hung up. */
+  /** The side that hung up, logged out or was lost. Unspecified: the back end has hung up. */
   endedBy?: Side;
   /** In milliseconds since 1970. */
   endedTimeMs?: string;
@@ -733,9 +743,9 @@ export interface GetClusterResponse {
 /** Cluster is the cluster as one node sees it. */
 export interface Cluster {
   name?: string;
-  /** Who sees it so. */
+  /** The node whose view this is. */
   node?: string;
-  /** Grows with each change that this node saw; the epochs of two nodes have nothing in common. */
+  /** Grows with each change that this node saw; the epochs of two nodes cannot be compared. */
   epoch?: string;
   /** By name. */
   members?: Member[];
@@ -752,7 +762,7 @@ export interface Member {
   clientAddress?: string;
   gossipAddress?: string;
   build?: string;
-  /** Shards that are its, of 4,096. */
+  /** How many of the 4,096 shards it owns. */
   shards?: number;
 }
 
@@ -766,19 +776,21 @@ export interface GetNodeResponse {
   node?: Node;
 }
 
-/** Node is what a node says of itself. */
+/** Node is the status that a node reports. */
 export interface Node {
   name?: string;
   ready?: boolean;
   /** Why it is not ready. */
   reason?: string;
   sessions?: number;
-  /** Live, by stage: OFFERING, RINGING, ACCEPTING, CONFIRMED, and ENDED for those that linger. */
+  /**
+   * The number of invitations in each stage: OFFERING, RINGING, ACCEPTING, CONFIRMED, and ENDED for those that linger.
+   */
   invitations?: Record<string, number>;
-  /** Shards whose sessions and invitations live there, and those on their way there. */
+  /** The shards that the node serves, and the shards that are moving to it. */
   shardsHeld?: number;
   shardsAwaited?: number;
-  /** Calls in progress whose caller is on this node, and those whose callee is. */
+  /** Calls in progress whose caller is on this node, and calls whose callee is on this node. */
   callers?: number;
   callees?: number;
 }
@@ -788,20 +800,20 @@ export interface DrainNodeRequest {
   node?: string;
 }
 
-/** DrainNodeResponse is empty: it has begun. */
+/** DrainNodeResponse is empty. The drain has started. */
 export type DrainNodeResponse = Record<string, never>;
 
 /** ErrorDetail is in the details of every error. */
 export interface ErrorDetail {
   /** The contract's code, where there is one; else OK. */
   code?: InvitationApiCallError;
-  /** The same request may succeed later. One that sends has the same key then. */
+  /** The same request may succeed later. A retried send must use the same key. */
   retryable?: boolean;
   /** When to try again, if known. */
   retryAfterMs?: number;
   /**
-   * The rule that was applied, where the code does not say all, like "SEND_RATE". docs/codes.md has the list, which
-   * grows.
+   * The rule that was applied, if the code alone does not identify it, such as "SEND_RATE". docs/codes.md has the list,
+   * which grows.
    */
   cause?: string;
 }
@@ -837,7 +849,7 @@ export type LocalInvitationError =
   | "LOCAL_INVITATION_ERROR_EXPIRE"
   | "LOCAL_INVITATION_ERROR_NOT_LOGGED_IN";
 
-/** Reason is the finer cause of an ending, beside state and code. */
+/** Reason is the finer explanation of an outcome, in addition to state and code. */
 export type Reason =
   | "REASON_UNSPECIFIED"
   | "REASON_CALLER_CANCELED"
@@ -854,7 +866,7 @@ export type Reason =
   | "REASON_OUTCOME_FORGOTTEN"
   | "REASON_CALLEE_BUSY";
 
-/** Outcome is the kind of ending. */
+/** Outcome is how an invitation ended. */
 export type Outcome =
   | "OUTCOME_UNSPECIFIED"
   | "OUTCOME_ACCEPTED"
@@ -866,7 +878,7 @@ export type Outcome =
   | "OUTCOME_EXPIRED"
   /** Accepted, but not confirmed in time by the caller's device. */
   | "OUTCOME_UNCONFIRMED"
-  /** Confirmed, but the callee's device stayed away. */
+  /** Confirmed, but the callee's device did not reconnect in time. */
   | "OUTCOME_CALLEE_LOST"
   /** The server no longer knows. */
   | "OUTCOME_FORGOTTEN";
@@ -890,7 +902,7 @@ export type Side =
   | "SIDE_CALLER"
   | "SIDE_CALLEE";
 
-/** PushResult is what became of a push. */
+/** PushResult is the result of a push. */
 export type PushResult =
   | "PUSH_RESULT_UNSPECIFIED"
   /** The provider has accepted it. It may still never reach the device. */
@@ -901,7 +913,7 @@ export type PushResult =
   | "PUSH_RESULT_TOKEN_REJECTED"
   /** The provider rejects the app's settings. */
   | "PUSH_RESULT_MISCONFIGURED"
-  /** The provider was not reached, or asks to wait. The push is repeated while it is of use. */
+  /** The provider was not reached, or asks to wait. The push is retried while it is still useful. */
   | "PUSH_RESULT_RETRY"
   /** The provider has rejected this push only. */
   | "PUSH_RESULT_DROPPED"
@@ -922,12 +934,12 @@ export type CallEndReason =
   /** The device has too many legs. */
   | "CALL_END_REASON_LIMIT_EXCEEDED";
 
-/** Lifecycle is what a member says of itself. */
+/** Lifecycle is the state that a member announces. */
 export type Lifecycle =
   | "LIFECYCLE_UNSPECIFIED"
-  /** It is there, and owns nothing yet. */
+  /** It has joined, and owns no shards yet. */
   | "LIFECYCLE_JOINING"
   /** It owns shards. */
   | "LIFECYCLE_SERVING"
-  /** It gives its shards away, or has. */
+  /** It is handing over its shards, or has done so. */
   | "LIFECYCLE_DRAINING";
