@@ -87,7 +87,7 @@ func TestSavedToken(t *testing.T) {
 		var out bytes.Buffer
 		run(t.Context(), []string{"cluster", "--api", node.URL, "--token", "-"}, strings.NewReader(""), &out, &out)
 		if got != want || want == "" &&
-			(!strings.Contains(out.String(), "want only the token") || strings.Contains(out.String(), "sesame")) {
+			(!strings.Contains(out.String(), "want the token alone") || strings.Contains(out.String(), "sesame")) {
 			t.Errorf("%s in the variable: it brings %q, want %q; %s", text, got, want, out.String())
 		}
 	}
@@ -107,7 +107,7 @@ func TestIDsWithADash(t *testing.T) {
 	for args, want := range map[string]string{
 		"get user --no-such": "there is no flag --no-such", "get -100123": "there is no flag --100123",
 		"get user alice -100123":                   "there is no flag --100123",
-		"send --expire 30 --from a --to b --key c": `--expire "30": want a time with its unit, as 30s`,
+		"send --expire 30 --from a --to b --key c": `--expire "30": want a time with its unit, such as 30s`,
 	} {
 		if status, out, errs := ringctl(strings.Fields(args)...); status != exitUsage || !strings.Contains(errs, want) {
 			t.Errorf("ringctl %s: status %d, %s%s", args, status, out, errs)

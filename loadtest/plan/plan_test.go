@@ -93,7 +93,7 @@ func TestStrict(t *testing.T) {
 		{"version: 1\nusers: -4", "want a whole number"},
 		{"version: 1\nrate: fast", "want a number"},
 		{"version: 1\nrate: .nan", "want a number"},
-		{"version: 1\nrate: 0,5", `line 2: rate: "0,5": want a number with a point, not a comma, as 0.5`},
+		{"version: 1\nrate: 0,5", `line 2: rate: "0,5": want a number with a point, not a comma, such as 0.5`},
 		{"version: 1\nrate: -1", "want a number, 0 or more"},
 		{"version: 1\nduration: -1s", "want a time of 0 or more"},
 		{"version: 1\nmix:\n\taccept: 1", "line 3 begins with a tab: YAML wants blanks"},

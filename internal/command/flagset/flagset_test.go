@@ -214,7 +214,7 @@ func TestAllAtOnce(t *testing.T) {
 		"there is no setting --no-such (see --help)", "--count needs a value",
 		`APP_NUMBER: number "x": want a number, such as 0.5`,
 		"environment variable APP_TEXT names no setting; did you mean APP_A_TEXT?",
-		args[1] + `:1: time "5": want a time with its unit, as 5s`, args[1] + ":2: a-text is too short", "word is odd",
+		args[1] + `:1: time "5": want a time with its unit, such as 5s`, args[1] + ":2: a-text is too short", "word is odd",
 	}
 	if !slices.Equal(lines, want) {
 		t.Errorf("%s\nwant\n%s", err, strings.Join(want, "\n"))

@@ -60,7 +60,7 @@ func TestWrongSettings(t *testing.T) {
 		{"--client-tls-cert-file no-such-file --client-tls-key-file no-such-file", "no-such-file"},
 		{"--client-tls-min-version 1.1", "want 1.2 or 1.3"},
 		{"--trusted-proxies nonsense", "10.0.0.0/8"},
-		{"--trusted-proxies 0.0.0.0/0", "everybody"},
+		{"--trusted-proxies 0.0.0.0/0", "every address"},
 		{"--trusted-proxies 10.0.0.0/8 --proxy-header X-Real-IP", "X-Forwarded-For or Forwarded"},
 		{"--proxy-header Forwarded", "trusted-proxies"},
 		{"--origins app.example.com", "want https://app.example.com"},
@@ -108,7 +108,7 @@ func TestAllMistakesAtOnce(t *testing.T) {
 		"--webhook-events", "sent")
 	for _, want := range []string{
 		"node: 9 mistakes in the settings:\n",
-		"\n" + path + `:2: expire "30": want a time with its unit, as 30s` + "\n",
+		"\n" + path + `:2: expire "30": want a time with its unit, such as 30s` + "\n",
 		"\n" + path + ":3: max-devices is -1: want 1 or more\n",
 		"\n" + path + ":4: origins: ",
 		"\nRINGFLEET_SEND_RATE: send-rate \"0,5\": want a number with a point",
