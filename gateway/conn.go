@@ -102,7 +102,7 @@ func (c *conn) deliver(down invitation.Down) {
 	c.send(f)
 }
 
-// welcome measures the login at the first Welcome.
+// welcome records how long the login took. Only the connection's first Welcome counts.
 func (c *conn) welcome() {
 	c.mu.Lock()
 	first := !c.welcomed

@@ -110,7 +110,8 @@ func failAccept(r *facts.Recipient) {
 	r.HomeReason = invitation.AcceptNotConfirmed
 }
 
-// receive handles a message from the invitation, or from an earlier copy of it.
+// receive handles a message from the invitation actor. The sender may be an outdated actor on a node that the caller
+// has since left.
 func (c *incoming) receive(s *Step, m *facts.Message) {
 	f, own, sync := &c.facts, c.recipient(), m.Sync
 	if sync.Facts.Confirmed == own.Name && sync.Facts.Recipient(own.Name).End == invitation.RemoteAccepted {
@@ -185,8 +186,8 @@ func (c *incoming) completeFacts(now Time) {
 	limitDeadline(&f.Deadlines[invitation.Accepting], r.Reply == invitation.Accept, now.Add(t.AcceptWindow))
 }
 
-// closeIfOver notes when the invitation has ended for the device, and closes the copy when it is settled or has
-// lingered.
+// closeIfOver records the time at which the invitation ended for the device. It closes c once the invitation is settled
+// or the linger is over.
 func (c *incoming) closeIfOver(s *Step) {
 	if c.endedAt == 0 && c.hasEnded() {
 		c.endedAt = s.Now

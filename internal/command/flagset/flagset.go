@@ -78,8 +78,9 @@ func (r *Result) Origin(name string) Origin { return r.origins[name] }
 // ErrVersion is the error of [Parse] if the arguments ask for the version.
 var ErrVersion = errors.New("the version is asked for")
 
-// Parse sets the flags. Its only errors are flag.ErrHelp and [ErrVersion]. [Result.Err] has the mistakes, so that the
-// caller can add its own. f.Args has the remaining arguments, as with f.Parse.
+// Parse sets the flags. It returns only the errors flag.ErrHelp and [ErrVersion]. Invalid input is reported later by
+// [Result.Err], together with any errors that the caller passes to that method. f.Args has the remaining arguments, as
+// with f.Parse.
 func Parse(f *flag.FlagSet, args []string, s Sources) (*Result, error) {
 	r := &Result{
 		flags: f, synonyms: s.Synonyms, origins: map[string]Origin{}, invalid: map[string]bool{}, unquote: s.Prefix != "",
