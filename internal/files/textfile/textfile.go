@@ -185,7 +185,7 @@ func valueOf(name string, parse func(string) (string, error)) (string, error) {
 
 // The errors of [Token] and [CheckBearer].
 var (
-	ErrTokenJSON  = errors.New("this is JSON, not a token: want only the token, such as the value of access_token")
+	ErrTokenJSON  = errors.New("this is JSON, not a token: want the token alone, such as the value of access_token")
 	ErrTokenLines = errors.New("there is more than one line: want the token alone, in one line")
 	ErrTokenWords = errors.New("there is more than one word: want the token alone, without name and scopes")
 )
