@@ -33,7 +33,7 @@ func unlimited(b *testing.B, config ringfleet.Config) *ringfleet.Node {
 	config.Session.SendRate, config.Session.SendBurst = 1e9, 1e9
 	node := testnode.StartWithoutCleanup(b, config)
 	b.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute) // for millions of actors
 		defer cancel()
 		if err := node.Shutdown(ctx); err != nil {
 			b.Error(err)
