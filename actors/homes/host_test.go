@@ -180,16 +180,18 @@ func TestSuspended(t *testing.T) {
 func TestLoginDuringAStandstill(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {
 		n := w.nodes[0]
-		n.system.Hold() // the login waits in the mailbox of its new home
 		var ended []error
-		link, err := n.Dial(t.Context(), invitation.Login{User: "bob", Device: "b"}, hears(func(err error) {
-			ended = append(ended, err)
-		}))
-		if err != nil {
-			t.Fatal(err)
-		}
-		n.host.resumedAt.Store(int64(n.host.Now().Add(time.Second)))
-		n.system.Release()
+		var link client.Link
+		n.system.DeliverAndRun(func() { // meanwhile the login waits in the mailbox of its new home
+			var err error
+			link, err = n.Dial(t.Context(), invitation.Login{User: "bob", Device: "b"}, hears(func(err error) {
+				ended = append(ended, err)
+			}))
+			if err != nil {
+				t.Fatal(err)
+			}
+			n.host.resumedAt.Store(int64(n.host.Now().Add(time.Second)))
+		})
 		synctest.Wait()
 		if homes, _ := n.host.Live(); homes != 0 || len(ended) != 1 || !errors.Is(ended[0], invitation.EndInternal) {
 			t.Errorf("the connection ended as %v, and there are %d homes", ended, homes)
