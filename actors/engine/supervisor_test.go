@@ -51,13 +51,13 @@ func TestSupervisor(t *testing.T) {
 						onPanic: func(c *Context, _ any, _ []byte, _ any) { test.onPanic(c) },
 					}
 				}})
-				sys.Hold() // all messages wait in the first actor's mailbox
-				tell(t, dir, 1, "first")
-				for range test.panics {
-					tell(t, dir, 1, "private")
-				}
-				tell(t, dir, 1, "last")
-				sys.Release()
+				sys.DeliverAndRun(func() { // meanwhile all messages wait in the first actor's mailbox
+					tell(t, dir, 1, "first")
+					for range test.panics {
+						tell(t, dir, 1, "private")
+					}
+					tell(t, dir, 1, "last")
+				})
 				synctest.Wait()
 
 				if len(got) != 2 || len(decisions) != test.panics {
