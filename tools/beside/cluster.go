@@ -80,7 +80,7 @@ func freePlaces(nodes int) ([]place, error) {
 			if err != nil {
 				return nil, err
 			}
-			defer l.Close() //nolint:errcheck,gocritic // open until all are chosen
+			defer l.Close() //nolint:gocritic // it stays open until all addresses are chosen
 			*address = l.Addr().String()
 		}
 	}

@@ -23,7 +23,8 @@ func resultOf(times []time.Duration, took, cpu time.Duration) result {
 }
 
 func (r result) String() string {
-	return fmt.Sprintf("%5.0f µs of CPU, %6.0f calls/s, median %6.2f ms, p99 %6.2f ms", r.cpu, r.perSecond, r.median, r.p99)
+	return fmt.Sprintf("%5.0f µs of CPU, %6.0f calls/s, median %6.2f ms, p99 %6.2f ms",
+		r.cpu, r.perSecond, r.median, r.p99)
 }
 
 // printTable prints the median of each figure. A ratio compares each run with the same run of the first row that has
