@@ -7,7 +7,7 @@ before:
     - scripts/pack-sdks .cache/sdks
 
 builds:
-  # The flags are those of the Dockerfile. The commands read their version from Go's build information.
+  # The Dockerfile uses the same flags. The commands read their version from Go's build information.
   - &command
     id: ringfleet
     main: ./cmd/ringfleet

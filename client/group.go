@@ -146,7 +146,8 @@ func (g *GroupInvitation) Accepted() *LocalInvitation {
 
 // Send calls all callees, and returns when the node has answered for each. If some callees could not be called, the
 // error joins a [CalleeError] for each of them. The other callees still ring, so use Cancel to withdraw the call. The
-// errors are those of [LocalInvitation.Send]. A group without a callee other than the caller is an INVALID_ARGUMENT.
+// errors are the same as for [LocalInvitation.Send]. A group without a callee other than the caller is an
+// INVALID_ARGUMENT.
 //
 // The node counts the group as one send towards the rate limit, and as one live invitation for each callee.
 func (g *GroupInvitation) Send(ctx context.Context) error {

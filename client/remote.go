@@ -67,7 +67,7 @@ func (r *RemoteInvitation) Accept(ctx context.Context, response string) error {
 // RemoteInvitationRefused event follows or was already delivered.
 //
 // A refusal never fails because of its response: invalid UTF-8 and U+0000 are replaced by U+FFFD, and the text is
-// truncated to [invitation.MaxResponse] bytes at a character boundary. The other errors are those of Accept.
+// truncated to [invitation.MaxResponse] bytes at a character boundary. The other errors are the same as for Accept.
 func (r *RemoteInvitation) Refuse(ctx context.Context, response string) error {
 	return r.reply(ctx, invitation.Refuse, repairResponse(response))
 }

@@ -32,7 +32,7 @@ import (
 )
 
 // everything returns a configuration in which every field is set, except for fields that exclude each other. The values
-// matter little. What matters is that the configuration compiles, passes Check and serves calls.
+// matter little. The configuration only has to compile, pass Check and serve calls.
 func everything(
 	t *testing.T, name string, peers *link.Network, gossip *membership.Network, ended *atomic.Int64,
 ) ringfleet.Config {

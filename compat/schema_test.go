@@ -8,7 +8,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 )
 
-// TestSchemas compares the .proto files of clients, peers and the API with those of the promised commit. Buf's rules of
+// TestSchemas compares the .proto files of clients, peers and the API with the files of the promised commit. Buf's
+// rules of
 // the category PACKAGE protect the binary encoding, the JSON encoding, the procedures, and code that was generated in
 // any language.
 func TestSchemas(t *testing.T) {

@@ -13,7 +13,7 @@
 // moves between two members that stay.
 //
 // Spread: with n members of m = 4096/n shards on average, every member owns between m - 4.5√m and m + 4.5√m shards.
-// This is tested for 1 to 100 members with names like those of pods. That is the spread of a random assignment: ±12 %
+// This is tested for 1 to 100 members with pod names. That is the spread of a random assignment: ±12 %
 // for 3 members and ±70 % for 100. Evening it out further would move shards between members that stay.
 //
 // Names, not addresses: a restarted pod keeps its name, and so its shards, but gets a new address.

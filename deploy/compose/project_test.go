@@ -83,7 +83,8 @@ func (p *project) start() {
 	}
 }
 
-// startPostgres creates the database and requires the password, as the image does. It returns the server's address.
+// startPostgres creates the database and requires the password, like the PostgreSQL image. It returns the server's
+// address.
 func (p *project) startPostgres() string {
 	p.t.Setenv("TEST_POSTGRES", "1")
 	server := testdb.StartPostgres(p.t)

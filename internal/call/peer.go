@@ -19,7 +19,7 @@ type peer struct {
 
 	answered bool
 	end      *invitation.CallEnd // nil: the leg goes on
-	done     bool                // its device no longer needs to be told of this side's end
+	done     bool                // its device no longer has to learn of this side's end
 	emitted  bool                // see Sync.Emitted
 
 	// The other side can be missing in three ways. Each field is the time when that began, or 0 if it does not apply.

@@ -87,7 +87,7 @@ type callee struct {
 	unconfirmed bool
 	offline     bool // no device of the callee is connected
 	counted     bool // the callee was offline once, so the invitation counts toward the callee's limit
-	released    bool // the directory was told the outcome, and no longer counts the invitation
+	released    bool // the directory has the outcome, and no longer counts the invitation
 	full        bool // the callee has as many incoming invitations as a user may have
 }
 

@@ -121,7 +121,7 @@ func TestOthersInvitation(t *testing.T) {
 }
 
 // TestInventedResume: a resuming login has reports on invitations that do not exist, or that belong to other users.
-// Nobody else is told of them, and none is created.
+// Nobody else learns of them, and none is created.
 func TestInventedResume(t *testing.T) {
 	w := secured(t, shortGrace)
 	alice, bob := w.online("alice", "d"), w.online("bob", "d")

@@ -22,7 +22,7 @@
 // # Differences from a real network
 //
 // A cut is silent: datagrams vanish, streams stall, connections stay open, and the close of a connection is not
-// forwarded either. When the cut ends, streams continue where they stopped, as they would with TCP retransmission, if
+// forwarded either. When the cut ends, streams continue where they stopped (TCP would retransmit) if
 // both ends still have the connection. Unlike a real network, the proxy accepts a new connection during a cut, but
 // nothing comes back on it. If the dialer gives up during the cut, the other end is not notified. [Rule].Reset is the
 // other way to break connections.

@@ -114,7 +114,7 @@ func TestSendThatWaitedInASuspendedNode(t *testing.T) {
 }
 
 // TestCancelWhileOneDeviceIsGone: the first answer to alice's offer is that one of bob's phones is gone. She cancels
-// before the answer from his other phone arrives. That phone stops ringing, and is told why.
+// before the answer from his other phone arrives. That phone stops ringing, and learns why.
 func TestCancelWhileOneDeviceIsGone(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)

@@ -43,7 +43,7 @@ func TestNewsOfLoginIsLost(t *testing.T) {
 	}
 }
 
-// TestAcceptedIsLost: bob's phone disconnects while it rings, so alice's invitation is told that he is offline. He
+// TestAcceptedIsLost: bob's phone disconnects while it rings, so alice's invitation learns that he is offline. He
 // reconnects to the same node and accepts, but the messages about both are lost. Alice still learns of the accept soon.
 func TestAcceptedIsLost(t *testing.T) {
 	for seed := range uint64(50) {
@@ -265,7 +265,7 @@ func TestBothMoveAtAccept(t *testing.T) {
 
 // TestWelcomeIsLost: while the call rings, alice's phone changes networks, to the node that has her part of the
 // directory. That node is lost before the phone has received the epoch of its connection, so the next connection gets
-// the same epoch. Bob accepts, and both are told so.
+// the same epoch. Bob accepts, and both sides learn that.
 func TestWelcomeIsLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 4, Mutant{}, nil)

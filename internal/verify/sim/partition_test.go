@@ -81,7 +81,7 @@ func TestMoveInAPartition(t *testing.T) {
 }
 
 // TestAnsweredInAPartition: two devices of bob ring, one on each half of the nodes, and he answers on the half that
-// reaches alice. The other device is told when the halves reach each other again. A third device, which was away, is
+// reaches alice. The other device learns it when the halves reach each other again. A third device, which was away, is
 // shown nothing.
 func TestAnsweredInAPartition(t *testing.T) {
 	for seed := range uint64(50) {

@@ -345,7 +345,7 @@ func TestColdStart(t *testing.T) {
 }
 
 // TestCanceledAndLost: alice cancels just as bob accepts, and all nodes are lost before he learns of the cancel. Her
-// phone has nothing more to report, so he is told that she is gone. That outcome is allowed.
+// phone has nothing more to report, so he learns that she is gone. That outcome is allowed.
 func TestCanceledAndLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -447,7 +447,7 @@ func TestRefusedAndLost(t *testing.T) {
 }
 
 // TestCalleeGoneForGood: all nodes are lost while alice confirms bob's accept, and bob's phone is lost, too. His other
-// device is connected, but knows nothing of the accept. Alice is told how it ended.
+// device is connected, but knows nothing of the accept. Alice learns how it ended.
 func TestCalleeGoneForGood(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -563,7 +563,7 @@ func TestToldOneSide(t *testing.T) {
 }
 
 // TestAcceptAfterTheEnd: bob accepts just as alice cancels, and loses his connection before the node has answered his
-// accept. When he is back nobody knows of the call any more. He is told that he was late, not that the call does not
+// accept. When he is back, the nodes have forgotten the call. He learns that he was late, not that the call does not
 // exist.
 func TestAcceptAfterTheEnd(t *testing.T) {
 	for seed := range uint64(200) {

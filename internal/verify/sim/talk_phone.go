@@ -28,7 +28,7 @@ type talker struct {
 	welcomes  bool // it is handling a Welcome
 }
 
-// part is one app's leg in a call, with a record of what its user did and was told.
+// part is one app's leg in a call, with a record of the user's actions and the events that the user saw.
 type part struct {
 	*side.Leg
 

@@ -7,7 +7,7 @@ import type { WebhookEvent } from "./server-events.js";
 /** The body of a request as it was received. The signature does not match JSON that was parsed and encoded again. */
 export type RawBody = string | Uint8Array | ArrayBuffer;
 
-/** The headers of a request: those of fetch, or an object as in Node.js. */
+/** The headers of a request: fetch's `Headers`, or the plain object that Node.js uses. */
 export type RequestHeaders = { get(name: string): string | null } | Record<string, string | string[] | undefined>;
 
 /** The largest difference between the time of a request and this machine's clock. It limits replays. */

@@ -18,7 +18,7 @@ public final class AgoraRtmKit: NSObject, @unchecked Sendable {
     private let tokens = Tokens()
     private let weakDelegate = Weak()
     private let messageReader = Locked<Task<Void, Never>?>(nil)
-    /// The state that the delegate was told last. It is used on the main queue.
+    /// The last state that the delegate has received. Only the main queue uses it.
     private var state = AgoraRtmConnectionState.disconnected
 
     /// - Parameter appId: The address of a node, such as `wss://ring.example.com`. With an app id of Agora the result
@@ -28,7 +28,7 @@ public final class AgoraRtmKit: NSObject, @unchecked Sendable {
         self.init(configuration: Client.Configuration(urls: [url]), delegate: delegate)
     }
 
-    /// Takes several addresses, a device id or a transport. The user and the token are those of `login`.
+    /// Takes several addresses, a device id or a transport. `login` supplies the user and the token.
     public init?(configuration: Client.Configuration, delegate: (any AgoraRtmDelegate)?) {
         let kit = Weak()
         let tell: @Sendable (@escaping (any AgoraRtmDelegate, AgoraRtmKit) -> Void) -> Void = { event in

@@ -43,7 +43,7 @@ public final class AgoraRtmLocalInvitation: NSObject, @unchecked Sendable {
 
     public var response: String? { fields.withLock { $0.response } }
 
-    /// The state changes right before the delegate is told.
+    /// The state changes right before the delegate is called.
     public var state: AgoraRtmLocalInvitationState { fields.withLock { $0.state } }
 }
 
@@ -71,6 +71,6 @@ public final class AgoraRtmRemoteInvitation: NSObject, @unchecked Sendable {
         set { fields.withLock { $0.response = newValue } }
     }
 
-    /// The state changes with `accept`, and right before the delegate is told of the end.
+    /// The state changes with `accept`, and right before the delegate gets the outcome.
     public var state: AgoraRtmRemoteInvitationState { fields.withLock { $0.state } }
 }

@@ -13,7 +13,7 @@ final class SystemCall {
   /// Whether the user has answered on the system's screen.
   final bool answered;
 
-  /// When the system should stop ringing if the app is not running any more; null if that is unknown.
+  /// The time at which the system should stop ringing if the app has exited. Null if the time is unknown.
   final Duration? ringTime;
 }
 

@@ -132,7 +132,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         status[keyPath: property]
     }
 
-    /// The current status and each later one. The stream finishes after the end.
+    /// Yields the current status, and then each change. The stream finishes after the end.
     public var updates: AsyncStream<Status> {
         core.read { record.updates.stream(startingWith: [record.status], isOver: record.status.end != nil) }
     }

@@ -32,7 +32,7 @@ extension Client {
 }
 
 extension Invitation {
-    /// Calls the observer with the current status, and with each later one.
+    /// Calls the observer with the current status, and again after each change.
     package func observe(_ observer: @escaping @Sendable (Status) -> Void) {
         core.run {
             core.scheduler.afterUnlock { [status = record.status] in observer(status) }

@@ -52,7 +52,7 @@ public final class Client: Sendable {
         try self.init(configuration, tokens: tokens)
     }
 
-    /// The arguments are those of ``Configuration``.
+    /// ``Configuration`` describes the arguments.
     public convenience init(url: URL, user: String? = nil, device: String? = nil, token: TokenProvider? = nil) throws {
         var configuration = Configuration(urls: [url])
         configuration.user = user
@@ -107,7 +107,8 @@ public final class Client: Sendable {
     /// The calls that have not ended, the oldest first.
     public var calls: [Call] { core.read { core.phone.calls.map { Call(core, $0) } } }
 
-    /// The calls that ring now, and each later one. While nobody reads this stream or ``incomingInvitations``, calls
+    /// Yields the calls that ring now, and then each new call. While nobody reads this stream or
+    /// ``incomingInvitations``, calls
     /// wait for a reader, and callers are not told that it rings.
     public var incomingCalls: AsyncStream<Call> {
         core.run {
@@ -178,7 +179,7 @@ public final class Client: Sendable {
         core.run { core.arrivals.invitations.stream(startingWith: core.arrivals.ringing.map { Invitation(core, $0) }) }
     }
 
-    /// Invites a user. The arguments and the errors are those of a call.
+    /// Invites a user. The arguments and the errors are the same as for a call.
     public func invite(
         _ callee: String, content: String = "", channelID: String = "", expire: Duration? = nil,
         noResponse: Duration? = nil

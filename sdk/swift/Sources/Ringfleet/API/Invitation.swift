@@ -55,7 +55,7 @@ public struct Invitation: Identifiable, Hashable, @unchecked Sendable {
         status[keyPath: property]
     }
 
-    /// The current status and each later one. The stream finishes after the outcome.
+    /// Yields the current status, and then each change. The stream finishes after the outcome.
     public var updates: AsyncStream<Status> {
         core.read { record.updates.stream(startingWith: [record.status], isOver: record.outcome != nil) }
     }

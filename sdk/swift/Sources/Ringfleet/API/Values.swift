@@ -44,7 +44,7 @@ public struct Crossing: Sendable, Hashable {
 /// The user's do-not-disturb, while it is on.
 public struct DoNotDisturb: Sendable, Hashable {
     public let remaining: Duration
-    /// What callers are told.
+    /// The text that callers receive.
     public let response: String
 }
 

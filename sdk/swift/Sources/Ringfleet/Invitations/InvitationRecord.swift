@@ -15,7 +15,7 @@ final class InvitationRecord {
     var isSuperseded = false
     /// Only a push has announced the invitation. The node may not know it, so nothing is sent about it.
     var isExpected = false
-    /// The app has been told that it rings, or would have been if it had listened.
+    /// The client has announced the ringing, even if the app was not listening.
     var isAnnounced = false
     /// The device has slept, and the node has not been heard from since.
     var hasSlept = false

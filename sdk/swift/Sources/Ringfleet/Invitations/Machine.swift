@@ -63,7 +63,7 @@ extension Update {
 struct Machine: Equatable {
     /// What the client must do after a step.
     struct Output {
-        /// The app must be told of the new state.
+        /// The client must notify the app of the new state.
         var isEvent = false
         /// A report that is sent once. If it is lost, the node repeats its view.
         var report: Report?

@@ -8,7 +8,7 @@ protocol SessionPart: AnyObject {
 
     /// Adds its state to a Login.
     func prepare(_ login: inout Login)
-    /// A new connection has its Welcome. What was sent on the last connection may be lost.
+    /// A new connection has its Welcome. Frames that were sent on the previous connection may be lost.
     func welcomed(_ welcome: Welcome)
     func receive(_ frame: ServerFrame)
     /// Does what is due, and names its next deadlines to the scheduler.

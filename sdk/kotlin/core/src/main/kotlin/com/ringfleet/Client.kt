@@ -172,7 +172,7 @@ public class Client(
         phone.call(callees.toSet() - session.user) { sendAll(callees, terms, open = false).members }.call
     }
 
-    /** Invites a user. The arguments are those of [call]. */
+    /** Invites a user. It takes the same arguments as [call]. */
     @JvmOverloads
     public fun invite(
         callee: String,

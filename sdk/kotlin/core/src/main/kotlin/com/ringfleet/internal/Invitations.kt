@@ -8,7 +8,7 @@ import com.ringfleet.Push
  */
 internal class Invitations(private val session: Session) {
     interface Listener {
-        /** Whether the app would be told of an offer. If not, offers wait for [showWaitingOffers]. */
+        /** Whether the app listens for offers. If not, offers wait for [showWaitingOffers]. */
         val isListening: Boolean
 
         /** The app's view of an invitation has changed, or the invitation is new. */

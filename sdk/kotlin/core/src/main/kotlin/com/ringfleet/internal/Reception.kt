@@ -5,7 +5,7 @@ import com.ringfleet.IncomingInvitation
 import com.ringfleet.Invitation
 import com.ringfleet.TurnedAway
 
-/** Decides when the app is told of an incoming invitation, and keeps the list of invitations that it sees. */
+/** Decides when to announce an incoming invitation, and keeps the list of invitations that the app sees. */
 internal class Reception(private val session: Session, private val phone: Phone, private val crossing: Crossing) :
     Invitations.Listener {
     private val loop = session.loop

@@ -27,7 +27,7 @@ internal class Terms(val content: String, val channelId: String, val expireMs: L
     )
 }
 
-/** All that a client knows about one invitation: its [Machine], its times, and what the app has been told. */
+/** All that a client knows about one invitation: its [Machine], its times, and what the app has seen of it. */
 internal class Record(
     val session: Session,
     val machine: Machine,

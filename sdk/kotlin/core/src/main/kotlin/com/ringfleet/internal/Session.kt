@@ -72,7 +72,7 @@ internal class Session(
     private var inBackground = false
 
     /**
-     * The length of a suspected sleep that the parts have not been told of. If there is a connection, a probe is
+     * The length of a suspected sleep that the parts do not know about yet. If there is a connection, a probe is
      * checking whether it has survived.
      */
     private var sleptMs = 0L
