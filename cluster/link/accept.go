@@ -206,7 +206,7 @@ func (s *Stream) readFrames(conn net.Conn, reader *frameReader, in *inbound) err
 		}
 		switch t {
 		case frameEnvelope:
-			batch.firstType, batch.first = t, body
+			batch.first = body
 			if s.config.Scheduler != nil {
 				s.config.Scheduler.DeliverAndRun(deliver)
 			} else {
@@ -231,15 +231,14 @@ func (s *Stream) readFrames(conn net.Conn, reader *frameReader, in *inbound) err
 
 // inboundBatch delivers the envelopes that arrive together from a peer.
 type inboundBatch struct {
-	stream    *Stream
-	conn      net.Conn
-	reader    *frameReader
-	from      string
-	ages      ageMeter
-	ponged    ticks     // when the last pong was sent
-	firstType frameType // an envelope or a stamp
-	first     []byte
-	err       error
+	stream *Stream
+	conn   net.Conn
+	reader *frameReader
+	from   string
+	ages   ageMeter
+	ponged ticks  // when the last pong was sent
+	first  []byte // the envelope that begins the batch
+	err    error
 }
 
 // pong answers a ping.
@@ -256,7 +255,7 @@ func (a *inboundBatch) pong(now ticks) error {
 
 // deliver handles the first frame, and the envelopes and stamps that have arrived completely after it.
 func (a *inboundBatch) deliver() {
-	t, body := a.firstType, a.first
+	t, body := frameEnvelope, a.first
 	for a.err == nil {
 		if now := a.stream.now(); t == frameStamp {
 			a.err = a.ages.read(now, body)
