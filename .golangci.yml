@@ -10,8 +10,8 @@ run:
 linters:
   default: none
   enable:
-    # Wrong code. (Not nilerr: our call errors and connection ends are errors of which a function may well
-    # report that there was one, and return nil.)
+    # Linters that find bugs. nilerr is left out, because a function may report a call error or a disconnect to the
+    # client and then correctly return nil.
     - errcheck # an error that is dropped
     - govet
     - staticcheck
@@ -39,8 +39,8 @@ linters:
   settings:
     errcheck:
       exclude-functions:
-        # A connection that is given up has nothing left to tell; a deadline that could not be set on one that
-        # is closed shows at the next read or write.
+        # An error from closing an abandoned connection is of no use. Setting a deadline fails if the connection is
+        # closed, and the next read or write reports that.
         - (net.Conn).Close
         - (net.Conn).SetDeadline
         - (net.Conn).SetReadDeadline
@@ -57,11 +57,11 @@ linters:
     govet:
       enable-all: true
       disable:
-        # The order of fields tells a reader what belongs together. Where bytes count (what exists once per
-        # invitation or connection) a test asserts the size.
+        # The order of fields tells a reader what belongs together. Tests assert the size of the structs that exist once
+        # per invitation or connection.
         - fieldalignment
-        # `if err := …` inside a function that has an err is ordinary; the shadowing that hurts, an outer
-        # variable left unset, shows as ineffassign or unused.
+        # `if err := …` inside a function that has an err is ordinary. Shadowing is harmful if it leaves the outer
+        # variable unset, and ineffassign or unused reports that.
         - shadow
 
     errorlint:
@@ -70,9 +70,9 @@ linters:
       comparison: true
 
     exhaustive:
-      # A default that was written down is a decision about the members it stands for.
+      # An explicit default case covers the remaining members on purpose.
       default-signifies-exhaustive: true
-      # Enumerations of others may grow with a version; ours grow with a decision.
+      # Enumerations of other modules are ignored, because any upgrade may add members to them.
       ignore-types: ^(github\.com/gobwas/ws\.|reflect\.|go/|google\.golang\.org/)
 
     gochecksumtype:
@@ -97,7 +97,7 @@ linters:
       checks:
         - all
         - -QF* # other ways to write the same: advice for an editor, not faults
-        - -ST1000 # comments are revive's
+        - -ST1000 # revive checks the comments
         - -ST1020
         - -ST1021
         - -ST1022
@@ -135,8 +135,8 @@ linters:
 
     depguard:
       rules:
-        # The pure packages: the same list as in internal/verify/repocheck/arch_test.go, which also prints the reasons and looks through
-        # imports of imports. Here it shows while typing.
+        # The pure packages: the same list as in internal/verify/repocheck/arch_test.go, which also prints the reasons
+        # and checks indirect imports. The copy here lets an editor show a violation at once.
         pure:
           list-mode: strict
           files:
@@ -197,27 +197,27 @@ linters:
     generated: strict # generated code carries the standard header; its generator is tested, not its style
     warn-unused: false # an exclusion by path is unused when the linter runs on one package
     rules:
-      # The rules of the pure packages are for the pure packages: everything else may know the time.
+      # These rules apply only to the pure packages. All other code may read the clock.
       - linters: [forbidigo]
         path-except: ^(invitation|internal/call|cluster/placement|cluster/directory)/
       # Tests of the core may use rand with a seed and print what they found.
       - linters: [forbidigo]
         path: _test\.go$
-      # A test's helper may take a parameter that all of today's callers set alike; a test that forgets the
-      # error of a Close at its end loses nothing.
+      # A test helper may have a parameter for which all callers pass the same value. A test may ignore the error of a
+      # Close during its cleanup.
       - linters: [unparam]
         path: _test\.go$
       - linters: [errcheck]
         path: _test\.go$
         source: "\\.(Close|Shutdown|Stop)\\("
-      # A command that cannot write to its terminal has nobody left to tell.
+      # A command that cannot write to its terminal has nowhere to report that error.
       - linters: [errcheck]
         path: ^(cmd|internal/command/nodecmd|internal/verify/chaostest|loadtest|examples)/
         text: "`fmt\\.Fprint"
-      # A closed connection, body or read-only file has nothing left to tell.
+      # An error from closing a connection, a body or a read-only file is of no use.
       - linters: [errcheck]
         source: "^\\s*defer [^()]*\\.Close\\(\\)"
-      # A test's script answers the members that it is about.
+      # A switch in a test handles only the members that the test is about.
       - linters: [exhaustive]
         path: _test\.go$
       # The answer to an upgrade has no body, and everything else a test opens ends with its server.

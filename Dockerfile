@@ -1,20 +1,20 @@
-# The images of ringfleet. Built with `docker build .`, with the classic builder too.
+# The images of ringfleet. `docker build .` builds them, and the classic builder works too.
 #
 #	docker build -t ringfleet .                                # a node
 #	docker build -t ringfleet-loadtest --target loadtest .     # the load generator
 #
-# Both base images can be replaced; the one that runs needs no shell, no libc and a user with the number 65532:
+# Both base images can be replaced. The runtime image must have the user 65532, but needs no shell and no libc:
 #
 #	docker build --build-arg BUILD_IMAGE=… --build-arg RUN_IMAGE=… .
 #
-# The binary's version is the commit, which Go reads from .git: build from a clone. A tree with changes is stamped
-# as modified, and so would be one that lacks a tracked file: .dockerignore leaves out only what git ignores.
+# The binary's version is the commit, which Go reads from .git, so build from a clone. Go marks the version as modified
+# if a tracked file is changed or missing. For that reason .dockerignore lists only files that git ignores.
 ARG BUILD_IMAGE=golang:1.26-bookworm
 ARG RUN_IMAGE=gcr.io/distroless/static-debian12:nonroot
 
 FROM ${BUILD_IMAGE} AS build
 WORKDIR /src
-# Where modules come from and what checks them; Go's defaults unless given.
+# The module proxy and the checksum database. Go's defaults apply if they are not set.
 ARG GOPROXY
 ARG GOSUMDB
 COPY go.mod go.sum ./
@@ -22,7 +22,7 @@ RUN go mod download
 COPY . .
 ENV CGO_ENABLED=0
 RUN go build -trimpath -buildvcs=true -ldflags "-s -w" -o /out/ ./cmd/ringfleet ./loadtest
-# The name that earlier images had. COPY keeps links only in folders.
+# The link keeps /node working, which was the binary's name in earlier images. COPY preserves links only inside folders.
 RUN mkdir /out/node-image && mv /out/ringfleet /out/node-image/ && ln -s ringfleet /out/node-image/node
 
 FROM ${RUN_IMAGE} AS loadtest
@@ -30,12 +30,13 @@ COPY --from=build /out/loadtest /loadtest
 USER 65532:65532
 ENTRYPOINT ["/loadtest"]
 
-# The last stage is what is built by default.
+# Docker builds the last stage by default.
 FROM ${RUN_IMAGE} AS node
 COPY --from=build /out/node-image/ /
 USER 65532:65532
-# Clients, operator, gossip, peers. A node listens on loopback only until its settings say otherwise.
+# The ports for clients, operators, gossip and peers. A node listens on loopback only until its settings say otherwise.
 EXPOSE 8080/tcp 9090/tcp 7946/tcp 7946/udp 7947/tcp
-# It writes no files but an SQLite store, and ends in order on SIGTERM: leave it more than --shutdown-timeout.
+# A node writes no files except an SQLite store. It shuts down gracefully on SIGTERM, so give it more time to stop than
+# --shutdown-timeout.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/ringfleet"]

@@ -298,7 +298,7 @@ chaos-three: ## Run make chaos with SEED and the two seeds after it, and print a
 	for file in $$dir/*; do sed -n '/^summary:/,$$p' $$file; echo; done; rm -r $$dir; \
 	if [ -n "$$failed" ]; then echo "failed:$$failed"; exit 1; fi
 
-# The faults of `make hold`: the kind, how long it lasts, and within what time after its begin all callers must be
+# The faults of `make hold`: the kind, how long it lasts, and within what time after its start all callers must be
 # answered.
 HOLDS := crash,30s,5s kill,0s,5s pause,20s,15s
 

@@ -9,9 +9,8 @@ import (
 )
 
 // TestSchemas compares the .proto files of clients, peers and the API with the files of the promised commit. Buf's
-// rules of
-// the category PACKAGE protect the binary encoding, the JSON encoding, the procedures, and code that was generated in
-// any language.
+// rules of the category PACKAGE protect the binary encoding, the JSON encoding, the procedures, and code that was
+// generated in any language.
 func TestSchemas(t *testing.T) {
 	before, now := filepath.Join(t.TempDir(), "before.binpb"), filepath.Join(t.TempDir(), "now.binpb")
 	buf := func(args ...string) ([]byte, error) {

@@ -159,7 +159,7 @@ func TestLostOneAfterTheOther(t *testing.T) {
 		for call := range 100 {
 			e := event(call, invitation.EventEnded)
 			if got := fmt.Sprint(kinds[e.ID.String()]); got != "[ended]" {
-				t.Errorf("of call %d was told: %s", call, got)
+				t.Errorf("the events of call %d are: %s", call, got)
 			}
 		}
 		if kept := f.copies(); kept != 0 {

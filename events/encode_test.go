@@ -84,7 +84,7 @@ func TestEncoding(t *testing.T) {
 			(d.DeclineURL != "") != (d.ValidURL != ""), (d.RingingURL != "") != (d.ValidURL != ""),
 			(d.ExpiresAt == nil) != over, d.Reason != e.Reason.String(),
 			d.ExpiresAt != nil && !d.ExpiresAt.Equal(m.Time.Add(e.Remaining)):
-			t.Fatalf("%+v is told as %+v", e, m)
+			t.Fatalf("%+v is encoded as %+v", e, m)
 		}
 	})
 }

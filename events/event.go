@@ -79,7 +79,7 @@ type Data struct {
 	Callees *[]CalleeData `json:"callees,omitempty"`
 }
 
-// CalleeData is the outcome of a call to several users for one of them. The fields are those of [Data].
+// CalleeData is the outcome of a call to several users for one of them. Its fields have the same meaning as in [Data].
 type CalleeData struct {
 	Invitation   string `json:"invitation"`
 	Callee       string `json:"callee"`

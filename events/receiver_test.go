@@ -158,7 +158,7 @@ func (r *receiver) inOrder(n int) {
 	}
 	for id, list := range kinds {
 		if got := strings.Join(list, " "); got != "sent ringing ended" {
-			r.t.Errorf("of %s was told: %s", id, got)
+			r.t.Errorf("the events of %s are: %s", id, got)
 		}
 	}
 }

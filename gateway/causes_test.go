@@ -115,10 +115,10 @@ func TestRefusedTokensSayWhy(t *testing.T) {
 				said := c.checkEnd(invitation.EndUnauthorized).Refusal
 				if said == nil || said.Cause != tt.cause || !strings.Contains(said.Message, tt.says) ||
 					!strings.HasPrefix(said.Message, "UNAUTHORIZED: ") {
-					t.Errorf("%s: the client is told %v, want %s: … %s", tt.name, said, tt.cause, tt.says)
+					t.Errorf("%s: the client receives %v, want %s: … %s", tt.name, said, tt.cause, tt.says)
 				}
 				if tt.logs != "" && said != nil && strings.Contains(said.Message, tt.logs) {
-					t.Errorf("%s: the client is told the node's own settings: %v", tt.name, said)
+					t.Errorf("%s: the client receives the node's own settings: %v", tt.name, said)
 				}
 			}
 			time.Sleep(10 * time.Minute) // each cause is logged once in this time

@@ -14,7 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// recorded collects what an in-process device is told.
+// recorded collects the messages that an in-process device receives.
 type recorded struct {
 	mu    sync.Mutex
 	downs []invitation.Down

@@ -28,7 +28,7 @@ type poller struct {
 	buf        [readSize]byte
 	unfinished []*conn // connections with more input than one turn reads
 
-	probeIn, probeOut int // a pipe: its events queue behind those of the connections
+	probeIn, probeOut int // a pipe: its events queue behind the connections' events
 }
 
 // probeID marks the events of the pipe. No connection has this id.

@@ -51,7 +51,7 @@ func TestShedding(t *testing.T) {
 		t.Errorf("%d sends of 10,000 were refused by a node that is late", n)
 	}
 	if n := w.after(time.Second, time.Millisecond); n > 310 {
-		t.Errorf("%d sends were refused by a node that is not late any more", n)
+		t.Errorf("%d sends were refused by a node that is no longer late", n)
 	}
 	w.after(20*time.Millisecond, time.Hour)
 	if n := w.after(200*time.Millisecond, time.Hour); n < 100 || n > 130 {

@@ -258,13 +258,13 @@ var codes = []sentence{
 	},
 	{section: "§5", says: "the table of outcomes", by: "TestOutcomes TestLiveStages TestForgottenNotice"},
 	{
-		section: "§5", says: "not delivered: a callee who was never shown it is told nothing",
+		section: "§5", says: "not delivered: a callee who was never shown it gets no event",
 		script: "login alice; send alice to bob as c1; advance 30s; login bob; advance 1m",
 		want:   []string{"30s alice ! LocalInvitationFailure c1 1 REMOTE_OFFLINE (CALLEE_OFFLINE)"},
 		never:  []string{"bob !", "bob < notice"},
 	},
 	{
-		section: "§5", says: "not delivered: a callee whose ack was lost is told FAILURE (3)",
+		section: "§5", says: "not delivered: a callee whose ack was lost gets FAILURE (3)",
 		script: "login alice bob; lose bob seen; send alice to bob as c1; advance 30s",
 		want: []string{
 			"30s alice ! LocalInvitationFailure c1 2 REMOTE_NO_RESPONSE (NO_RESPONSE)",

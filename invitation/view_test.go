@@ -110,25 +110,25 @@ func TestOutcomes(t *testing.T) {
 		seen[row.outcome] = true
 		v := &invitation.View{Terms: &invitation.Terms{}, Stage: invitation.Ended, Outcome: row.outcome, Reason: row.reason}
 		if got := localOf(v); got != row.local {
-			t.Errorf("%s %s: the caller is told %v, want %v", row.outcome, row.reason, got, row.local)
+			t.Errorf("%s %s: the caller gets %v, want %v", row.outcome, row.reason, got, row.local)
 		}
 		if row.other == (told{}) || row.outcome == invitation.Canceled {
 			for _, device := range []invitation.Device{"phone", "tablet"} {
 				if got := remoteOf(v, device); got != row.chosen {
-					t.Errorf("%s %s: %s is told %v, want %v", row.outcome, row.reason, device, got, row.chosen)
+					t.Errorf("%s %s: %s gets %v, want %v", row.outcome, row.reason, device, got, row.chosen)
 				}
 			}
 		}
 		if row.other != (told{}) {
 			v.Chosen = "phone"
 			if got := remoteOf(v, "phone"); got != row.chosen {
-				t.Errorf("%s %s: the chosen device is told %v, want %v", row.outcome, row.reason, got, row.chosen)
+				t.Errorf("%s %s: the chosen device gets %v, want %v", row.outcome, row.reason, got, row.chosen)
 			}
 			if got := remoteOf(v, "tablet"); got != row.other {
-				t.Errorf("%s %s: another device is told %v, want %v", row.outcome, row.reason, got, row.other)
+				t.Errorf("%s %s: another device gets %v, want %v", row.outcome, row.reason, got, row.other)
 			}
 			if got := localOf(v); got != row.local {
-				t.Errorf("%s %s: with a chosen device the caller is told %v, want %v", row.outcome, row.reason, got, row.local)
+				t.Errorf("%s %s: with a chosen device the caller gets %v, want %v", row.outcome, row.reason, got, row.local)
 			}
 		}
 	}
@@ -153,7 +153,7 @@ func TestLiveStages(t *testing.T) {
 			v.Chosen = "phone"
 		}
 		if got := [3]told{localOf(v), remoteOf(v, "phone"), remoteOf(v, "tablet")}; got != want {
-			t.Errorf("%s: the caller, the phone and the tablet are told %v, want %v", stage, got, want)
+			t.Errorf("%s: the caller, the phone and the tablet get %v, want %v", stage, got, want)
 		}
 	}
 }
@@ -173,25 +173,25 @@ func TestNotices(t *testing.T) {
 		Confirm: "phone", Remaining: 7 * time.Second,
 	}
 	if got := v.Notice(invitation.Caller, "pad", now); got != want {
-		t.Errorf("the caller is told %+v", got)
+		t.Errorf("the caller gets %+v", got)
 	}
 	want = invitation.Notice{
 		ID: terms.ID, Side: invitation.Callee, Peer: "alice", Content: "text", ChannelID: "room", Response: "yes",
 		Remote: invitation.RemoteAcceptSentToLocal, Remaining: 7 * time.Second,
 	}
 	if got := v.Notice(invitation.Callee, "phone", now); got != want {
-		t.Errorf("the callee's device is told %+v", got)
+		t.Errorf("the callee's device gets %+v", got)
 	}
 	want = invitation.Notice{
 		ID: terms.ID, Side: invitation.Callee, Peer: "alice", Content: "text", ChannelID: "room",
 		Remote: invitation.RemoteCanceled, Reason: invitation.AnsweredElsewhere,
 	}
 	if got := v.Notice(invitation.Callee, "tablet", now); got != want {
-		t.Errorf("the callee's other device is told %+v", got)
+		t.Errorf("the callee's other device gets %+v", got)
 	}
 	v = &invitation.View{Terms: terms, Stage: invitation.Confirmed, Chosen: "phone", Deadline: now.Add(time.Second)}
 	if got := v.Notice(invitation.Caller, "pad", now); got.Confirm != "" || got.Remaining != time.Second {
-		t.Errorf("after the confirm the caller is told %+v", got)
+		t.Errorf("after the confirm the caller gets %+v", got)
 	}
 	v = &invitation.View{Terms: terms, Stage: invitation.Ringing, Deadline: now.Add(-time.Second)}
 	if got := v.Notice(invitation.Callee, "phone", now); got.Remaining != 0 {
@@ -206,10 +206,10 @@ func TestNotices(t *testing.T) {
 		Deadline: now.Add(time.Minute),
 	}
 	if got := v.Notice(invitation.Caller, "pad", now); !got.Verdict || !got.Settled || got.Remaining != 0 {
-		t.Errorf("of the end the caller is told %+v", got)
+		t.Errorf("after the outcome the caller gets %+v", got)
 	}
 	if got := v.Notice(invitation.Callee, "phone", now); got.Verdict || !got.Settled || got.Remaining != 0 {
-		t.Errorf("of the end the callee's device is told %+v", got)
+		t.Errorf("after the outcome the callee's device gets %+v", got)
 	}
 }
 
@@ -220,10 +220,10 @@ func TestForgottenNotice(t *testing.T) {
 		Verdict: true, Settled: true,
 	}
 	if got := invitation.ForgottenNotice(id, invitation.Caller); got != want {
-		t.Errorf("the caller is told %+v", got)
+		t.Errorf("the caller gets %+v", got)
 	}
 	want.Side, want.Local, want.Remote = invitation.Callee, invitation.LocalIdle, invitation.RemoteFailure
 	if got := invitation.ForgottenNotice(id, invitation.Callee); got != want {
-		t.Errorf("the callee is told %+v", got)
+		t.Errorf("the callee gets %+v", got)
 	}
 }

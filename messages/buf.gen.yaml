@@ -6,7 +6,7 @@ plugins:
   - local: ["go", "run", "google.golang.org/protobuf/cmd/protoc-gen-go"]
     out: .
     opt: module=github.com/ringfleet/ringfleet
-  # Only of schemas that have services.
+  # This plugin generates code only for schemas that have services.
   - local: ["go", "run", "connectrpc.com/connect/cmd/protoc-gen-connect-go"]
     out: .
     opt: module=github.com/ringfleet/ringfleet
@@ -18,7 +18,7 @@ plugins:
       - features=size+marshal+unmarshal+pool
       # With this option the decoder of Facts fills the recipients that are in the spare capacity of its slice.
       - pool=github.com/ringfleet/ringfleet/messages/peerpb.Facts
-    # The messages that these contain are included.
+    # Messages that are nested in the listed messages are included.
     types:
       - ringfleet.client.v1.Send
       - ringfleet.client.v1.Accept

@@ -14,7 +14,7 @@ lint:
     - COMMENT_RPC
     - COMMENT_SERVICE
 breaking:
-  # The wire and JSON both: a client in any language may use either encoding, and the JSON mapping
-  # carries field and enum value names.
+  # These rules protect both the binary and the JSON encoding, because a client may use either. JSON depends on the
+  # names of fields and enum values.
   use:
     - WIRE_JSON

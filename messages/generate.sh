@@ -7,9 +7,9 @@
 #     version before, or a back end;
 #  3. generates clientpb, peerpb, apipb, apipb/apipbconnect, internal/wire/clientjson/frames.gen.go, the OpenAPI file
 #     and the types of ringfleet/server, with the plugins of buf.gen.yaml;
-#  4. writes the images anew, with what was added.
+#  4. rewrites the images, so that they include the additions.
 #
-# So the images only grow. Before a first release a break may be wanted: remove the image, then run this.
+# So the images only grow. To make a breaking change before a first release, remove the image and run this script.
 # buf is pinned in tools/go.mod and built once (scripts/tool); the plugins are built from the versions of
 # google.golang.org/protobuf, connectrpc.com/connect and github.com/planetscale/vtprotobuf that go.mod requires. Nothing
 # is fetched at run time but Go modules.

@@ -165,7 +165,7 @@ func measureIdle(b *testing.B, armed bool) {
 }
 
 // parts runs f with bare actors, without a directory: on protoactor's own mailbox and dispatcher, and
-// on those of this package.
+// on this package's mailbox and dispatcher.
 func parts(b *testing.B, f func(b *testing.B, sys *System, configure ...actor.PropsOption)) {
 	b.Run("own=none", func(b *testing.B) { f(b, newSystem(b, Options{})) })
 	b.Run("own=pool", func(b *testing.B) {

@@ -127,7 +127,7 @@ func TestPresence(t *testing.T) {
 		}
 		synctest.Wait()
 		if want := []invitation.Presence{invitation.PresenceOnline, invitation.PresenceOffline}; !slices.Equal(got, want) {
-			t.Errorf("bob is %v when he is told of his login and of his logout", got)
+			t.Errorf("bob is %v when he learns of his login and of his logout", got)
 		}
 	})
 }

@@ -117,7 +117,7 @@ func TestLoginThatHasToWait(t *testing.T) {
 	in.expect("KEYS_UNAVAILABLE")
 }
 
-// TestCallsOfDirectoryUsers: users with ids like those of a company directory call each other.
+// TestCallsOfDirectoryUsers: users whose ids come from a company directory can call each other.
 func TestCallsOfDirectoryUsers(t *testing.T) {
 	key, err := auth.SecretKey(tokenSecret)
 	if err != nil {

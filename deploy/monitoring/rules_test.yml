@@ -58,14 +58,14 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: page}
             exp_annotations:
-              summary: "a node sees 1 serving members, and more nodes run"
+              summary: "a node sees only 1 serving members, although more nodes are running"
               runbook: docs/operations.md#ringfleetclustersplit
       - eval_time: 5m
         alertname: RingfleetViewsDiffer
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: page}
             exp_annotations:
-              summary: "nodes disagree on who serves; the most that one sees is 2"
+              summary: "nodes disagree on which members are serving; the highest count is 2"
               runbook: docs/operations.md#ringfleetviewsdiffer
 
   - name: a rolling restart
@@ -148,7 +148,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: page}
             exp_annotations:
-              summary: "the nodes hold 6144 shards together, and there are 4096"
+              summary: "the nodes hold 6144 shards in total instead of 4096"
               runbook: docs/operations.md#ringfleetshardsmismatch
 
   - name: shards of a node that does not answer Prometheus
@@ -184,7 +184,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: a}
             exp_annotations:
-              summary: "a has connections to 1 members only; messages take detours"
+              summary: "a is connected to only 1 members; messages take detours"
               runbook: docs/operations.md#ringfleetpeerunreachable
 
   - name: a stranger that keeps knocking, and one that did once
@@ -200,7 +200,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: a}
             exp_annotations:
-              summary: "a goes on refusing a node"
+              summary: "a keeps rejecting another node"
               runbook: docs/operations.md#ringfleetstrangers
 
   - name: messages that are dropped
@@ -276,15 +276,15 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: a}
             exp_annotations:
-              summary: "a refuses 5 requests or logins per second"
+              summary: "a rejects 5 requests or logins per second"
               runbook: docs/operations.md#ringfleetoverloaded
           - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: b, result: OVERLOADED}
             exp_annotations:
-              summary: "b refuses 10 requests or logins per second"
+              summary: "b rejects 10 requests or logins per second"
               runbook: docs/operations.md#ringfleetoverloaded
           - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: c}
             exp_annotations:
-              summary: "c refuses 3 requests or logins per second"
+              summary: "c rejects 3 requests or logins per second"
               runbook: docs/operations.md#ringfleetoverloaded
 
   - name: a bound on connections
@@ -300,7 +300,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: a}
             exp_annotations:
-              summary: "a refuses 2 connections per second: a bound is reached"
+              summary: "a is at a limit and rejects 2 connections per second"
               runbook: docs/operations.md#ringfleetconnectionsrefused
 
   - name: a key of tokens that is missing
@@ -316,7 +316,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: page}
             exp_annotations:
-              summary: "50% of the logins bring a token that is not valid"
+              summary: "50% of the logins have an invalid token"
               runbook: docs/operations.md#ringfleetloginsrefused
 
   - name: one client with an old token, at night
@@ -344,7 +344,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: a}
             exp_annotations:
-              summary: "a ends 3 connections per second that do not read"
+              summary: "a disconnects 3 slow readers per second"
               runbook: docs/operations.md#ringfleetslowreaders
 
   - name: accepts that take long
@@ -364,7 +364,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: ticket}
             exp_annotations:
-              summary: "the slowest 5 % of accepts take 4.375s or longer to be agreed upon"
+              summary: "the slowest 5 % of accept handshakes take 4.375s or longer"
               runbook: docs/operations.md#ringfleethandshakeslow
 
   - name: accepts that are quick
@@ -434,7 +434,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: a}
             exp_annotations:
-              summary: "deadlines on a are kept 950ms late or later"
+              summary: "the slowest 1 % of timers on a are at least 950ms late"
               runbook: docs/operations.md#ringfleettimerslate
 
   - name: memory
@@ -454,7 +454,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: a}
             exp_annotations:
-              summary: "a has 1.024GiB resident, more than GOMEMLIMIT"
+              summary: "a uses 1.024GiB of memory, more than GOMEMLIMIT"
               runbook: docs/operations.md#ringfleetmemoryhigh
 
   - name: open files
@@ -474,7 +474,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: a}
             exp_annotations:
-              summary: "a has 95% of the files open that it may"
+              summary: "a uses 95% of its limit of open files"
               runbook: docs/operations.md#ringfleetfileshigh
 
   - name: issuer of tokens
@@ -497,7 +497,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: a}
             exp_annotations:
-              summary: "a has not got the keys of the tokens' issuer for 1h 13m 20s"
+              summary: "a has not fetched the token issuer's keys for 1h 13m 20s"
               runbook: docs/operations.md#ringfleetissueraway
 
   - name: clients' certificate
@@ -516,7 +516,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: a}
             exp_annotations:
-              summary: "the certificate that a shows to clients ends in 13d 22h 0m 0s"
+              summary: "the certificate that a shows to clients expires in 13d 22h 0m 0s"
               runbook: docs/operations.md#ringfleetcertificateends
 
   - name: a receiver of events that is gone
@@ -535,7 +535,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: a, sink: webhook}
             exp_annotations:
-              summary: "a tells webhook nothing any more: the receiver answered 410"
+              summary: "a no longer sends events to webhook, which answered 410"
               runbook: docs/operations.md#ringfleeteventsdisabled
 
   - name: events that are dropped
@@ -595,14 +595,14 @@ tests:
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: a, sink: webhook}
             exp_annotations:
-              summary: "a has 400 events for webhook that it does not get rid of"
+              summary: "a has 400 undelivered events for webhook"
               runbook: docs/operations.md#ringfleeteventswait
       - eval_time: 18m
         alertname: RingfleetEventsWait
         exp_alerts:
           - exp_labels: {job: ringfleet, namespace: n, severity: ticket, instance: b, sink: webhook}
             exp_annotations:
-              summary: "b has 20k events for webhook that it does not get rid of"
+              summary: "b has 20k undelivered events for webhook"
               runbook: docs/operations.md#ringfleeteventswait
 
   - name: the store

@@ -24,7 +24,7 @@ var startLine = regexp.MustCompile(`serves clients on (\S+) and its operator on 
 // ends it as the kubelet would, within the pod's grace period.
 func TestContainer(t *testing.T) {
 	for _, p := range nodes(t) {
-		if p.overlay == loadtest { // its three nodes are those of --nodes, which has tests of its own
+		if p.overlay == loadtest { // it starts its three nodes with --nodes, which has its own tests
 			continue
 		}
 		args := []string{"--client-address=127.0.0.1:0", "--admin-address=127.0.0.1:0"}

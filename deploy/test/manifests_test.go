@@ -123,7 +123,7 @@ func (p pod) testServices(t *testing.T, want map[string][]string, ports map[stri
 		}
 		headless := s.Spec.ClusterIP == corev1.ClusterIPNone && s.Spec.PublishNotReadyAddresses
 		if headless != (s.Name == "ringfleet-admin" || s.Name == "ringfleet-nodes") {
-			t.Errorf("%s: service %s: those of operators and nodes are headless, with pods that are not ready", p.overlay,
+			t.Errorf("%s: service %s: operator and node services must be headless and include unready pods", p.overlay,
 				s.Name)
 		}
 	}

@@ -101,7 +101,7 @@ func TestIngress(t *testing.T) {
 	t.Errorf("the Ingress leads to %v, which is no service", to)
 }
 
-// TestOverlaySettings: settings of an overlay override those of its components.
+// TestOverlaySettings: settings of an overlay override the settings of its components.
 func TestOverlaySettings(t *testing.T) {
 	for _, p := range nodes(t) {
 		if p.overlay != everything {

@@ -24,13 +24,13 @@ import (
 var rolling = flag.String("rolling", "", "restart real nodes under load: short or full (make rolling-test)")
 
 // TestRolling restarts three nodes one after the other under load, as a StatefulSet does. No call may fail, no promise
-// may be broken, and clients must be told before they lose a connection. The entrypoint and the signal come from the
-// Dockerfile. The environment, secrets, probes, grace period and order of steps come from the rendered overlay. Two
-// things differ from Kubernetes: each pod has its own address in 127.0.0.0/8 instead of a network, and the test
-// resolves the names of the services.
+// may be broken, and a node must warn its clients before it closes their connections. The entrypoint and the signal
+// come from the Dockerfile. The environment, secrets, probes, grace period and order of steps come from the rendered
+// overlay. Two things differ from Kubernetes: each pod has its own address in 127.0.0.0/8 instead of a network, and the
+// test resolves the names of the services.
 //
 // The test then repeats the restart with SIGKILL instead of preStop and SIGTERM. Calls survive that too, because their
-// devices restore them, but clients are not told in advance. Finally it kills nodes whose recovery is broken, to show
+// devices restore them, but clients get no warning. Finally it kills nodes whose recovery is broken, to show
 // that the test would notice a failed call.
 func TestRolling(t *testing.T) {
 	if *rolling != "short" && *rolling != "full" {

@@ -41,7 +41,7 @@ func newService(t *testing.T, where func(*running) string) *service {
 	}
 	s.resolve(nil)
 	go s.serve()
-	t.Cleanup(func() { _ = listener.Close() }) // nobody needs it any more
+	t.Cleanup(func() { _ = listener.Close() }) // it is no longer needed
 	return s
 }
 

@@ -4,8 +4,8 @@
 //	go run ./examples/embed           shows a few calls and exits
 //	go run ./examples/embed --serve   goes on serving, until it is interrupted
 //
-// What to look at: [start] configures the node and mounts it on the host's server; [show] makes calls
-// between devices of this process, which pay for no socket, and one over a WebSocket.
+// [start] configures the node and mounts it on the host's server. [show] makes calls between devices of this process,
+// which need no socket, and one call over a WebSocket.
 package main
 
 import (
@@ -57,7 +57,7 @@ func (s sessions) Authenticate(_ context.Context, r auth.Request) (auth.Identity
 	return auth.Identity{}, auth.ErrBadToken
 }
 
-// blocked are the pairs of which the first may not ring the second.
+// blocked holds pairs of users in which the first user may not ring the second.
 var blocked = map[[2]invitation.User]bool{{"mallory", "bob"}: true}
 
 // mayInvite decides who may ring whom. It may ask a database, until ctx is done.
@@ -82,7 +82,7 @@ func start(address string, outcomes chan<- ringfleet.Outcome) (*host, error) {
 		OnOutcome: func(o ringfleet.Outcome) { // called by an actor: it must not block
 			select {
 			case outcomes <- o:
-			default: // a bill that must not be lost needs a queue of its own
+			default: // the outcome is dropped; use a durable queue if you need every outcome, for example for billing
 			}
 		},
 	}
@@ -105,7 +105,7 @@ func start(address string, outcomes chan<- ringfleet.Outcome) (*host, error) {
 	return h, nil
 }
 
-// stop ends the node first, so that devices are told to come back, then the server.
+// stop shuts the node down before the server, so that the node can ask its devices to reconnect.
 func (h *host) stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -137,7 +137,7 @@ func run(ctx context.Context, out io.Writer, address string, serve bool) error {
 
 // show makes three calls to bob.
 func (h *host) show(ctx context.Context, out io.Writer, outcomes <-chan ringfleet.Outcome) error {
-	// A device of this process: the node is the carrier. The program is trusted to say who it is.
+	// A device in this process uses the node as its carrier. The node trusts the user id that the program passes.
 	bob, err := client.Dial(ctx, h.node, client.Options{User: "bob", Device: "desk"})
 	if err != nil {
 		return err

@@ -18,7 +18,7 @@ type helpline struct {
 	report   func(format string, args ...any)
 }
 
-// open logs the helpline in. The other fields are set.
+// open logs the helpline in. All fields except device must be set before.
 func (h *helpline) open(ctx context.Context, carrier client.Carrier, user invitation.User) error {
 	h.device = client.New(carrier, client.Options{User: user, Device: "helpline"})
 	h.device.OnRemoteInvitation(func(call *client.RemoteInvitation) { // callbacks come one at a time
@@ -27,8 +27,8 @@ func (h *helpline) open(ctx context.Context, carrier client.Carrier, user invita
 	return h.device.Login(ctx)
 }
 
-// answer finds an agent for a call, and accepts it once one has accepted. Each agent is asked once: who does not answer
-// is away, until their app says otherwise.
+// answer finds an agent for a call, and accepts the call when an agent has accepted. Each agent is asked once. An agent
+// who does not answer counts as away until the agent's app says otherwise.
 func (h *helpline) answer(ctx context.Context, call *client.RemoteInvitation) {
 	waits, stop := context.WithTimeout(ctx, h.patience)
 	defer stop()
@@ -57,7 +57,7 @@ func (h *helpline) answer(ctx context.Context, call *client.RemoteInvitation) {
 // ask rings an agent, who joins the caller's channel, and reports whether the agent has accepted.
 func (h *helpline) ask(ctx context.Context, agent invitation.User, call *client.RemoteInvitation) bool {
 	l := h.device.NewLocalInvitation(agent)
-	// a new invitation takes them
+	// The setters cannot fail here, because the invitation has not been sent yet.
 	_, _ = l.SetContent(string(call.Caller())+" needs help"), l.SetChannelID(call.ChannelID())
 	_ = l.SetTimers(invitation.Timers{NoResponse: h.ring, Expire: h.ring})
 	if l.Send(ctx) != nil || l.Wait(ctx) != nil { // too late: the caller has hung up, or waited for too long

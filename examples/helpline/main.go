@@ -3,8 +3,9 @@
 //	go run ./examples/helpline
 //
 // The type helpline is a program that is logged in as "help", so a caller sees the call ring. It
-// rings one agent after the other, with the caller's channel, and accepts the call once an agent has. If nobody does in
-// time it accepts to record a message. A helpline of your own does the same with a client.WebSocket, beside any node.
+// rings one agent after the other, with the caller's channel, and accepts the call when an agent has accepted. If no
+// agent accepts in time, it accepts the call to record a message. Your own helpline can run as a separate program, and
+// connect to any node with a client.WebSocket.
 package main
 
 import (

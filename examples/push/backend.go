@@ -27,10 +27,10 @@ type backEnd struct {
 	faults int // requests that were refused
 }
 
-// remember is for how long an event may come again.
+// remember is how long the id of an event is kept, to recognize a redelivery.
 const remember = 20 * time.Minute
 
-// ServeHTTP takes events: a list, as by default. What it answers with 2xx does not come again.
+// ServeHTTP receives a list of events, which is the default format. Events acknowledged with 2xx are not redelivered.
 func (b *backEnd) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	if err != nil || events.Verify(b.secrets, r.Header, body, time.Now()) != nil {
@@ -61,7 +61,7 @@ func (b *backEnd) refuse(w http.ResponseWriter, status int) {
 	w.WriteHeader(status)
 }
 
-// first reports whether an event comes for the first time: each may come more than once.
+// first reports whether an event is new. A node may deliver each event more than once.
 func (b *backEnd) first(id string) bool {
 	now := time.Now()
 	b.mu.Lock()
@@ -82,13 +82,13 @@ func (b *backEnd) first(id string) bool {
 	return !known
 }
 
-// handle does what an event is for.
+// handle sends the push that an event requires, if any.
 func (b *backEnd) handle(m *events.Message) {
 	d := &m.Data
 	switch m.Type {
 	case events.Type(invitation.EventSent), events.Type(invitation.EventCalleeOffline):
 		if m.Type == events.Type(invitation.EventSent) && d.ValidURL == "" {
-			return // only where several devices may ring, those that are not connected are woken although another is
+			return // a sent event needs a push only if users may have several devices, and only then has a link
 		}
 		if d.ExpiresAt == nil || time.Now().After(*d.ExpiresAt) {
 			return // it comes too late to ring
@@ -106,7 +106,7 @@ func (b *backEnd) handle(m *events.Message) {
 	}
 }
 
-// push is what a phone is woken with.
+// push is the notification that wakes a phone.
 type push struct {
 	Invitation string
 	Caller     string
@@ -120,7 +120,7 @@ type push struct {
 	Confirm bool // the user has called, and the phone only has to connect
 }
 
-// provider delivers pushes, some day.
+// provider delivers pushes, possibly after a delay.
 type provider interface{ push(user string, p push) }
 
 // mock is a provider that delivers after a time. It implements provider.

@@ -1,16 +1,16 @@
-// Command push is a platform's back-end that wakes phones: it receives events of invitations that no device of the
-// callee shows, sends a push, and takes the notification away when it is of no use any more.
+// Command push is a back end that wakes phones. It receives an event when no device of the callee rings for an
+// invitation. It then sends a push, and removes the notification when that is no longer needed.
 //
 //	go run ./examples/push
 //
-// With an address it is the back-end alone, for a node of your own (docs/events.md), and prints the pushes:
+// With --listen it runs only the back end, for a node of your own (docs/events.md), and prints the pushes:
 //
 //	go run ./examples/push --listen 127.0.0.1:8000 --secret-file webhook-secret
 //
-// [backEnd] receives the events, which are signed, and sends pushes by a [provider], here a mock in
-// the place of Apple's and Google's; [phone] is what the app does when it is woken: it asks the signed link whether the
-// invitation still waits, and only then connects and rings. Its app may be closed, or suspended by the phone's system a
-// moment ago: then its connection stands, and reads nothing.
+// [backEnd] receives the signed events, and sends pushes through a [provider]. Here a mock replaces the providers of
+// Apple and Google. [phone] is the app. When a push wakes it, it asks the signed link whether the invitation is still
+// live, and only then connects and rings. Before the push the app may be closed or suspended. A suspended app's
+// connection may still be open, but the app reads nothing from it.
 package main
 
 import (
@@ -84,7 +84,8 @@ func run(ctx context.Context, out io.Writer) error {
 	return errors.Join(err, node.Shutdown(ctx))
 }
 
-// startNode starts a node that tells a back-end at an URL, and makes links for phones that reach it at another.
+// startNode starts a node that sends events to the back end's URL. Its signed links use the URL at which phones reach
+// the node.
 func startNode(backEnd, phones string, secret events.Secret, httpClient *http.Client) (*ringfleet.Node, error) {
 	hook, err := events.NewWebhook(events.WebhookConfig{
 		URL: backEnd, Secrets: []events.Secret{secret}, Client: httpClient,
@@ -104,8 +105,8 @@ func startNode(backEnd, phones string, secret events.Secret, httpClient *http.Cl
 	}})
 }
 
-// show calls a phone three times: its app is closed, and it is woken and answers; so it is when its app was suspended a
-// moment ago; and the caller gives up before it wakes.
+// show calls a phone three times. In the first call the app is closed, and in the second it was just suspended. Both
+// times a push wakes the app, and it answers. In the third call the caller cancels before the push arrives.
 func show(ctx context.Context, out io.Writer, node *client.WebSocket, pushes *mock) error {
 	bob := &phone{user: "bob", http: http.DefaultClient, out: out}
 	bob.carrier = &client.WebSocket{URLs: node.URLs, NetDial: bob.dial}

@@ -35,7 +35,7 @@ type phone struct {
 	log    []string
 }
 
-// device is the phone's.
+// device is the phone's device id.
 const device = "phone"
 
 // woken is called with a push.
@@ -68,7 +68,7 @@ func (p *phone) woken(m push) {
 	}
 }
 
-// goOnline connects: anew where the app was suspended, as its connection may be dead.
+// goOnline connects. An app that was suspended reconnects, because its old connection may be dead.
 func (p *phone) goOnline() {
 	p.mu.Lock()
 	c := p.client
@@ -80,8 +80,7 @@ func (p *phone) goOnline() {
 	}
 }
 
-// suspend is what the phone's system does to the app when the phone was locked: the connection stands, and the app
-// reads nothing from it.
+// suspend simulates locking the phone. The connection stays open, but the app reads nothing from it.
 func (p *phone) suspend() {
 	if p.suspended.CompareAndSwap(false, true) {
 		p.awake.Lock()
@@ -138,7 +137,7 @@ func (p *phone) valid(link string) (v events.Validity, err error) {
 	return v, json.NewDecoder(io.LimitReader(answer.Body, 1<<10)).Decode(&v)
 }
 
-// connect logs in. The invitations that wait follow by themselves.
+// connect logs in. The node then offers the live invitations.
 func (p *phone) connect() error {
 	p.dialing.Lock()
 	defer p.dialing.Unlock()

@@ -170,7 +170,7 @@ func (c *cluster) busy(user invitation.User) bool {
 	return len(n.Directory.BusyDevices(c.now, n.View.Members, user)) > 0
 }
 
-// wantEvent fails unless the back end was told exactly one end.
+// wantEvent fails unless the back end received exactly one event for the end of the call.
 func (c *cluster) wantEvent(want invitation.CallEnd) {
 	c.t.Helper()
 	if len(c.events) != 1 || c.events[0].End != want || c.events[0].OneSided {

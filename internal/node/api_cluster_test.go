@@ -100,7 +100,7 @@ func TestAPIWhileANodeDies(t *testing.T) {
 			case fail.Code == "unavailable" && fail.Details[0].Debug.Retryable:
 				unavailable++
 			case fail.Code != "" || out.GetInvitation().GetStage() != apipb.Stage_STAGE_RINGING:
-				t.Errorf("the ringing invitation is told as %v, %+v", out, fail)
+				t.Errorf("the ringing invitation is reported as %v, %+v", out, fail)
 			}
 			fail = call(t, a, "UserService/GetUser", &apipb.GetUserRequest{User: string(alice)}, user)
 			if fail.Code == "" && len(user.GetUser().GetDevices()) != 1 || fail.Code != "" && fail.Code != "unavailable" {
@@ -144,7 +144,7 @@ func TestAPIWhileAnInvitationIsRecovered(t *testing.T) {
 		ask := &apipb.GetInvitationRequest{InvitationId: local.ID().String()}
 		if fail := call(t, a, "InvitationService/GetInvitation", ask,
 			new(apipb.GetInvitationResponse)); fail.Code != "unavailable" {
-			t.Errorf("an invitation that is being recovered is told: %+v", fail)
+			t.Errorf("an invitation that is being recovered gives the error %+v", fail)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
@@ -303,7 +303,7 @@ func TestAPIDrains(t *testing.T) {
 			}
 			if m := watch.Msg().GetCluster().GetMembers()[1]; m.GetLifecycle() == apipb.Lifecycle_LIFECYCLE_DRAINING {
 				if m.GetName() != "b" || m.GetShards() != 0 {
-					t.Errorf("the drained node is told as %v", m)
+					t.Errorf("the drained node is reported as %v", m)
 				}
 				break
 			}
@@ -331,7 +331,7 @@ func TestAPIDrains(t *testing.T) {
 		time.Sleep(time.Second)
 		if got := lookUp(t, a, sent.GetId()); remote.State() != invitation.RemoteAccepted ||
 			got.GetOutcome() != apipb.Outcome_OUTCOME_ACCEPTED {
-			t.Errorf("it ended as %v for the callee, and is told as %v", remote.State(), got)
+			t.Errorf("it ended as %v for the callee, and is reported as %v", remote.State(), got)
 		}
 		if fail := call(t, a, "ClusterService/DrainNode", &apipb.DrainNodeRequest{Node: "nobody"},
 			new(apipb.DrainNodeResponse)); fail.Code != "not_found" {
@@ -393,7 +393,7 @@ func TestAPISendsFromANodeThatDies(t *testing.T) {
 			t.Error("it rang twice")
 		}
 		request.Key = "k2"
-		for range 60 { // the caller's session may be told a little after the callee's
+		for range 60 { // the caller's session may learn of it a little later than the callee's
 			if _, fail = send(t, a, request); fail.Code != "unavailable" {
 				break
 			}

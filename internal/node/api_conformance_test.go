@@ -303,7 +303,7 @@ func withoutGet(options []connect.ClientOption) []connect.ClientOption {
 	return append(append([]connect.ClientOption{}, options...), connect.WithIdempotency(connect.IdempotencyIdempotent))
 }
 
-// byHand posts JSON, and compares the response with that of another protocol.
+// byHand posts JSON, and compares the response with want, which came over another protocol.
 func byHand(t *testing.T, url, body, token string, want *said) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url, strings.NewReader(body))

@@ -189,7 +189,7 @@ func TestAPISendsBesideThePhone(t *testing.T) {
 				<-ringing
 				if user := userNow(t, a, alice); !phone.Connected() || len(user.GetDevices()) != 1 ||
 					user.GetDevices()[0].GetDevice() != "cell" || user.GetAgentNode() != "b" {
-					t.Errorf("beside the call the phone is connected: %v; the user is told as %v", phone.Connected(), user)
+					t.Errorf("beside the call the phone is connected: %v; the API returns the user %v", phone.Connected(), user)
 				}
 				_ = phone.Close()
 				synctest.Wait()
@@ -206,7 +206,7 @@ func TestAPISendsBesideThePhone(t *testing.T) {
 					t.Errorf("after the session was ended, with %v, it stands as %v", ended.GetDevices(), got)
 				}
 				if user := userNow(t, a, alice); len(user.GetDevices()) != 0 || user.GetAgentNode() != "" {
-					t.Errorf("the user is told as %v", user)
+					t.Errorf("the API returns the user %v", user)
 				}
 			})
 		})

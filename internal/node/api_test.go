@@ -123,7 +123,7 @@ func TestAPIAnswersForTheCluster(t *testing.T) {
 		if got.GetStage() != apipb.Stage_STAGE_RINGING || got.GetCaller() != string(alice) ||
 			got.GetCallee() != string(bob) ||
 			got.GetContent() != "dinner?" || got.GetSentTimeMs() == 0 || got.GetRemainingMs() == 0 {
-			t.Errorf("the ringing invitation is told as %v", got)
+			t.Errorf("the ringing invitation is reported as %v", got)
 		}
 		user := new(apipb.GetUserResponse)
 		must(t, a, "UserService/GetUser", &apipb.GetUserRequest{User: string(bob)}, user)
@@ -131,7 +131,7 @@ func TestAPIAnswersForTheCluster(t *testing.T) {
 			User: string(bob), Node: "c", Incoming: 1, Devices: []*apipb.Device{{Device: "desk", Connected: true, Node: "b"}},
 		}
 		if !proto.Equal(user.GetUser(), want) {
-			t.Errorf("the callee is told as %v, want %v", user.GetUser(), want)
+			t.Errorf("the callee is reported as %v, want %v", user.GetUser(), want)
 		}
 		for who, side := range map[invitation.User]clientpb.Side{
 			alice: clientpb.Side_SIDE_CALLER, bob: clientpb.Side_SIDE_CALLEE,
@@ -152,7 +152,7 @@ func TestAPIAnswersForTheCluster(t *testing.T) {
 		must(t, a, "InvitationService/GetInvitation", ask, one)
 		if got := one.GetInvitation(); got.GetOutcome() != apipb.Outcome_OUTCOME_ACCEPTED ||
 			got.GetCalleeDevice() != "desk" || got.GetEndedTimeMs() == 0 {
-			t.Errorf("the accepted invitation is told as %v", got)
+			t.Errorf("the accepted invitation is reported as %v", got)
 		}
 		for _, who := range []invitation.User{alice, bob} {
 			list := new(apipb.ListUserOutcomesResponse)

@@ -288,7 +288,7 @@ func TestBusyAfterCrash(t *testing.T) {
 			restarted := dial(t, last, client.Options{User: bob})
 			time.Sleep(2 * time.Second)
 			if got := busyResponse(t, alice, bob); got != "later" {
-				t.Errorf("%s: after a login the caller is told %q", name, got)
+				t.Errorf("%s: after a login the caller gets %q", name, got)
 			}
 			shown := userOf(t, last, bob).GetBusyDevices()
 			if len(shown) != 1 || shown[0].GetDevice() != "crashed" || shown[0].GetResponse() != "later" ||
@@ -300,7 +300,7 @@ func TestBusyAfterCrash(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 			if got, shown := busyResponse(t, alice, bob), userOf(t, last, bob).GetBusyDevices(); got != "" || len(shown) > 0 {
-				t.Errorf("%s does not free the user: the caller is told %q, and GetUser shows %v", name, got, shown)
+				t.Errorf("%s does not free the user: the caller gets %q, and GetUser shows %v", name, got, shown)
 			}
 		}
 	})
@@ -320,7 +320,7 @@ func TestBusyOfConnectedDevice(t *testing.T) {
 			_ = tablet.SetBusy(0, "")
 			time.Sleep(time.Second)
 			if got := busyResponse(t, alice, bob); got != "later" {
-				t.Errorf("%s: while the phone is connected the caller is told %q", bob, got)
+				t.Errorf("%s: while the phone is connected the caller gets %q", bob, got)
 			}
 			if want != "" {
 				phone.say(busy)
@@ -329,7 +329,7 @@ func TestBusyOfConnectedDevice(t *testing.T) {
 			_ = phone.link.Close()
 			time.Sleep(time.Second)
 			if got := busyResponse(t, alice, bob); got != want {
-				t.Errorf("%s: after the connection has ended the caller is told %q, want %q", bob, got, want)
+				t.Errorf("%s: after the connection has ended the caller gets %q, want %q", bob, got, want)
 			}
 		}
 	})

@@ -144,7 +144,7 @@ func TestCrossingATeam(t *testing.T) {
 		aliceAfter time.Duration // when alice calls; bob calls after a second, and carol accepts a second later
 		open       bool
 		want       [3]invitation.LocalState // of the calls from alice to bob, from bob to alice, and from bob to carol
-		bob        string                   // what his application is told
+		bob        string                   // the events that bob's application gets
 	}{
 		{"at the same time", time.Second, false, [...]invitation.LocalState{accepted, canceled, canceled}, "[joined]"},
 		{"alice first", 0, false, [...]invitation.LocalState{accepted, canceled, canceled}, "[rings joined]"},
@@ -185,7 +185,7 @@ func TestCrossingATeam(t *testing.T) {
 					}
 				}
 				if got := fmt.Sprint(told.lines); got != c.bob {
-					t.Errorf("bob is told %s, want %s", got, c.bob)
+					t.Errorf("bob gets %s, want %s", got, c.bob)
 				}
 				if missed, err := alice.UnansweredCalls(t.Context()); len(missed) > 0 || err != nil {
 					t.Errorf("alice has missed %v, %v", missed, err)

@@ -81,7 +81,7 @@ func TestDoNotDisturb(t *testing.T) {
 			_ = reloaded.SetBusy(0, "")
 			wantDoNotDisturb(t, reloaded, "later")
 			if got := busyResponse(t, alice, bob); got != "later" {
-				t.Errorf("after a reload the caller is told %q", got)
+				t.Errorf("after a reload the caller gets %q", got)
 			}
 			if got := userOf(t, node, bob).GetDoNotDisturb(); got.GetResponse() != "later" || got.GetRemainingMs() == 0 {
 				t.Errorf("GetUser shows %v", got)
@@ -97,7 +97,7 @@ func TestDoNotDisturb(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, state := busyResponse(t, alice, bob), userOf(t, node, bob).GetDoNotDisturb(); got != "" || state != nil {
-				t.Errorf("after the end the caller is told %q, and GetUser shows %v", got, state)
+				t.Errorf("after the end the caller gets %q, and GetUser shows %v", got, state)
 			}
 		})
 	}
@@ -117,7 +117,7 @@ func TestDoNotDisturbAfterLoss(t *testing.T) {
 		wantDoNotDisturb(t, phone, "later")
 		time.Sleep(10 * time.Second)
 		if got := busyResponse(t, alice, bob); got != "later" {
-			t.Errorf("the caller is told %q", got)
+			t.Errorf("the caller gets %q", got)
 		}
 		if err := phone.SetDoNotDisturb(t.Context(), 5*time.Second, "soon"); err != nil {
 			t.Fatal(err)
@@ -151,7 +151,7 @@ func TestTurnedAwayOnEveryDevice(t *testing.T) {
 		got := busyResponse(t, dial(t, first, client.Options{User: "alice"}), "bob")
 		time.Sleep(2 * time.Second)
 		if got != "later" || told.Load() != 2 {
-			t.Errorf("the caller is told %q, and %d of 2 devices report the call", got, told.Load())
+			t.Errorf("the caller gets %q, and %d of 2 devices report the call", got, told.Load())
 		}
 	})
 }

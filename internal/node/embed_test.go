@@ -102,7 +102,7 @@ func TestMetricsOfTheProgram(t *testing.T) {
 	}
 	a, b := start(t, config("a")), start(t, config("b"))
 	if _, err := ringfleet.Start(config("a")); err == nil {
-		t.Error("the metrics of two nodes are told by the same labels")
+		t.Error("the metrics of two nodes have the same labels")
 	}
 	if count("a") == 0 || count("a") != count("b") {
 		t.Errorf("%d metrics of a, %d of b", count("a"), count("b"))

@@ -29,7 +29,7 @@ type backEnd struct {
 	mu    sync.Mutex
 	taken []events.Message
 	times []time.Time
-	lives map[string][]string // the kinds that were told of each invitation, in order
+	lives map[string][]string // the kinds of the events received for each invitation, in order
 }
 
 // Deliver implements events.Sink.
@@ -242,7 +242,7 @@ func (b *backEnd) judge(t *testing.T, c *calls) {
 	for id, kinds := range b.lives {
 		for i := 1; i < len(kinds); i++ {
 			if order[kinds[i]] < order[kinds[i-1]] && kinds[i-1] == "ended" {
-				t.Errorf("of %s was told: %v", id, kinds)
+				t.Errorf("the events of %s are: %v", id, kinds)
 				break
 			}
 		}
@@ -272,7 +272,7 @@ func TestEventsOutliveTheirNode(t *testing.T) {
 		}
 		c.end()
 		if got := b.kinds(); got != "" {
-			t.Errorf("while it was down it was told %d bytes", len(got))
+			t.Errorf("while it was down it received %d bytes", len(got))
 		}
 		b.down.Store(false)
 		time.Sleep(2 * time.Minute)
@@ -379,7 +379,7 @@ func TestEventsOfANodeThatIsCutOff(t *testing.T) {
 			}
 		}
 		if ends < calls {
-			t.Errorf("%d ends were told of %d calls", ends, calls)
+			t.Errorf("%d outcomes were received for %d calls", ends, calls)
 		}
 		f.end()
 	})
@@ -415,11 +415,11 @@ func TestEndsOfLostCallers(t *testing.T) {
 			if kinds[0] == "sent" && kinds[len(kinds)-1] == "ended" {
 				told++
 			} else {
-				t.Logf("of %s was told: %v", id, kinds)
+				t.Logf("the events of %s are: %v", id, kinds)
 			}
 		}
 		if d := b.last(t, invitation.EventEnded).Data; told < calls || d.Outcome != "canceled" || d.Reason != "CALLER_GONE" {
-			t.Errorf("%d ends of %d calls were told, the last is %+v", told, calls, d)
+			t.Errorf("%d outcomes of %d calls were received, the last is %+v", told, calls, d)
 		}
 		f.end()
 	})
@@ -458,7 +458,7 @@ func TestEventsOfNodesThatDrain(t *testing.T) {
 		}
 		c.ids.Range(func(id, _ any) bool {
 			if !whole[id.(string)] {
-				t.Errorf("of %s was told: %v", id, b.lives[id.(string)])
+				t.Errorf("the events of %s are: %v", id, b.lives[id.(string)])
 			}
 			return true
 		})

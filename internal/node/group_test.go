@@ -72,7 +72,7 @@ func TestGroup(t *testing.T) {
 			t.Errorf("while it rings the group is %v", got)
 		}
 		for _, u := range team.users[3:5] {
-			go func() { _ = team.call(u).Accept(t.Context(), string(u)) }() // one is told ALREADY_END
+			go func() { _ = team.call(u).Accept(t.Context(), string(u)) }() // one of the accepts gets ALREADY_END
 		}
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()
@@ -129,7 +129,7 @@ func callTeam(t *testing.T, size, times int, config ringfleet.Config) {
 		ringing = max(ringing, time.Since(sent))
 		answered := time.Now()
 		for _, r := range calls[:2] {
-			go func() { _ = r.Accept(t.Context(), "") }() // one is told ALREADY_END
+			go func() { _ = r.Accept(t.Context(), "") }() // one of the accepts gets ALREADY_END
 		}
 		accepted := 0
 		for _, r := range calls {
@@ -170,7 +170,7 @@ func TestGroupChanges(t *testing.T) {
 		must(group.Add(ctx, c))
 		must(group.Remove(ctx, b))
 		if r := team.call(b); r.State() != invitation.RemoteCanceled || r.Reason() != invitation.CallerCanceled {
-			t.Errorf("who was taken off was told %v %v", r.State(), r.Reason())
+			t.Errorf("the removed callee got %v %v", r.State(), r.Reason())
 		}
 		first := team.call(a)
 		must(first.Refuse(ctx, "later"))

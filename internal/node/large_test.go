@@ -216,7 +216,7 @@ func TestRecoveryOfManyCalls(t *testing.T) {
 			}
 		}
 		if ended := strings.Count(b.kinds(), "ended"); ended != len(calls) {
-			t.Errorf("the back end is told %d ends of %d calls", ended, len(calls))
+			t.Errorf("the back end receives %d outcomes of %d calls", ended, len(calls))
 		}
 		f.end()
 	})

@@ -146,17 +146,17 @@ func TestCallerAloneCannotAccept(t *testing.T) {
 					time.Sleep(2 * time.Minute)
 					synctest.Wait()
 					if d := b.last(t, invitation.EventEnded).Data; d.Outcome != "forgotten" || d.CalleeDevice != "" {
-						t.Errorf("the back end is told %+v", d)
+						t.Errorf("the back end gets %+v", d)
 					}
 					if len(outcomes) != 1 || (<-outcomes).Outcome != invitation.Forgotten {
 						t.Error("OnOutcome is not called once with the outcome forgotten")
 					}
 					if strings.Contains(b.kinds(), "ringing") != (len(rang) > 0) {
-						t.Errorf("%d phones rang, and the back end is told: %s", len(rang), b.kinds())
+						t.Errorf("%d phones rang, and the back end gets: %s", len(rang), b.kinds())
 					}
 					if len(rang) > 0 {
 						if r := <-rang; r.State() != invitation.RemoteFailure {
-							t.Errorf("the phone is told %v %v", r.State(), r.Reason())
+							t.Errorf("the phone gets %v %v", r.State(), r.Reason())
 						}
 					}
 				})
@@ -190,7 +190,7 @@ func TestCallerCannotHideAnAccept(t *testing.T) {
 		bob.Reconnect()
 		time.Sleep(time.Minute)
 		if d := b.last(t, invitation.EventEnded).Data; call.State() != invitation.RemoteAccepted || d.Outcome != "accepted" {
-			t.Errorf("bob is told %v, and the back end %+v", call.State(), d)
+			t.Errorf("bob gets %v, and the back end %+v", call.State(), d)
 		}
 		f.end()
 	})
@@ -221,7 +221,7 @@ func TestCalleeCannotCancel(t *testing.T) {
 				time.Sleep(time.Second)
 				if d := b.last(t, invitation.EventEnded).Data; call.Reason() != invitation.Expired || d.Outcome != "expired" ||
 					took != time.Minute {
-					t.Errorf("after %v alice is told %v %v, and the back end %s", took, call.State(), call.Reason(), d.Outcome)
+					t.Errorf("after %v alice gets %v %v, and the back end %s", took, call.State(), call.Reason(), d.Outcome)
 				}
 			})
 		})
@@ -260,7 +260,7 @@ func TestResumedSendsCount(t *testing.T) {
 				}
 				time.Sleep(9 * time.Second)
 				if sent := strings.Count(b.kinds(), "sent"); rang.Load() != 2 || sent != 2 {
-					t.Errorf("%d phones ring, and the back end is told of %d calls; want 2", rang.Load(), sent)
+					t.Errorf("%d phones ring, and the back end gets events of %d calls; want 2", rang.Load(), sent)
 				}
 			})
 		})

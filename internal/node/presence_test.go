@@ -106,7 +106,7 @@ func TestPresenceInACluster(t *testing.T) {
 			}
 		}
 		if onB < 50 || onB > 120 || len(got) != len(want) {
-			t.Errorf("%d of %d users are unknown, want those of one node of three", onB, len(got))
+			t.Errorf("%d of %d users are unknown, want the users of one of the three nodes", onB, len(got))
 		}
 		time.Sleep(time.Minute)
 		if got := ask(); !maps.Equal(got, want) {

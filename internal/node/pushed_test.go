@@ -92,7 +92,7 @@ func TestRefuseBetweenLoginAndLogout(t *testing.T) {
 		phone.say(invitation.Up{Logout: true})
 		time.Sleep(2 * time.Second)
 		if l.State() != invitation.LocalRefusedByRemote || l.Response() != "driving" {
-			t.Errorf("the caller is told %v %q", l.State(), l.Response())
+			t.Errorf("the caller gets %v %q", l.State(), l.Response())
 		}
 	})
 }

@@ -17,7 +17,7 @@ func TestVoicemail(t *testing.T) {
 	for name, c := range map[string]struct {
 		online bool
 		answer time.Duration // 0: nobody answers
-		want   string        // the caller is told
+		want   string        // the response that the caller gets
 	}{
 		"nobody answers": {true, 0, "record a message"},
 		"no phone":       {false, 0, "record a message"},

@@ -174,7 +174,7 @@ func TestOtherDevicesCanBeWoken(t *testing.T) {
 			}
 		}
 		if got := push.kinds(); got != "" {
-			t.Errorf("who listens to callee_offline only is told %q", got)
+			t.Errorf("a receiver of only callee_offline gets %q", got)
 		}
 	})
 }

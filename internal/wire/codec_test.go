@@ -39,7 +39,7 @@ func TestSubprotocols(t *testing.T) {
 	}
 }
 
-// TestNumbers compares the numbers and names of package invitation with those of the protocol.
+// TestNumbers compares the numbers and names of package invitation with the protocol's enums.
 func TestNumbers(t *testing.T) {
 	enum := func(e protoreflect.Enum) protoreflect.EnumValueDescriptors { return e.Descriptor().Values() }
 	for _, c := range []struct {

@@ -199,7 +199,7 @@ func (h *history) finish(now time.Time, cond conditions) invitation.Outcome {
 		h.violations = append(h.violations, v.Error())
 		h.failed = "the sides disagree"
 	} else if excuse.Partitioned && h.caller.Ended() && h.callee.Ended() && h.caller.End != h.callee.End {
-		h.allowed = "it ended in two kinds, as a fault separated the sides"
+		h.allowed = "the sides have different outcomes, because a fault separated them"
 	}
 	if h.callee.Involved && h.scenario.callee == absent {
 		h.violate(judge.P4, "it rang for a user who is absent")

@@ -121,7 +121,7 @@ func TestFiles(t *testing.T) {
 		t.Errorf("status %d: %s", status, &errs)
 	}
 	if second, err := os.ReadFile(page); err != nil || !bytes.Equal(first, second) {
-		t.Errorf("%v: the page of the file is another than that of the run", err)
+		t.Errorf("%v: the page made from the file differs from the page of the run", err)
 	}
 	for _, test := range []struct {
 		args   []string

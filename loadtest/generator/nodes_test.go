@@ -92,7 +92,7 @@ func TestNodes(t *testing.T) {
 	}
 }
 
-// addsUp checks that the nodes' and the windows' numbers add up to those of the run.
+// addsUp checks that the nodes' and the windows' numbers add up to the totals of the run.
 func addsUp(t *testing.T, res *Result) {
 	t.Helper()
 	var placed, sessions, calls, setup, accept, lost, gained, errs int64

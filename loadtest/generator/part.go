@@ -94,7 +94,7 @@ const mergeUsage = `loadtest merge: puts the results of a run's parts together.
   loadtest merge --json result.json --html report.html part-*.json
 
 It wants the --json file of every part of one run, and prints the result of the whole. The
-exit status is that of a run.
+exit status has the same meaning as for a run.
 
 `
 

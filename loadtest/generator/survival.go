@@ -17,7 +17,7 @@ type survival struct {
 	withheld  []client.Violation // events that the client withheld from its application
 }
 
-// deadline is a deadline that a side was told.
+// deadline is a deadline that a side received.
 type deadline struct {
 	at      time.Time
 	side    invitation.Side

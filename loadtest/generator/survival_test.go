@@ -103,12 +103,12 @@ func TestSurvivalBites(t *testing.T) {
 		{"another id", accept, kill, []client.Observation{otherID}, ends(3 * s), "P6", false},
 		{"another content", accept, kill, []client.Observation{otherContent}, ends(3 * s), "P6", false},
 		{
-			"a deadline restarted, as the caller is told", accept, kill,
+			"a deadline restarted in the caller's view", accept, kill,
 			[]client.Observation{notice(20*s, caller, true, 60*s)},
 			ends(21 * s), "P6", false,
 		},
 		{
-			"a deadline restarted, as the callee is told", accept, kill,
+			"a deadline restarted in the callee's view", accept, kill,
 			[]client.Observation{notice(20*s, callee, true, 60*s)},
 			ends(21 * s), "P6", false,
 		},

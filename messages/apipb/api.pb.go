@@ -40,7 +40,7 @@ const (
 	Stage_STAGE_RINGING Stage = 2
 	// A device of the callee has accepted; the caller's device is asked to confirm.
 	Stage_STAGE_ACCEPTING Stage = 3
-	// The caller's device has confirmed; the callee's device is told.
+	// The caller's device has confirmed. The node sends the commit to the callee's device, and waits for its report.
 	Stage_STAGE_CONFIRMED Stage = 4
 	Stage_STAGE_ENDED     Stage = 5
 )

@@ -2930,7 +2930,7 @@ type Cancel struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	RequestId    uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	InvitationId string                 `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
-	// The device has confirmed the accept of another user of the group. Both sides are told the reason
+	// The device has confirmed the accept of another user of the group. Both sides receive the reason
 	// ANSWERED_ELSEWHERE.
 	AnsweredElsewhere bool `protobuf:"varint,3,opt,name=answered_elsewhere,json=answeredElsewhere,proto3" json:"answered_elsewhere,omitempty"`
 	unknownFields     protoimpl.UnknownFields
@@ -3846,8 +3846,8 @@ type LocalView struct {
 	Response string `protobuf:"bytes,6,opt,name=response,proto3" json:"response,omitempty"`
 	// Not empty: this device of the callee accepted, and awaits the report Confirmed with this name.
 	ConfirmDevice string `protobuf:"bytes,7,opt,name=confirm_device,json=confirmDevice,proto3" json:"confirm_device,omitempty"`
-	// With an outcome: the outcome is final, because a device of the callee has sent its final report, or no device can
-	// any more (CALLEE_LOST). A device that has confirmed ignores any outcome without this flag.
+	// With an outcome: the outcome is final, because a device of the callee has sent its final report, or the callee's
+	// device is lost (CALLEE_LOST). A device that has confirmed ignores any outcome without this flag.
 	Verdict bool `protobuf:"varint,8,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	// Both sides have reported the outcome, so the device may forget the invitation.
 	Settled bool `protobuf:"varint,9,opt,name=settled,proto3" json:"settled,omitempty"`

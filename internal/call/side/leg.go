@@ -55,7 +55,7 @@ type Leg struct {
 	peerSeen    bool
 	busy        bool
 	reported    bool // the leg was sent to a node
-	settled     bool // no node needs the leg any more
+	settled     bool // the nodes no longer need the leg
 	unsupported bool // the last view says that the other side does not know calls
 	peerState   PeerState
 

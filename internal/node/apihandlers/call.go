@@ -45,7 +45,7 @@ type call struct {
 
 	mu   sync.Mutex
 	held []heldMessage // messages that wait until the call is saved
-	over bool          // run has returned, so nothing is held any more
+	over bool          // run has returned, so messages are no longer held
 
 	// A callee can be added to a conference after its last invitation has ended, but only until run notices that end.
 	adding int  // calls of add in progress; guarded by mu

@@ -16,7 +16,7 @@ func TestPageSizes(t *testing.T) {
 		0: defaultPage, 1: 1, rpc.MaxPage: rpc.MaxPage, rpc.MaxPage + 1: rpc.MaxPage, 1<<32 - 1: rpc.MaxPage,
 	} {
 		if got := pageSize(asked); got != want {
-			t.Errorf("of a page of %d are told %d, want %d", asked, got, want)
+			t.Errorf("a page size of %d gives %d, want %d", asked, got, want)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func TestRefusals(t *testing.T) {
 		detail, ok := apierror.Detail(got)
 		if connect.CodeOf(got) != want || !ok ||
 			detail.GetRetryable() != (want == connect.CodeUnavailable || want == connect.CodeResourceExhausted) {
-			t.Errorf("%v is told as %v, %v, want %v", err, got, detail, want)
+			t.Errorf("%v is reported as %v, %v, want %v", err, got, detail, want)
 		}
 	}
 }

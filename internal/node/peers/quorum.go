@@ -12,7 +12,7 @@ import (
 
 // ErrCutOff means that a node sees less than half of its cluster, or has connections to less than half.
 var ErrCutOff = errors.New("ringfleet: the node sees less than half of the members that it saw last; " +
-	"it serves again when it sees more, or when it is told that they are gone (ringctl accept-members, or POST " +
+	"it serves again when it sees more, or when you confirm that they are gone (ringctl accept-members, or POST " +
 	"/cluster/agree)")
 
 // ErrNotClustered is returned by [Peers.AcceptMembers] for a node that is in no cluster, or in one whose members never

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestUpgradeNotes compares the table of docs/upgrading.md with those of this package.
+// TestUpgradeNotes compares the table of docs/upgrading.md with the tables of this package.
 func TestUpgradeNotes(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/upgrading.md")
 	if err != nil {

@@ -39,8 +39,8 @@ func (sc scenario) nameIn(part role) string {
 	return strings.TrimSuffix(sc.name+"/"+string(part), "/")
 }
 
-// A scene is one run of a scenario. Its methods, and those of its phones, end the scenario if something fails. Only the
-// goroutine that plays the scenario may call them.
+// A scene is one run of a scenario. Its methods, and the methods of its phones, end the scenario if something fails.
+// Only the goroutine that plays the scenario may call them.
 type scene struct {
 	*runner
 	ctx    context.Context

@@ -128,7 +128,7 @@ func TestLiveInvitationSurvives(t *testing.T) {
 		left := 60*time.Second - time.Since(start)
 		for name, got := range map[string]time.Duration{"caller": l.Remaining(), "callee": r.Remaining()} {
 			if got < left-lateness || got > left+lateness {
-				t.Errorf("the %s is told %v that remain, want %v", name, got, left)
+				t.Errorf("the %s gets a remaining time of %v, want %v", name, got, left)
 			}
 		}
 		w.must(r.Accept(w.t.Context(), "yes"))
@@ -210,10 +210,10 @@ func TestQueryFromAnotherDevice(t *testing.T) {
 		desk, cell, eve := w.phone("alice", "desk"), w.phone("alice", "cell"), w.phone("eve", "phone")
 		l, _ := w.call(desk, w.phone("bob", "tablet"))
 		if n, err := cell.Query(w.t.Context(), l.ID()); err != nil || n.Local != invitation.LocalReceivedByRemote {
-			t.Errorf("the other device is told %+v, %v", n, err)
+			t.Errorf("the other device gets %+v, %v", n, err)
 		}
 		if n, err := eve.Query(w.t.Context(), l.ID()); !errors.Is(err, invitation.NotFound) {
-			t.Errorf("a stranger is told %+v, %v", n, err)
+			t.Errorf("a stranger gets %+v, %v", n, err)
 		}
 	})
 }
@@ -238,8 +238,8 @@ func TestSameDeviceReplaces(t *testing.T) {
 	})
 }
 
-// TestTwoProgramsWithOneDevice: when a second program logs in as the same device, the first program is told not to
-// reconnect, or to wait. If it reconnects anyway, the node accepts it, because it may be the only program left. A
+// TestTwoProgramsWithOneDevice: when a second program logs in as the same device, the node asks the first program not
+// to reconnect, or to wait. If it reconnects anyway, the node accepts it, because it may be the only program left. A
 // program that replaces its own connection may reconnect at once.
 func TestTwoProgramsWithOneDevice(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {
@@ -265,7 +265,7 @@ func TestTwoProgramsWithOneDevice(t *testing.T) {
 	})
 }
 
-// TestShutdownAndReturn: a node stops and another one starts. Clients are told to reconnect, and do.
+// TestShutdownAndReturn: a node stops and another one starts. The clients reconnect when the first node asks.
 func TestShutdownAndReturn(t *testing.T) {
 	bubble(t, ringfleet.Config{}, func(w *world) {
 		alice, bob, raw := w.phone("alice", "phone"), w.phone("bob", "tablet"), w.online("carol", "phone")

@@ -113,7 +113,7 @@ func TestOthersInvitation(t *testing.T) {
 	bob.startRequest(invitation.Call{Request: invitation.Accept, ID: id, Response: "yes"})
 	n := alice.notice(func(n *invitation.Notice) bool { return n.ID == id && n.Confirm != "" })
 	if n.Confirm != "d" || n.Response != "yes" {
-		t.Errorf("alice is told %+v", n)
+		t.Errorf("alice gets %+v", n)
 	}
 	alice.word(invitation.Word{ID: id, Side: invitation.Caller, Kind: invitation.WordConfirmed, Named: "d"})
 	bob.notice(func(n *invitation.Notice) bool { return n.Remote == invitation.RemoteAccepted })
@@ -156,17 +156,17 @@ func TestInventedResume(t *testing.T) {
 		}
 		eve.conn.Close()
 	}
-	// The next thing that alice and bob are told is about their own call.
+	// The next view that alice and bob receive is about their own call.
 	bob.startRequest(invitation.Call{Request: invitation.Refuse, ID: rings, Response: "no"})
 	n := alice.notice(func(*invitation.Notice) bool { return true })
 	if n.ID != rings || n.Local != invitation.LocalRefusedByRemote || n.Response != "no" {
-		t.Errorf("alice is told %+v", n)
+		t.Errorf("alice gets %+v", n)
 	}
 	told := bob.until("a view", func(f wire.ServerFrame) bool {
 		return f.Down.Notice != nil || f.Down.Answer != nil && f.Down.Answer.Notice != nil
 	}).Down
 	if n := told.Notice; n != nil && n.ID != rings || told.Answer != nil && told.Answer.Notice.ID != rings {
-		t.Errorf("bob is told %+v", told)
+		t.Errorf("bob gets %+v", told)
 	}
 	w.stillWorks()
 }

@@ -117,7 +117,7 @@ func (l *line) up() {
 	l.down = false
 }
 
-// phone is a client of the SDK, with what its application was told.
+// phone is a client of the SDK, with the events that its application received.
 type phone struct {
 	*client.Client
 	line  *line

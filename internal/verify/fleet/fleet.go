@@ -201,7 +201,7 @@ func checkSettled(ctx context.Context, n *Node, live []*Node) error {
 }
 
 // open opens proxy listeners for the new addresses of a node, closes the earlier listeners, and returns the addresses
-// that the other nodes are told.
+// that the node advertises to the other nodes.
 func (f *Fleet) open(n *Node, at addresses) (gossip, peer string, err error) {
 	if f.proxy == nil {
 		return at.gossip, at.peer, nil

@@ -21,7 +21,7 @@ type NodeOptions struct {
 	Name string
 	// Binary is the program. The default is the fleet's.
 	Binary string
-	// Args and Env are additional flags and environment variables of this node. They override those of the fleet.
+	// Args and Env are additional flags and environment variables of this node. They override the fleet's settings.
 	Args, Env []string
 	// CPU binds the process to one processor, counted from 1. The default is no binding. Linux only.
 	CPU int
@@ -83,14 +83,14 @@ func (n *Node) ClientURL() string { return "ws://" + n.where().client }
 // AdminURL returns the URL of the operator address.
 func (n *Node) AdminURL() string { return "http://" + n.where().admin }
 
-// GossipAddress and PeerAddress return the addresses that the node listens on. With a proxy the other nodes are told
+// GossipAddress and PeerAddress return the addresses that the node listens on. With a proxy the node advertises
 // different addresses.
 func (n *Node) GossipAddress() string { return n.where().gossip }
 
 // PeerAddress returns the address that the node listens on for other nodes.
 func (n *Node) PeerAddress() string { return n.where().peer }
 
-// Advertised returns the addresses that the other nodes are told.
+// Advertised returns the addresses at which the other nodes reach this node.
 func (n *Node) Advertised() (gossip, peer string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -125,9 +125,9 @@ func (p *program) signal(send func(*os.Process) error) {
 	}
 }
 
-// TestPhoneThatReadsNothing suspends a callee's phone, and then a caller's phone. The back end is told to wake each of
-// them. Once awake, the callee's phone rings and answers, and the caller's phone learns that its call was accepted. The
-// tests of package internal/node check how soon the back end is told, using a fake clock.
+// TestPhoneThatReadsNothing suspends a callee's phone, and then a caller's phone. For each of them the back end
+// receives an event to wake it. Once awake, the callee's phone rings and answers, and the caller's phone learns that
+// its call was accepted. The tests of package internal/node check how soon that event arrives, using a fake clock.
 func TestPhoneThatReadsNothing(t *testing.T) {
 	requireSize(t)
 	ctx := within(t, 3*time.Minute)

@@ -130,7 +130,7 @@ var (
 	notOurMessage = regexp.MustCompile(`^(make|kubectl|ringctl|systemctl|old,|new,) |^address already in use$`)
 )
 
-// TestQuotedMessages: the log lines and errors that operators are told to search for are in the code.
+// TestQuotedMessages: the log lines and errors that the manual tells operators to search for are in the code.
 func TestQuotedMessages(t *testing.T) {
 	var literals strings.Builder
 	for _, f := range repository(t) {

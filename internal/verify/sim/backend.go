@@ -93,7 +93,7 @@ func (b *backEnd) ended(n *node, v *invitation.View, decidedAt Time) {
 	if b == nil {
 		return
 	}
-	b.world.log("### the back end is told by %s: %s is %v %v", n.name(), shortID(v.Terms.ID), v.Outcome, v.Reason)
+	b.world.log("### the back end gets an event from %s: %s is %v %v", n.name(), shortID(v.Terms.ID), v.Outcome, v.Reason)
 	l := b.ledger(v.Terms.ID)
 	at := cmp.Or(decidedAt, b.world.now)
 	sincePause := at.Add(n.clock).Sub(n.resumedAt)

@@ -18,7 +18,7 @@ func TestBusy(t *testing.T) {
 	}{
 		{"busy", func(*World, *handset, *handset) {}, true},
 		{"the time is over", func(w *World, _, _ *handset) { w.run(time.Hour) }, false},
-		{"not any more", func(w *World, bob, _ *handset) {
+		{"no longer busy", func(w *World, bob, _ *handset) {
 			bob.setBusy(0)
 			w.run(100 * time.Millisecond)
 		}, false},

@@ -16,7 +16,7 @@ type dealing struct {
 
 	// What the callee's phones did.
 	shown, accepts, refuses []invitation.Device
-	accepted                bool // a phone was told so
+	accepted                bool // a phone received the outcome "accepted"
 
 	caller *handset // the honest caller; nil: the liar calls
 	sentAt Time

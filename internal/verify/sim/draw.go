@@ -35,7 +35,7 @@ type Result struct {
 	Failure  Failure   // the first one
 	Findings []Finding // all failures, with their causes
 	Calls    int
-	Ends     map[string]int // endings that the callers were told, with their number
+	Ends     map[string]int // how often callers received each outcome
 	Loss     float64        // rate at which messages between nodes are lost
 	Faults   int            // number of faults of nodes
 }

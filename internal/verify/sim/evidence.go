@@ -33,7 +33,7 @@ func (h *history) offeredByEarlierHome(c *call, p *handset) bool {
 	}) {
 		return false
 	}
-	// The phone is still elsewhere, or has come back after it was told the end.
+	// The phone is still elsewhere, or has reconnected after it received the outcome.
 	last := h.connectionAt(c.from.device(), offer.sentAt)
 	return last.node.View.Self != offer.From.Node || c.endedAt[c.from] != 0 && c.endedAt[c.from] < last.at
 }

@@ -128,7 +128,7 @@ func (w *World) cut(i int, d time.Duration) {
 	}
 	w.checkMembersSoon(3*time.Second, 3*time.Second)
 	w.after(d, func() {
-		w.log("%s is not cut off any more", n.name())
+		w.log("%s is no longer cut off", n.name())
 		w.after(3*time.Second, func() { w.cuts-- })
 		for _, o := range others {
 			delete(n.cutFrom, o.name())

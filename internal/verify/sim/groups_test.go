@@ -28,7 +28,7 @@ func twoAnswerAtOnce(w *World) {
 	}
 }
 
-// TestTwoAnswerAtOnce: one callee is told that its accept has won, and all others are told that somebody else has
+// TestTwoAnswerAtOnce: one callee learns that its accept has won, and all others learn that somebody else has
 // answered.
 func TestTwoAnswerAtOnce(t *testing.T) {
 	for seed := range uint64(500) {

@@ -29,7 +29,7 @@ const (
 	Abandoned  Kind = "ended for want of a caller who is connected"
 	OldLogin   Kind = "an earlier login has ended a later one"
 	Needless   Kind = "the directory says that a user is offline who is not"
-	TwoAccept  Kind = "two users of a group are told that they have accepted"
+	TwoAccept  Kind = "two users of a group get the outcome accepted"
 	Disturbed  Kind = "a phone rings though its user is busy"
 	RingsOn    Kind = "a phone rings on after another user of the group has answered"
 	Crossed    Kind = "two calls that cross do not become one"
@@ -39,7 +39,7 @@ const (
 	LeftOver   Kind = "a node keeps an invitation for ever"
 	Endless    Kind = "machines answer each other for ever"
 
-	Fooled      Kind = "the back end is told something that did not happen"
+	Fooled      Kind = "the back end gets an event about something that did not happen"
 	Overwritten Kind = "the back end's outcome is replaced by a weaker one"
 	Unrecorded  Kind = "the back end is not told the outcome"
 	Deceived    Kind = "a lying device makes a phone believe what its user did not do"
@@ -220,7 +220,7 @@ func (w *World) judge(p *handset, e *phone.Event) {
 		}
 		if c.won[p] && (e.Reason == invitation.AnsweredElsewhere || e.Reason == invitation.RejectedElsewhere) &&
 			!c.chosenAgain() {
-			w.fail(Unfair, "%s/%s had accepted first, and is told %v", p.User, p.Device, e.Reason)
+			w.fail(Unfair, "%s/%s had accepted first, and gets %v", p.User, p.Device, e.Reason)
 		}
 		if e.Reason == invitation.CallerGone && (p == c.from || c.overAt == 0) && c.from.Conn != 0 && !c.from.Over &&
 			w.now.Sub(c.from.since) >= steady {

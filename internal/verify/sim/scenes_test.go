@@ -241,8 +241,8 @@ func secondLogin(w *World) {
 	w.judgeAll()
 }
 
-// acceptAndLogout: bob logs out as soon as he is told "accepted", and the node that both users are connected to is
-// lost.
+// acceptAndLogout: bob logs out as soon as he receives the outcome "accepted", and the node that both users are
+// connected to is lost.
 func acceptAndLogout(w *World) {
 	alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
 	alice.connectTo(w.nodes[0])

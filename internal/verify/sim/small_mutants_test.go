@@ -148,7 +148,7 @@ var smallMutants = []struct {
 	})},
 	{"no end is final", Late, one, told(func(_ *handset, n *invitation.Notice) { n.Verdict = false })},
 	{
-		"an end that is sent again is told again", Order, one.with(double),
+		"a repeated outcome reaches the app again", Order, one.with(double),
 		phones(func(_ *handset, n *invitation.Notice, l phone.Line, out *phone.Output) {
 			if l.Local != nil && l.Local.State().Terminal() {
 				out.Events = append(out.Events, toldEvent(n, device.Failed))
@@ -209,7 +209,7 @@ var smallMutants = []struct {
 		}
 	}}},
 	{
-		"who comes too late is told that the request counts", Unfair, one,
+		"a request that comes too late is answered with OK", Unfair, one,
 		Mutant{Phone: func(p *handset, d *invitation.Down) phone.Output {
 			if d.Answer != nil && d.Answer.Error == invitation.AlreadyEnd {
 				a := *d.Answer

@@ -15,8 +15,8 @@ import (
 type story struct {
 	what   string
 	do     func(w *World, alice, bob *handset, c *call)
-	end    device.Event      // that both are told
-	reason invitation.Reason // that both are told
+	end    device.Event      // the final event on both sides
+	reason invitation.Reason // the reason on both sides
 	at     time.Duration     // from the send; 0: when bob has accepted
 	late   time.Duration     // by how much it may be later
 }
@@ -422,7 +422,7 @@ func TestEndsWhileBothMove(t *testing.T) {
 }
 
 // TestRefusedAndLost: bob has refused, and all nodes are lost before alice's send is answered, so that her phone sends
-// again. He is not shown the call again, and she is told that he has refused.
+// again. He is not shown the call again, and she learns that he has refused.
 func TestRefusedAndLost(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, 3, Mutant{}, nil)
@@ -472,8 +472,8 @@ func TestCalleeGoneForGood(t *testing.T) {
 }
 
 // TestBackAtEarlierHome: bob's app is started again as alice calls, so that the home of its first login has a copy of
-// the call. The app is told "accepted" at another node. That node is lost together with the app's report, and the app
-// connects to the first home again.
+// the call. The app receives the outcome "accepted" from another node. That node is lost together with the app's
+// report, and the app connects to the first home again.
 func TestBackAtEarlierHome(t *testing.T) {
 	for seed := range uint64(100) {
 		// The first home is not told that the call is over.

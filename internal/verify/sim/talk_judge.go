@@ -19,14 +19,14 @@ const (
 	NotOneEnd   Kind = "call: an app does not get exactly one end"
 	FalseEnd    Kind = "call: an end says what did not happen"
 	FalselyLost Kind = "call: ended as lost although nothing has separated the sides for the grace"
-	LateEnd     Kind = "call: an app is told the end too late"
+	LateEnd     Kind = "call: an app learns of the end too late"
 	Garbled     Kind = "call: messages have a gap or a repeat, or one is acknowledged that has not arrived"
 	Stalled     Kind = "call: connected devices do not reach each other"
 	Intruded    Kind = "call: a message comes from somebody else"
 	StaysBusy   Kind = "call: a user is busy without a call"
 	NotBusy     Kind = "call: a user in a call is not busy"
 	NoEvent     Kind = "call: the back end is not told the end"
-	TwoEvents   Kind = "call: the back end is told the end twice, without a failure"
+	TwoEvents   Kind = "call: the back end gets the end event twice, without a failure"
 	LegLeft     Kind = "call: a node or an app keeps a leg for ever"
 )
 

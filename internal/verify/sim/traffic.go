@@ -28,7 +28,7 @@ func (a onNode) arrive(*World) {
 	}
 }
 
-// messageArrives is a message between machines. Its times are those of the receiving node's clock.
+// messageArrives is a message between machines. Its times are on the receiving node's clock.
 type messageArrives struct {
 	at      *node
 	message *facts.Message

@@ -281,8 +281,8 @@ type AnswerServiceClient interface {
 	// AcceptInvitation accepts on behalf of the callee, from a device of the server named "api", and returns when the
 	// caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended with another outcome. Scope call.
 	AcceptInvitation(context.Context, *connect.Request[apipb.AcceptInvitationRequest]) (*connect.Response[apipb.AcceptInvitationResponse], error)
-	// RefuseInvitation refuses on behalf of the callee: nothing rings any more. FAILED_PRECONDITION with ALREADY_END: it
-	// has ended with another outcome. Scope call.
+	// RefuseInvitation refuses on behalf of the callee, and all devices of the callee stop ringing. FAILED_PRECONDITION
+	// with ALREADY_END: it has ended with another outcome. Scope call.
 	RefuseInvitation(context.Context, *connect.Request[apipb.RefuseInvitationRequest]) (*connect.Response[apipb.RefuseInvitationResponse], error)
 }
 
@@ -335,8 +335,8 @@ type AnswerServiceHandler interface {
 	// AcceptInvitation accepts on behalf of the callee, from a device of the server named "api", and returns when the
 	// caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended with another outcome. Scope call.
 	AcceptInvitation(context.Context, *connect.Request[apipb.AcceptInvitationRequest]) (*connect.Response[apipb.AcceptInvitationResponse], error)
-	// RefuseInvitation refuses on behalf of the callee: nothing rings any more. FAILED_PRECONDITION with ALREADY_END: it
-	// has ended with another outcome. Scope call.
+	// RefuseInvitation refuses on behalf of the callee, and all devices of the callee stop ringing. FAILED_PRECONDITION
+	// with ALREADY_END: it has ended with another outcome. Scope call.
 	RefuseInvitation(context.Context, *connect.Request[apipb.RefuseInvitationRequest]) (*connect.Response[apipb.RefuseInvitationResponse], error)
 }
 

@@ -25,8 +25,8 @@ export interface Api {
    */
   acceptInvitation(request: AcceptInvitationRequest, options?: RequestOptions): Promise<AcceptInvitationResponse>;
   /**
-   * RefuseInvitation refuses on behalf of the callee: nothing rings any more. FAILED_PRECONDITION with ALREADY_END: it
-   * has ended with another outcome. Scope call.
+   * RefuseInvitation refuses on behalf of the callee, and all devices of the callee stop ringing. FAILED_PRECONDITION
+   * with ALREADY_END: it has ended with another outcome. Scope call.
    */
   refuseInvitation(request: RefuseInvitationRequest, options?: RequestOptions): Promise<RefuseInvitationResponse>;
   /**
@@ -827,7 +827,7 @@ export type Stage =
   | "STAGE_RINGING"
   /** A device of the callee has accepted; the caller's device is asked to confirm. */
   | "STAGE_ACCEPTING"
-  /** The caller's device has confirmed; the callee's device is told. */
+  /** The caller's device has confirmed. The node sends the commit to the callee's device, and waits for its report. */
   | "STAGE_CONFIRMED"
   | "STAGE_ENDED";
 

@@ -32,7 +32,7 @@ spec:
           for: 2m
           labels: {severity: page}
           annotations:
-            summary: "a node sees {{ $value }} serving members, and more nodes run"
+            summary: "a node sees only {{ $value }} serving members, although more nodes are running"
             runbook: docs/operations.md#ringfleetclustersplit
 
         - alert: RingfleetViewsDiffer
@@ -42,7 +42,7 @@ spec:
           for: 2m
           labels: {severity: page}
           annotations:
-            summary: "nodes disagree on who serves; the most that one sees is {{ $value }}"
+            summary: "nodes disagree on which members are serving; the highest count is {{ $value }}"
             runbook: docs/operations.md#ringfleetviewsdiffer
 
         - alert: RingfleetShardsMismatch
@@ -52,7 +52,7 @@ spec:
           for: 2m
           labels: {severity: page}
           annotations:
-            summary: "the nodes hold {{ $value }} shards together, and there are 4096"
+            summary: "the nodes hold {{ $value }} shards in total instead of 4096"
             runbook: docs/operations.md#ringfleetshardsmismatch
 
         - alert: RingfleetPeerUnreachable
@@ -60,7 +60,7 @@ spec:
           for: 1m
           labels: {severity: page}
           annotations:
-            summary: "{{ $labels.instance }} has connections to {{ $value }} members only; messages take detours"
+            summary: "{{ $labels.instance }} is connected to only {{ $value }} members; messages take detours"
             runbook: docs/operations.md#ringfleetpeerunreachable
 
         - alert: RingfleetStrangers
@@ -70,7 +70,7 @@ spec:
           for: 10m
           labels: {severity: ticket}
           annotations:
-            summary: "{{ $labels.instance }} goes on refusing a node"
+            summary: "{{ $labels.instance }} keeps rejecting another node"
             runbook: docs/operations.md#ringfleetstrangers
 
         - alert: RingfleetMessagesDropped
@@ -101,7 +101,7 @@ spec:
           for: 5m
           labels: {severity: page}
           annotations:
-            summary: "{{ $labels.instance }} refuses {{ $value | humanize }} requests or logins per second"
+            summary: "{{ $labels.instance }} rejects {{ $value | humanize }} requests or logins per second"
             runbook: docs/operations.md#ringfleetoverloaded
 
         - alert: RingfleetConnectionsRefused
@@ -111,7 +111,7 @@ spec:
           for: 5m
           labels: {severity: page}
           annotations:
-            summary: "{{ $labels.instance }} refuses {{ $value | humanize }} connections per second: a bound is reached"
+            summary: "{{ $labels.instance }} is at a limit and rejects {{ $value | humanize }} connections per second"
             runbook: docs/operations.md#ringfleetconnectionsrefused
 
         - alert: RingfleetLoginsRefused
@@ -123,7 +123,7 @@ spec:
           for: 5m
           labels: {severity: page}
           annotations:
-            summary: "{{ $value | humanizePercentage }} of the logins bring a token that is not valid"
+            summary: "{{ $value | humanizePercentage }} of the logins have an invalid token"
             runbook: docs/operations.md#ringfleetloginsrefused
 
         - alert: RingfleetSlowReaders
@@ -132,7 +132,7 @@ spec:
           for: 5m
           labels: {severity: ticket}
           annotations:
-            summary: "{{ $labels.instance }} ends {{ $value | humanize }} connections per second that do not read"
+            summary: "{{ $labels.instance }} disconnects {{ $value | humanize }} slow readers per second"
             runbook: docs/operations.md#ringfleetslowreaders
 
         - alert: RingfleetHandshakeSlow
@@ -141,7 +141,7 @@ spec:
           for: 10m
           labels: {severity: ticket}
           annotations:
-            summary: "the slowest 5 % of accepts take {{ $value | humanizeDuration }} or longer to be agreed upon"
+            summary: "the slowest 5 % of accept handshakes take {{ $value | humanizeDuration }} or longer"
             runbook: docs/operations.md#ringfleethandshakeslow
 
         - alert: RingfleetAcceptsLost
@@ -160,7 +160,7 @@ spec:
           for: 5m
           labels: {severity: ticket}
           annotations:
-            summary: "deadlines on {{ $labels.instance }} are kept {{ $value | humanizeDuration }} late or later"
+            summary: "the slowest 1 % of timers on {{ $labels.instance }} are at least {{ $value | humanizeDuration }} late"
             runbook: docs/operations.md#ringfleettimerslate
 
         - alert: RingfleetMemoryHigh
@@ -168,7 +168,7 @@ spec:
           for: 10m
           labels: {severity: ticket}
           annotations:
-            summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B resident, more than GOMEMLIMIT"
+            summary: "{{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory, more than GOMEMLIMIT"
             runbook: docs/operations.md#ringfleetmemoryhigh
 
         - alert: RingfleetFilesHigh
@@ -176,7 +176,7 @@ spec:
           for: 5m
           labels: {severity: page}
           annotations:
-            summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the files open that it may"
+            summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit of open files"
             runbook: docs/operations.md#ringfleetfileshigh
 
         - alert: RingfleetIssuerAway
@@ -186,7 +186,7 @@ spec:
           for: 5m
           labels: {severity: page}
           annotations:
-            summary: "{{ $labels.instance }} has not got the keys of the tokens' issuer for {{ $value | humanizeDuration }}"
+            summary: "{{ $labels.instance }} has not fetched the token issuer's keys for {{ $value | humanizeDuration }}"
             runbook: docs/operations.md#ringfleetissueraway
 
         - alert: RingfleetCertificateEnds
@@ -194,7 +194,7 @@ spec:
           for: 1h
           labels: {severity: ticket}
           annotations:
-            summary: "the certificate that {{ $labels.instance }} shows to clients ends in {{ $value | humanizeDuration }}"
+            summary: "the certificate that {{ $labels.instance }} shows to clients expires in {{ $value | humanizeDuration }}"
             runbook: docs/operations.md#ringfleetcertificateends
 
         - alert: RingfleetEventsDisabled
@@ -202,7 +202,7 @@ spec:
           for: 1m
           labels: {severity: page}
           annotations:
-            summary: "{{ $labels.instance }} tells {{ $labels.sink }} nothing any more: the receiver answered 410"
+            summary: "{{ $labels.instance }} no longer sends events to {{ $labels.sink }}, which answered 410"
             runbook: docs/operations.md#ringfleeteventsdisabled
 
         - alert: RingfleetEventsDropped
@@ -221,7 +221,7 @@ spec:
           for: 1m
           labels: {severity: ticket}
           annotations:
-            summary: "{{ $labels.instance }} has {{ $value | humanize }} events for {{ $labels.sink }} that it does not get rid of"
+            summary: "{{ $labels.instance }} has {{ $value | humanize }} undelivered events for {{ $labels.sink }}"
             runbook: docs/operations.md#ringfleeteventswait
 
         - alert: RingfleetStoreDown

@@ -27,7 +27,7 @@ const usage = `loadtest --chaos, or chaostest: makes calls while faults are inje
   loadtest --chaos --users 300 --duration 2m --rate 100
   loadtest --chaos --hold 20000 --users 12400 --chaos-faults crash --hold-lasts 30s
 
-Flags, in addition to those of loadtest:
+Flags, in addition to the flags of loadtest:
 `
 
 // The exit statuses.
