@@ -28,6 +28,7 @@ void clientTests() {
     await node.remote('INVITATION_RECEIVED');
     expect(later, [first]);
     expect((first.state, first.callUuid), (CallState.ringing, callUuid));
+    expect('$first', 'Call(incoming, alice, ringing)');
   });
 
   test('a listener that throws disturbs neither the report nor other listeners', () async {
@@ -149,11 +150,38 @@ void clientTests() {
     expect(await Push.parse(push({'decline_url': 'no link'})).decline(), false);
   });
 
-  test('a login to a wrong path says what to correct', () async {
-    final server = await HttpServer.bind(InternetAddress.loopbackIPv4, 0);
-    server.listen((request) => (request.response..statusCode = 404).close());
-    final error = await failure<RingfleetException>(Client('ws://127.0.0.1:${server.port}/ws', user: 'bob').login);
-    await server.close(force: true);
-    expect((error.code, error.message.endsWith('/v1/connect')), (ErrorCode.unreachable, true), error.message);
+  test('a rejected login prints its code once', () async {
+    final node = ScriptedNode();
+    final error = failure<RingfleetException>(Client('ws://node.test', network: node, clock: node.clock).login);
+    await node.open();
+    await node.say('ending', {'code': 4502, 'message': 'UNAUTHORIZED: the token is missing'});
+    expect('${await error}', 'RingfleetException(UNAUTHORIZED): the token is missing');
+  });
+
+  test('a login to a wrong address says what to correct', () async {
+    // This server answers anything with 404, also the first bytes of TLS.
+    final server = await ServerSocket.bind(InternetAddress.loopbackIPv4, 0);
+    server.listen((socket) {
+      socket.done.ignore();
+      socket.listen(
+        (_) => socket.write('HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n'),
+        onError: (Object _) {},
+        onDone: socket.destroy,
+      );
+    });
+    final address = '127.0.0.1:${server.port}';
+    Future<void> check(String url, String advice) async {
+      final error = await failure<RingfleetException>(Client(url, user: 'bob').login);
+      expect((error.code, error.message.endsWith(advice)), (ErrorCode.unreachable, true), error.message);
+    }
+
+    try {
+      await check('ws://$address/ws', 'the path of a node is /v1/connect');
+      await check('ws://$address', 'use the client port of a node');
+      await check('wss://$address', 'write ws:// instead of wss://');
+    } finally {
+      await server.close();
+    }
+    await check('ws://$address', 'that the node runs');
   });
 }

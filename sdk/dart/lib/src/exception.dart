@@ -55,5 +55,10 @@ final class RingfleetException implements Exception {
   final Duration? retryAfter;
 
   @override
-  String toString() => 'RingfleetException(${code.name}): $message';
+  String toString() {
+    // The messages of a node begin with the code.
+    final prefix = '${code.name}: ';
+    final text = message.startsWith(prefix) ? message.substring(prefix.length) : message;
+    return 'RingfleetException(${code.name}): $text';
+  }
 }

@@ -296,4 +296,7 @@ final class LiveCall implements Call {
       Failed() => CallEnd(end.reason, by: EndedBy.server),
     };
   }
+
+  @override
+  String toString() => 'Call(${direction.name}, $peer, ${state.name})';
 }

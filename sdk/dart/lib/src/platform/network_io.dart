@@ -69,7 +69,15 @@ final class _Socket implements NodeSocket {
   }
 
   void _failed(Object error) =>
-      _end(SocketClosed(detail: '$error', status: error is WebSocketException ? error.httpStatusCode : null));
+      _end(SocketClosed(detail: _describe(error), status: error is WebSocketException ? error.httpStatusCode : null));
+
+  static String _describe(Object error) => switch (error) {
+    // The exception's own text names the local port, which readers mistake for the node's port.
+    SocketException(:final osError?) => '${osError.message}; check the address, the network, and that the node runs',
+    HandshakeException(:final osError?) when osError.message.contains('WRONG_VERSION_NUMBER') =>
+      'the server does not use TLS; write ws:// instead of wss://',
+    _ => '$error',
+  };
 
   void _end(SocketClosed event) {
     if (_closed) return;

@@ -108,7 +108,11 @@ final class Dialer {
     if (event.retryAfter case final wait? when wait > (_retryAfter ?? Duration.zero)) _retryAfter = wait;
     if (_hasUntried && (isFirstLogin || _temporary.contains(event.status))) return dial();
     if (_sockets.isNotEmpty) return;
-    final detail = event.status == 404 ? 'the path of a node is $connectPath' : event.detail;
+    final detail = switch (event.status) {
+      404 when url.path == connectPath => 'the server there answers 404; use the client port of a node',
+      404 => 'the path of a node is $connectPath',
+      _ => event.detail,
+    };
     onLost(_unreachable('no node answers at $url', detail, _retryAfter), null);
   }
 
