@@ -76,6 +76,9 @@ const words = (name) => states[plain(name)] ?? plain(name).replaceAll("_", " ").
 // signals names the messages of ringfleet/webrtc that the log shows. There are too many candidates to show them.
 const signals = { offer: "WebRTC offer", answer: "WebRTC answer" };
 
+// quote returns the start of a message's text. The whole text is in the frame, which a click shows.
+const quote = (text = "") => `“${text.replace(/^(.{60}).+/su, "$1…")}”`;
+
 // summary describes a frame in a few words. It returns undefined for a frame that would only distract.
 function summary(frame) {
   const [kind] = Object.keys(frame);
@@ -115,7 +118,7 @@ function summary(frame) {
       return body.end?.reason?.endsWith("HUNG_UP") ? "hang up" : undefined;
     case "callMessage":
       if (!body.seq) return undefined;
-      return isSignal(body.text ?? "") ? signals[/"(\w+)"[,}]/.exec(body.text)?.[1]] : "a message";
+      return isSignal(body.text ?? "") ? signals[/"(\w+)"[,}]/.exec(body.text)?.[1]] : quote(body.text);
   }
   return undefined;
 }

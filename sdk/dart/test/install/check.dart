@@ -1,9 +1,10 @@
-// Installs both packages outside the checkout from a git URL, and runs the first program of docs/dart.md on the Dart VM
-// and in Chromium.
+// Runs each code block of docs/dart.md. It installs both packages outside the checkout from a git URL, runs the first
+// program on the Dart VM and in Chromium, and lets the second program talk to the node's demo page.
 
 import 'dart:convert';
 import 'dart:io';
 
+import '../support/chromium.dart';
 import '../support/harness.dart';
 import '../support/node.dart';
 import '../support/scripted.dart';
@@ -38,6 +39,10 @@ const _call = 'alice calls: lunch?\nbob says yes\n';
 Future<void> main(List<String> filters) async {
   final folder = await Directory.systemTemp.createTemp('ringfleet-dart-');
   final app = await Directory('${folder.path}/app').create();
+  final blocks = [for (var i = 0; i < 4; i++) '${folder.path}/block-$i'];
+  await _run('../../scripts/page-blocks', ['../../docs/dart.md', ...blocks], '.');
+  final [ringfleet, ring, ringBrowser, agoraRtm] = [for (final block in blocks) File(block).readAsStringSync()];
+
   final server = await HttpServer.bind(InternetAddress.loopbackIPv4, 0);
   final origin = 'http://127.0.0.1:${server.port}';
   final reports = <String>[];
@@ -64,7 +69,6 @@ Future<void> main(List<String> filters) async {
   Future<Object?> dart(List<String> arguments) => _run(Platform.resolvedExecutable, arguments, app.path, environment);
 
   final repository = await _publish(folder.path);
-  final [ringfleet, agoraRtm] = [..._blocks('yaml')];
   void write(String name, String text) => File('${app.path}/$name').writeAsStringSync(text);
   Future<void> install(String dependencies) {
     final local = dependencies.replaceAll(RegExp(r'url: \S+'), 'url: file://$repository');
@@ -72,7 +76,8 @@ Future<void> main(List<String> filters) async {
     return dart(['pub', 'get', '--offline']);
   }
 
-  write('ring.dart', _blocks('dart').first.replaceAll('ws://localhost:8080', node.url));
+  write('ring.dart', ring.replaceAll('ws://localhost:8080', node.url));
+  write('browser.dart', ringBrowser.replaceAll('ws://localhost:8080', node.url));
   write('main.dart', _program.replaceFirst('NODE', node.url).replaceFirst('REPORT', '$origin/report'));
 
   test("the manual's program makes a call on the VM, and exits by itself", () async {
@@ -80,29 +85,61 @@ Future<void> main(List<String> filters) async {
     expect(await dart(['ring.dart']), _call);
   });
 
+  test("the manual's second program and the demo page call each other", () async {
+    await install(ringfleet);
+    final page = await Chromium.open('${node.url.replaceFirst('ws', 'http')}/#bob', '${folder.path}/demo');
+    final output = StringBuffer();
+    Process? program;
+    Future<void> start() async {
+      program?.kill();
+      await program?.exitCode;
+      output.clear();
+      program = await Process.start(Platform.resolvedExecutable, ['browser.dart'], workingDirectory: app.path)
+        ..stdout.transform(utf8.decoder).listen(output.write)
+        ..stderr.transform(utf8.decoder).listen(output.write);
+    }
+
+    Future<void> prints(String text) async {
+      await until(() => '$output'.contains(text), () => output);
+      output.clear();
+    }
+
+    Future<void> talk() async {
+      await page.shows('“hello”');
+      await prints('bob: {"webrtc":');
+      await page.click('Hang up');
+      await prints('HUNG_UP');
+      await page.click('OK');
+      await page.click('Clear');
+    }
+
+    try {
+      await page.shows('bob: connected');
+      await start();
+      await page.shows('“lunch?”');
+      await page.click('Accept');
+      await talk();
+      await page.click('Call alice');
+      await talk();
+
+      await start();
+      await page.click('Refuse');
+      await prints('refused or canceled');
+    } finally {
+      program?.kill();
+      await page.close();
+    }
+  });
+
   test('both packages work in Chromium', () async {
     await install(agoraRtm);
     await install(agoraRtm + ringfleet.replaceFirst('dependencies', 'dependency_overrides'));
     await dart(['compile', 'js', '-O2', '--no-source-maps', '--output', 'main.js', 'main.dart']);
-    final chromium = await Process.start('chromium', [
-      '--headless',
-      '--no-sandbox', // Root cannot have the sandbox, nor can most containers.
-      '--disable-gpu',
-      '--enable-logging=stderr',
-      '--disable-background-networking',
-      '--disable-component-update',
-      '--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1',
-      '--remote-debugging-port=0', // It keeps a headless browser running.
-      '--user-data-dir=${folder.path}/chromium',
-      origin,
-    ]);
-    chromium.stdout.drain<void>().ignore();
-    chromium.stderr.listen((bytes) => log.write(String.fromCharCodes(bytes)));
+    final page = await Chromium.open(origin, '${folder.path}/chromium');
     try {
-      await until(() => reports.isNotEmpty, () => log);
+      await until(() => reports.isNotEmpty, () => '$log${page.log}');
     } finally {
-      chromium.kill();
-      await chromium.exitCode;
+      await page.close();
     }
     expect(reports, ['${_call}state 2\nstate 3\nstate 1\n$callUuid']);
   });
@@ -112,12 +149,6 @@ Future<void> main(List<String> filters) async {
   await server.close(force: true);
   // Chromium's helpers may still write into their folder.
   await until(() => folder.delete(recursive: true).then((_) => true, onError: (_) => false));
-}
-
-/// Returns the manual's code blocks in one language.
-Iterable<String> _blocks(String language) {
-  final page = File('../../docs/dart.md').readAsStringSync();
-  return RegExp('```$language\n(.*?)```', dotAll: true).allMatches(page).map((match) => match[1]!);
 }
 
 /// Commits the working copy of the SDK to a new repository, and returns its path.
