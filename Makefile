@@ -154,8 +154,8 @@ swift-sanitize: ## Run the tests of the Swift SDK under the thread sanitizer
 	sdk/swift/check sanitize
 
 .PHONY: kotlin
-kotlin: ## Lint, test and install the Kotlin SDK, compile its example, and call with the installed JAR (needs Maven and a JDK 17)
-	cd sdk/kotlin && mvn --batch-mode --no-transfer-progress -P checks install
+kotlin: ## Lint, test and install the Kotlin SDK, compile its example, and call with the installed JAR (needs Maven, a JDK 17, and Gradle or micromamba)
+	cd sdk/kotlin && mvn --batch-mode --no-transfer-progress -P checks verify
 	TEST_NODE=$${TEST_NODE:-$(CURDIR)/sdk/kotlin/rtm/target/node} sdk/kotlin/install-check
 
 .PHONY: kotlin-format
