@@ -96,13 +96,13 @@ func (l List) Check(endpoint string) (Endpoint, error) {
 	case slices.Contains(l.origins, e.Origin):
 		e.Trusted = true
 	case e.Origin != "https://"+host || len(host) > 253 || !dnsName.MatchString(host):
-		return Endpoint{}, errors.New("the endpoint must have https, a public host name and port 443, " +
-			"unless the app's hosts name its origin")
+		return Endpoint{}, errors.New("the endpoint must have https, a public host name and port 443; " +
+			"to allow another endpoint, add its scheme, host and port to hosts in the node's apps file")
 	case slices.ContainsFunc(l.patterns, func(pattern string) bool { return matches(pattern, host) }):
 	case l.anyName:
 		e.Unlisted = true
 	default:
-		return Endpoint{}, fmt.Errorf("the push service %s is not among the app's hosts", host)
+		return Endpoint{}, fmt.Errorf("the push service %s is not among the app's hosts in the node's apps file", host)
 	}
 	return e, nil
 }

@@ -8,6 +8,15 @@ import (
 
 // These tests call functions only. They resolve no name and open no connection.
 
+func TestCheckNamesTheSetting(t *testing.T) {
+	for _, endpoint := range []string{"http://127.0.0.1:8090/secret", "https://push.example/secret"} {
+		_, err := List{}.Check(endpoint)
+		if err == nil || !strings.Contains(err.Error(), "hosts in the node's apps file") {
+			t.Errorf("the error for %s does not say where to allow it: %v", endpoint, err)
+		}
+	}
+}
+
 func TestCheck(t *testing.T) {
 	const rejected, listed, unlisted, trusted = "rejected", "listed", "unlisted", "trusted"
 	for _, c := range []struct{ hosts, endpoint, want string }{
