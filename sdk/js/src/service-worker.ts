@@ -60,9 +60,12 @@ interface Scope {
 /** How long a click waits for a page, which may have to load and to get a token. */
 const pageWaitMs = 60_000;
 
-function defaultLook({ kind, caller = "", missed }: Push): Look {
+function defaultLook({ kind, caller = "", missed, reason }: Push): Look {
   if (kind === "test") return { title: "Test", body: "Notifications of calls arrive here." };
-  if (kind === "close") return { title: caller, body: missed ? "Missed call" : "The call was answered", silent: true };
+  if (kind === "close") {
+    const handled = reason === "REJECTED_ELSEWHERE" ? "The call was declined" : "The call was answered";
+    return { title: caller, body: missed ? "Missed call" : handled, silent: true };
+  }
   const actions = [
     { action: "accept", title: "Accept" },
     { action: "decline", title: "Decline" },
@@ -91,6 +94,8 @@ export function handlePushes({ url, look }: WorkerOptions = {}): void {
   /** Passes the last click to a page. */
   let deliver: ((page: Page) => void) | undefined;
 
+  const openPages = () => clients.matchAll({ type: "window", includeUncontrolled: true });
+
   const show = async (push: Push) => {
     const tag = push.invitation ?? "ringfleet-test";
     const earlier = await registration.getNotifications({ tag });
@@ -99,6 +104,8 @@ export function handlePushes({ url, look }: WorkerOptions = {}): void {
     earlier.forEach((notification) => notification.close()); // Safari ignores the tag
     const { title = "", ...options } = { ...defaultLook(shown), ...look?.(shown) };
     await registration.showNotification(title, { ...options, tag, data: { ringfleet: shown } });
+    if (shown.kind === "close" && !shown.missed)
+      for (const page of await openPages()) page.postMessage({ ringfleet: "over", invitation: tag });
   };
 
   /** The notifications change one after the other, because a close may arrive while its ring is being shown. */
@@ -131,8 +138,7 @@ export function handlePushes({ url, look }: WorkerOptions = {}): void {
         const timer = setTimeout(() => own(), pageWaitMs);
         deliver = own;
       });
-    const pages = await clients.matchAll({ type: "window", includeUncontrolled: true });
-    const page = pages.find((p) => p.url.startsWith(address));
+    const page = (await openPages()).find((p) => p.url.startsWith(address));
     page?.postMessage({ ringfleet: "clicked" });
     await Promise.all([delivered, page ? page.focus() : clients.openWindow(address)]);
   };

@@ -8,8 +8,31 @@ import type { IncomingCall } from "./call.js";
 import { invalid } from "./check.js";
 import type { Client } from "./client.js";
 import { RingfleetError } from "./outcome.js";
+import type { Push } from "./push-links.js";
 import { pushOf } from "./worker-messages.js";
 import type { WorkerMessage } from "./worker-messages.js";
+
+/** How long `enableWebPush` waits for the page to register its service worker. */
+const workerWaitMs = 10_000;
+
+/** How many of its last calls a page remembers, to recognize their close pushes. */
+const rememberedCalls = 16;
+
+/** Returns the page's active service worker. The browser's `ready` never settles if the page has none. */
+function activeWorker(): Promise<ServiceWorkerRegistration> {
+  const workers = navigator.serviceWorker;
+  return new Promise((resolve, reject) => {
+    const check = (registration?: ServiceWorkerRegistration) => {
+      if (registration) return; // it is still being installed
+      reject(invalid("no service worker has this page in its scope: register one from the root, such as /worker.js"));
+    };
+    const timer = setTimeout(() => void workers.getRegistration().then(check, reject), workerWaitMs);
+    void workers.ready.then((registration) => {
+      clearTimeout(timer);
+      resolve(registration);
+    });
+  });
+}
 
 function findApp(client: Client, name: string | undefined) {
   return client.pushApps.find((app) => app.provider === "webpush" && (!name || app.name === name));
@@ -25,9 +48,12 @@ export async function enableWebPush(client: Client, app?: string): Promise<boole
   if (!/^(connected|reconnecting)$/.test(client.connection))
     throw new RingfleetError("NOT_LOGGED_IN", "enableWebPush() needs a login");
   const found = findApp(client, app);
-  if (!found) throw invalid(`the nodes have no Web Push app${app ? ` "${app}"` : ""}`);
+  if (!found)
+    throw invalid(
+      `the nodes have no Web Push app${app ? ` "${app}"` : ""}: add one with the provider webpush to --push-apps-file`,
+    );
   const key = Uint8Array.from(atob(found.vapidKey ?? ""), (c) => c.charCodeAt(0));
-  const { pushManager } = await navigator.serviceWorker.ready;
+  const { pushManager } = await activeWorker();
   const old = await pushManager.getSubscription();
   const oldKey = old?.options.applicationServerKey;
   if (oldKey && new Uint8Array(oldKey).join() !== key.join()) await old.unsubscribe(); // the nodes have a new key
@@ -60,26 +86,36 @@ export function receiveWebPushes(
 ): () => void {
   if (!("serviceWorker" in navigator)) return () => undefined;
   const workers = navigator.serviceWorker;
+  /** The ids of the last incoming calls of this page. */
+  let known: string[] = [];
+
+  const closeNotification = async (tag: string, which: (push?: Push) => boolean) => {
+    for (const notification of await (await workers.ready).getNotifications({ tag }))
+      if (which(pushOf(notification))) notification.close();
+  };
 
   const askWorker = async () => {
     (await workers.ready).active?.postMessage({ ringfleet: "ready" } satisfies WorkerMessage);
   };
   const receive = ({ data }: MessageEvent<WorkerMessage | undefined>) => {
     if (data?.ringfleet === "clicked") void askWorker();
+    // A page that a click has opened is a new device, so the node sends a close even if this page has answered.
+    // Browsers need no notification for that push while the page is visible.
+    if (data?.ringfleet === "over" && known.includes(data.invitation) && document.visibilityState === "visible")
+      void closeNotification(data.invitation, () => true);
     if (data?.ringfleet !== "push") return;
     const call = client.expect(data.push);
     if (data.accept && call.state === "ringing") accept(call);
   };
 
-  const closeNotification = async (tag: string) => {
-    for (const notification of await (await workers.ready).getNotifications({ tag }))
-      if (pushOf(notification)?.kind !== "close") notification.close(); // a missed call stays
-  };
   let ringing: string[] = [];
   const stopWatching = client.on("change", () => {
     const before = ringing;
-    ringing = client.invitations.filter((i) => i.direction === "incoming" && i.state === "ringing").map((i) => i.id);
-    before.filter((id) => !ringing.includes(id)).forEach((id) => void closeNotification(id));
+    const incoming = client.invitations.filter((i) => i.direction === "incoming");
+    ringing = incoming.filter((i) => i.state === "ringing").map((i) => i.id);
+    for (const id of before.filter((id) => !ringing.includes(id)))
+      void closeNotification(id, (push) => push?.kind !== "close"); // a missed call stays
+    known = [...known, ...incoming.map((i) => i.id).filter((id) => !known.includes(id))].slice(-rememberedCalls);
   });
 
   workers.addEventListener("message", receive);
