@@ -1,12 +1,12 @@
 /**
  * Installs the package in an empty folder, checks its types there, and makes a call with it on a real node.
  *
- *   node scripts/install.js         from the git URL of the last commit
+ *   node scripts/install.js         with the command of docs/javascript.md, from the last commit
  *   node scripts/install.js FILE    from a packed file
  */
 
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -32,11 +32,20 @@ function gitUrl() {
   return `git+${pathToFileURL(join(folder, "ringfleet.git"))}`;
 }
 
+/** Returns the words of the install command in docs/javascript.md, with another source in place of GitHub. */
+function installCommand(source) {
+  const page = readFileSync(join(repository, "docs/javascript.md"), "utf8");
+  const words = /^## Install$.*?^```sh\n(.*?)\n```/ms.exec(page)[1].split(" ");
+  const { url } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).repository;
+  if (!words.includes(url)) throw new Error(`docs/javascript.md does not install ${url}`);
+  return words.map((word) => (word === url ? source : word));
+}
+
 try {
   const source = process.argv[2] ? resolve(process.argv[2]) : gitUrl();
   cpSync(join(root, "test/consumer"), folder, { recursive: true });
   writeFileSync(join(folder, "package.json"), "{}");
-  run(folder, "npm", "install", "--no-audit", "--no-fund", source, "ws@8");
+  run(folder, ...installCommand(source), "ws@8", "--no-audit", "--no-fund");
   const tsc = [join(root, "node_modules/.bin/tsc"), "--strict", "--noEmit", "--skipLibCheck"];
   run(folder, ...tsc, "--module", "node16", "consumer.mts", "consumer.cts");
   run(folder, process.execPath, "consumer.cjs");

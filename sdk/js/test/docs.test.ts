@@ -1,18 +1,24 @@
 /** The documents for app developers: their snippets compile under strict and work, and the names in them exist. */
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
+import type { TestContext } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { build, transform } from "esbuild";
+import * as react from "react";
+import * as renderer from "react-test-renderer";
 import { WebSocket } from "ws";
 import { Client } from "../src/index.js";
 import type { ClientOptions } from "../src/index.js";
+import * as hooks from "../src/react.js";
 import { createInstance } from "../src/rtm.js";
 import type { RtmClient } from "../src/rtm.js";
+import { blocksOf, bundleSnippet, replaced } from "./manual.js";
 import { TestNode } from "./node.js";
 import { logout, phone, until } from "./phone.js";
 import { talker } from "./talker.js";
@@ -31,16 +37,16 @@ const text = (page: string) => readFileSync(join(root, page), "utf8");
 
 /** The code blocks of a page in one language. */
 const blocks = (page: string, language: string) =>
-  Array.from(text(page).matchAll(/^```(\w+)\n(.*?)^```/gms))
-    .filter(([, name]) => name === language)
-    .map(([, , code]) => code!);
+  blocksOf(page)
+    .filter((block) => block.language === language)
+    .map((block) => block.code);
 
 /** A folder below sdk/js/, where imports find what sdk/js/ has installed. */
 const folder = join(root, "sdk/js/build/docs");
 let node: TestNode;
 before(async () => {
   mkdirSync(folder, { recursive: true });
-  node = await TestNode.start();
+  node = await TestNode.start("--login-rate-per-user", "0");
 });
 after(async () => {
   rmSync(folder, { recursive: true });
@@ -90,14 +96,18 @@ declare function toast(text: string): void;
   execFileSync(process.execPath, [tsc, "-p", folder], { stdio: "inherit" });
 });
 
-/** Runs a snippet. Its imports, and the values that it leaves to the app, are passed by name. */
-const run = async (code: string, names: Record<string, unknown>) => {
-  const { code: plain } = await transform(code.replace(/^import .*\n/gm, ""), { loader: "ts", target: "es2022" });
+/**
+ * Runs a snippet. Its imports, and the values that it leaves to the app, are passed by name. Resolves to the value of
+ * the expression `result` after the snippet.
+ */
+const run = async (code: string, names: Record<string, unknown>, result = "undefined") => {
+  const body = code.replace(/^import .*\n|^export /gm, "");
+  const { code: plain } = await transform(body, { loader: "tsx", target: "es2022" });
   // eslint-disable-next-line @typescript-eslint/no-implied-eval -- the snippet is ours
-  const body = new Function(...Object.keys(names), `return (async () => {${plain}})()`) as (
+  const snippet = new Function(...Object.keys(names), `return (async () => {${plain}; return ${result}})()`) as (
     ...args: unknown[]
-  ) => Promise<void>;
-  await body(...Object.values(names));
+  ) => Promise<unknown>;
+  return snippet(...Object.values(names));
 };
 
 test("the call of README.md is accepted", async () => {
@@ -115,28 +125,6 @@ test("the call of README.md is accepted", async () => {
   }
   assert.deepEqual(printed, ["accepted"]);
   await Promise.all(clients.map((client) => client.logout()));
-});
-
-test("the first call of docs/javascript.md rings, and answers", async () => {
-  const bob = phone(node, "bob");
-  bob.client.on("invitation", (call) => void call.accept());
-  await bob.client.login();
-  const rooms: string[] = [];
-  const asked: string[] = [];
-  let alice!: Client;
-  await run(blocks("docs/javascript.md", "ts")[0]!, {
-    Client: function (url: string, options: ClientOptions) {
-      assert.equal(url, "ws://localhost:8080", "the address that a node prints");
-      return (alice = new Client(node.url, { ...options, WebSocket }));
-    },
-    confirm: (question: string) => asked.push(question),
-    joinRoom: (room: string) => rooms.push(room),
-  });
-  assert.deepEqual(rooms, ["room-7"]);
-  await bob.client.invite("alice", { channelId: "room-8" }).ended;
-  await until(() => rooms.length === 2);
-  assert.deepEqual([rooms[1], asked], ["room-8", ["bob calls"]]);
-  await Promise.all([alice.logout(), logout(bob)]);
 });
 
 test("the call of docs/calls.md is answered, has messages, and ends", async () => {
@@ -201,17 +189,189 @@ test("the file of docs/agora.md stands in for agora-rtm-sdk, and an app keeps it
   assert.ok(bundle.default);
 });
 
-test("pages of localhost connect to the first node of docs/javascript.md, and others need the setting that it names", async (t) => {
-  const pageOf = (origin: string) =>
-    class extends WebSocket {
-      constructor(url: string, protocol: string) {
-        super(url, protocol, { origin });
-      }
-    };
-  const vite = phone(node, "vite", { WebSocket: pageOf("http://localhost:5173") });
-  await vite.client.login();
-  await logout(vite);
+/** The blocks of docs/javascript.md that no test has taken. */
+const untaken = blocksOf("docs/javascript.md");
 
+/** Declares a test that takes the next blocks below a heading of docs/javascript.md, one for each language. */
+function testBlocks<const Languages extends string[]>(
+  heading: string,
+  languages: Languages,
+  body: (t: TestContext, ...code: { [I in keyof Languages]: string }) => unknown,
+) {
+  const code = languages.map((language) => {
+    const i = untaken.findIndex((block) => block.heading === heading && block.language === language);
+    return i < 0 ? undefined : untaken.splice(i, 1)[0]!.code;
+  });
+  test(`docs/javascript.md: ${heading}`, async (t) => {
+    assert.ok(!code.includes(undefined), `the section must have blocks in ${languages.join(", ")}`);
+    await body(t, ...(code as { [I in keyof Languages]: string }));
+  });
+}
+
+/** Returns a class that connects as a page of this origin does. */
+const pageOf = (origin: string) =>
+  class extends WebSocket {
+    constructor(url: string, protocol: string) {
+      super(url, protocol, { origin });
+    }
+  };
+
+/** Returns the names that the snippets of a page on Vite's default port use, and records what the snippets do. */
+function webApp(t: TestContext, { url }: { url: string } = node) {
+  const app = {
+    client: undefined as unknown as Client,
+    rooms: [] as string[],
+    toasts: [] as string[],
+    names: {
+      Client: function (address: string, options: ClientOptions) {
+        assert.equal(address, "ws://localhost:8080", "the address that a node prints");
+        app.client = new Client(url, { ...options, WebSocket: pageOf("http://localhost:5173") });
+        t.after(() => app.client.logout());
+        return app.client;
+      },
+      joinRoom: (room: string) => app.rooms.push(room),
+      toast: (toast: string) => app.toasts.push(toast),
+    },
+  };
+  return app;
+}
+
+/** Logs a user in until the end of the test. */
+async function loggedIn(t: TestContext, user: string, at: { url: string } = node) {
+  const { client } = phone(at, user);
+  t.after(() => client.logout());
+  client.on("change", () => undefined); // without a listener, the client does not show incoming calls
+  await client.login();
+  return client;
+}
+
+// The install takes long, so `npm run test:install` runs it. That script reads the block from the page.
+testBlocks("Install", ["sh"], (_, command) => {
+  assert.match(command, /^npm install \S+\n$/, "scripts/install.js runs one command, without a shell");
+});
+
+testBlocks("First call", ["sh", "ts"], async (t, command, code) => {
+  const addresses = { CLIENT: "127.0.0.1:0", ADMIN: "127.0.0.1:0", GOSSIP: "off", API: "off" };
+  const env = { ...process.env };
+  for (const [name, address] of Object.entries(addresses)) env[`RINGFLEET_${name}_ADDRESS`] = address;
+  // The node is a child of `go run`, so the test needs a process group to stop both.
+  const shell = spawn("sh", ["-ec", command], { cwd: root, env, detached: true, stdio: ["ignore", "pipe", "inherit"] });
+  t.after(() => shell.exitCode ?? process.kill(-shell.pid!, "SIGKILL"));
+  const url = await new Promise<string>((resolve, reject) => {
+    shell.on("exit", () => reject(new Error("the node does not start")));
+    createInterface(shell.stdout).on("line", (line) => {
+      const [, found] = /serves clients on (ws:\/\/[\d.:]+)/.exec(line) ?? [];
+      if (found) resolve(found);
+    });
+  });
+
+  const bob = await loggedIn(t, "bob", { url });
+  bob.on("invitation", (call) => void call.accept());
+  const { names, rooms } = webApp(t, { url });
+  const asked: string[] = [];
+  await run(code, { ...names, confirm: (question: string) => asked.push(question) });
+  assert.deepEqual(rooms, ["room-7"]);
+  await bob.invite("alice", { channelId: "room-8" }).ended;
+  await until(() => rooms.length === 2);
+  assert.deepEqual([rooms[1], asked], ["room-8", ["bob calls"]]);
+});
+
+testBlocks("Events", ["tsx"], async (t, code) => {
+  t.mock.method(console, "error", () => undefined); // the renderer says that it is deprecated
+  const app = webApp(t);
+  const { memo, useEffect } = react;
+  const Ringing = (await run(code, { ...app.names, ...hooks, React: react, memo, useEffect }, "Ringing")) as react.FC;
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- the small renderer is enough for one list
+  const tree = renderer.create(react.createElement(Ringing));
+  const shows = (part: string) => until(() => JSON.stringify(tree.toJSON()).includes(part), `the page shows ${part}`);
+  await shows('"ul"');
+  const call = (await loggedIn(t, "bob")).invite("alice");
+  await shows('"bob",": ","ringing"');
+  (tree.root.findByType("button").props as { onClick(): void }).onClick();
+  assert.equal((await call.ended).outcome, "accepted");
+  await shows('"children":null');
+  tree.unmount();
+  await until(() => app.client.connection === "disconnected");
+});
+
+testBlocks("A team", ["ts"], async (t, code) => {
+  const [bob, carol] = await Promise.all([loggedIn(t, "bob"), loggedIn(t, "carol")]);
+  const { names, rooms } = webApp(t);
+  const done = run(code, names);
+  await until(() => bob.invitations.length + carol.invitations.length === 2);
+  const [his, hers] = [bob.invitations[0]!, carol.invitations[0]!];
+  assert.ok(hers.direction === "incoming");
+  await Promise.all([hers.accept(), done]);
+  assert.deepEqual(rooms, ["room-7"]);
+  assert.deepEqual(await his.ended, { outcome: "canceled", reason: "ANSWERED_ELSEWHERE" });
+});
+
+testBlocks("Two users who call each other", ["ts"], async (t, code) => {
+  const app = webApp(t);
+  await run(code, { ...app.names, showRinging: () => undefined });
+  const [alice] = await Promise.all([loggedIn(t, "alice"), app.client.login()]);
+  const [hers, his] = [alice.invite("bob", { channelId: "hers" }), app.client.invite("alice", { channelId: "his" })];
+  assert.equal((await hers.ended).outcome, "accepted");
+  assert.deepEqual(await his.ended, { outcome: "canceled", reason: "ANSWERED_ELSEWHERE" });
+  await until(() => app.rooms.length > 0);
+  assert.deepEqual(app.rooms, ["hers"]);
+});
+
+// The next two snippets use other users than bob, because the node keeps a user's setting and missed calls.
+testBlocks("Do not disturb", ["ts"], async (t, code) => {
+  const { names, toasts } = webApp(t);
+  await run(replaced(code, '"bob"', '"erin"'), names);
+  const end = await (await loggedIn(t, "alice")).invite("erin").ended;
+  assert.deepEqual(end, { outcome: "refused", reason: "CALLEE_BUSY", response: "in a meeting" });
+  await until(() => toasts.length === 2);
+  assert.match(toasts.join(), /^no calls for (59|60) minutes,alice has called$/);
+});
+
+testBlocks("Missed calls", ["ts"], async (t, code) => {
+  const [alice, frank] = await Promise.all([loggedIn(t, "alice"), loggedIn(t, "frank")]);
+  const call = alice.invite("frank");
+  await until(() => frank.invitations.length > 0);
+  await call.cancel();
+  await until(async () => (await frank.missedCalls()).length > 0);
+  await frank.logout();
+  const { names, toasts } = webApp(t);
+  await run(replaced(code, '"bob"', '"frank"'), names);
+  assert.match(toasts.join(), /^alice has called at [^,]*\d:\d\d[^,]*$/);
+});
+
+testBlocks("Tokens from your server", ["sh", "js", "ts"], async (t, commands, server, page) => {
+  const keys = mkdtempSync(join(tmpdir(), "ringfleet-js-"));
+  t.after(() => rmSync(keys, { recursive: true }));
+  const inKeys = (program: string, ...args: string[]) =>
+    execFileSync(program, args, { cwd: keys, encoding: "utf8" }).trim();
+  // The shell prints the node's flags. TestNode starts the node with them, but on a free port of loopback.
+  const flags = inKeys("sh", "-ec", `ringfleet() { echo "$@"; }\n${replaced(commands, "--client-address :8080", "")}`);
+  const strict = await TestNode.start(...flags.split(" ").map((f) => (f.endsWith(".pem") ? join(keys, f) : f)));
+  t.after(() => strict.kill());
+
+  const file = join(keys, "server.mjs");
+  writeFileSync(file, await bundleSnippet(server));
+  const program = `import { tokenFor } from "${pathToFileURL(file).href}"; console.log(await tokenFor("alice"))`;
+  const token = inKeys(process.execPath, "--input-type=module", "-e", program);
+
+  const app = webApp(t, strict);
+  await run(page, { ...app.names, fetch: () => Promise.resolve(new Response(token)) });
+  assert.deepEqual([app.client.user, app.client.connection], ["alice", "connected"]);
+
+  const signedOut = run(page, { ...webApp(t, strict).names, fetch: () => new Response(null, { status: 401 }) });
+  await assert.rejects(signedOut, { code: "TOKEN" });
+  const unlisted = phone(strict, "", { token, WebSocket: pageOf("http://localhost:3000") });
+  await assert.rejects(unlisted.client.login(), { code: "ORIGIN_REFUSED" });
+  const listed = phone(strict, "", { token, WebSocket: pageOf("https://app.example.com") });
+  await listed.client.login();
+  await logout(listed);
+});
+
+test("each block of docs/javascript.md has a test", () => {
+  assert.deepEqual(untaken, []);
+});
+
+test("the error for a page of another origin names the setting", async () => {
   const Page = pageOf("https://app.example.com");
   const stranger = phone(node, "stranger", { WebSocket: Page });
   await assert.rejects(stranger.client.login(), {
@@ -223,34 +383,6 @@ test("pages of localhost connect to the first node of docs/javascript.md, and ot
     code: 1,
     message: /--origins/,
   });
-
-  const [, origins = ""] = /^ringfleet --origins '(.*)'/m.exec(text("docs/javascript.md")) ?? [];
-  const open = await TestNode.start("--origins", origins);
-  t.after(() => open.kill());
-  const known = phone(open, "known", { WebSocket: Page });
-  await known.client.login();
-  await logout(known);
-});
-
-test("the token of docs/javascript.md opens the node that it starts", async (t) => {
-  const keys = mkdtempSync(join(tmpdir(), "ringfleet-js-"));
-  const commands = blocks("docs/javascript.md", "sh").find((code) => code.includes("openssl"))!;
-  execFileSync("sh", ["-ec", commands.replace(/^ringfleet .*/gm, "")], { cwd: keys });
-  const server = join(folder, "server.mjs");
-  writeFileSync(server, blocks("docs/javascript.md", "js")[0]!);
-  const program = `import { tokenFor } from ${JSON.stringify(pathToFileURL(server))}; console.log(await tokenFor("alice"))`;
-  const token = execFileSync(process.execPath, ["--input-type=module", "-e", program], {
-    cwd: keys,
-    encoding: "utf8",
-  }).trim();
-
-  const [, flags = ""] = /^ringfleet --client-address :8080 (.*)/m.exec(commands) ?? [];
-  const strict = await TestNode.start(...flags.replace("tokens.pem", join(keys, "tokens.pem")).split(" "));
-  t.after(() => strict.kill());
-  const alice = phone(strict, "", { token });
-  await alice.client.login();
-  assert.equal(alice.client.user, "alice");
-  await logout(alice);
 });
 
 test("the names in the documents exist", () => {
@@ -262,7 +394,7 @@ test("the names in the documents exist", () => {
   );
   // Names of other packages, of platforms, and of the examples.
   const others =
-    "npm alice bob joinRoom tokenFor localhost shallowRef JSON stringify script src _content _channelId appId areas ws http agora-rtm-sdk";
+    "npm alice bob carol joinRoom tokenFor localhost shallowRef JSON stringify script src _content _channelId appId areas ws http agora-rtm-sdk";
   for (const word of others.split(" ")) known.add(word);
   for (const page of ["docs/javascript.md", "docs/agora.md"]) {
     const prose = text(page).replace(/^```.*?^```/gms, "");

@@ -21,11 +21,13 @@ import WebSocket from "ws";
 import { Client } from "../src/index.js";
 import type { Push } from "../src/index.js";
 import { launchChromium } from "./chromium.js";
+import { bundleSnippet, codeBelow, replaced, videoPage } from "./manual.js";
 import { freePort, TestNode } from "./node.js";
 
 // The global of the service worker.
 declare const registration: ServiceWorkerRegistration;
 
+const [workerCode = "", , pageCode = ""] = codeBelow("docs/push-apps.md", "In a browser");
 const folder = mkdtempSync(join(tmpdir(), "ringfleet-push-"));
 const files = new Map([["/blank", ""]]);
 /** The data of the events callee_offline, by callee. */
@@ -80,8 +82,8 @@ before(async () => {
   };
   const port = Number(address.split(":")[1]);
   const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
-  [browser, node] = await Promise.all([launchChromium(), TestNode.startAt(port, ...args)]);
-  files.set("/worker.js", await bundle(`import { handlePushes } from "./service-worker.js"; handlePushes();`));
+  [browser, node] = await Promise.all([launchChromium({ camera: true }), TestNode.startAt(port, ...args)]);
+  files.set("/worker.js", await bundleSnippet(workerCode));
   files.set("/app", `<script src="app.js"></script>`);
   files.set(
     "/app.js",
@@ -105,9 +107,26 @@ async function eventually<T>(get: () => T | Promise<T>, want: T) {
   assert.deepEqual(await get(), want);
 }
 
+/** Returns a script that replaces Chromium's own subscriptions, which need Google's servers. */
+function fakeSubscriptions(path: string) {
+  const keys = {
+    p256dh: createECDH("prime256v1").generateKeys("base64url"),
+    auth: randomBytes(16).toString("base64url"),
+  };
+  return `{
+    PushManager.prototype.getSubscription = async () => window.subscription;
+    PushManager.prototype.subscribe = async (options) => window.subscription = {
+      options,
+      endpoint: "${origin}${path}",
+      toJSON: () => (${JSON.stringify({ keys })}),
+      unsubscribe: async () => delete window.subscription,
+    };
+  }`;
+}
+
 /** Calls a user whose browser has the service worker, and no page of the app. */
 async function callClosedTab(t: TestContext, user: string) {
-  const context = await browser.newContext({ permissions: ["notifications"] });
+  const context = await browser.newContext({ permissions: ["notifications", "camera", "microphone"] });
   const caller = new Client(node.url, { user: `caller-of-${user}`, WebSocket });
   t.after(() => Promise.all([context.close(), caller.logout()]));
   context.setDefaultTimeout(90_000);
@@ -190,6 +209,8 @@ test("Decline refuses the call without a page", async (t) => {
   await click("decline");
   assert.equal((await call.answered).outcome, "refused");
   await showsNothing();
+  await push({ kind: "close", reason: "REJECTED_ELSEWHERE" });
+  await shows("The call was declined");
 });
 
 test("Accept opens the page, which takes the call", async (t) => {
@@ -202,23 +223,43 @@ test("Accept opens the page, which takes the call", async (t) => {
   assert.equal((await call.answered).outcome, "accepted");
 });
 
+test("in the page of the manual, Accept starts the media and leaves no notification", async (t) => {
+  const { call, page, worker, push, shows, showsNothing, click } = await callClosedTab(t, "ivan");
+  const { html, script } = videoPage(node.url, "ivan");
+  files.set("/manual", `${html}<button id="notify"></button><script type="module" src="manual.js"></script>`);
+  files.set("/manual.js", await bundleSnippet(replaced(script, "await client.login();", pageCode)));
+  await page.addInitScript(fakeSubscriptions("/unused"));
+  await push({ kind: "ring" });
+  await shows("Incoming call");
+  await click("accept");
+  await page.goto(`${origin}/manual`);
+  assert.equal((await call.answered).outcome, "accepted");
+  assert.ok(await page.isHidden("#answer"));
+  await eventually(() => page.evaluate("!!window.subscription"), true);
+
+  const messages: string[] = [];
+  call.on("message", (message) => messages.push(message));
+  await eventually(() => messages, ['{"webrtc":"turn"}']); // the page has its camera, and has called connect
+
+  await push({ kind: "close", reason: "ANSWERED_ELSEWHERE" });
+  await eventually(() => worker.evaluate("self.lastBody"), "The call was answered");
+  await showsNothing();
+});
+
+test("enableWebPush rejects if the page is outside the scope of the service worker", async (t) => {
+  const context = await browser.newContext({ permissions: ["notifications"] });
+  t.after(() => context.close());
+  const page = await context.newPage();
+  files.set("/assets/worker.js", files.get("/worker.js")!);
+  await page.goto(`${origin}/app?judy`);
+  await page.evaluate(`navigator.serviceWorker.register("/assets/worker.js").then(() => client.login())`);
+  await assert.rejects(page.evaluate("enableWebPush(client)"), /no service worker has this page in its scope/);
+});
+
 test("enableWebPush subscribes with the node's key, and the node pushes to that subscription", async (t) => {
   const { page } = await callClosedTab(t, "frank");
-  const keys = {
-    p256dh: createECDH("prime256v1").generateKeys("base64url"),
-    auth: randomBytes(16).toString("base64url"),
-  };
   await page.goto(`${origin}/app?grace`);
-  // Chromium's own subscriptions need Google's servers.
-  await page.evaluate(`{
-    PushManager.prototype.getSubscription = async () => window.subscription;
-    PushManager.prototype.subscribe = async (options) => window.subscription = {
-      options,
-      endpoint: "${origin}/endpoint",
-      toJSON: () => (${JSON.stringify({ keys })}),
-      unsubscribe: async () => delete window.subscription,
-    };
-  }`);
+  await page.evaluate(fakeSubscriptions("/endpoint"));
   assert.equal(await page.evaluate("client.login().then(() => enableWebPush(client))"), true);
   assert.equal(await page.evaluate("subscription.options.applicationServerKey.length"), 65);
   await page.evaluate("client.logout()");

@@ -18,6 +18,7 @@ import type { Browser, Page } from "playwright-core";
 import type { Call, Client, ClientOptions, IncomingCall } from "../src/index.js";
 import type { connect, isSignal } from "../src/webrtc.js";
 import { launchChromium } from "./chromium.js";
+import { bundleSnippet, codeBelow, videoPage } from "./manual.js";
 import { freePort, TestNode } from "./node.js";
 import { until } from "./phone.js";
 import { tokenFlags } from "./tokens.js";
@@ -41,7 +42,7 @@ const root = fileURLToPath(new URL("../../../..", import.meta.url));
 const read = (file: string) => readFileSync(join(root, file), "utf8");
 
 /** The first code block after a heading of docs/video.md. */
-const snippet = (heading: string) => /```\w+\n(.*?)```/s.exec(read("docs/video.md").split(`## ${heading}\n`)[1]!)![1]!;
+const snippet = (heading: string) => codeBelow("docs/video.md", heading)[0]!;
 
 const blank = createServer((_, response) => response.setHeader("Content-Type", "text/html").end("<video autoplay>"));
 let browser: Browser;
@@ -341,6 +342,22 @@ describe("video", { timeout: 600_000 }, () => {
     await decodes(bob, 2);
     await send('{"webrtc":"offer","sdp":"none"}');
     assert.equal(await endOf(alice), "HUNG_UP peer closed ended");
+  });
+
+  test("the first call of docs/video.md plays video on both sides", async (t) => {
+    const pageOf = async (user: string) => {
+      const { html, script } = videoPage(node.url, user);
+      const page = await open(t, `http://127.0.0.1:${(blank.address() as AddressInfo).port}/`);
+      await page.setContent(html);
+      await page.addScriptTag({ content: await bundleSnippet(script), type: "module" });
+      await waitFor(page, () => !!document.getElementById("call")!.onclick);
+      return page;
+    };
+    const [alice, bob] = await Promise.all([pageOf("alice"), pageOf("bob")]);
+    await alice.click("#call");
+    await bob.click("#answer");
+    for (const page of [alice, bob]) await waitFor(page, () => document.querySelector("video")!.currentTime > 0);
+    assert.ok(await bob.isHidden("#answer"));
   });
 
   test("the recipes for hold and transfer work", async (t) => {
