@@ -224,7 +224,7 @@ test("Accept opens the page, which takes the call", async (t) => {
 });
 
 test("in the page of the manual, Accept starts the media and leaves no notification", async (t) => {
-  const { call, page, worker, push, shows, showsNothing, click } = await callClosedTab(t, "ivan");
+  const { call, page, push, shows, showsNothing, click } = await callClosedTab(t, "ivan");
   const { html, script } = videoPage(node.url, "ivan");
   files.set("/manual", `${html}<button id="notify"></button><script type="module" src="manual.js"></script>`);
   files.set("/manual.js", await bundleSnippet(replaced(script, "await client.login();", pageCode)));
@@ -241,8 +241,15 @@ test("in the page of the manual, Accept starts the media and leaves no notificat
   call.on("message", (message) => messages.push(message));
   await eventually(() => messages, ['{"webrtc":"turn"}']); // the page has its camera, and has called connect
 
+  await page.evaluate(`{
+    const { close } = Notification.prototype;
+    Notification.prototype.close = function () {
+      window.closedBody = this.body;
+      close.call(this);
+    };
+  }`);
   await push({ kind: "close", reason: "ANSWERED_ELSEWHERE" });
-  await eventually(() => worker.evaluate("self.lastBody"), "The call was answered");
+  await eventually(() => page.evaluate("window.closedBody"), "The call was answered");
   await showsNothing();
 });
 
