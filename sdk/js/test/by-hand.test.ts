@@ -1,0 +1,52 @@
+/** The commands of "By hand" in docs/protocol.md. A test in internal/verify/e2e compares every field of its frames. */
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { TestNode } from "./node.js";
+import { until } from "./phone.js";
+import { root } from "./programs.js";
+
+const page = readFileSync(join(root, "docs/protocol.md"), "utf8");
+const argumentsOf = (command: string) => new RegExp(`^${command} (.*)`, "m").exec(page)![1]!.split(" ");
+
+// wscat drops what is typed before it has connected, and it reports the connection only to a terminal.
+const asTerminal = "data:text/javascript,import tty from 'node:tty'; tty.isatty = () => true";
+
+async function wscat(t: TestContext, node: TestNode) {
+  const args = argumentsOf("npx wscat").map((word) => word.replace(":8080/", `:${node.port}/`));
+  const child = spawn(process.execPath, [
+    "--import",
+    asTerminal,
+    join(root, "sdk/js/node_modules/.bin/wscat"),
+    ...args,
+  ]);
+  t.after(() => child.kill("SIGKILL"));
+  let screen = "";
+  child.stdout.setEncoding("utf8").on("data", (chunk: string) => (screen += chunk));
+  const shows = (text: string) => until(() => screen.includes(text), `wscat shows ${text}`);
+  await shows("Connected");
+  return { shows, type: (line: string) => child.stdin.write(`${line}\n`) };
+}
+
+test("the call that is typed into wscat is accepted", async (t) => {
+  const node = await TestNode.start(...argumentsOf("go run ./cmd/node"), "--log-level", "error");
+  t.after(() => node.kill());
+  const terminals = { alice: await wscat(t, node), bob: await wscat(t, node) };
+
+  const lines = Array.from(page.matchAll(/^(alice|bob) ([<>]) (\{.*)/gm));
+  assert.match(lines.at(-1)![3]!, /"REMOTE_INVITATION_STATE_ACCEPTED".*"settled":true/);
+  for (const [, user, direction, frame] of lines) {
+    const terminal = terminals[user as "alice" | "bob"];
+    if (direction === ">") {
+      terminal.type(frame!);
+      continue;
+    }
+    for (const [step] of frame!.matchAll(/"welcome"|"state":"\w+"|"confirmDevice":"\w+"|"settled":true/g)) {
+      await terminal.shows(step);
+    }
+  }
+});
