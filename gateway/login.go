@@ -83,6 +83,9 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 	if err != nil {
 		return c.g.unauthenticated(err)
 	}
+	if who.User == "" && r.Token != "" {
+		return ignoredToken()
+	}
 	if !who.User.Valid() {
 		return badUser(who.User)
 	}
@@ -102,6 +105,14 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 func badUser(user invitation.User) *rejection {
 	r := reject(invitation.EndBadLogin, invitation.UserID)
 	r.ending.Refusal.Message = r.ending.Refusal.Text() + ": " + user.Check().Error()
+	return r
+}
+
+// ignoredToken returns the rejection of a login that names no user, if the authenticator takes none from the token.
+func ignoredToken() *rejection {
+	r := reject(invitation.EndBadLogin, invitation.UserID)
+	r.ending.Refusal.Message = "the login names no user, and the node has taken none from the token. " +
+		"A node in development mode ignores tokens: name a user, or start the node with --auth jwt"
 	return r
 }
 

@@ -89,6 +89,17 @@ func TestLoginsThatAreRefused(t *testing.T) {
 	})
 }
 
+func TestTokenForANodeInDevelopmentMode(t *testing.T) {
+	bubble(t, nil, func(w *world) {
+		c := w.connect(wire.Binary)
+		c.send(loginFrame("", token(t, "alice", time.Hour)))
+		why := c.checkEnd(invitation.EndBadLogin).Refusal
+		if why.Cause != invitation.UserID || !strings.Contains(why.Message, "development mode ignores tokens") {
+			t.Errorf("got %+v", why)
+		}
+	})
+}
+
 var secret = []byte("0123456789abcdef0123456789abcdef")
 
 func tokens(t *testing.T) auth.Key {
