@@ -152,12 +152,33 @@ func TestFileIsCreatedOnFirstUse(t *testing.T) {
 func TestErrorsHideThePassword(t *testing.T) {
 	for url, want := range map[string]string{
 		"postgres://user:hunter2%zz@127.0.0.1/db":            "malformed URL",
-		"postgres://user:hunter2/x@127.0.0.1/db":             "",
+		"postgres://user:hunter2/x@127.0.0.1/db":             "write / as %2F",
+		"postgres://user:/hunter2@127.0.0.1/db":              "write / as %2F",
+		"postgresql://user:12/hunter2=@127.0.0.1/db":         "write / as %2F",
+		"postgres://user:12/x?hunter2@127.0.0.1/db?a=b":      "write / as %2F",
+		"postgres://user:x@hunter2@127.0.0.1/db":             "@ as %40",
 		"postgres://user:hunter2@127.0.0.1/db?sslmode=maybe": "sslmode",
 	} {
 		_, err := postgres.Open(url)
 		if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", url, err)
+		}
+	}
+}
+
+func TestURLsMayHaveAnAt(t *testing.T) {
+	for _, url := range []string{
+		"postgres://user%40server:a%2Fb%40c@127.0.0.1/db",
+		"postgres://127.0.0.1/db?user=user@server&password=a/b@c",
+		"host=127.0.0.1 user=user@server password=a/b@c",
+	} {
+		s, err := postgres.Open(url)
+		if err != nil {
+			t.Errorf("%s: %v", url, err)
+			continue
+		}
+		if err := s.Close(); err != nil {
+			t.Error(err)
 		}
 	}
 }

@@ -29,6 +29,10 @@ var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interva
 // It takes the same parameters as libpq, and the same variables, such as PGPASSWORD. It does not connect. The store
 // uses at most 8 connections.
 func Open(url string) (*store.Store, error) {
+	if hasStrayAt(url) {
+		return nil, errors.New("postgres: the URL has an @ in its host or database name: in a password, write / as %2F " +
+			"and @ as %40, or pass the password in PGPASSWORD")
+	}
 	config, err := pgx.ParseConfig(url)
 	if err != nil {
 		return nil, fmt.Errorf("postgres: %s", withoutURL(err))
@@ -45,6 +49,24 @@ func Open(url string) (*store.Store, error) {
 	db.SetMaxIdleConns(maxConnections)
 	db.SetConnMaxLifetime(maxLifetime)
 	return store.New(store.Config{DB: db, Dialect: store.PostgreSQL})
+}
+
+// hasStrayAt reports whether a URL has an @ that neither ends the password nor is in the value of a parameter. The
+// cause is an unescaped / or @ in the password. The driver would take the rest of that password for a host or database
+// name, and show it in errors.
+func hasStrayAt(url string) bool {
+	rest, ok := strings.CutPrefix(url, "postgres://")
+	if !ok {
+		if rest, ok = strings.CutPrefix(url, "postgresql://"); !ok {
+			return false
+		}
+	}
+	if i := strings.IndexAny(rest, "@/"); i >= 0 && rest[i] == '@' {
+		rest = rest[i+1:]
+	}
+	names, query, _ := strings.Cut(rest, "?")
+	firstKey, _, _ := strings.Cut(query, "=")
+	return strings.Contains(names+firstKey, "@")
 }
 
 // withoutURL returns the reason of a parse error. The driver cannot find and hide the password in a malformed URL.

@@ -46,6 +46,7 @@ func (s *storeSettings) resolve(node *ringfleet.Config, needed bool) (err error)
 		node.Store, err = sqlite.Open(location)
 	}
 	if err != nil {
+		node.HistoryRetention = 0 // otherwise Check would add that history has no store
 		return fmt.Errorf("store: %w", err)
 	}
 	return nil

@@ -36,6 +36,7 @@ func TestStoreSettings(t *testing.T) {
 		"--history-retention 30s":                                           "history-retention is 30s",
 		"--store mysql://user:hunter2@127.0.0.1/db":                         "store: want postgres://",
 		"--store postgres://user:hunter2%@127.0.0.1/db":                     "malformed URL",
+		"--store postgres://user:12/hunter2@127.0.0.1/db":                   "write / as %2F",
 		"--store calls.db --gossip-address 0.0.0.0:7946 --insecure-cluster": "store is an SQLite file",
 	} {
 		s, err := parse(strings.Fields(args), nil)
@@ -48,5 +49,12 @@ func TestStoreSettings(t *testing.T) {
 	}
 	if files, err := os.ReadDir("."); err != nil || len(files) > 0 {
 		t.Errorf("checking the settings has created %v (%v)", files, err)
+	}
+}
+
+func TestWrongStoreIsOneMistake(t *testing.T) {
+	_, err := parse([]string{"--store", "mysql://127.0.0.1/db", "--history-retention", "1h"}, nil)
+	if err == nil || !strings.Contains(err.Error(), "store: want") || strings.Contains(err.Error(), "history") {
+		t.Errorf("got %v, want only the mistake in store", err)
 	}
 }
