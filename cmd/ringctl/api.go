@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -19,6 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/command/printable"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -231,7 +233,14 @@ func describeError(err error) (string, bool) {
 	if !ok {
 		return err.Error(), false
 	}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return failed.Message() + guide.Trust(err), false // its code is UNAVAILABLE, but a retry would fail, too
+	}
 	text := strings.ToUpper(failed.Code().String())
+	if failed.Code() == connect.CodeUnimplemented {
+		return text + ": " + failed.Message() +
+			" (a node is older than this ringctl, or --api is not the address of the API)", false
+	}
 	for _, d := range failed.Details() {
 		value, err := d.Value()
 		if err != nil {

@@ -37,7 +37,8 @@ func (c *apiClient) storedHistory(ctx context.Context, user string) storedHistor
 
 func (c *apiClient) printHistory(h storedHistory) {
 	if h.err != nil {
-		fmt.Fprintf(c.out, "\nthe stored history is unavailable: %s\n", printable.Text(h.err.Error()))
+		text, _ := describeError(h.err)
+		fmt.Fprintf(c.out, "\ncannot read the stored history: %s\n", printable.Text(text))
 	}
 	if len(h.records) == 0 {
 		return

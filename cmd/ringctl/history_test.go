@@ -33,5 +33,5 @@ func TestGetUserShowsHistory(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	prints(`(?s)DEVICE.*the stored history is unavailable`, "get", "user", "bob")
+	prints(`(?s)DEVICE.*cannot read the stored history: UNAVAILABLE`, "get", "user", "bob")
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/command/printable"
 	"github.com/ringfleet/ringfleet/internal/command/version"
 )
@@ -135,7 +136,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		if err == nil || errors.Is(err, context.Canceled) {
 			return exitOK
 		}
-		fmt.Fprintf(stderr, "ringctl: %s\n", printable.Text(err.Error()))
+		fmt.Fprintf(stderr, "ringctl: %s%s\n", printable.Text(err.Error()), guide.Trust(err))
 		return exitError
 	}
 	fmt.Fprintf(stderr, "ringctl: %v\n\n%s", err, usage)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/command/version"
 	"github.com/ringfleet/ringfleet/loadtest/figures"
 )
@@ -48,7 +49,7 @@ func Command(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	o.exact = true
 	res, err := o.run(ctx, newScreen(stdout, o.progress))
 	if err != nil {
-		fmt.Fprintf(stderr, "loadtest: %v\n", err)
+		fmt.Fprintf(stderr, "loadtest: %v%s\n", err, guide.Trust(err))
 		return exitBroken
 	}
 	return res.status()

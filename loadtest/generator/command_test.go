@@ -5,8 +5,11 @@ import (
 	"encoding/json"
 	"flag"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -144,6 +147,20 @@ func TestUnreachableTargetFails(t *testing.T) {
 	var out, errs bytes.Buffer
 	status := Command(t.Context(), []string{"--target", "ws://127.0.0.1:1", "--users", "2"}, &out, &errs)
 	if status != exitBroken || !strings.Contains(errs.String(), "log in") {
+		t.Errorf("status %d, %q", status, &errs)
+	}
+}
+
+func TestUnknownAuthority(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("other systems verify certificates themselves, and may return other errors")
+	}
+	proxy := httptest.NewTLSServer(http.NotFoundHandler())
+	defer proxy.Close()
+	var out, errs bytes.Buffer
+	target := "wss://" + proxy.Listener.Addr().String()
+	status := Command(t.Context(), []string{"--target", target, "--users", "2"}, &out, &errs)
+	if status != exitBroken || !strings.Contains(errs.String(), "set SSL_CERT_FILE") {
 		t.Errorf("status %d, %q", status, &errs)
 	}
 }

@@ -1,5 +1,6 @@
 // Package guide formats the names of commands and pages in messages, so that readers can use them unchanged. In a
 // checkout of the repository it returns a go run command or a path. Elsewhere it returns an installed command or a URL.
+// It also has the advice that several commands add to an error.
 package guide
 
 import "os"
