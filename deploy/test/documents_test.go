@@ -15,6 +15,7 @@ func TestDocuments(t *testing.T) {
 	foreign := []string{ // flags of other programs
 		"target", "user", "token", "no-create-home", "shell", "system", "now", "previous", "help",
 		"replicas", "from-cluster", "version", "admin", "platform",
+		"api", "from", "to", "key", "jwt-key-file", "jwt-audience", "allow-reconnects", "rate", "duration",
 	}
 	for _, name := range []string{"operations.md", "security.md"} {
 		for _, m := range regexp.MustCompile("[ `(]--([a-z][a-z-]+)").FindAllSubmatch(document(t, name), -1) {
