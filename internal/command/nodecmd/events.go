@@ -67,7 +67,7 @@ func (s *eventSettings) register(f *flag.FlagSet) {
 		"`file` with the secret (whsec_…) that signs requests to webhook-url; during a rotation, put the old secret on a "+
 			"second line")
 	f.IntVar(&s.batch, "webhook-batch", 100,
-		"maximum number of events per webhook request; with 1 the body is one event instead of a list; 0 means the default")
+		"maximum number of events per webhook request; with 1 the body is one event instead of a list; 0: the default")
 	flagset.Choice(f, &s.contentType, "webhook-content-type", cloudEvents,
 		"Content-Type of requests to webhook-url: cloudevents, or application/json for the same body", cloudEvents, plainJSON)
 	f.StringVar(&s.kinds, "webhook-events", "",
