@@ -170,6 +170,16 @@ const corrected = {
   ],
 };
 
+/** Races in the earlier tests, in the form of `corrected`. */
+const races = [
+  // The client can reconnect between two polls of `until`.
+  [
+    "busy",
+    'await until(() => bob.client.connection === "reconnecting");',
+    'assert.equal(await new Promise((resolve) => bob.client.on("connection", resolve)), "reconnecting");',
+  ],
+];
+
 /** Builds both packages, and compiles and runs test/earlier with each, against a node of its own. */
 const runProgram = async () => {
   const outfile = join(folder, "tools/build/test/node.mjs");
@@ -198,7 +208,7 @@ const runProgram = async () => {
 const runTests = async (sdk) => {
   const dir = copy(oldRoot, "js");
   cpSync(join(sdk, "src"), join(dir, "src"), { recursive: true });
-  for (const [name, wrong, right] of sdk === root ? corrected.sdk : corrected.node) {
+  for (const [name, wrong, right] of [...(sdk === root ? corrected.sdk : corrected.node), ...races]) {
     const file = join(dir, `test/${name}.test.ts`);
     writeFileSync(file, readFileSync(file, "utf8").replace(wrong, right));
   }

@@ -13,7 +13,7 @@ import { newMissed } from "../src/missed.js";
 import { createInstance } from "../src/rtm.js";
 import type { SocketConstructor } from "../src/session.js";
 import { TestNode } from "./node.js";
-import { logout, phone, until } from "./phone.js";
+import { logout, nextConnection, phone, until } from "./phone.js";
 
 let node: TestNode;
 before(async () => {
@@ -61,7 +61,7 @@ test("newBusy: calls are refused at once, also after a reconnect, until the user
   await bob.client.online("alice"); // waits until the node has handled the earlier frames
   await refused("in a meeting");
   sockets.at(-1)!.terminate();
-  await until(() => bob.client.connection === "reconnecting");
+  assert.equal(await nextConnection(bob.client), "reconnecting");
   await until(() => bob.client.connection === "connected");
   await refused("in a meeting");
   busy.set(0);

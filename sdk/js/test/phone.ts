@@ -52,6 +52,9 @@ export function phone(node: { url: string | string[] }, user: string, options: C
 
 export const logout = (...phones: Phone[]) => Promise.all(phones.map((p) => p.client.logout()));
 
+/** Returns the next state of a client's connection. A reconnect can be over before `until` sees it. */
+export const nextConnection = (client: Client) => new Promise<string>((resolve) => client.on("connection", resolve));
+
 /** Waits for a condition that depends on the node or the other client. */
 export async function until(condition: () => boolean | Promise<boolean>, what = condition.toString()): Promise<void> {
   const deadline = Date.now() + 60_000;

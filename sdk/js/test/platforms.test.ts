@@ -15,7 +15,7 @@ import type { Invitation } from "../src/index.js";
 import { createInstance } from "../src/rtm.js";
 import type { LocalInvitation } from "../src/rtm.js";
 import { freePort, TestNode } from "./node.js";
-import { logout, phone, until } from "./phone.js";
+import { logout, nextConnection, phone, until } from "./phone.js";
 import type { Phone } from "./phone.js";
 
 let node: TestNode;
@@ -131,7 +131,7 @@ test("React Native: its WebSocket, no crypto, no URL, no events of a page", asyn
   const states: string[] = [];
   client.on("connection", (state) => states.push(state));
   sockets.at(-1)!.terminate();
-  await until(() => client.connection === "reconnecting");
+  assert.equal(await nextConnection(client), "reconnecting");
   assert.deepEqual({ ...(await client.invite("bob").ended) }, accepted, "sent while there is no connection");
   await client.logout();
   assert.deepEqual(states, ["reconnecting", "connected", "disconnected"]);
