@@ -52,17 +52,18 @@ func (g *Gateway) drain(ctx context.Context) error {
 		left := max(time.Until(deadline)*2/3, drainStep)
 		rate = max(rate, float64(len(list))/left.Seconds())
 	}
-	batch := max(int(rate*drainStep.Seconds()), 1)
+	batch := max(rate*drainStep.Seconds(), 1)
 	ending := g.shutdownEnding()
 	ticker := time.NewTicker(drainStep)
 	defer ticker.Stop()
-	for len(list) > 0 {
-		n := min(batch, len(list))
-		for _, c := range list[:n] {
+	for step, done := 1, 0; ; step++ {
+		// The total is rounded, because a rounded batch could almost double the duration.
+		due := min(int(float64(step)*batch), len(list))
+		for _, c := range list[done:due] {
 			c.deliver(invitation.Down{Ending: &ending})
 		}
-		if list = list[n:]; len(list) == 0 {
-			break
+		if done = due; done == len(list) {
+			return nil
 		}
 		select {
 		case <-ctx.Done():
@@ -70,7 +71,6 @@ func (g *Gateway) drain(ctx context.Context) error {
 		case <-ticker.C:
 		}
 	}
-	return nil
 }
 
 func (g *Gateway) shutdownEnding() invitation.Ending {

@@ -72,6 +72,23 @@ func TestShutdownIsSpread(t *testing.T) {
 	})
 }
 
+// TestShutdownKeepsItsTime: 39 connections in a second are almost two for each step.
+func TestShutdownKeepsItsTime(t *testing.T) {
+	bubble(t, func(c *gateway.Config) { c.DrainTime = time.Second }, func(w *world) {
+		for range 39 {
+			go w.online("alice").checkEnd(invitation.EndShutdown)
+		}
+		synctest.Wait()
+		start := time.Now()
+		if err := w.g.Shutdown(w.t.Context()); err != nil {
+			t.Error(err)
+		}
+		if took := time.Since(start); took < 900*time.Millisecond || took > time.Second {
+			t.Errorf("took %v, want about a second and no more", took)
+		}
+	})
+}
+
 // TestShutdownInAHurry: when the context is done, Shutdown drops the connections whose clients do not answer.
 func TestShutdownInAHurry(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.DrainRate = 1 }, func(w *world) {
