@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net"
 	"regexp"
 	"strings"
 
@@ -64,6 +65,9 @@ func (w *logWriter) Write(line []byte) (int, error) {
 		}
 	}
 	text = bytes.TrimPrefix(text, []byte("memberlist: "))
+	if bytes.HasSuffix(text, []byte(net.ErrClosed.Error())) {
+		level = slog.LevelDebug // memberlist closes its socket before it stops sending
+	}
 	const most = 300 // parts of the message may come from a peer
 	message := string(text[:min(len(text), most)])
 	switch {

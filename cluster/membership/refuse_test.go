@@ -221,7 +221,8 @@ func TestRosterIsBounded(t *testing.T) {
 	}
 }
 
-// TestMemberlistLog: memberlist's warnings are logged once for each cause, whatever the ports.
+// TestMemberlistLog: memberlist's warnings are logged once for each cause, whatever the ports. The errors of a
+// socket that the node has closed are not warnings.
 func TestMemberlistLog(t *testing.T) {
 	var text logBuffer
 	logger := slog.New(slog.NewTextHandler(&text, nil))
@@ -239,6 +240,7 @@ func TestMemberlistLog(t *testing.T) {
 		l.Printf("[WARN] memberlist: ignoring alive message for 'x': %s", refuse("cluster", "it is of another one"))
 	}
 	l.Print("[WARN] memberlist: something else")
+	l.Print("[ERR] memberlist: Failed to send gossip to 10.0.0.1:7946: write udp: use of closed network connection")
 	if out := text.String(); strings.Count(out, "\n") != 6 || !strings.Contains(out, "Decrypt") ||
 		!strings.Contains(out, "something else") {
 		t.Errorf("logged\n%s", out)
