@@ -13,6 +13,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"connectrpc.com/connect"
@@ -240,6 +241,10 @@ func describeError(err error) (string, bool) {
 	if failed.Code() == connect.CodeUnimplemented {
 		return text + ": " + failed.Message() +
 			" (a node is older than this ringctl, or --api is not the address of the API)", false
+	}
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return text + ": " + failed.Message() +
+			" (does the node run? With --auth jwt, it serves the API only if it has --api-tokens-file)", true
 	}
 	for _, d := range failed.Details() {
 		value, err := d.Value()

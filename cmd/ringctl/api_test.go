@@ -211,7 +211,7 @@ func TestAPICommands(t *testing.T) {
 	want(exitError, []string{"drain", "one"}, "FAILED_PRECONDITION")
 	want(exitError, []string{"get", "invitation", "x"}, "INVALID_ARGUMENT: invitation_id")
 	want(exitError, []string{"cluster", "--token", ""}, "UNAUTHENTICATED")
-	want(exitRetry, []string{"cluster", "--api", "http://127.0.0.1:1"}, "UNAVAILABLE")
+	want(exitRetry, []string{"cluster", "--api", "http://127.0.0.1:1"}, "UNAVAILABLE", "only if it has --api-tokens-file")
 	want(exitUsage, []string{"get", "bob"}, "want")
 	want(exitUsage, []string{"send", "--from", "alice"}, "send needs")
 	want(exitUsage, []string{"cluster", "--output", "xml"}, "table or json")
