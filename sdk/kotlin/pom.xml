@@ -28,6 +28,8 @@
     <kotlin.compiler.languageVersion>2.0</kotlin.compiler.languageVersion>
     <kotlin.compiler.apiVersion>2.0</kotlin.compiler.apiVersion>
     <kotlin.compiler.jvmTarget>1.8</kotlin.compiler.jvmTarget>
+    <!-- The compiler's daemon would keep running for hours after the build. -->
+    <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <kotlin.explicitApi>strict</kotlin.explicitApi>
   </properties>
 
