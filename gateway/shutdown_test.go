@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -75,8 +76,11 @@ func TestShutdownIsSpread(t *testing.T) {
 // TestShutdownKeepsItsTime: 39 connections in a second are almost two for each step.
 func TestShutdownKeepsItsTime(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.DrainTime = time.Second }, func(w *world) {
+		var clients sync.WaitGroup
+		defer clients.Wait()
 		for range 39 {
-			go w.online("alice").checkEnd(invitation.EndShutdown)
+			c := w.online("alice")
+			clients.Go(func() { c.checkEnd(invitation.EndShutdown) })
 		}
 		synctest.Wait()
 		start := time.Now()
