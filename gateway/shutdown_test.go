@@ -73,7 +73,8 @@ func TestShutdownIsSpread(t *testing.T) {
 	})
 }
 
-// TestShutdownKeepsItsTime: 39 connections in a second are almost two for each step.
+// TestShutdownKeepsItsTime: Shutdown ends all connections within DrainTime, even if they do not divide evenly among its
+// steps. With 39 connections, rounding each step down to one connection would take almost twice as long.
 func TestShutdownKeepsItsTime(t *testing.T) {
 	bubble(t, func(c *gateway.Config) { c.DrainTime = time.Second }, func(w *world) {
 		var clients sync.WaitGroup
