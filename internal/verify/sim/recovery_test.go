@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -190,5 +191,46 @@ func TestLastEndsAreRemembered(t *testing.T) {
 		if got := alice.request(invitation.Call{Request: invitation.Cancel, ID: id}).Error; got != want {
 			t.Errorf("call %d of %d: %v, want %v", i+1, len(ids), got, want)
 		}
+	}
+}
+
+// TestPromptEndAfterAKill: a node is killed at a random moment of a call that is answered or canceled at once. The call
+// ends without waiting for a timer of the contract. The one exception is a callee that shared the killed node with a
+// caller who already had the outcome. No node can know that outcome, so the callee's call ends after the grace.
+func TestPromptEndAfterAKill(t *testing.T) {
+	const (
+		reconnect = 3 * time.Second             // the longest time that a phone of the simulator stays away
+		prompt    = 2*reconnect + 7*time.Second // both phones reconnect, and a recreated invitation asks for facts
+	)
+	ways := slices.DeleteFunc(slices.Clone(everyWay), func(w way) bool { return w.late || w.second })
+	exceptions := 0
+	for seed := range uint64(5000) {
+		w := newWorld(seed, 3, Mutant{}, nil)
+		alice, bob := w.phone("alice"+w.anyUser(), "a"), w.phone(w.anyUser(), "b")
+		alice.connectTo(w.nodes[0])
+		bob.connectTo(w.nodes[w.IntN(2)])
+		w.run(10 * time.Second)
+		c := w.send(alice, bob.User, invitation.Timers{})
+		w.run(time.Second)
+		way := ways[w.IntN(len(ways))]
+		way.answer(c, bob)
+		w.run(w.ms(0, 40))
+
+		victim := w.IntN(len(w.nodes))
+		bothLost := victim == 0 && bob.node == alice.node
+		limit := prompt
+		if bothLost && c.endedAt[alice] != 0 && c.endedAt[bob] == 0 {
+			limit += config.Timers.Grace
+			exceptions++
+		}
+		w.kill(victim, 2*time.Second)
+		w.run(limit)
+		if c.endedAt[alice] == 0 || c.endedAt[bob] == 0 || w.failure.Kind != "" {
+			t.Fatalf("seed %d, %s: after %v alice was told %+v, bob %+v; %+v",
+				seed, way.what, limit, c.parts[alice], c.parts[bob], w.failure)
+		}
+	}
+	if exceptions == 0 {
+		t.Error("no node was killed between the outcomes of the two sides")
 	}
 }
