@@ -14,7 +14,8 @@ const (
 	minPairs = 40
 	// On average, a connection is cut before one of every cutEvery steps of the calls.
 	cutEvery = 25
-	// On average, one of every silenceEvery cuts is silent. A silent cut delays its pair by about 5 s.
+	// On average, one of every silenceEvery cuts is silent. A silent cut delays its pair by about 5 s, or by up to 40 s
+	// if the client is idle.
 	silenceEvery = 20
 )
 
@@ -106,6 +107,9 @@ func (m *mix) killNode(ctx context.Context, at *site, over <-chan struct{}) erro
 
 // play makes calls between two phones until the run has made enough calls.
 func (m *mix) play(s *scene, a, b *phone) {
+	// If the killed node had both phones and had told only the caller the outcome, the callee's call ends after the grace;
+	// see docs/guarantees.md.
+	s.extraWait = longGrace
 	for {
 		n := int(m.started.Add(1))
 		if n > m.calls {

@@ -52,6 +52,8 @@ type scene struct {
 	script transcript
 	// complete means that every call must have ended on both sides when the scenario returns.
 	complete bool
+	// extraWait is added to each wait, if the contract allows an event to come that much later.
+	extraWait time.Duration
 }
 
 // A failure is the value of the panic that ends a scenario.
@@ -144,7 +146,9 @@ func (s *scene) note(format string, args ...any) {
 }
 
 // patience returns the context for one wait.
-func (s *scene) patience() (context.Context, context.CancelFunc) { return s.within(s.wait) }
+func (s *scene) patience() (context.Context, context.CancelFunc) {
+	return s.within(s.wait + s.extraWait)
+}
 
 func (s *scene) within(limit time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(s.ctx, limit, fmt.Errorf("it did not come within %v", limit))

@@ -32,13 +32,15 @@ const (
 
 const (
 	shortGrace = 3 * time.Second
+	longGrace  = 2 * time.Minute
 	// linksURL begins the links in pushes. The runner replaces it by a proxy's address before an SDK gets a push.
 	linksURL = "https://links.invalid"
 )
 
 // patientNode are settings with which neither a timer nor a rate interferes, even on a slow machine.
 var patientNode = []string{
-	"--no-response", "5m", "--expire", "5m", "--accept-window", "2m", "--grace", "2m", "--call-grace", "2m",
+	"--no-response", "5m", "--expire", "5m", "--accept-window", "2m",
+	"--grace", longGrace.String(), "--call-grace", longGrace.String(),
 	"--login-timeout", "1m", "--max-queue-delay", "-1s", "--send-rate", "1000", "--send-burst", "1000",
 	"--presence-rate", "1000", "--login-rate-per-user", "0", "--balance=false", "--peer-messages", "--api-address", "off",
 }
