@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -164,6 +165,7 @@ type serviceLoad struct {
 func startLoad(t *testing.T) *serviceLoad {
 	t.Helper()
 	service := runKubectl(t, "get", "service", "ringfleet", "-o", "jsonpath={.spec.clusterIP}")
+	awaitService(t, service+":8080")
 	l := &serviceLoad{file: filepath.Join(t.TempDir(), "result.json")}
 	l.cmd = exec.CommandContext(t.Context(), command(t, "loadtest"), "--target", "ws://"+service+":8080",
 		"--users", "200", "--rate", fmt.Sprint(callsPerSecond), "--duration", "1h", "--seed", "1", "--json", l.file,
@@ -174,6 +176,22 @@ func startLoad(t *testing.T) *serviceLoad {
 		t.Fatal(err)
 	}
 	return l
+}
+
+// awaitService waits until a service accepts connections. kube-proxy routes to a pod some time after it is an endpoint.
+func awaitService(t *testing.T, address string) {
+	t.Helper()
+	dialer := net.Dialer{Timeout: 5 * time.Second}
+	for limit := time.Now().Add(time.Minute); ; time.Sleep(pollPods) {
+		conn, err := dialer.DialContext(t.Context(), "tcp", address)
+		if err == nil {
+			_ = conn.Close() // nothing was written
+			return
+		}
+		if time.Now().After(limit) {
+			t.Fatalf("the service accepts no connection: %v", err)
+		}
+	}
 }
 
 // loadResult is the generator's result and output.

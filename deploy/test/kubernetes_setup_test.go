@@ -207,6 +207,7 @@ func logPods(t *testing.T) {
 		"get pods -o wide",
 		"get events --field-selector type=Warning",
 		"logs --prefix --tail=30 --selector app.kubernetes.io/component=node",
+		"logs --prefix --tail=30 --selector app.kubernetes.io/component=node --previous --ignore-errors", // after a restart
 	} {
 		out, _ := exec.Command("kubectl", strings.Fields("-n ringfleet "+args)...).CombinedOutput() // an error is in out
 		t.Logf("kubectl %s\n%s", args, out)
