@@ -196,7 +196,7 @@ func TestLastEndsAreRemembered(t *testing.T) {
 
 // TestPromptEndAfterAKill: a node is killed at a random moment of a call that is answered or canceled at once. The call
 // ends without waiting for a timer of the contract. The one exception is a callee that shared the killed node with a
-// caller who already had the outcome. No node can know that outcome, so the callee's call ends after the grace.
+// caller who already had the outcome. That outcome is lost with the node, so the callee waits for the grace.
 func TestPromptEndAfterAKill(t *testing.T) {
 	const (
 		reconnect = 3 * time.Second             // the longest time that a phone of the simulator stays away
@@ -226,7 +226,7 @@ func TestPromptEndAfterAKill(t *testing.T) {
 		w.kill(victim, 2*time.Second)
 		w.run(limit)
 		if c.endedAt[alice] == 0 || c.endedAt[bob] == 0 || w.failure.Kind != "" {
-			t.Fatalf("seed %d, %s: after %v alice was told %+v, bob %+v; %+v",
+			t.Fatalf("seed %d, %s: after %v alice has the events %+v, bob has %+v; failure: %+v",
 				seed, way.what, limit, c.parts[alice], c.parts[bob], w.failure)
 		}
 	}
