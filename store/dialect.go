@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"hash/fnv"
+	"slices"
 	"strings"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -22,12 +23,22 @@ const (
 )
 
 // expand replaces the types in a migration. A {key} is text that is compared by its bytes, so that an index does not
-// depend on the locale of the server.
+// depend on the locale of the server. {bytewise} compares other text in that way.
 func (d Dialect) expand(statement string) string {
 	if d == SQLite {
-		return strings.NewReplacer("{key}", "TEXT", "{bytes}", "BLOB").Replace(statement)
+		return strings.NewReplacer("{key}", "TEXT", "{bytes}", "BLOB", "{bytewise}", "").Replace(statement)
 	}
-	return strings.NewReplacer("{key}", `TEXT COLLATE "C"`, "{bytes}", "BYTEA").Replace(statement)
+	return strings.NewReplacer("{key}", `TEXT COLLATE "C"`, "{bytes}", "BYTEA", "{bytewise}", `COLLATE "C"`).
+		Replace(statement)
+}
+
+// in returns the operator IN with a subquery, in a form that looks up each result in an index. PostgreSQL might turn a
+// plain IN into a join that reads all rows.
+func (d Dialect) in(subquery string) string {
+	if d == SQLite {
+		return "IN (" + subquery + ")"
+	}
+	return "= ANY (ARRAY(" + subquery + "))"
 }
 
 // txOptions overrides a server's default isolation, because a statement that runs after a lock was acquired must see
@@ -62,6 +73,7 @@ var (
 	// A transaction that records an erasure holds erasureLock exclusively. Transactions that look for erasures share it.
 	erasureLock       = lock{class: lockClass + 1}
 	sharedErasureLock = lock{class: lockClass + 1, shared: true}
+	retentionLock     = lock{class: lockClass + 3}
 )
 
 func userLock(user invitation.User) lock {
@@ -88,10 +100,13 @@ func (d Dialect) acquire(ctx context.Context, tx *sql.Tx, l lock) error {
 
 // The primary result codes of SQLite.
 const (
-	sqliteError   = 1 // for example a missing table
-	sqliteBusy    = 5
-	sqliteCorrupt = 11
-	sqliteNotADB  = 26
+	sqliteError    = 1 // for example a missing table
+	sqliteBusy     = 5
+	sqliteReadOnly = 8
+	sqliteIOError  = 10
+	sqliteCorrupt  = 11
+	sqliteFull     = 13
+	sqliteNotADB   = 26
 )
 
 // sqliteCode returns the primary result code of an error of SQLite, else 0.
@@ -112,8 +127,19 @@ func sqlState(err error) string {
 	return ""
 }
 
-// isConflict reports whether another transaction caused the error: SQLite's lock timed out, or there was a deadlock.
-func isConflict(err error) bool { return sqliteCode(err) == sqliteBusy || sqlState(err) == "40P01" }
+// isConflict reports whether another transaction caused the error: SQLite's lock timed out, or there was a deadlock or
+// a serialization failure.
+func isConflict(err error) bool {
+	return sqliteCode(err) == sqliteBusy || sqlState(err) == "40P01" || sqlState(err) == "40001"
+}
+
+func isStandby(err error) bool { return sqlState(err) == "25006" }
+
+// isRejectedWrite reports whether a write has failed because of a full disk, an I/O error or a missing permission.
+func isRejectedWrite(err error) bool {
+	return slices.Contains([]int{sqliteFull, sqliteIOError, sqliteReadOnly}, sqliteCode(err)) ||
+		slices.Contains([]string{"53100", "58030", "42501"}, sqlState(err))
+}
 
 func isCorruptFile(err error) bool {
 	return sqliteCode(err) == sqliteCorrupt || sqliteCode(err) == sqliteNotADB

@@ -35,24 +35,21 @@ func (s *Store) PutDoNotDisturb(ctx context.Context, changes []DoNotDisturb) err
 		return strings.Compare(string(a.User), string(b.User))
 	})
 	oldest := slices.MinFunc(changes, func(a, b DoNotDisturb) int { return a.Changed.Compare(b.Changed) })
-	return s.write(ctx, opDoNotDisturb, func(tx *sql.Tx) error {
+	return s.write(ctx, opDoNotDisturb, "", func(tx *sql.Tx) error {
 		erased, err := s.erasedSince(ctx, tx, oldest.Changed.UnixMilli())
 		if err != nil {
 			return err
 		}
+		var rows batch[invitation.User]
 		for _, c := range changes {
-			if erased.covers(c.User, c.Changed.UnixMilli()) {
-				continue
-			}
-			_, err := tx.ExecContext(ctx, `INSERT INTO ringfleet_do_not_disturb AS d (`+doNotDisturbColumns+`)
-				VALUES ($1, $2, $3, $4)
-				ON CONFLICT (user_id) DO UPDATE SET until_at = $2, response = $3, changed_ns = $4 WHERE d.changed_ns < $4`,
-				string(c.User), toMillis(c.Until), storable(c.Response), c.Changed.UnixNano())
-			if err != nil {
-				return err
+			if !erased.covers(c.User, c.Changed.UnixMilli()) {
+				rows.add(c.User, string(c.User), toMillis(c.Until), storable(c.Response), c.Changed.UnixNano())
 			}
 		}
-		return nil
+		return rows.write(ctx, tx, s.config.Dialect, `INSERT INTO ringfleet_do_not_disturb AS d (`+doNotDisturbColumns+`)
+			VALUES {rows} ON CONFLICT (user_id) DO UPDATE
+			SET until_at = excluded.until_at, response = excluded.response, changed_ns = excluded.changed_ns
+			WHERE d.changed_ns < excluded.changed_ns`)
 	})
 }
 
@@ -61,7 +58,7 @@ func (s *Store) PutDoNotDisturb(ctx context.Context, changes []DoNotDisturb) err
 func (s *Store) ListDoNotDisturb(
 	ctx context.Context, after invitation.User, limit int,
 ) (all []DoNotDisturb, err error) {
-	err = s.do(ctx, opDoNotDisturb, func() error {
+	err = s.do(ctx, opDoNotDisturb, "", func() error {
 		all, err = collect(ctx, s.config.DB, scanDoNotDisturb, `SELECT `+doNotDisturbColumns+`
 			FROM ringfleet_do_not_disturb WHERE user_id > $1 AND until_at > $2 ORDER BY user_id LIMIT $3`,
 			string(after), time.Now().UnixMilli(), max(limit, 0))

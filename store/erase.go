@@ -5,20 +5,25 @@ import (
 	"crypto/sha256"
 	"database/sql"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
-	"github.com/ringfleet/ringfleet/push"
 )
 
-const (
-	// deleteBatch is how many rows one transaction deletes, so that other writers wait only briefly.
-	deleteBatch = 1_000
-	// maxDelay is how long the store remembers that a user was erased, or has turned do-not-disturb off. A write that was
-	// queued for longer can bring the old data back.
-	maxDelay = 24 * time.Hour
-)
+// maxDelay is how long the store remembers that a user was erased, or has turned do-not-disturb off. A write that was
+// queued for longer can bring the old data back.
+const maxDelay = 24 * time.Hour
+
+// ErrUnfinished is part of the error of [Store.EraseUser] if no query returns the user's data any more, but some of it
+// is still on the disk. [Store.Expire] removes the rest.
+var ErrUnfinished = errors.New("the erasure is unfinished")
+
+// notErased is the condition that no unfinished erasure hides a record. The OFFSET keeps PostgreSQL from planning a
+// join, for which it might read and sort all records of a user.
+const notErased = `NOT EXISTS (SELECT 1 FROM ringfleet_unfinished_erasures
+	WHERE user_id IN (caller, callee) AND ended_at <= until_at LIMIT 1 OFFSET 0)`
 
 // Erased counts what [Store.EraseUser] has removed.
 type Erased struct {
@@ -28,11 +33,12 @@ type Erased struct {
 
 // EraseUser removes a user's registrations, do-not-disturb and records. The records are then missing from the other
 // users' history, too. Events and changes that are older than the time `now`, but arrive later, are ignored. After an
-// error the removal may be incomplete, so call EraseUser again.
+// error other than [ErrUnfinished], call EraseUser again.
 //
 // Running nodes keep the do-not-disturb in memory; the API's EraseUser also turns that off.
 func (s *Store) EraseUser(ctx context.Context, user invitation.User, now time.Time) (erased Erased, err error) {
-	err = s.write(ctx, opErase, func(tx *sql.Tx) error {
+	rest := unfinishedErasure{user: string(user)}
+	err = s.write(ctx, opErase, user, func(tx *sql.Tx) error {
 		if err := s.config.Dialect.acquire(ctx, tx, erasureLock); err != nil {
 			return err
 		}
@@ -45,66 +51,62 @@ func (s *Store) EraseUser(ctx context.Context, user invitation.User, now time.Ti
 			return err
 		}
 		erased.Registrations, err = affected(ctx, tx, `DELETE FROM ringfleet_registrations WHERE user_id = $1`, string(user))
-		return err
+		if err != nil {
+			return err
+		}
+		return tx.QueryRowContext(ctx, `INSERT INTO ringfleet_unfinished_erasures (user_id, until_at)
+			VALUES ($1, (SELECT coalesce(max(newest), 0) FROM (
+				SELECT max(ended_at) AS newest FROM ringfleet_history WHERE caller = $1 UNION ALL
+				SELECT max(ended_at) FROM ringfleet_history WHERE callee = $1) AS sides))
+			ON CONFLICT (user_id) DO UPDATE SET until_at = excluded.until_at RETURNING until_at`, rest.user).Scan(&rest.until)
 	})
 	if err != nil {
 		return Erased{}, err
 	}
-	for _, where := range []string{"caller = $1", "callee = $1"} {
-		n, err := s.deleteAll(ctx, opErase, "ringfleet_history", historyKey, where, string(user))
-		if erased.Records += n; err != nil {
-			return erased, err
-		}
+	if erased.Records, err = s.finishErasure(ctx, rest); err == nil {
+		err = s.emptyLog(ctx, opErase)
 	}
-	return erased, nil
+	if err != nil {
+		err = fmt.Errorf("%w: %w", err, ErrUnfinished)
+	}
+	return erased, err
 }
 
-const historyKey = "invitation, caller, callee"
-
-// Expire removes what is no longer needed at the time now: registrations after [push.Lifetime], and records after
-// retention. With a retention of 0 it removes no records. A node calls it every ten minutes.
-func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Duration) error {
-	type rule struct {
-		table, key, where string
-		args              []any
-	}
-	nowMs, settled := now.UnixMilli(), now.Add(-maxDelay)
-	rules := []rule{
-		{"ringfleet_registrations", "id", "registered_at < $1", []any{now.Add(-push.Lifetime).UnixMilli()}},
-		{"ringfleet_do_not_disturb", "user_id", "until_at < $1 AND changed_ns < $2", []any{nowMs, settled.UnixNano()}},
-		{"ringfleet_erasures", "user_hash", "erased_at < $1", []any{settled.UnixMilli()}},
-	}
-	if retention > 0 {
-		rules = append(rules, rule{"ringfleet_history", historyKey, "ended_at < $1", []any{now.Add(-retention).UnixMilli()}})
-	}
-	for _, r := range rules {
-		if _, err := s.deleteAll(ctx, opExpire, r.table, r.key, r.where, r.args...); err != nil {
-			return err
-		}
-	}
-	return nil
+// unfinishedErasure is a row of ringfleet_unfinished_erasures.
+type unfinishedErasure struct {
+	user  string
+	until int64
 }
 
-// deleteAll deletes the matching rows of a table in batches, and returns their number.
-func (s *Store) deleteAll(ctx context.Context, op operation, table, key, where string, args ...any) (int, error) {
-	statement := fmt.Sprintf(`DELETE FROM %[1]s WHERE (%[2]s) IN (SELECT %[2]s FROM %[1]s WHERE %[3]s LIMIT %[4]d)`,
-		table, key, where, deleteBatch)
-	if key != historyKey { // a row may be renewed meanwhile, and PostgreSQL then evaluates only the outer condition again
-		statement += " AND " + where
-	}
-	for total := 0; ; {
-		var n int
-		err := s.write(ctx, op, func(tx *sql.Tx) (err error) {
-			n, err = affected(ctx, tx, statement, args...)
-			return err
-		})
-		if err != nil {
+// finishErasure deletes the records that an erasure hides, and returns their number.
+func (s *Store) finishErasure(ctx context.Context, e unfinishedErasure) (total int, err error) {
+	for _, side := range []string{"caller", "callee"} {
+		n, err := s.deleteAll(ctx, opErase, "ringfleet_history", historyKey, side+" = $1 AND ended_at <= $2", e.user, e.until)
+		if total += n; err != nil {
 			return total, err
 		}
-		if total += n; n == 0 {
-			return total, nil
-		}
 	}
+	_, err = s.execute(ctx, opErase, "",
+		`DELETE FROM ringfleet_unfinished_erasures WHERE user_id = $1 AND until_at <= $2`, e.user, e.until)
+	return total, err
+}
+
+// finishErasures finishes the erasures that any node has begun.
+func (s *Store) finishErasures(ctx context.Context) error {
+	var all []unfinishedErasure
+	err := s.do(ctx, opExpire, "", func() (err error) {
+		ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
+		defer cancel()
+		all, err = collect(ctx, s.config.DB, func(rows *sql.Rows) (e unfinishedErasure, err error) {
+			err = rows.Scan(&e.user, &e.until)
+			return e, err
+		}, `SELECT user_id, until_at FROM ringfleet_unfinished_erasures LIMIT $1`, deleteBatch)
+		return err
+	})
+	for i := 0; err == nil && i < len(all); i++ {
+		_, err = s.finishErasure(ctx, all[i])
+	}
+	return err
 }
 
 // erasures has the times at which users were erased, by the hash of the user.

@@ -9,3 +9,6 @@ var Format = len(migrations)
 func (s *Store) AddMigration(minReader int, statements ...string) {
 	s.migrations = append(slices.Clip(s.migrations), migration{minReader, statements})
 }
+
+// SQL returns the statement of a query.
+func (q Query) SQL(d Dialect) (string, []any) { return q.sql(d) }

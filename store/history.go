@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -76,11 +75,11 @@ const (
 
 // History returns the records that q selects, the newest first.
 func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) {
-	query, args := q.sql()
+	query, args := q.sql(s.config.Dialect)
 	if query == "" {
 		return nil, nil
 	}
-	err = s.do(ctx, opReadHistory, func() error {
+	err = s.do(ctx, opReadHistory, q.User, func() error {
 		all, err = collect(ctx, s.config.DB, scanRecord, query, args...)
 		return err
 	})
@@ -88,27 +87,27 @@ func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) 
 }
 
 // sql returns the statement of a query, or "" if no record can match.
-func (q Query) sql() (query string, args []any) {
-	arg := func(value any) string {
-		args = append(args, value)
-		return "$" + strconv.Itoa(len(args))
+func (q Query) sql(d Dialect) (query string, args arguments) {
+	if q.Limit <= 0 {
+		q.Limit = defaultLimit
 	}
+	if q.isMissedList() {
+		return q.missedSQL(d)
+	}
+	arg := args.add
 	// Until and After are combined into one upper bound, because SQLite uses only one bound in an index. No id sorts below
 	// "".
 	ended, id := upperBound(q.Until), ""
 	if !q.After.Ended.IsZero() && q.After.Ended.UnixMilli() < ended {
 		ended, id = q.After.Ended.UnixMilli(), q.After.ID.String()
 	}
-	where := fmt.Sprintf("outcome <> 0 AND ended_at >= %s AND (ended_at, invitation) < (%s, %s)",
-		arg(toMillis(q.Since)), arg(ended), arg(id))
+	where := fmt.Sprintf("outcome <> 0 AND ended_at >= %s AND (ended_at, invitation) < (%s, %s) AND %s",
+		arg(toMillis(q.Since)), arg(ended), arg(id), notErased)
 	if q.Unanswered {
 		where += " AND unanswered"
 	}
 	if q.MissedBy != "" {
-		where += fmt.Sprintf(" AND (callee_device <> %s OR reason = %d)", arg(string(q.MissedBy)), invitation.CalleeBusy)
-	}
-	if q.Limit <= 0 {
-		q.Limit = defaultLimit
+		where += " AND " + notAnsweredBy(arg(string(q.MissedBy)))
 	}
 	order := " ORDER BY ended_at DESC, invitation DESC LIMIT " + arg(q.Limit)
 	from := "SELECT " + historyColumns + " FROM ringfleet_history WHERE "
@@ -156,26 +155,31 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 	if len(events) == 0 {
 		return nil
 	}
-	// Transactions that lock their rows in the same order cannot deadlock.
+	// Each statement locks its rows in the same order, so a deadlock, and the retry that it causes, is rare.
 	events = slices.SortedStableFunc(slices.Values(events), func(a, b *invitation.Event) int { return a.ID.Compare(b.ID) })
 	oldest := millisOf(events[0])
 	for _, e := range events {
 		oldest = min(oldest, millisOf(e))
 	}
-	return s.write(ctx, opWriteHistory, func(tx *sql.Tx) error {
+	return s.write(ctx, opWriteHistory, "", func(tx *sql.Tx) error {
 		erased, err := s.erasedSince(ctx, tx, oldest)
+		if err != nil {
+			return err
+		}
+		var ended, calls batch[invitation.ID]
 		for _, e := range events {
 			switch {
-			case err != nil:
-				return err
 			case erased.covers(e.Caller, millisOf(e)) || erased.covers(e.Callee, millisOf(e)):
 			case e.Kind == invitation.EventEnded:
-				err = addOutcome(ctx, tx, e)
+				ended.add(e.ID, outcomeRow(e)...)
 			case e.Kind == invitation.EventCallEnded && e.CallEnd != nil:
-				err = addCall(ctx, tx, e)
+				calls.add(e.ID, callRow(e)...)
 			}
 		}
-		return err
+		if err := ended.write(ctx, tx, s.config.Dialect, upsertOutcome); err != nil {
+			return err
+		}
+		return calls.write(ctx, tx, s.config.Dialect, upsertCall)
 	})
 }
 
@@ -191,35 +195,42 @@ func rank(row string) string {
 // A repeated outcome changes nothing, so that the record keeps its position.
 var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at, caller_device,
 		callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)
-	ON CONFLICT (invitation, caller, callee) DO UPDATE SET ended_at = $4, caller_device = $5, callee_device = $6,
-		channel_id = $7, group_key = $8, outcome = $9, local_state = $10, local_error = $11, reason = $12,
-		unanswered = $13, sent_at = $14, ring_ms = $15
+	VALUES {rows}
+	ON CONFLICT (invitation, caller, callee) DO UPDATE SET ended_at = excluded.ended_at,
+		caller_device = excluded.caller_device, callee_device = excluded.callee_device, channel_id = excluded.channel_id,
+		group_key = excluded.group_key, outcome = excluded.outcome, local_state = excluded.local_state,
+		local_error = excluded.local_error, reason = excluded.reason, unanswered = excluded.unanswered,
+		sent_at = excluded.sent_at, ring_ms = excluded.ring_ms
 	WHERE ` + rank("excluded") + ` > ` + rank("h") + ` OR ` + rank("excluded") + ` = ` + rank("h") + `
-		AND (h.outcome <> $9 OR h.reason <> $12 OR h.callee_device <> $6)`
+		AND (h.outcome <> excluded.outcome OR h.reason <> excluded.reason OR h.callee_device <> excluded.callee_device)`
 
-func addOutcome(ctx context.Context, tx *sql.Tx, e *invitation.Event) error {
+func outcomeRow(e *invitation.Event) []any {
 	var sent int64
 	if !e.Recovered {
 		sent = (e.At - e.Total.Microseconds()) / 1_000
 	}
 	o := outcomes.Outcome{Side: invitation.Callee, CalleeDevice: e.CalleeDevice, Reason: e.Reason, Replied: e.Replied}
-	_, err := tx.ExecContext(ctx, upsertOutcome, e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e),
+	return []any{
+		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e),
 		string(e.CallerDevice), string(e.CalleeDevice), storable(e.ChannelID), storable(e.Group), int(e.Outcome),
-		int(e.Local), int(e.Code), int(e.Reason), o.Unanswered(), sent, e.Ring.Milliseconds())
-	return err
+		int(e.Local), int(e.Code), int(e.Reason), o.Unanswered(), sent, e.Ring.Milliseconds(),
+	}
 }
 
-// addCall stores the end of a call. A later event corrects an earlier one, but one device cannot overrule what both
+// upsertCall stores the end of a call. A later event corrects an earlier one, but one device cannot overrule what both
 // devices have reported.
-func addCall(ctx context.Context, tx *sql.Tx, e *invitation.Event) error {
-	_, err := tx.ExecContext(ctx, `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
-			call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms)
-		VALUES ($1, $2, $3, $4, $4, $5, $6, $7, $8)
-		ON CONFLICT (invitation, caller, callee) DO UPDATE SET call_ended_at = $4, call_reason = $5, call_ended_by = $6,
-			call_one_sided = $7, talk_ms = $8
-		WHERE h.call_ended_at = 0 OR h.call_one_sided AND NOT $7 OR h.call_one_sided = $7 AND h.call_ended_at <= $4`,
-		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e), int(e.CallEnd.Reason), int(e.CallEnd.By),
-		e.OneSided, e.CallEnd.Talk.Milliseconds())
-	return err
+const upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
+		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms)
+	VALUES {rows}
+	ON CONFLICT (invitation, caller, callee) DO UPDATE SET call_ended_at = excluded.call_ended_at,
+		call_reason = excluded.call_reason, call_ended_by = excluded.call_ended_by,
+		call_one_sided = excluded.call_one_sided, talk_ms = excluded.talk_ms
+	WHERE h.call_ended_at = 0 OR h.call_one_sided AND NOT excluded.call_one_sided
+		OR h.call_one_sided = excluded.call_one_sided AND h.call_ended_at <= excluded.call_ended_at`
+
+func callRow(e *invitation.Event) []any {
+	return []any{
+		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e), millisOf(e), int(e.CallEnd.Reason),
+		int(e.CallEnd.By), e.OneSided, e.CallEnd.Talk.Milliseconds(),
+	}
 }

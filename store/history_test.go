@@ -1,6 +1,7 @@
 package store_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -216,4 +217,45 @@ func testExpire(t *testing.T, d database) {
 	for table, want := range map[string]int{"registrations": 1, "do_not_disturb": 2, "erasures": 1} {
 		same(t, "rows of "+table, d.count(t, "ringfleet_"+table), want)
 	}
+}
+
+// Each row of a batch is judged by its own values, also if the batch has several events of one invitation.
+func testRepeatsInOneBatch(t *testing.T, d database) {
+	s := d.open(t)
+	a, b := ended("a", "alice", "bob", invitation.Accepted, 2), ended("b", "alice", "bob", invitation.Accepted, 3)
+	add(t, s, ended("a", "alice", "bob", invitation.Forgotten, 1), a, b, ended("b", "alice", "bob", invitation.Lost, 4),
+		callEnded(a, 9, true), callEnded(a, 5, false), callEnded(b, 6, false), callEnded(b, 9, true))
+	records, err := s.History(t.Context(), store.Query{})
+	must(t, err)
+	var got []string
+	for _, r := range records {
+		got = append(got, fmt.Sprint(r.ChannelID, " ", r.Outcome, " ", r.Call.Talk))
+	}
+	same(t, "records", got, []string{"b accepted 6s", "a accepted 5s"})
+}
+
+// An erasure is interrupted before it has deleted a record. Another node hides the records, and later deletes them.
+func testUnfinishedErasure(t *testing.T, d database) {
+	s, other := d.open(t), d.open(t)
+	add(t, s, ended("in", "alice", "bob", invitation.Canceled, 1), ended("out", "bob", "alice", invitation.Canceled, 2),
+		ended("others", "carol", "alice", invitation.Canceled, 1))
+	forbid := `CREATE TRIGGER stop BEFORE DELETE ON ringfleet_history BEGIN SELECT RAISE(ABORT, 'stop'); END`
+	allow := `DROP TRIGGER stop`
+	if d.server != nil {
+		forbid = `CREATE TABLE stop AS SELECT invitation, caller, callee FROM ringfleet_history;
+			ALTER TABLE stop ADD FOREIGN KEY (invitation, caller, callee) REFERENCES ringfleet_history`
+		allow = `DROP TABLE stop`
+	}
+	d.exec(t, forbid)
+	if _, err := s.EraseUser(t.Context(), "bob", after(3)); !errors.Is(err, store.ErrUnfinished) {
+		t.Fatalf("got %v, want an unfinished erasure", err)
+	}
+	add(t, s, ended("later", "bob", "alice", invitation.Canceled, 4))
+	for _, q := range []store.Query{{}, {User: "alice"}, {User: "alice", MissedBy: "phone"}} {
+		same(t, fmt.Sprintf("%+v", q), names(t, other, q), "later others")
+	}
+	d.exec(t, allow)
+	must(t, other.Expire(t.Context(), after(5), 0))
+	same(t, "records", d.count(t, "ringfleet_history"), 2)
+	same(t, "unfinished erasures", d.count(t, "ringfleet_unfinished_erasures"), 0)
 }

@@ -22,11 +22,6 @@ const (
 	opExpire            operation = "expire"
 )
 
-// isBulk reports whether the operation may wait for others, because no ringing phone depends on it.
-func (op operation) isBulk() bool {
-	return op != opCheck && op != opReadRegistrations && op != opWriteRegistration
-}
-
 type metrics struct {
 	duration *prometheus.HistogramVec
 	errors   *prometheus.CounterVec

@@ -38,6 +38,10 @@ func (s *Store) inspect(ctx context.Context, db *sql.DB) (applied int, err error
 		if result != "ok" {
 			return 0, fmt.Errorf("%w: %s", ErrDamaged, strings.ReplaceAll(result, "\n", " "))
 		}
+	} else {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, inspectTimeout)
+		defer cancel()
 	}
 	if applied, err = s.applied(ctx, db); err != nil || applied < len(s.migrations) {
 		return applied, err
@@ -46,14 +50,19 @@ func (s *Store) inspect(ctx context.Context, db *sql.DB) (applied int, err error
 }
 
 // applied returns the number of migrations that the database has. The error is ErrNewer if this version knows too few.
+// It is errVanished if the store has seen tables and now finds none. A restore may be in progress then, and it would
+// fail on tables that the store has created again.
 func (s *Store) applied(ctx context.Context, q querier) (int, error) {
 	var tables, applied, minReader int
-	if err := q.QueryRowContext(ctx, s.config.Dialect.countMigrationTables()).Scan(&tables); err != nil || tables == 0 {
-		return 0, asDamage(err)
+	err := q.QueryRowContext(ctx, s.config.Dialect.countMigrationTables()).Scan(&tables)
+	if err == nil && tables > 0 {
+		err = q.QueryRowContext(ctx,
+			`SELECT coalesce(max(number), 0), coalesce(max(min_reader), 0) FROM ringfleet_migrations`,
+		).Scan(&applied, &minReader)
 	}
-	err := q.QueryRowContext(ctx,
-		`SELECT coalesce(max(number), 0), coalesce(max(min_reader), 0) FROM ringfleet_migrations`,
-	).Scan(&applied, &minReader)
+	if err == nil && applied == 0 && s.hadTables.Load() {
+		return 0, errVanished
+	}
 	if err == nil && minReader > len(s.migrations) {
 		err = fmt.Errorf("%w: it needs format %d, and this version has format %d", ErrNewer, minReader, len(s.migrations))
 	}

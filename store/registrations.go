@@ -19,7 +19,7 @@ const registrationColumns = `user_id, device, app, token, fid, sandbox, p256dh, 
 // PutRegistration implements [push.Store].
 func (s *Store) PutRegistration(ctx context.Context, r push.Registration) error {
 	id, user := r.ID(), string(r.User)
-	return s.write(ctx, opWriteRegistration, func(tx *sql.Tx) error {
+	return s.write(ctx, opWriteRegistration, r.User, func(tx *sql.Tx) error {
 		// Without the lock, two transactions would not see each other's rows, and both rows of a device would stay.
 		if err := s.config.Dialect.acquire(ctx, tx, userLock(r.User)); err != nil {
 			return err
@@ -45,7 +45,7 @@ func (s *Store) PutRegistration(ctx context.Context, r push.Registration) error 
 
 // Registrations implements [push.Store].
 func (s *Store) Registrations(ctx context.Context, user invitation.User) (all []push.Registration, err error) {
-	err = s.do(ctx, opReadRegistrations, func() error {
+	err = s.do(ctx, opReadRegistrations, user, func() error {
 		// The age is not compared in the query, so that the database cannot choose the index of ages.
 		all, err = collect(ctx, s.config.DB, scanRegistration, `SELECT `+registrationColumns+`
 			FROM ringfleet_registrations WHERE user_id = $1 ORDER BY registered_at DESC, id`, string(user))
@@ -69,7 +69,7 @@ func scanRegistration(rows *sql.Rows) (r push.Registration, err error) {
 func (s *Store) DeleteRegistration(
 	ctx context.Context, user invitation.User, id string, notAfter time.Time,
 ) (bool, error) {
-	n, err := s.changeRegistrations(ctx,
+	n, err := s.execute(ctx, opWriteRegistration, user,
 		`DELETE FROM ringfleet_registrations WHERE id = $1 AND user_id = $2 AND registered_at <= $3`,
 		storable(id), string(user), upperBound(notAfter))
 	return n > 0, err
@@ -77,27 +77,17 @@ func (s *Store) DeleteRegistration(
 
 // DeleteRegistrations implements [push.Store].
 func (s *Store) DeleteRegistrations(ctx context.Context, user invitation.User, device invitation.Device) (int, error) {
-	return s.changeRegistrations(ctx, `DELETE FROM ringfleet_registrations WHERE user_id = $1 AND $2 IN ('', device)`,
+	return s.execute(ctx, opWriteRegistration, user,
+		`DELETE FROM ringfleet_registrations WHERE user_id = $1 AND $2 IN ('', device)`,
 		string(user), string(device))
 }
 
 // RecordResult implements [push.Store].
 func (s *Store) RecordResult(ctx context.Context, id string, notAfter time.Time, result push.Result) error {
-	_, err := s.changeRegistrations(ctx, `UPDATE ringfleet_registrations
+	_, err := s.execute(ctx, opWriteRegistration, "", `UPDATE ringfleet_registrations
 		SET last_error = $1, skip_until_at = $2, sandbox = $3 WHERE id = $4 AND registered_at <= $5`,
 		storable(result.Error), toMillis(result.SkipUntil), result.Sandbox, id, upperBound(notAfter))
 	return err
-}
-
-func (s *Store) changeRegistrations(ctx context.Context, statement string, args ...any) (n int, err error) {
-	err = s.write(ctx, opWriteRegistration, func(tx *sql.Tx) error {
-		n, err = affected(ctx, tx, statement, args...)
-		return err
-	})
-	if err != nil {
-		return 0, err
-	}
-	return n, nil
 }
 
 // upperBound is toMillis for a limit. The zero time sets none.

@@ -79,6 +79,8 @@ func fillSample(t *testing.T, s *store.Store) {
 	add(t, s, sampleEarlyCall)
 	_, err := s.EraseUser(ctx, "erased", sampleTime(400))
 	must(t, err)
+	request(t, s, sampleTime(0), "sample", 30*day)
+	request(t, s, sampleTime(0), "sample", 7*day)
 }
 
 // checkSample reads the rows of format 1, and then changes them to see that their keys are still right.
@@ -170,6 +172,10 @@ func testSamples(t *testing.T, fresh database) {
 			must(t, os.WriteFile(d.location, data, 0o600))
 		}
 		checkSample(t, d.open(t))
+		if format >= 2 {
+			same(t, "retention", request(t, d.open(t), sampleTime(9), "other", day),
+				store.Retention{Cluster: "sample", Keep: 30 * day, Shorter: 7 * day, ShorterAt: sampleTime(0).Add(day)})
+		}
 		same(t, fmt.Sprint("a migration was edited: the schema of sample ", format), d.schema(t), fresh.schema(t))
 	}
 }

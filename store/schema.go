@@ -87,6 +87,31 @@ var migrations = []migration{{
 		)`,
 		`CREATE INDEX ringfleet_erasures_time ON ringfleet_erasures (erased_at)`,
 	},
+}, {
+	// These objects may exist already. An operator can build the indexes in advance, and the restore of an older dump
+	// leaves the tables in place.
+	minReader: 1,
+	statements: []string{
+		`CREATE INDEX IF NOT EXISTS ringfleet_history_unanswered ON ringfleet_history (callee, ended_at, invitation)
+			WHERE unanswered`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_history_answered
+			ON ringfleet_history (callee, callee_device {bytewise}, ended_at) WHERE outcome <> 0 AND NOT unanswered`,
+
+		// The only row is a [Retention].
+		`CREATE TABLE IF NOT EXISTS ringfleet_retention (
+			id           INTEGER NOT NULL PRIMARY KEY,
+			cluster_name TEXT NOT NULL,
+			keep_ms      BIGINT NOT NULL,
+			shorter_ms   BIGINT NOT NULL,
+			shorter_at   BIGINT NOT NULL
+		)`,
+
+		// A row hides a user's records up to until_at. It is deleted after the last of those records.
+		`CREATE TABLE IF NOT EXISTS ringfleet_unfinished_erasures (
+			user_id  {key} NOT NULL PRIMARY KEY,
+			until_at BIGINT NOT NULL
+		)`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.
@@ -95,4 +120,6 @@ var probes = []string{
 	`SELECT ` + doNotDisturbColumns + ` FROM ringfleet_do_not_disturb LIMIT 0`,
 	`SELECT ` + historyColumns + ` FROM ringfleet_history LIMIT 0`,
 	`SELECT user_hash, erased_at FROM ringfleet_erasures LIMIT 0`,
+	`SELECT id, ` + retentionColumns + ` FROM ringfleet_retention LIMIT 0`,
+	`SELECT user_id, until_at FROM ringfleet_unfinished_erasures LIMIT 0`,
 }

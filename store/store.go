@@ -6,7 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/ringfleet/ringfleet/internal/sys/fair"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // Errors for a database that the store rejects. The store does not write to it, and inspects it again after 30 s.
@@ -18,7 +22,10 @@ var (
 	ErrNewer = errors.New("the database needs a newer version of ringfleet, and was left untouched")
 )
 
-var errClosed = errors.New("the store is closed")
+var (
+	errClosed   = errors.New("the store is closed")
+	errVanished = errors.New("the tables have vanished: restore them from a backup, or restart a node to create empty ones")
+)
 
 // Config configures a [Store] on connections that the program has opened itself.
 type Config struct {
@@ -29,11 +36,13 @@ type Config struct {
 	// ReadOnly is the same SQLite file, opened with mode=ro. The store inspects the file with it, because a connection
 	// that may write changes the file when it closes. The default is DB.
 	ReadOnly *sql.DB
+	// Name says in the log which database this is. It must not contain a password. The default is none.
+	Name string
 }
 
 const (
-	// maxBulk is how many connections history and cleanup may use, so that lookups of registrations find a free one.
-	maxBulk = 4
+	// inspectTimeout bounds the inspection of PostgreSQL, because all operations would wait for a hung connection.
+	inspectTimeout = 10 * time.Second
 	// prepareTimeout bounds the inspection and the migrations, which take long for a large database.
 	prepareTimeout = 10 * time.Minute
 	// retryFailed and retryRefused are the times for which the error of a failed preparation is returned before the
@@ -50,15 +59,17 @@ type Store struct {
 	config     Config
 	migrations []migration
 	metrics    *metrics
-	writers    semaphore // nil: the database queues concurrent writers itself
-	bulk       semaphore
+	writer     *fair.Pool // for SQLite, whose own writers poll for its lock, which is slow and unfair
+	limits     limits
+	hadTables  atomic.Bool // a preparation has succeeded
 
 	running   context.Context // done after Close
 	stop      context.CancelFunc
 	preparing sync.WaitGroup
 
-	mu   sync.Mutex
-	last *preparation // nil: none has begun
+	mu         sync.Mutex
+	last       *preparation // nil: none has begun
+	rejections map[operation]rejection
 }
 
 // preparation is one attempt to inspect and migrate the database. Its other fields are valid when done is closed.
@@ -73,9 +84,9 @@ func New(config Config) (*Store, error) {
 	if config.DB == nil || config.Dialect != SQLite && config.Dialect != PostgreSQL {
 		return nil, errors.New("store: want a DB, and the Dialect SQLite or PostgreSQL")
 	}
-	s := &Store{config: config, migrations: migrations, metrics: newMetrics(), bulk: make(semaphore, maxBulk)}
-	if config.Dialect == SQLite {
-		s.writers = make(semaphore, 1) // SQLite's writers poll for its lock, which is slow and unfair
+	s := &Store{
+		config: config, migrations: migrations, metrics: newMetrics(), writer: fair.New(1), limits: newLimits(),
+		rejections: map[operation]rejection{},
 	}
 	s.running, s.stop = context.WithCancel(context.Background())
 	return s, nil
@@ -83,6 +94,9 @@ func New(config Config) (*Store, error) {
 
 // Dialect returns the kind of the database.
 func (s *Store) Dialect() Dialect { return s.config.Dialect }
+
+// Name returns the path or the address of the database, without a password.
+func (s *Store) Name() string { return s.config.Name }
 
 // Close closes the database. Call it after the Shutdown of the nodes that use the store.
 func (s *Store) Close() error {
@@ -95,22 +109,6 @@ func (s *Store) Close() error {
 		err = s.config.ReadOnly.Close()
 	}
 	return errors.Join(err, s.config.DB.Close())
-}
-
-// Check returns nil if the database answers and this version can use it. It notices if the database was replaced or
-// migrated since the last call. A node calls it every two seconds.
-func (s *Store) Check(ctx context.Context) error {
-	return s.do(ctx, opCheck, func() error {
-		applied, err := s.applied(ctx, s.config.DB)
-		switch {
-		case refused(err):
-			s.fail(err)
-		case err == nil && applied < len(s.migrations):
-			s.reset()
-			return s.ready(ctx)
-		}
-		return err
-	})
 }
 
 func refused(err error) bool { return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) }
@@ -129,7 +127,11 @@ func (s *Store) ready(ctx context.Context) error {
 		s.preparing.Go(func() {
 			ctx, cancel := context.WithTimeout(s.running, prepareTimeout)
 			defer cancel()
-			p.finish(s.prepare(ctx))
+			err := s.prepare(ctx)
+			if err == nil {
+				s.hadTables.Store(true)
+			}
+			p.finish(err)
 		})
 	}
 	p := s.last
@@ -176,8 +178,8 @@ func (s *Store) reset() {
 	s.last = nil
 }
 
-// do runs an operation on the prepared database, and counts it.
-func (s *Store) do(ctx context.Context, op operation, run func() error) (err error) {
+// do runs an operation on the prepared database, and counts it. user is "" unless the operation is for one user.
+func (s *Store) do(ctx context.Context, op operation, user invitation.User, run func() error) (err error) {
 	defer func(start time.Time) {
 		s.metrics.observe(op, time.Since(start), err)
 		if err != nil {
@@ -187,13 +189,10 @@ func (s *Store) do(ctx context.Context, op operation, run func() error) (err err
 	if err := s.ready(ctx); err != nil {
 		return err
 	}
-	if op.isBulk() {
-		if err := s.bulk.acquire(ctx); err != nil {
-			return err
-		}
-		defer s.bulk.release()
+	if err := s.checkFile(); err != nil {
+		return err
 	}
-	if err = run(); isCorruptFile(err) && !refused(err) {
+	if err = s.limits.run(ctx, op, user, run); isCorruptFile(err) && !refused(err) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 		s.fail(err)
 	}
@@ -201,18 +200,41 @@ func (s *Store) do(ctx context.Context, op operation, run func() error) (err err
 }
 
 // write is do for a change in one transaction.
-func (s *Store) write(ctx context.Context, op operation, change func(*sql.Tx) error) error {
-	return s.do(ctx, op, func() error { return s.transact(ctx, change) })
+func (s *Store) write(ctx context.Context, op operation, user invitation.User, change func(*sql.Tx) error) error {
+	return s.do(ctx, op, user, func() error { return s.noteWrite(op, s.transact(ctx, change)) })
 }
 
-// transact runs change in a transaction, and retries if the transaction conflicts with another transaction.
-func (s *Store) transact(ctx context.Context, change func(*sql.Tx) error) (err error) {
-	if err := s.writers.acquire(ctx); err != nil {
-		return err
+// execute is do for a change in one statement, and returns the number of changed rows. It takes one round trip, and
+// leaves no lock behind if this node stops responding.
+func (s *Store) execute(
+	ctx context.Context, op operation, user invitation.User, statement string, args ...any,
+) (n int, err error) {
+	err = s.do(ctx, op, user, func() error {
+		return s.noteWrite(op, s.asWriter(ctx, func() (err error) {
+			n, err = affected(ctx, s.config.DB, statement, args...)
+			return err
+		}))
+	})
+	return n, err
+}
+
+// transact runs change in a transaction.
+func (s *Store) transact(ctx context.Context, change func(*sql.Tx) error) error {
+	return s.asWriter(ctx, func() error { return s.attempt(ctx, change) })
+}
+
+// asWriter calls write, and retries if it conflicts with another transaction. It also retries once if the connection
+// led to a standby, because a new connection may lead to the primary.
+func (s *Store) asWriter(ctx context.Context, write func() error) (err error) {
+	if s.config.Dialect == SQLite {
+		if err := s.writer.Acquire(ctx); err != nil {
+			return err
+		}
+		defer s.writer.Release()
 	}
-	defer s.writers.release()
-	for range writeAttempts {
-		if err = s.attempt(ctx, change); !isConflict(err) {
+	for attempt := range writeAttempts {
+		err = write()
+		if retry := isConflict(err) || isStandby(err) && attempt == 0; !retry {
 			break
 		}
 	}
@@ -233,6 +255,7 @@ func (s *Store) attempt(ctx context.Context, change func(*sql.Tx) error) error {
 
 // querier is a *sql.DB or a *sql.Tx.
 type querier interface {
+	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
@@ -257,8 +280,8 @@ func collect[T any](
 }
 
 // affected runs a statement, and returns the number of rows that it has changed.
-func affected(ctx context.Context, tx *sql.Tx, statement string, args ...any) (int, error) {
-	result, err := tx.ExecContext(ctx, statement, args...)
+func affected(ctx context.Context, q querier, statement string, args ...any) (int, error) {
+	result, err := q.ExecContext(ctx, statement, args...)
 	if err != nil {
 		return 0, err
 	}
@@ -279,25 +302,4 @@ func fromMillis(ms int64) time.Time {
 		return time.Time{}
 	}
 	return time.UnixMilli(ms)
-}
-
-// semaphore limits concurrent work to its capacity. A nil semaphore sets no limit.
-type semaphore chan struct{}
-
-func (s semaphore) acquire(ctx context.Context) error {
-	if s == nil {
-		return nil
-	}
-	select {
-	case s <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
-func (s semaphore) release() {
-	if s != nil {
-		<-s
-	}
 }

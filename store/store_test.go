@@ -78,6 +78,11 @@ var tests = []struct {
 	{"HistoryCorrections", testHistoryCorrections},
 	{"TalkTime", testTalkTime},
 	{"Erase", testErase},
+	{"MissedAmongAnswered", testMissedAmongAnswered},
+	{"RepeatsInOneBatch", testRepeatsInOneBatch},
+	{"UnfinishedErasure", testUnfinishedErasure},
+	{"Retention", testRetention},
+	{"FirstRetention", testFirstRetention},
 	{"Expire", testExpire},
 	{"NodesStartAtOnce", testNodesStartAtOnce},
 	{"AddingMigration", testAddingMigration},
@@ -103,5 +108,6 @@ func TestPostgreSQL(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) { test.run(t, database{server.NewURL(t), server}) })
 	}
+	t.Run("ClockAhead", func(t *testing.T) { testClockAhead(t, database{server.NewURL(t), server}) })
 	t.Run("KilledServer", func(t *testing.T) { testKilledServer(t, database{server.NewURL(t), server}) })
 }

@@ -2,53 +2,52 @@
 package postgres
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/ringfleet/ringfleet/store"
 )
 
-const (
-	maxConnections = 8
-	connectTimeout = 5 * time.Second
-	// maxLifetime limits the age of connections, so that they follow a host name that now points to another server.
-	maxLifetime = 30 * time.Minute
-)
-
-// keepAlive closes a connection 20 s after its server has vanished, even during a long migration.
-var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 5 * time.Second, Count: 3}
+const connectTimeout = 5 * time.Second
 
 // Open returns the store in the database at url, such as "postgres://user:password@host/database?sslmode=verify-full".
-// It takes the same parameters as libpq, and the same variables, such as PGPASSWORD. It does not connect. The store
-// uses at most 8 connections.
+// It takes the parameters of libpq, and its variables, such as PGPASSWORD. The error names a parameter that is not
+// supported. Open does not connect. The store uses at most 8 connections, which may lead through a pooler.
 func Open(url string) (*store.Store, error) {
+	config, err := parse(url)
+	if err != nil {
+		return nil, fmt.Errorf("postgres: %w", err)
+	}
+	name := "postgres://" + net.JoinHostPort(config.Host, strconv.Itoa(int(config.Port))) + "/" + config.Database
+	return store.New(store.Config{DB: openPool(config), Dialect: store.PostgreSQL, Name: name})
+}
+
+func parse(url string) (*pgx.ConnConfig, error) {
 	if hasStrayAt(url) {
-		return nil, errors.New("postgres: the URL has an @ in its host or database name: in a password, write / as %2F " +
+		return nil, errors.New("the URL has an @ in its host or database name: in a password, write / as %2F " +
 			"and @ as %40, or pass the password in PGPASSWORD")
 	}
 	config, err := pgx.ParseConfig(url)
 	if err != nil {
-		return nil, fmt.Errorf("postgres: %s", withoutURL(err))
+		return nil, errors.New(withoutURL(err))
 	}
-	if config.ConnectTimeout == 0 {
-		config.ConnectTimeout = connectTimeout
+	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, connectTimeout)
+	if !strings.Contains(url, "default_query_exec_mode") {
+		// A prepared statement belongs to one connection of the server, but a pooler may use another for each transaction.
+		config.DefaultQueryExecMode = pgx.QueryExecModeExec
 	}
-	config.DialFunc = (&net.Dialer{Timeout: config.ConnectTimeout, KeepAliveConfig: keepAlive}).DialContext
-	if config.RuntimeParams["application_name"] == "" {
-		config.RuntimeParams["application_name"] = "ringfleet"
+	if config.ValidateConnect == nil && hasSeveralHosts(config) {
+		config.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
 	}
-	db := stdlib.OpenDB(*config)
-	db.SetMaxOpenConns(maxConnections)
-	db.SetMaxIdleConns(maxConnections)
-	db.SetConnMaxLifetime(maxLifetime)
-	return store.New(store.Config{DB: db, Dialect: store.PostgreSQL})
+	return config, applyParameters(config)
 }
 
 // hasStrayAt reports whether a URL has an @ that neither ends the password nor is in the value of a parameter. The

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"modernc.org/sqlite"
 
@@ -51,12 +52,12 @@ func Open(path string) (*store.Store, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	inspection.SetMaxIdleConns(0) // it is used only at the start
-	return store.New(store.Config{DB: db, Dialect: store.SQLite, ReadOnly: inspection})
+	return store.New(store.Config{DB: db, Dialect: store.SQLite, ReadOnly: inspection, Name: path})
 }
 
 type file struct {
-	path    string
-	created bool // guarded by creating
+	path   string
+	opened atomic.Pointer[fs.FileInfo] // the file of the first connection; nil before that
 }
 
 // creating is held while a file is created. Closing a descriptor drops all locks that the process has on the file, so
@@ -77,15 +78,33 @@ func (f *file) open(parameters string) (*sql.DB, error) {
 func (f *file) create() error {
 	creating.Lock()
 	defer creating.Unlock()
-	if f.created {
-		return nil
+	if f.opened.Load() != nil {
+		return f.CheckFile()
 	}
 	created, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err == nil {
 		err = created.Close()
 	}
-	if f.created = err == nil || errors.Is(err, fs.ErrExist); f.created {
+	if err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	info, err := os.Stat(f.path)
+	if err == nil {
+		f.opened.Store(&info)
+	}
+	return err
+}
+
+// CheckFile returns an error if the path no longer leads to the file that the connections use.
+func (f *file) CheckFile() error {
+	opened := f.opened.Load()
+	if opened == nil {
 		return nil
+	}
+	info, err := os.Stat(f.path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(*opened, info) {
+		return fmt.Errorf("%s was deleted or replaced while it was in use: stop the node, put the right file there, "+
+			"and start the node again", f.path)
 	}
 	return err
 }
@@ -94,6 +113,14 @@ func (f *file) create() error {
 type connector struct {
 	driver.Connector
 	file *file
+}
+
+// Driver implements driver.Connector. Package store calls the result's method CheckFile before each operation.
+func (c connector) Driver() driver.Driver {
+	return struct {
+		driver.Driver
+		*file
+	}{c.Connector.Driver(), c.file}
 }
 
 // Connect implements driver.Connector.

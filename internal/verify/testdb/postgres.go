@@ -46,11 +46,31 @@ func StartPostgres(t testing.TB) *Postgres {
 	if err != nil {
 		t.Fatalf("PostgreSQL is not installed: %v", err)
 	}
+	p := newPostgres(t, filepath.Dir(initdb))
+	p.Run("initdb", "-D", "data", "-U", "ringfleet", "-A", "trust", "-E", "UTF8", "--no-locale", "--no-sync")
+	p.Start()
+	return p
+}
+
+// StartStandby starts a read-only server that replicates p.
+func (p *Postgres) StartStandby(t testing.TB) *Postgres {
+	t.Helper()
+	standby := newPostgres(t, p.bin)
+	standby.Run("pg_basebackup", "-D", "data", "-d", p.URL(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
+	standby.Start()
+	return standby
+}
+
+// Promote turns a standby into a primary.
+func (p *Postgres) Promote() { p.Run("pg_ctl", "promote", "-D", "data") }
+
+func newPostgres(t testing.TB, bin string) *Postgres {
+	t.Helper()
 	dir, err := os.MkdirTemp("", "ringfleet-postgres") //nolint:usetesting // the server's user cannot enter t.TempDir
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &Postgres{t: t, bin: filepath.Dir(initdb), dir: dir}
+	p := &Postgres{t: t, bin: bin, dir: dir}
 	t.Cleanup(func() {
 		p.Stop()
 		if err := os.RemoveAll(dir); err != nil {
@@ -58,12 +78,6 @@ func StartPostgres(t testing.TB) *Postgres {
 		}
 	})
 	p.attributes, p.port = processAttributes(t, dir), freePort(t)
-	out, err := p.Command("initdb", "-D", "data", "-U", "ringfleet", "-A", "trust", "-E", "UTF8", "--no-locale",
-		"--no-sync").CombinedOutput()
-	if err != nil {
-		t.Fatalf("initdb: %v\n%s", err, out)
-	}
-	p.Start()
 	return p
 }
 
@@ -84,9 +98,23 @@ func (p *Postgres) Command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
+// Run runs one of PostgreSQL's programs in the server's directory, and fails the test after an error.
+func (p *Postgres) Run(name string, args ...string) {
+	p.t.Helper()
+	if out, err := p.Command(name, args...).CombinedOutput(); err != nil {
+		p.t.Fatalf("%s: %v\n%s", name, err, out)
+	}
+}
+
+// Address returns the server's host and port.
+func (p *Postgres) Address() string { return fmt.Sprint("127.0.0.1:", p.port) }
+
 // URL returns the URL of the server's database.
-func (p *Postgres) URL() string {
-	return fmt.Sprintf("postgres://ringfleet@127.0.0.1:%d/postgres?sslmode=disable", p.port)
+func (p *Postgres) URL() string { return URLAt(p.Address()) }
+
+// URLAt returns the URL of the database at the address of a server, a pooler or a [Relay].
+func URLAt(address string) string {
+	return "postgres://ringfleet@" + address + "/postgres?sslmode=disable"
 }
 
 // NewURL returns the URL of a new, empty schema.

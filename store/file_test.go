@@ -1,0 +1,84 @@
+package store_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/store"
+)
+
+func TestFileIsDeleted(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows does not delete an open file")
+	}
+	d := newFile(t)
+	s := d.open(t)
+	must(t, s.Check(t.Context()))
+	must(t, os.Remove(d.location))
+	fails(t, "the check", s.Check(t.Context()), "deleted or replaced")
+	must(t, os.WriteFile(d.location, nil, 0o600))
+	fails(t, "a write", s.PutRegistration(t.Context(), registration("bob", "phone", "lost", 0)), "deleted or replaced")
+}
+
+// SQLite reports its limit of pages with the same error as a full disk.
+func TestFileIsFull(t *testing.T) {
+	db, ctx := newFile(t).raw(t), t.Context()
+	db.SetMaxOpenConns(1) // the limit belongs to a connection
+	s, err := store.New(store.Config{DB: db, Dialect: store.SQLite})
+	must(t, err)
+	must(t, s.Check(ctx))
+	writeWithin := func(pages int) error {
+		_, err := db.ExecContext(ctx, fmt.Sprint("PRAGMA max_page_count = ", pages))
+		must(t, err)
+		return s.PutRegistration(ctx, registration("bob", "phone", strings.Repeat("x", 20_000), 0))
+	}
+	fails(t, "a write", writeWithin(1), "full")
+	must(t, s.Expire(ctx, start, 0))
+	fails(t, "the check", s.Check(ctx), "rejects writes")
+	must(t, writeWithin(1_000))
+	must(t, s.Check(ctx))
+}
+
+func TestFileForgetsErasedUser(t *testing.T) {
+	const user = "forget-me"
+	d := newFile(t)
+	s := d.open(t)
+	add(t, s, ended("call", "alice", user, invitation.Accepted, 1))
+	must(t, s.PutRegistration(t.Context(), registration(user, "phone", "token", 0)))
+	_, err := s.EraseUser(t.Context(), user, after(2))
+	must(t, err)
+	for _, suffix := range []string{"", "-wal"} {
+		data, err := os.ReadFile(d.location + suffix)
+		must(t, err)
+		same(t, "the user's id in store.db"+suffix, bytes.Count(data, []byte(user)), 0)
+	}
+}
+
+func TestFileBackupDuringWrites(t *testing.T) {
+	if _, err := exec.LookPath("sqlite3"); err != nil {
+		t.Skip("needs the program sqlite3")
+	}
+	dir := t.TempDir()
+	d := database{location: filepath.Join(dir, "ringfleet.db")}
+	s := d.open(t)
+	must(t, s.PutRegistration(t.Context(), registration("bob", "phone", "kept", 0)))
+	d.exec(t, "CREATE TABLE ballast AS SELECT zeroblob(30000000)")
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	writing.Go(func() { register(ctx, s, "user", func(string) {}) })
+	runManual(t, d, dir, "sqlite3 ")
+	backup := database{location: filepath.Join(dir, "backup.db")}
+	isPrivate(t, backup.location)
+	same(t, "registrations", tokens(t, backup.open(t), "bob"), "kept")
+}

@@ -1,0 +1,75 @@
+package store_test
+
+import (
+	"fmt"
+	"regexp"
+	"testing"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/store"
+)
+
+const answeredCalls = 5_000
+
+// fillAnswered gives bob a few old calls that his phone did not answer, and then many calls that it did answer.
+func fillAnswered(t *testing.T, d database, s *store.Store) {
+	desk, tablet := ended("desk", "x", "bob", invitation.Accepted, -4), ended("tablet", "x", "bob", invitation.Accepted, -3)
+	busy := ended("busy", "x", "bob", invitation.Refused, -2)
+	desk.CalleeDevice, tablet.CalleeDevice, busy.CalleeDevice, busy.Reason = "desk", "tablet", "phone", invitation.CalleeBusy
+	add(t, s, desk, tablet, busy, ended("missed", "x", "bob", invitation.Unanswered, -1),
+		ended("same time", "x", "bob", invitation.Accepted, -1), ended("new", "x", "bob", invitation.Canceled, 900))
+	d.exec(t, fmt.Sprintf(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
+		INSERT INTO ringfleet_history (invitation, caller, callee, ended_at, callee_device, channel_id, outcome)
+		SELECT (1000000000 + i) || '%016d', 'alice', 'bob', %d + i, 'phone', 'talk', 1 FROM n`,
+		answeredCalls, 0, start.UnixMilli()))
+}
+
+func testMissedAmongAnswered(t *testing.T, d database) {
+	s := d.open(t)
+	fillAnswered(t, d, s)
+	if d.server != nil {
+		d.exec(t, "ANALYZE ringfleet_history")
+	}
+	for want, q := range map[string]store.Query{
+		"new missed busy tablet desk": {User: "bob", MissedBy: "phone"},
+		"new missed busy tablet":      {User: "bob", MissedBy: "phone", Since: after(-3)},
+		"new missed busy":             {User: "bob", MissedBy: "phone", Unanswered: true},
+		"new missed":                  {User: "bob", MissedBy: "phone", Limit: 2},
+		"new talk talk":               {User: "bob", MissedBy: "tablet", Limit: 3},
+	} {
+		same(t, fmt.Sprintf("%+v", q), names(t, s, q), want)
+		checkPlan(t, d, s, q)
+	}
+}
+
+// checkPlan checks that a query does not read all answered calls.
+func checkPlan(t *testing.T, d database, s *store.Store, q store.Query) {
+	t.Helper()
+	query, args := q.SQL(s.Dialect())
+	explain := "EXPLAIN ANALYZE "
+	var plan, line string
+	columns := []any{&line}
+	if d.server == nil {
+		explain, columns = "EXPLAIN QUERY PLAN ", []any{new(int), new(int), new(int), &line}
+	}
+	rows, err := d.raw(t).QueryContext(t.Context(), explain+query, args...)
+	must(t, err)
+	defer rows.Close()
+	for rows.Next() {
+		must(t, rows.Scan(columns...))
+		plan += line + "\n"
+	}
+	must(t, rows.Err())
+	if wideScan.MatchString(plan) || len(calleeScan.FindAllString(plan, -1)) > 1 {
+		t.Errorf("%+v reads the answered calls:\n%s", q, plan)
+	}
+}
+
+var (
+	// wideScan matches a step of PostgreSQL that has read 2,000 rows or more, and a step of SQLite that reads the whole
+	// table or all of a user's calls in a period.
+	wideScan = regexp.MustCompile(`(actual \S+ rows=|Filter: )([2-9]\d{3}|\d{5})|SCAN ringfleet_history|` +
+		`history_callee \(callee=\? AND ended_at>`)
+	// calleeScan matches a step of SQLite that reads a user's calls. Only the step for the latest 1,000 calls may do so.
+	calleeScan = regexp.MustCompile(`history_(callee|answered) \(callee=\?\)`)
+)

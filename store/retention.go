@@ -1,0 +1,104 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"time"
+)
+
+const (
+	// shortenDelay is how long a shorter retention waits before it deletes records, so that an operator can undo a typo.
+	shortenDelay = 24 * time.Hour
+	// expireLag is how long a record may outlive its retention, because nodes call Expire only now and then.
+	expireLag = 20 * time.Minute
+)
+
+// RetentionRequest is the retention that a node's settings ask for.
+type RetentionRequest struct {
+	Cluster   string
+	Retention time.Duration
+	// Confirmed means that an operator has confirmed this retention for this cluster. Both then apply at once.
+	Confirmed bool
+}
+
+// Retention is what the database remembers about its history.
+type Retention struct {
+	// Cluster is the cluster that the history belongs to. Only its nodes change the retention.
+	Cluster string
+	// Keep is the age below which no record may be deleted.
+	Keep time.Duration
+	// Shorter will replace Keep at the time ShorterAt. Both are zero if no change is pending.
+	Shorter   time.Duration
+	ShorterAt time.Time
+}
+
+// RequestRetention records a node's retention, and returns the retention that applies. A longer retention applies at
+// once. A shorter retention applies after a day in which no node has asked for a longer one. A node calls
+// RequestRetention before each [Store.Expire].
+func (s *Store) RequestRetention(ctx context.Context, now time.Time, want RetentionRequest) (r Retention, err error) {
+	if want.Retention = want.Retention.Truncate(time.Millisecond); want.Retention <= 0 {
+		return r, errors.New("store: want a retention of more than 0")
+	}
+	err = s.write(ctx, opExpire, "", func(tx *sql.Tx) error {
+		if err := s.config.Dialect.acquire(ctx, tx, retentionLock); err != nil {
+			return err
+		}
+		stored, err := readRetention(ctx, tx)
+		if errors.Is(err, sql.ErrNoRows) {
+			stored, err = firstRetention(ctx, tx, now, want)
+		}
+		if err != nil {
+			return err
+		}
+		r = stored.after(want, now)
+		_, err = tx.ExecContext(ctx, `INSERT INTO ringfleet_retention (id, `+retentionColumns+`) VALUES (1, $1, $2, $3, $4)
+			ON CONFLICT (id) DO UPDATE SET cluster_name = $1, keep_ms = $2, shorter_ms = $3, shorter_at = $4`,
+			r.Cluster, r.Keep.Milliseconds(), r.Shorter.Milliseconds(), toMillis(r.ShorterAt))
+		return err
+	})
+	return r, err
+}
+
+// after returns the state that follows a request.
+func (r Retention) after(want RetentionRequest, now time.Time) Retention {
+	granted := Retention{Cluster: want.Cluster, Keep: want.Retention}
+	switch {
+	case want.Confirmed:
+		return granted
+	case want.Cluster != r.Cluster:
+		if want.Retention > r.Shorter { // the other cluster may be the one that was given this database by mistake
+			r.Shorter, r.ShorterAt = 0, time.Time{}
+		}
+	case want.Retention >= r.Keep:
+		return granted
+	case want.Retention != r.Shorter:
+		r.Shorter, r.ShorterAt = want.Retention, now.Add(shortenDelay)
+	case !now.Before(r.ShorterAt):
+		return granted
+	}
+	return r
+}
+
+const retentionColumns = `cluster_name, keep_ms, shorter_ms, shorter_at`
+
+func readRetention(ctx context.Context, tx *sql.Tx) (r Retention, err error) {
+	var keep, shorter, at int64
+	err = tx.QueryRowContext(ctx, `SELECT `+retentionColumns+` FROM ringfleet_retention`).
+		Scan(&r.Cluster, &keep, &shorter, &at)
+	r.Keep, r.Shorter = time.Duration(keep)*time.Millisecond, time.Duration(shorter)*time.Millisecond
+	r.ShorterAt = fromMillis(at)
+	return r, err
+}
+
+// firstRetention returns the state of a database that remembers no retention. A database of format 1 may have records
+// all the same. If they are older than the request allows, the result keeps all of them for shortenDelay.
+func firstRetention(ctx context.Context, tx *sql.Tx, now time.Time, want RetentionRequest) (Retention, error) {
+	r := Retention{Cluster: want.Cluster, Keep: want.Retention}
+	var oldest sql.NullInt64
+	err := tx.QueryRowContext(ctx, `SELECT min(ended_at) FROM ringfleet_history`).Scan(&oldest)
+	if age := now.Sub(time.UnixMilli(oldest.Int64)); oldest.Valid && age-expireLag > r.Keep {
+		r.Keep = age.Truncate(shortenDelay) + 2*shortenDelay
+	}
+	return r, err
+}
