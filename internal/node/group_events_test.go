@@ -32,11 +32,12 @@ func (b *backEnd) groupEnds() (list []string) {
 	return list
 }
 
-// TestGroupEnded: the back end gets one event when a call to several users is over for all of them.
+// TestGroupEnded: the back end gets one event when a call to several users is over for all of them. The node
+// has no API, like a node with --auth jwt and without API tokens.
 func TestGroupEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, b := t.Context(), &backEnd{}
-		team := newTeam(t, start(t, ringfleet.Config{API: &ringfleet.APIConfig{}, Events: b.config()}), 2)
+		team := newTeam(t, start(t, ringfleet.Config{Events: b.config()}), 2)
 		call := func(name string, open bool) *client.GroupInvitation {
 			t.Helper()
 			g := team.alice.NewGroupInvitation(team.users...)
@@ -83,6 +84,7 @@ func TestGroupEndedWithoutCaller(t *testing.T) {
 	inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
 		b := &backEnd{}
 		f.events = b.config()
+		f.adjust = func(c *ringfleet.Config) { c.API = nil }
 		a, lost := f.start("a"), f.start("b")
 		f.start("c")
 		time.Sleep(10 * time.Second)

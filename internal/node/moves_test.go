@@ -41,6 +41,8 @@ type fleet struct {
 	lines   map[string][]*line // the clients' connections to each node
 
 	mayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error) // nil: everybody may
+
+	adjust func(*ringfleet.Config) // changes the settings of each node; may be nil
 }
 
 // line is a client's connection, which breaks when its node is killed.
@@ -124,7 +126,7 @@ func (f *fleet) start(name string) *ringfleet.Node {
 		f.t.Fatal(err)
 	}
 	f.starts++
-	n := testnode.StartWithoutCleanup(f.t, ringfleet.Config{
+	config := ringfleet.Config{
 		Name: name, API: &ringfleet.APIConfig{},
 		Cluster: &ringfleet.ClusterConfig{
 			Link: memory, Gossip: ringfleet.GossipConfig{Network: f.gossip},
@@ -132,7 +134,11 @@ func (f *fleet) start(name string) *ringfleet.Node {
 		},
 		Gateway: gateway.Config{DrainTime: f.drain, LoginRate: f.logins, MayInvite: f.mayInvite},
 		Events:  f.events,
-	})
+	}
+	if f.adjust != nil {
+		f.adjust(&config)
+	}
+	n := testnode.StartWithoutCleanup(f.t, config)
 	for n.Ready() != nil {
 		time.Sleep(10 * time.Millisecond) // in the bubble
 	}

@@ -173,7 +173,7 @@ func (n *Node) open() (err error) {
 	}
 	n.events, err = eventsource.New(eventsource.Config{
 		Self: c.Name, Events: n.storage.WithSink(c.Events), WakeOthers: c.Session.Policy == session.Multi,
-		Copies: c.Cluster != nil, WallClock: c.WallClock, Outcomes: c.API != nil, Logger: c.Logger,
+		Copies: c.Cluster != nil, WallClock: c.WallClock, Outcomes: c.MaxOutcomes >= 0, Logger: c.Logger,
 	})
 	return err
 }

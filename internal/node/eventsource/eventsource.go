@@ -23,7 +23,7 @@ type Config struct {
 	// requires that users may have several devices, because otherwise the login of the woken device would log the other
 	// device out.
 	WakeOthers bool
-	// Outcomes says that the nodes serve the API. The event for a group needs the API's lookup of outcomes.
+	// Outcomes says that the nodes store outcomes, from which the event for a group is made.
 	Outcomes bool
 	// Copies makes other nodes keep replicas of undelivered outcomes.
 	Copies    bool
