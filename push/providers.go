@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -17,7 +18,7 @@ type APNs struct {
 	VoIP bool
 	// TeamID is the id of the developer account: 10 capital letters and digits.
 	TeamID string
-	// BundleID is the application's bundle id, without ".voip".
+	// BundleID is the application's bundle id. The node appends ".voip" for the topic of VoIP pushes.
 	BundleID string
 	// Production is for builds from TestFlight and the App Store, and Sandbox is for debug builds. At least one of them
 	// needs a key. Both may have the same key, if it is valid for both.
@@ -42,6 +43,9 @@ type FCM struct {
 	Project string
 	// URL replaces Google's address, for tests. The address for access tokens is token_uri in ServiceAccount.
 	URL string
+	// DefaultCredentials uses Google's Application Default Credentials instead of ServiceAccount, for example a workload
+	// identity. It requires Project. Only with this setting does a node search its environment for credentials.
+	DefaultCredentials bool
 }
 
 // WebPush configures an app of Web Push (RFC 8030), for browsers and UnifiedPush.
@@ -80,8 +84,6 @@ func (a *APNs) check() error {
 		return fmt.Errorf("the team id is %q: want 10 capital letters and digits", a.TeamID)
 	case !bundleID.MatchString(a.BundleID):
 		return fmt.Errorf("the bundle id is %q: want one such as com.example.phone", a.BundleID)
-	case a.VoIP && strings.HasSuffix(a.BundleID, ".voip"):
-		return fmt.Errorf("the bundle id is %q: leave out .voip, because the node adds it", a.BundleID)
 	case len(a.Production.Key) == 0 && len(a.Sandbox.Key) == 0:
 		return errors.New("there is no key: want one for production, for the sandbox, or for both")
 	}
@@ -105,13 +107,17 @@ func (e APNsEnvironment) check(name string) error {
 }
 
 func (f *FCM) check() error {
-	account, err := keys.ParseServiceAccount(f.ServiceAccount)
-	if err != nil {
-		return fmt.Errorf("the service account: %w", err)
-	}
 	project := f.Project
-	if project == "" {
-		project = account.Project
+	switch {
+	case f.DefaultCredentials && len(f.ServiceAccount) > 0:
+		return errors.New("want either the key of a service account or the default credentials")
+	case f.DefaultCredentials:
+	default:
+		account, err := keys.ParseServiceAccount(f.ServiceAccount)
+		if err != nil {
+			return fmt.Errorf("the service account: %w", err)
+		}
+		project = cmp.Or(project, account.Project)
 	}
 	if !projectID.MatchString(project) {
 		return fmt.Errorf("the project is %q: want the id of the Firebase project, such as phone-4f2a1", project)

@@ -80,7 +80,10 @@ func (p *Provider) Check(r push.Registration) (push.Registration, error) {
 }
 
 // Host implements [provider.Provider].
-func (p *Provider) Host(push.Registration) string {
+func (p *Provider) Host(r push.Registration) string {
+	if r.Sandbox && p.sandbox != nil {
+		return strings.TrimPrefix(p.sandbox.url, "https://")
+	}
 	return strings.TrimPrefix(cmp.Or(p.production, p.sandbox).url, "https://")
 }
 

@@ -32,6 +32,8 @@ type entry struct {
 	Project        string        `yaml:"project"`
 	Subject        string        `yaml:"subject"`
 	Hosts          []string      `yaml:"hosts"`
+
+	DefaultCredentials bool `yaml:"default-credentials"`
 }
 
 var (
@@ -42,7 +44,7 @@ var (
 	providerKeys = map[push.Provider][]string{
 		push.ProviderAPNsVoIP:  appleKeys,
 		push.ProviderAPNsAlert: appleKeys,
-		push.ProviderFCM:       {"project", "url"},
+		push.ProviderFCM:       {"project", "url", "default-credentials"},
 		push.ProviderWebPush:   {"subject", "hosts"},
 	}
 )
@@ -85,14 +87,16 @@ func readApp(node *yaml.Node, folder string) (push.App, error) {
 	if err != nil {
 		return push.App{}, err
 	}
-	key, err := readKey(folder, "key-file", e.KeyFile)
-	if err != nil {
-		return push.App{}, err
+	var key []byte
+	if e.KeyFile != "" || !e.DefaultCredentials {
+		if key, err = readKey(folder, "key-file", e.KeyFile); err != nil {
+			return push.App{}, err
+		}
 	}
 	app := push.App{Name: e.Name}
 	switch e.Provider {
 	case push.ProviderFCM:
-		app.FCM = &push.FCM{ServiceAccount: key, Project: e.Project, URL: e.URL}
+		app.FCM = &push.FCM{ServiceAccount: key, Project: e.Project, URL: e.URL, DefaultCredentials: e.DefaultCredentials}
 	case push.ProviderWebPush:
 		app.WebPush = &push.WebPush{Key: key, Subject: e.Subject, Hosts: e.Hosts}
 	default:

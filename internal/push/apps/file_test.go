@@ -77,7 +77,8 @@ func TestFileErrorsNameTheMistake(t *testing.T) {
 		{"apps:\n- " + google + ", ca-file: key.pem}", "has no certificate"},
 		{"apps:\n- " + google + "}\n- " + google + "}", "apps.yaml:3: two apps"},
 		{appleEntry + "bundle_id: a.b}", `has no key "bundle_id"`},
-		{appleEntry + "bundle-id: a.b.voip}", "leave out .voip"},
+		{"apps:\n- " + google + ", default-credentials: true}", "want either"},
+		{"apps:\n- {name: a, provider: fcm, default-credentials: true}", "want the id of the Firebase project"},
 		{appleEntry + "bundle-id: a.b, environment: debug}", "want production, sandbox or both"},
 		{appleEntry + "bundle-id: a.b, sandbox-key-file: key.pem}", "the sandbox key id"},
 		{appleEntry + "bundle-id: a.b, sandbox-key-file: firebase.json}", "the sandbox key: want"},
@@ -113,6 +114,19 @@ func TestFileChoosesEnvironments(t *testing.T) {
 	}
 }
 
+func TestBundleIDMayEndInVoIP(t *testing.T) {
+	if _, err := reader(t)(appleEntry + "bundle-id: com.example.voip}"); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestSandboxHasItsOwnQueue(t *testing.T) {
+	mock := pushmock.Start(t)
+	if p := open(t, mock.App(voip)); p.Host(mock.NewRegistration(voip)) == p.Host(mock.NewSandboxRegistration(voip)) {
+		t.Error("a slow sandbox would delay production")
+	}
+}
+
 func TestManualsAppsFile(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/push.md")
 	block := regexp.MustCompile("(?s)```yaml\n(apps:.*?)```").FindSubmatch(page)
@@ -137,6 +151,9 @@ func TestVAPIDKeyOfOtherLibraries(t *testing.T) {
 	for _, text := range []string{
 		base64.RawURLEncoding.EncodeToString(raw) + "\n",
 		"\ufeff" + strings.ReplaceAll(string(encoded), "\n", "\r\n"),
+		strings.ReplaceAll(string(encoded), "\n", `\n`),
+		`"` + strings.ReplaceAll(string(encoded), "\n", `\r\n`) + `"`,
+		strings.ReplaceAll(string(encoded), "\n", " "),
 	} {
 		if got, err := (&push.WebPush{Key: []byte(text)}).PublicKey(); !bytes.Equal(got, want) {
 			t.Errorf("%q has the public key %x: %v", text, got, err)

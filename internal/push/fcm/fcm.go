@@ -25,26 +25,30 @@ var format = provider.Format{Limit: 4096, Encode: func(p push.Payload) []byte { 
 
 // Provider is the [provider.Provider] of one Firebase project.
 type Provider struct {
-	host, url string
-	client    *provider.Client
-	tokens    *accessTokens
+	host, url   string
+	client      *provider.Client
+	tokens      *accessTokens
+	credentials string // the key of the apps file that chooses the credentials
 }
 
 // New returns the provider for a configuration that has passed [push.App.Check].
 func New(config push.FCM, roots *x509.CertPool) (*Provider, error) {
-	account, err := keys.ParseServiceAccount(config.ServiceAccount)
-	if err != nil {
-		return nil, err
-	}
 	transport := provider.NewTransport(roots)
 	transport.Proxy = http.ProxyFromEnvironment
-	client, base := provider.NewClient(transport), cmp.Or(config.URL, googleURL)
-	return &Provider{
-		host:   strings.TrimPrefix(base, "https://"),
-		url:    base + "/v1/projects/" + cmp.Or(config.Project, account.Project) + "/messages:send",
-		client: client,
-		tokens: &accessTokens{account: account, client: client},
-	}, nil
+	base, project := cmp.Or(config.URL, googleURL), config.Project
+	p := &Provider{host: strings.TrimPrefix(base, "https://"), client: provider.NewClient(transport)}
+	if config.DefaultCredentials {
+		p.tokens, p.credentials = &accessTokens{request: defaultCredentials(roots)}, "default-credentials"
+	} else {
+		account, err := keys.ParseServiceAccount(config.ServiceAccount)
+		if err != nil {
+			return nil, err
+		}
+		p.tokens, p.credentials = &accessTokens{request: keyFile{account, p.client}.request}, "key-file"
+		project = cmp.Or(project, account.Project)
+	}
+	p.url = base + "/v1/projects/" + project + "/messages:send"
+	return p, nil
 }
 
 // Check implements [provider.Provider].
@@ -87,6 +91,9 @@ func (p *Provider) send(ctx context.Context, r push.Registration, m provider.Mes
 			return provider.Unreached(err)
 		}
 		v := verdict(response, r.Token, sent)
+		if v.Action == provider.Misconfigured && v.Setting == "" {
+			v.Setting = p.credentials + ", project"
+		}
 		unauthorized := v.Status == http.StatusUnauthorized && v.Action == provider.Misconfigured
 		if repeated || !unauthorized || !p.tokens.discard(token, time.Now()) {
 			return v

@@ -23,10 +23,9 @@ const (
 	discardEvery = time.Minute
 )
 
-// accessTokens gets and keeps the OAuth access token of a service account (RFC 7523).
+// accessTokens gets and keeps an OAuth access token.
 type accessTokens struct {
-	account keys.ServiceAccount
-	client  *provider.Client
+	request tokenSource
 
 	mu               sync.Mutex
 	current          string
@@ -90,8 +89,14 @@ func (a *accessTokens) discard(rejected string, now time.Time) bool {
 	return a.current != rejected
 }
 
-// request exchanges a signed JWT for an access token.
-func (a *accessTokens) request(ctx context.Context, now time.Time) (string, time.Duration, provider.Verdict) {
+// keyFile gets access tokens with the key of a service account.
+type keyFile struct {
+	account keys.ServiceAccount
+	client  *provider.Client
+}
+
+// request exchanges a signed JWT for an access token (RFC 7523). It is a [tokenSource].
+func (a keyFile) request(ctx context.Context, now time.Time) (string, time.Duration, provider.Verdict) {
 	issued := now.Add(-10 * time.Second) // Google rejects a JWT from the future, and clocks differ
 	assertion := jwt.NewWithClaims(jwt.SigningMethodRS256, jwt.MapClaims{
 		"iss": a.account.Email, "scope": scope, "aud": a.account.TokenURL,

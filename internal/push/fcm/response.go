@@ -18,7 +18,7 @@ var reasons = []string{
 
 // verdict interprets the response to a request for the given token. The argument sent is when the request started.
 func verdict(r provider.Response, token string, sent time.Time) provider.Verdict {
-	v := provider.ByStatus(r, provider.ScopeApp)
+	v := provider.ByStatus(r, provider.ScopeToken)
 	if r.OK() {
 		return v
 	}
@@ -28,6 +28,12 @@ func verdict(r provider.Response, token string, sent time.Time) provider.Verdict
 			Status  string `json:"status"`
 			Details []struct {
 				ErrorCode string `json:"errorCode"`
+				Metadata  struct {
+					Consumer string `json:"consumer"`
+				} `json:"metadata"` // of a google.rpc.ErrorInfo
+				Violations []struct {
+					Subject string `json:"subject"`
+				} `json:"violations"` // of a google.rpc.QuotaFailure
 			} `json:"details"`
 		} `json:"error"`
 	}
@@ -36,12 +42,20 @@ func verdict(r provider.Response, token string, sent time.Time) provider.Verdict
 	if slices.Contains(reasons, answer.Error.Status) {
 		v.Reason = answer.Error.Status
 	}
+	// QUOTA_EXCEEDED is also the answer for one device that gets too many messages.
+	namesProject := strings.Contains(answer.Error.Message, "for consumer 'project")
 	for _, detail := range answer.Error.Details {
+		namesProject = namesProject || strings.HasPrefix(detail.Metadata.Consumer, "projects/")
+		for _, violation := range detail.Violations {
+			namesProject = namesProject || strings.HasPrefix(violation.Subject, "project:")
+		}
 		if slices.Contains(reasons, detail.ErrorCode) {
 			v.Reason = detail.ErrorCode
 		}
 	}
 	switch {
+	case r.Status == http.StatusTooManyRequests && namesProject:
+		v.Scope = provider.ScopeApp
 	case v.Reason == "UNREGISTERED":
 		v.Action, v.DeadSince = provider.Dead, sent
 	case v.Reason == "SENDER_ID_MISMATCH":
@@ -54,8 +68,6 @@ func verdict(r provider.Response, token string, sent time.Time) provider.Verdict
 	case r.Status == http.StatusNotFound:
 		// Without UNREGISTERED the error means that the project was not found, so the token must be kept.
 		v.Action, v.Setting = provider.Misconfigured, "project"
-	case v.Action == provider.Misconfigured:
-		v.Setting = "key-file, project"
 	}
 	return v
 }

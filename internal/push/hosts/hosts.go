@@ -13,8 +13,10 @@ import (
 	"strings"
 )
 
-// browsers are the push services of Chrome, Safari, Firefox and Edge.
-var browsers = []string{"fcm.googleapis.com", "*.push.apple.com", "*.push.services.mozilla.com", "*.notify.windows.com"}
+// browsers are the push services of Chrome, Chromium, Safari, Firefox and Edge.
+var browsers = []string{
+	"fcm.googleapis.com", "jmt17.google.com", "*.push.apple.com", "*.push.services.mozilla.com", "*.notify.windows.com",
+}
 
 // dnsName matches a name of two or more labels. The last label starts with a letter, which excludes every spelling of
 // an IPv4 address, such as 127.1 and 0x7f.0x1.
@@ -22,7 +24,7 @@ var dnsName = regexp.MustCompile(`^([a-z0-9_-]{1,63}\.)+[a-z][a-z0-9-]{0,62}$`)
 
 // A List is the set of push services that endpoints may name.
 type List struct {
-	patterns []string // names that must have public addresses
+	patterns []string // further names that must have public addresses
 	origins  []string // origins that may have any address
 	anyName  bool     // every name with public addresses is allowed
 }
@@ -30,7 +32,7 @@ type List struct {
 // Parse returns the browsers' push services together with the operator's entries. An entry is a name, a name with a
 // leading "*.", a single "*", or an origin.
 func Parse(entries []string) (List, error) {
-	list := List{patterns: slices.Clone(browsers)}
+	var list List
 	for _, entry := range entries {
 		lower := strings.TrimSuffix(strings.ToLower(entry), "/")
 		if lower == "*" {
@@ -77,6 +79,8 @@ type Endpoint struct {
 	Trusted bool
 	// Unlisted means that only the entry "*" allows the host, so any user may run it.
 	Unlisted bool
+	// Browser means that the host belongs to the maker of a browser, so no user controls its addresses.
+	Browser bool
 }
 
 // Check returns an error if the list does not allow the endpoint. The error does not contain the endpoint's path, which
@@ -98,6 +102,8 @@ func (l List) Check(endpoint string) (Endpoint, error) {
 	case e.Origin != "https://"+host || len(host) > 253 || !dnsName.MatchString(host):
 		return Endpoint{}, errors.New("the endpoint must have https, a public host name and port 443; " +
 			"to allow another endpoint, add its scheme, host and port to hosts in the node's apps file")
+	case slices.ContainsFunc(browsers, func(pattern string) bool { return matches(pattern, host) }):
+		e.Browser = true
 	case slices.ContainsFunc(l.patterns, func(pattern string) bool { return matches(pattern, host) }):
 	case l.anyName:
 		e.Unlisted = true

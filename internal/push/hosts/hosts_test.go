@@ -21,6 +21,7 @@ func TestCheck(t *testing.T) {
 	const rejected, listed, unlisted, trusted = "rejected", "listed", "unlisted", "trusted"
 	for _, c := range []struct{ hosts, endpoint, want string }{
 		{"", "https://fcm.googleapis.com/fcm/send/secret", listed},
+		{"", "https://jmt17.google.com/fcm/send/secret", listed},
 		{"", "https://WEB.push.apple.com:443/secret", listed},
 		{"", "https://updates.push.services.mozilla.com/wpush/v2/secret", listed},
 		{"", "https://db5p.notify.windows.com/w/?token=secret", listed},

@@ -11,6 +11,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
@@ -34,8 +35,13 @@ func P256(data []byte) (*ecdsa.PrivateKey, error) {
 	return nil, errors.New("want an unencrypted private key on the curve P-256, in PEM (BEGIN PRIVATE KEY)")
 }
 
-// privateKey returns the first private key in a PEM text, or nil.
+var pemBoundary = regexp.MustCompile(`\s*(-----(BEGIN|END) [A-Z ]+-----)\s*`)
+
+// privateKey returns the first private key in a PEM text, or nil. It also reads a key that was copied from an
+// environment variable or from JSON, where line breaks are escaped or have become blanks.
 func privateKey(text string) any {
+	text = strings.NewReplacer(`\r`, "", `\n`, "\n").Replace(text)
+	text = pemBoundary.ReplaceAllString(text, "\n$1\n")
 	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
 		if key, err := x509.ParsePKCS8PrivateKey(block.Bytes); err == nil {
 			return key

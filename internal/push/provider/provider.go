@@ -17,7 +17,7 @@ type Provider interface {
 	// Check returns r in the form in which it must be stored, or an error if the provider cannot send to it. The error
 	// contains no secret, and is meant for the client. Check makes no request.
 	Check(r push.Registration) (push.Registration, error)
-	// Host returns the name of the server that receives the pushes for r. Only in Web Push does it depend on r.
+	// Host returns the name of the server that receives the pushes for r.
 	Host(r push.Registration) string
 	// Send sends one push. It returns when ctx is done, and after [SendTimeout] at the latest. It omits content that does
 	// not fit, and derives urgency and expiry from the payload.

@@ -41,16 +41,20 @@ func ByStatus(r Response, throttled Scope) Verdict {
 		return v
 	}
 	v.Reason = cmp.Or(strings.ReplaceAll(http.StatusText(r.Status), " ", ""), "UnknownStatus")
-	wait := retryAfter(r.Header.Get("Retry-After"))
 	switch {
 	case r.Status == http.StatusUnauthorized || r.Status == http.StatusForbidden:
 		v.Action = Misconfigured
 	case r.Status == http.StatusTooManyRequests:
-		v.Action, v.After, v.Scope = Retry, cmp.Or(wait, throttleWait), throttled
+		v.Throttle(r, throttled)
 	case r.Status >= http.StatusInternalServerError:
-		v.Action, v.After = Retry, max(wait, failureWait)
+		v.Action, v.After = Retry, max(retryAfter(r.Header.Get("Retry-After")), failureWait)
 	}
 	return v
+}
+
+// Throttle makes v the verdict for a response that asks the pushes in a scope to wait.
+func (v *Verdict) Throttle(r Response, scope Scope) {
+	v.Action, v.After, v.Scope = Retry, cmp.Or(retryAfter(r.Header.Get("Retry-After")), throttleWait), scope
 }
 
 // retryAfter parses the header Retry-After, which has seconds or a date. It returns 0 for an invalid header.

@@ -16,9 +16,11 @@ var keyMismatch = []string{"VapidPkHashMismatch", "VAPID public key mismatch", "
 // verdict interprets the response to a request that started at the time given by `sent`. The verdict contains no part
 // of the body, because a user has chosen the server.
 func verdict(r provider.Response, e hosts.Endpoint, sent time.Time) provider.Verdict {
-	v := provider.ByStatus(r, provider.ScopeHost)
+	v := provider.ByStatus(r, provider.ScopeToken)
 	says := func(words string) bool { return strings.Contains(string(r.Body), words) }
 	switch {
+	case r.Status == http.StatusNotAcceptable: // the service of Edge throttles with this status
+		v.Throttle(r, provider.ScopeToken)
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
 		v.Action, v.DeadSince = provider.Dead, sent
 	case r.Status/100 == 4 && slices.ContainsFunc(keyMismatch, says):

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"strconv"
 	"strings"
 	"syscall"
@@ -31,6 +32,9 @@ type Provider struct {
 	// public connects to public addresses only, and trusted serves the origins that the operator has named. Neither uses
 	// a proxy, because the address of the push service could then not be checked.
 	public, trusted *provider.Client
+	// proxied serves the browsers' services for which proxy names a proxy.
+	proxied *provider.Client
+	proxy   func(*http.Request) (*url.URL, error)
 }
 
 // New returns the provider for a configuration that has passed [push.App.Check].
@@ -57,7 +61,10 @@ func New(config push.WebPush, roots *x509.CertPool) (*Provider, error) {
 			byOrigin: map[string]authorization{},
 		},
 	}
-	p.public.ManyHosts = true
+	viaProxy := provider.NewTransport(roots)
+	viaProxy.Proxy = func(r *http.Request) (*url.URL, error) { return p.proxy(r) }
+	p.proxy, p.proxied = http.ProxyFromEnvironment, provider.NewClient(viaProxy)
+	p.public.ManyHosts, p.proxied.ManyHosts = true, true
 	return p, nil
 }
 
@@ -102,6 +109,7 @@ func (p *Provider) Host(r push.Registration) string {
 func (p *Provider) Close() {
 	p.public.Close()
 	p.trusted.Close()
+	p.proxied.Close()
 }
 
 // Send implements [provider.Provider].
@@ -135,11 +143,7 @@ func (p *Provider) send(
 		"Ttl":              {strconv.Itoa(m.TTL())},
 		"Urgency":          {"high"},
 	}
-	client := p.public
-	if e.Trusted {
-		client = p.trusted
-	}
-	response, err := client.Post(ctx, r.Token, header, body)
+	response, err := p.client(e).Post(ctx, r.Token, header, body)
 	switch {
 	case errors.Is(err, errNotPublic):
 		return provider.Verdict{
@@ -149,4 +153,16 @@ func (p *Provider) send(
 		return provider.Unreached(err)
 	}
 	return verdict(response, e, sent)
+}
+
+func (p *Provider) client(e hosts.Endpoint) *provider.Client {
+	if e.Trusted {
+		return p.trusted
+	}
+	if origin, err := url.Parse(e.Origin); err == nil && e.Browser {
+		if proxy, _ := p.proxy(&http.Request{URL: origin}); proxy != nil {
+			return p.proxied
+		}
+	}
+	return p.public
 }

@@ -5,7 +5,10 @@ import (
 	"crypto/ecdh"
 	"encoding/base64"
 	"net/http"
+	"net/http/httptest"
+	"net/url"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,5 +84,32 @@ func TestUsersServerRaisesNoAlert(t *testing.T) {
 	v := verdict(provider.Response{Status: http.StatusForbidden}, hosts.Endpoint{Unlisted: true}, time.Now())
 	if v.Action != provider.Skip {
 		t.Errorf("the verdict is %+v", v)
+	}
+}
+
+// TestOnlyTheBrowsersServicesUseTheProxy lets the test's own server stand in for each service.
+func TestOnlyTheBrowsersServicesUseTheProxy(t *testing.T) {
+	mock := pushmock.Start(t)
+	app, r := mock.App(pushmock.Web), mock.NewRegistration(pushmock.Web)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusProxyAuthRequired)
+	}))
+	defer proxy.Close()
+	p := must(New(*app.WebPush, app.RootCAs))
+	defer p.Close()
+	for _, c := range []struct {
+		host  string
+		proxy *url.URL
+		want  string
+	}{
+		{"web.push.apple.com", must(url.Parse(proxy.URL)), "Proxy Authentication Required"},
+		{"web.push.apple.com", nil, errNotPublic.Error()},
+		{"push.example", must(url.Parse(proxy.URL)), errNotPublic.Error()},
+	} {
+		e := must(must(hosts.Parse([]string{"push.example"})).Check("https://" + c.host))
+		e.Origin, p.proxy = app.WebPush.Hosts[0], http.ProxyURL(c.proxy)
+		if v := p.send(t.Context(), e, r, provider.Message{Body: []byte("{}")}); !strings.Contains(v.Detail, c.want) {
+			t.Errorf("%s with the proxy %v: the verdict is %+v", c.host, c.proxy, v)
+		}
 	}
 }

@@ -102,8 +102,8 @@ func (m *Mock) serveOAuth(w http.ResponseWriter, r *http.Request, body []byte) {
 		jwt.WithExpirationRequired(), jwt.WithIssuedAt())
 
 	m.mu.Lock()
-	defer m.mu.Unlock()
 	failure := m.oauthFailure
+	m.mu.Unlock()
 	valid := err == nil && claims["scope"] == "https://www.googleapis.com/auth/firebase.messaging"
 	if failure.Status == 0 && !valid {
 		failure = Response{Status: http.StatusBadRequest, Reason: "invalid_grant"}
@@ -112,6 +112,13 @@ func (m *Mock) serveOAuth(w http.ResponseWriter, r *http.Request, body []byte) {
 		failure.write(w, must(json.Marshal(map[string]string{"error": failure.Reason})))
 		return
 	}
+	m.IssueAccessToken(w)
+}
+
+// IssueAccessToken responds with a token that FCM accepts, in the format of Google's OAuth and metadata servers.
+func (m *Mock) IssueAccessToken(w http.ResponseWriter) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	token := rand.Text()
 	m.accessTokens = append(m.accessTokens, "Bearer "+token)
 	_ = json.NewEncoder(w).Encode(map[string]any{"access_token": token, "expires_in": 3599, "token_type": "Bearer"})
