@@ -83,6 +83,7 @@ func (c agentCluster) ReleaseHome(user invitation.User) {
 // membersChanged implements peers.Config.Changed.
 func (n *Node) membersChanged(lost []string) {
 	n.replicas.Rebalance(lost)
+	n.pushes.Lost(lost)
 	if len(lost) > 0 {
 		n.busy.Lost()
 	}
@@ -91,6 +92,7 @@ func (n *Node) membersChanged(lost []string) {
 
 // suspended is called when the process was resumed after a pause.
 func (n *Node) suspended(pause time.Duration) {
+	n.pushes.Suspended()
 	n.homes.Suspended()
 	if n.peers.Changeable() {
 		n.handlers.Suspended(pause)

@@ -231,6 +231,9 @@ func (n *Node) connect() {
 		Self: n.self(), Cluster: agentCluster{n}, Nodes: n.remote, Users: n.users, Busy: n.busy, Outcomes: store,
 		Linger: c.Session.Timers.Linger, WallClock: c.WallClock, Carrier: n,
 	})
+	if c.Cluster != nil {
+		n.pushes.Connect(n.replicas, n.peers.IsCutOff)
+	}
 	n.pushes.Register(n.remote, n.peers.Names)
 	rpc.Handle(n.remote, rpc.GetNode, n.getNode, rpc.ReadOnly)
 	rpc.Handle(n.remote, rpc.GetStatus, n.getStatus, rpc.ReadOnly)

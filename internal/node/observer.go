@@ -49,6 +49,7 @@ func (n *Node) setLocation(s *homes.Stage, here bool) {
 // Arrived implements homes.Observer.
 func (o observer) Arrived(s homes.Stage) {
 	o.Invitations.Arrived(s)
+	o.node.pushes.Arrived(&s)
 	o.node.setLocation(&s, true)
 }
 
@@ -61,6 +62,7 @@ func (o observer) Settled(s homes.Stage) {
 // Departed implements homes.Observer.
 func (o observer) Departed(s homes.Stage) {
 	o.Invitations.Departed(s)
+	o.node.pushes.Departed(s.View.Terms.ID)
 	o.node.setLocation(&s, false)
 	if stream := o.node.Events(); stream != nil {
 		stream.ForgetInvitation(s.View.Terms.ID)

@@ -265,6 +265,14 @@ func (t *Table[V]) Await(ctx context.Context, key string) error {
 	}
 }
 
+// Pending reports whether a holder has yet to acknowledge the entry of a key.
+func (t *Table[V]) Pending(key string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r := t.byKey[key]
+	return r != nil && len(r.pending) > 0
+}
+
 // Flush sends the waiting entries at once, and waits until they are acknowledged. It does not wait for later changes of
 // the table, nor for the nodes for which awaited returns false. If ctx is done first, it returns the number of entries
 // that are left.

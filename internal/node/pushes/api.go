@@ -88,7 +88,7 @@ func (p *Pushes) list(
 }
 
 func (p *Pushes) rows(ctx context.Context, user string) (rows []push.Registration, err error) {
-	err = p.callStore(ctx, "list", func(ctx context.Context) (err error) {
+	err = p.callStore(ctx, invitation.User(user), "list", func(ctx context.Context) (err error) {
 		rows, err = p.store.Registrations(ctx, invitation.User(user))
 		return err
 	})
@@ -118,7 +118,7 @@ func (p *Pushes) delete(
 		return &apipb.DeleteRegistrationsResponse{Deleted: uint32(n)}, err
 	}
 	out := new(apipb.DeleteRegistrationsResponse)
-	err := p.callStore(ctx, "unregister", func(ctx context.Context) error {
+	err := p.callStore(ctx, user, "unregister", func(ctx context.Context) error {
 		deleted, err := p.store.DeleteRegistration(ctx, user, r.GetRegistrationId(), time.Time{})
 		if deleted {
 			out.Deleted = 1
@@ -134,7 +134,7 @@ func (p *Pushes) Forget(ctx context.Context, user invitation.User, device invita
 	if p == nil {
 		return 0, nil
 	}
-	err = p.callStore(ctx, "unregister", func(ctx context.Context) (err error) {
+	err = p.callStore(ctx, user, "unregister", func(ctx context.Context) (err error) {
 		n, err = p.store.DeleteRegistrations(ctx, user, device)
 		return err
 	})

@@ -35,6 +35,7 @@ type result struct {
 func (p *Pushes) submit(a *attempt) {
 	host := a.app.provider.Host(*a.row)
 	a.app.lanes.submit(host, &task{
+		user: a.row.User,
 		run:  func(ctx context.Context) { a.done(p.try(ctx, a, host)) },
 		fail: func(why reason) { a.done(result{record: p.notSent(a.subject, why)}) },
 	})
@@ -54,9 +55,7 @@ func (p *Pushes) try(ctx context.Context, a *attempt, host string) result {
 	a.payload.UnregisterURL = p.unregisterURL(row)
 	v := a.app.provider.Send(ctx, row, a.payload)
 	now := time.Now()
-	if v.Action == provider.Retry {
-		p.pauses.add(row, host, v.Scope, now, v.After)
-	}
+	p.pauses.note(row, host, v, now)
 	if v.Action == provider.Delivered && a.kind == push.Ring {
 		p.metrics.delay.WithLabelValues(row.App).Observe(now.Sub(a.caused).Seconds())
 	}
@@ -81,6 +80,7 @@ func (p *Pushes) saveVerdict(row push.Registration, v provider.Verdict, now time
 		return
 	}
 	p.writes.submit("", &task{
+		user: row.User,
 		run: func(ctx context.Context) {
 			ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 			defer cancel()

@@ -25,7 +25,8 @@ const (
 
 // A call is the actor that sends the pushes of one invitation. It looks the registrations up again before each retry
 // and before the close, because a phone may have signed out or changed hands, and a woken app may have registered under
-// another device name.
+// another device name. A close does not depend on that lookup, because a phone must stop ringing even while the
+// store is down.
 type call struct {
 	pushes *Pushes
 	terms  *invitation.Terms
@@ -33,18 +34,21 @@ type call struct {
 	// nil if another node sent the rings.
 	ring, end *event
 	seen      []invitation.Device
+	until     time.Time // when the call stops waiting for an EventClose; zero if it began with one
+	ownership
 
 	chosen  bool // targets is complete
 	targets []*target
 
 	looking     bool      // a lookup is queued or running
+	lookedAt    time.Time // when that lookup was queued
 	lookAfter   time.Time // the earliest time of the next lookup, after a lookup has failed
 	storeFailed bool      // the last lookup has failed
 	left        atomic.Bool
 }
 
-// These messages are the results of a call's tasks. Each names its call, because a later actor of the same invitation
-// may receive them.
+// These messages are the results of a call's tasks. Each names its call or target, because a later actor of the same
+// invitation may receive them.
 type (
 	lookedUp struct {
 		call *call
@@ -52,7 +56,6 @@ type (
 		why  reason // the reason for a failure
 	}
 	attempted struct {
-		call   *call
 		target *target
 		result result
 	}
@@ -60,11 +63,17 @@ type (
 
 // newCall implements engine.DirectoryOptions.Activate.
 func (p *Pushes) newCall(_ invitation.ID, msg any) engine.Behavior {
-	e, ok := msg.(*event)
-	if !ok || e.kind == invitation.EventRinging && !p.config.AllDevices {
-		return nil
+	switch msg := msg.(type) {
+	case *event:
+		if msg.kind != invitation.EventRinging || p.config.AllDevices {
+			return &call{pushes: p, terms: msg.terms}
+		}
+	case arrived:
+		return &call{pushes: p, terms: msg.terms}
+	case orphaned:
+		return &call{pushes: p, terms: msg.end.terms}
 	}
-	return &call{pushes: p, terms: e.view.Terms}
+	return nil
 }
 
 // Receive implements engine.Behavior.
@@ -73,17 +82,32 @@ func (c *call) Receive(ctx *engine.Context, msg any) {
 	switch msg := msg.(type) {
 	case *event:
 		c.onEvent(msg, now)
+	case arrived:
+		c.extend(msg.event)
+		c.moved, c.entitled = true, true
+		c.beginCheck(now)
+	case departed:
+		if c.end == nil {
+			c.save("")
+			c.abandon(moved)
+			c.leave(ctx)
+			return
+		}
+	case orphaned:
+		c.onOrphaned(msg, now)
 	case lookedUp:
 		if msg.call == c {
 			c.onLookup(msg, now)
 		}
 	case attempted:
-		if msg.call == c {
+		if slices.Contains(c.targets, msg.target) {
 			c.onAttempt(msg.target, msg.result, now)
 		}
 	}
 	c.expire(now)
-	switch next, active := c.advance(now); {
+	next, active := c.advance(now)
+	c.save(c.pushes.config.Self)
+	switch {
 	case !next.IsZero():
 		ctx.Arm(ctx.Now().Add(next.Sub(now)))
 	case active:
@@ -105,20 +129,35 @@ func (c *call) onEvent(e *event, now time.Time) {
 	if c.end != nil {
 		return
 	}
-	first := c.ring == nil
+	isNew, first := c.until.IsZero(), c.ring == nil
 	c.seen = e.seen
 	switch {
 	case e.kind == invitation.EventClose:
-		c.end = e
+		c.end, c.moved = e, c.moved || isNew
+		c.checkEnd(now)
+	case e.kind == invitation.EventRinging && !c.pushes.config.AllDevices:
+		first = false
 	case first:
 		c.ring = e
+		c.extend(e)
+		if isNew {
+			c.begin(now)
+		}
 	}
 	if first && !c.terms.Important && !c.pushes.rates.allow(c.terms.Caller, c.terms.Callee, now) {
 		c.giveUp(rateLimited)
 	}
-	if c.end != nil && c.ring != nil {
+	if c.end != nil && !c.moved {
 		c.giveUp(ended)
 	}
+	c.updateTargets(now)
+}
+
+// extend keeps the call for as long as its invitation may live. The stage Ringing may begin until the event expires.
+func (c *call) extend(e *event) { c.until = e.expires.Add(c.terms.Timers.Expire + closeMargin) }
+
+// updateTargets applies the events so far to the targets.
+func (c *call) updateTargets(now time.Time) {
 	for _, t := range c.targets {
 		switch {
 		case t.kind != push.Ring:
@@ -127,6 +166,8 @@ func (c *call) onEvent(e *event, now time.Time) {
 			c.close(t, now)
 		case slices.Contains(c.seen, t.row.Device):
 			c.cancel(t, acknowledged)
+		case t.inherited && c.ring != nil:
+			t.inherited, t.due = false, now
 		}
 	}
 }
@@ -141,6 +182,7 @@ func (c *call) giveUp(why reason) {
 
 // cancel drops a target's push, unless its request has begun.
 func (c *call) cancel(t *target, why reason) {
+	t.inherited = false
 	if t.canceled != nil {
 		t.canceled.Store(true)
 	}
@@ -157,7 +199,7 @@ func (c *call) close(t *target, now time.Time) {
 		return
 	}
 	if t.app.kind == push.ProviderAPNsVoIP {
-		if t = t.alert; t == nil || !c.end.missed() {
+		if t = t.alert; t == nil || !c.end.close.Missed {
 			return
 		}
 		if t.canceled != nil { // the alert is ringing too; it is closed afterwards
@@ -167,37 +209,41 @@ func (c *call) close(t *target, now time.Time) {
 		c.cancel(t, ended)
 	}
 	if t.kind == push.Ring {
-		t.kind, t.due, t.attempts = push.Close, now, 0
+		t.kind, t.due, t.attempts, t.retry = push.Close, now, 0, false
 	}
 }
 
 func (c *call) onLookup(l lookedUp, now time.Time) {
 	c.looking = false
 	if l.why != "" {
-		if !c.storeFailed {
+		if !c.storeFailed && !c.closing() {
 			c.pushes.notSent(c.subject(nil), l.why)
 		}
 		c.storeFailed, c.lookAfter = true, now.Add(lookupRetry)
+		c.recheck = c.recheck || c.end == nil
 		return
 	}
 	c.storeFailed = false
+	if c.lookedAt.Before(c.pushes.resumedAt()) {
+		c.beginCheck(now)
+	}
+	if c.checking() {
+		return
+	}
 	if !c.chosen {
 		c.chooseTargets(l.rows, now)
 	}
 	for _, t := range c.targets {
-		if t.due.IsZero() || t.due.After(now) {
+		if !t.isDue(now) {
 			continue
 		}
 		i := slices.IndexFunc(l.rows, func(r push.Registration) bool { return r.App == t.row.App && r.Token == t.row.Token })
-		switch {
-		case i < 0:
+		if i < 0 {
 			c.cancel(t, unregistered)
-		case t.kind == push.Close && l.rows[i].Device == c.end.view.Chosen:
-			t.due = time.Time{}
-		default:
-			t.row = l.rows[i]
-			c.send(t)
+			continue
 		}
+		t.row = l.rows[i]
+		c.send(t)
 	}
 }
 
@@ -212,10 +258,10 @@ func (c *call) chooseTargets(rows []push.Registration, now time.Time) {
 		s.row = &row
 		c.pushes.notSent(s, why)
 	})
-	if c.ring != nil {
+	if c.end == nil {
 		return
 	}
-	for _, t := range c.targets { // assume that the other node has rung the same targets
+	for _, t := range c.targets { // the other node has left no state, so assume that it has rung the same targets
 		t.rung, t.due = !t.due.IsZero(), time.Time{}
 	}
 	for _, t := range c.targets {
@@ -223,17 +269,20 @@ func (c *call) chooseTargets(rows []push.Registration, now time.Time) {
 	}
 }
 
-// send queues an attempt.
+// send queues an attempt. The device that has answered needs no close.
 func (c *call) send(t *target) {
 	cause := c.ring
 	if t.kind == push.Close {
-		cause = c.end
+		if cause = c.end; t.row.Device == c.end.chosen {
+			t.due = time.Time{}
+			return
+		}
 	}
 	t.due, t.canceled = time.Time{}, new(atomic.Bool)
 	c.pushes.submit(&attempt{
 		subject: c.subject(t), app: t.app, payload: c.pushes.payload(cause), number: t.attempts + 1,
 		caused: cause.at, deadline: c.deadline(t.kind), canceled: t.canceled,
-		done: func(r result) { c.pushes.calls.TellLive(c.terms.ID, attempted{c, t, r}) },
+		done: func(r result) { c.pushes.calls.TellLive(c.terms.ID, attempted{t, r}) },
 	})
 }
 
@@ -256,7 +305,7 @@ func (c *call) onAttempt(t *target, r result, now time.Time) {
 	case retry.IsZero():
 		c.ringAlert(t, now)
 	case retry.Before(c.deadline(t.kind)):
-		t.due = retry
+		t.due, t.retry = retry, true
 	default:
 		c.pushes.notSent(c.subject(t), tooLate)
 		c.ringAlert(t, now)
@@ -278,7 +327,7 @@ func retryDelay(v provider.Verdict, attempts int) time.Duration {
 
 // expire drops the pushes that have expired.
 func (c *call) expire(now time.Time) {
-	if !c.chosen && !now.Before(c.deadline(c.subject(nil).kind)) {
+	if c.searching() && !now.Before(c.deadline(c.subject(nil).kind)) {
 		c.giveUp(expired)
 	}
 	for _, t := range c.targets {
@@ -291,41 +340,68 @@ func (c *call) expire(now time.Time) {
 // advance starts a lookup if a push is due. It returns the time when it must be called again. If that time is zero,
 // `active` says whether the result of a task is still outstanding.
 func (c *call) advance(now time.Time) (next time.Time, active bool) {
-	if !c.chosen {
+	if c.checking() {
+		if next = c.check(now); !next.IsZero() {
+			return next, true
+		}
+	}
+	if c.searching() {
 		next = now
 	}
 	for _, t := range c.targets {
 		active = active || t.canceled != nil
+		if t.retry && t.isDue(now) {
+			t.retry, c.recheck = false, true
+		}
 		if !t.due.IsZero() && (next.IsZero() || t.due.Before(next)) {
 			next = t.due
 		}
 	}
 	switch {
-	case next.IsZero() && c.end == nil:
-		// The stage Ringing may begin at any time until the ring push expires.
-		if last := c.ring.expires.Add(c.terms.Timers.Expire + closeMargin); now.Before(last) {
-			return last, active
-		}
-		return time.Time{}, active
+	case next.IsZero() && c.end == nil && now.Before(c.until):
+		return c.until, active
 	case next.IsZero():
 		return time.Time{}, active
-	case c.looking:
-	case now.Before(c.lookAfter):
-		return c.lookAfter, true
 	case now.Before(next):
 		return next, true
+	case c.recheck:
+		c.beginCheck(now)
+	case c.closing() && c.looking && now.Before(c.lookedAt.Add(lookupTimeout)):
+		return c.lookedAt.Add(lookupTimeout), true
+	case c.closing() && (c.looking || now.Before(c.lookAfter)):
+		c.sendCloses(now)
+	case c.looking:
+		return time.Time{}, true
+	case now.Before(c.lookAfter):
+		return c.lookAfter, true
 	default:
-		c.lookUp()
+		c.lookUp(now)
 	}
-	return time.Time{}, true
+	return c.advance(now)
+}
+
+// closing reports whether only closes to known targets are left to send.
+func (c *call) closing() bool { return c.end != nil && c.chosen }
+
+// searching reports whether the call needs a lookup to find its targets.
+func (c *call) searching() bool { return !c.chosen && (c.ring != nil || c.end != nil) }
+
+// sendCloses sends the closes that are due to the tokens that rang, because the store does not answer.
+func (c *call) sendCloses(now time.Time) {
+	for _, t := range c.targets {
+		if t.isDue(now) {
+			c.send(t)
+		}
+	}
 }
 
 // lookUp queues a lookup of the callee's registrations.
-func (c *call) lookUp() {
-	c.looking = true
+func (c *call) lookUp(now time.Time) {
+	c.looking, c.lookedAt = true, now
 	p := c.pushes
 	answer := func(rows []push.Registration, why reason) { p.calls.TellLive(c.terms.ID, lookedUp{c, rows, why}) }
 	p.lookups.submit("", &task{
+		user: c.terms.Callee,
 		run: func(ctx context.Context) {
 			if c.left.Load() {
 				return
@@ -357,7 +433,7 @@ func (c *call) subject(t *target) subject {
 	switch {
 	case t != nil:
 		return subject{kind: t.kind, terms: c.terms, row: new(t.row)}
-	case c.ring == nil || c.end != nil && len(c.targets) > 0:
+	case c.ring == nil || c.end != nil && (c.moved || len(c.targets) > 0):
 		return subject{kind: push.Close, terms: c.terms}
 	}
 	return subject{kind: push.Ring, terms: c.terms}

@@ -10,11 +10,16 @@ import (
 
 // An event is what a [call] needs to know about a step of its invitation.
 type event struct {
-	kind    invitation.EventKind // EventCalleeOffline, EventRinging or EventClose
-	view    invitation.View
+	kind    invitation.EventKind // EventCalleeOffline, EventRinging or EventClose; 0 for an arrival
+	terms   *invitation.Terms
 	at      time.Time
 	expires time.Time           // when the invitation's stage expires
 	seen    []invitation.Device // the devices that have acknowledged the invitation over a connection
+
+	// The other fields are set for EventClose.
+	close   push.Payload
+	chosen  invitation.Device // the device that has answered
+	guessed bool              // the invitation may have had another outcome on another node
 }
 
 // Happened implements homes.Events. It only passes a message to an actor.
@@ -22,9 +27,7 @@ func (p *Pushes) Happened(kind invitation.EventKind, s homes.Stage, _ bool) {
 	terms, waiting := s.View.Terms, s.View.Stage <= invitation.Ringing
 	switch {
 	case kind == invitation.EventCalleeOffline, kind == invitation.EventRinging && waiting && p.config.AllDevices:
-		if p.calls.Tell(terms.ID, newEvent(kind, &s)) != nil {
-			p.notSent(subject{kind: push.Ring, terms: terms}, queueFull)
-		}
+		p.tell(push.Ring, terms, newEvent(kind, &s))
 	case kind == invitation.EventRinging && s.OfflineKnown:
 		p.calls.TellLive(terms.ID, newEvent(kind, &s))
 	case kind != invitation.EventClose:
@@ -32,41 +35,65 @@ func (p *Pushes) Happened(kind invitation.EventKind, s homes.Stage, _ bool) {
 	case s.View.Reason == invitation.CalleeBusy:
 		p.notSent(subject{kind: push.Ring, terms: terms}, busy)
 	case s.OfflineKnown && !s.Guessed: // the invitation has come from another node, which may have sent rings
-		if p.calls.Tell(terms.ID, newEvent(kind, &s)) != nil {
-			p.notSent(subject{kind: push.Close, terms: terms}, queueFull)
-		}
+		p.tell(push.Close, terms, newEvent(kind, &s))
+	}
+}
+
+// Arrived takes over the pushes of an invitation that has come from another node.
+func (p *Pushes) Arrived(s *homes.Stage) {
+	if p != nil && s.View.Stage <= invitation.Ringing {
+		p.tell(push.Ring, s.View.Terms, arrived{newEvent(0, s)})
+	}
+}
+
+// Departed stops the rings of an invitation that has moved to another node.
+func (p *Pushes) Departed(id invitation.ID) {
+	if p != nil {
+		p.calls.TellLive(id, departed{})
+	}
+}
+
+// tell passes a message to a call, which it creates if necessary. If that fails, a push of the given kind is lost.
+func (p *Pushes) tell(kind push.Kind, terms *invitation.Terms, msg any) {
+	if p.calls.Tell(terms.ID, msg) != nil {
+		p.notSent(subject{kind: kind, terms: terms}, queueFull)
 	}
 }
 
 func newEvent(kind invitation.EventKind, s *homes.Stage) *event {
 	now := time.Now()
-	e := &event{kind: kind, view: s.View, at: now, expires: now.Add(max(s.View.Deadline.Sub(s.Now), 0))}
+	e := &event{kind: kind, terms: s.View.Terms, at: now, expires: now.Add(max(s.View.Deadline.Sub(s.Now), 0))}
+	if s.Facts == nil {
+		return e
+	}
 	for i := range s.Facts.Recipients {
 		if r := &s.Facts.Recipients[i]; r.Seen {
 			e.seen = append(e.seen, r.Name)
 		}
 	}
+	if kind == invitation.EventClose {
+		_, _, why := s.View.Remote("")
+		e.close, e.chosen, e.guessed = newPayload(push.Close, e.terms), s.View.Chosen, s.Guessed || s.Facts.Caller.Lost
+		e.close.Reason = why.String()
+		e.close.Missed = e.chosen == "" && why != invitation.AnsweredElsewhere && why != invitation.RejectedElsewhere
+	}
 	return e
 }
 
-// missed reports whether an EventClose is for a call that nobody has accepted or refused.
-func (e *event) missed() bool {
-	_, _, why := e.view.Remote("")
-	return e.view.Chosen == "" && why != invitation.AnsweredElsewhere && why != invitation.RejectedElsewhere
+func newPayload(kind push.Kind, t *invitation.Terms) push.Payload {
+	return push.Payload{
+		Kind: kind, Invitation: t.ID.String(), CallUUID: t.ID.CallUUID(), Caller: t.Caller, Callee: t.Callee,
+		ChannelID: t.ChannelID,
+	}
 }
 
 // payload returns the push that an event causes, without the link that depends on the registration.
 func (p *Pushes) payload(e *event) push.Payload {
-	t := e.view.Terms
-	out := push.Payload{
-		Kind: push.Ring, Invitation: t.ID.String(), CallUUID: t.ID.CallUUID(), Caller: t.Caller, Callee: t.Callee,
-		ChannelID: t.ChannelID,
-	}
 	if e.kind == invitation.EventClose {
-		_, _, why := e.view.Remote("")
-		out.Kind, out.Reason, out.Missed = push.Close, why.String(), e.missed()
-		return out
+		return e.close
 	}
+	t := e.terms
+	out := newPayload(push.Ring, t)
 	links, ends := p.config.Links, p.config.WallClock().Add(time.Until(e.expires))
 	out.ExpiresAt = e.expires
 	out.ValidURL, out.DeclineURL = links.URL(t.ID, ends), links.DeclineURL(t.ID, ends)

@@ -7,10 +7,12 @@ import (
 	"sync/atomic"
 
 	"github.com/ringfleet/ringfleet/actors/engine"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // A task is a request to the store or to a provider.
 type task struct {
+	user invitation.User // whose registration it is about
 	// run makes the request in a goroutine of its own. It must return soon after ctx is done.
 	run func(ctx context.Context)
 	// fail is called instead of run if the queue is full. It is also called after run has panicked. It must not block.
@@ -28,8 +30,11 @@ type lanes struct {
 func newLanes(p *Pushes, system *engine.System, width int) *lanes {
 	l := &lanes{pushes: p, width: width}
 	l.actors = engine.NewDirectory(system, engine.DirectoryOptions[string]{
-		Activate: func(name string, _ any) engine.Behavior { return &lane{lanes: l, name: name} },
-		Mailbox:  maxQueue, Limit: maxHosts,
+		Activate: func(name string, _ any) engine.Behavior {
+			queue := fairQueue{share: max(width/4, 1), users: map[invitation.User]*userTasks{}}
+			return &lane{lanes: l, name: name, queue: queue}
+		},
+		Mailbox: maxQueue, Limit: maxHosts,
 	})
 	return l
 }
@@ -52,16 +57,17 @@ func (l *lanes) count(n int64) {
 	l.pushes.tasks.Add(n)
 }
 
-// A lane is an actor that starts its tasks in order, a limited number at a time.
+// A lane is an actor that starts its tasks, a limited number at a time.
 type lane struct {
 	*lanes
 	name    string
-	queue   []*task
+	queue   fairQueue
 	running int
 }
 
 // returned tells a lane that one of its tasks has returned.
 type returned struct {
+	user     invitation.User
 	panicked string // the value and the stack of a panic, or "" if there was none
 }
 
@@ -70,19 +76,20 @@ func (l *lane) Receive(c *engine.Context, msg any) {
 	panicked := ""
 	switch msg := msg.(type) {
 	case *task:
-		if len(l.queue) < maxQueue {
-			l.queue = append(l.queue, msg)
-		} else {
+		if !l.queue.add(msg) {
 			l.reject(msg)
 		}
 	case returned:
 		l.running--
+		l.queue.done(msg.user)
 		l.count(-1)
 		panicked = msg.panicked
 	}
-	for l.running < l.width && len(l.queue) > 0 {
-		t := l.queue[0]
-		l.queue[0], l.queue = nil, l.queue[1:]
+	for l.running < l.width {
+		t := l.queue.next()
+		if t == nil {
+			break
+		}
 		l.running++
 		l.pushes.spawn(func() { l.run(t) })
 	}
@@ -96,7 +103,7 @@ func (l *lane) Receive(c *engine.Context, msg any) {
 func (l *lane) OnPanic(c *engine.Context, _ any, _ []byte, _ any) { l.leaveIfIdle(c) }
 
 func (l *lane) leaveIfIdle(c *engine.Context) {
-	if l.running == 0 && len(l.queue) == 0 {
+	if l.running == 0 && l.queue.waiting == 0 {
 		c.Leave()
 	}
 }
@@ -104,7 +111,7 @@ func (l *lane) leaveIfIdle(c *engine.Context) {
 // run runs a task outside of the actor.
 func (l *lane) run(t *task) {
 	defer func() {
-		var done returned
+		done := returned{user: t.user}
 		if value := recover(); value != nil {
 			done.panicked = fmt.Sprintf("%v\n%s", value, debug.Stack())
 			t.fail(internalError)

@@ -2,6 +2,7 @@ package pushes
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -16,6 +17,10 @@ const (
 	// maxEntries bounds an [expiring] map.
 	maxEntries = 100_000
 	sweepEvery = 10 * time.Second
+	// If a host throttles the tokens of throttledUsers users, and accepts no push in between, it probably throttles the
+	// whole app. The host is then paused, but at most for hostPause, because that is only a guess.
+	throttledUsers = 20
+	hostPause      = 10 * time.Second
 )
 
 // expiring is a map whose entries are removed some time after they have expired. While it is full it ignores new keys.
@@ -68,6 +73,8 @@ func (r *rates) allow(caller, callee invitation.User, now time.Time) bool {
 // pauses has the times until which providers have asked to wait.
 type pauses struct {
 	expiring[pauseKey, struct{}]
+	// throttled has, by app and host, the users whose tokens were throttled since the host last accepted a push.
+	throttled expiring[[2]string, []invitation.User]
 }
 
 type pauseKey struct {
@@ -79,6 +86,30 @@ type pauseKey struct {
 func pauseKeys(row push.Registration, host string) [3]pauseKey {
 	return [...]pauseKey{
 		{row.App, provider.ScopeToken, row.Token}, {row.App, provider.ScopeHost, host}, {row.App, provider.ScopeApp, ""},
+	}
+}
+
+// note pauses the pushes that must wait after a verdict.
+func (p *pauses) note(row push.Registration, host string, v provider.Verdict, now time.Time) {
+	if v.Action == provider.Retry {
+		p.add(row, host, v.Scope, now, v.After)
+	}
+	p.throttled.mu.Lock()
+	defer p.throttled.mu.Unlock()
+	key := [2]string{row.App, host}
+	var users []invitation.User
+	if known := p.throttled.entries[key]; known.expires.After(now) {
+		users = known.value
+	}
+	switch {
+	case v.Action == provider.Delivered:
+		delete(p.throttled.entries, key)
+	case v.Scope != provider.ScopeToken || slices.Contains(users, row.User):
+	case len(users)+1 < throttledUsers:
+		p.throttled.put(key, entry[[]invitation.User]{append(users, row.User), now.Add(hostPause)}, now)
+	default:
+		delete(p.throttled.entries, key)
+		p.add(row, host, provider.ScopeHost, now, min(v.After, hostPause))
 	}
 }
 
@@ -103,4 +134,35 @@ func (p *pauses) until(row push.Registration, host string) (until time.Time) {
 		}
 	}
 	return until
+}
+
+// changes counts the requests of devices, links and the API that wait for the store.
+type changes struct {
+	mu     sync.Mutex
+	total  int
+	byUser map[invitation.User]int
+}
+
+// acquire counts a request about a user, unless it exceeds a limit.
+func (c *changes) acquire(user invitation.User) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.total >= maxChanges || c.byUser[user] >= maxUserChanges {
+		return false
+	}
+	if c.byUser == nil {
+		c.byUser = map[invitation.User]int{}
+	}
+	c.total++
+	c.byUser[user]++
+	return true
+}
+
+func (c *changes) release(user invitation.User) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.total--
+	if c.byUser[user]--; c.byUser[user] == 0 {
+		delete(c.byUser, user)
+	}
 }

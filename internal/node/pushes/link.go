@@ -47,7 +47,7 @@ func (p *Pushes) ServeUnregister(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "invalid link", http.StatusForbidden)
 		return
 	}
-	err = p.callStore(r.Context(), "unregister", func(ctx context.Context) error {
+	err = p.callStore(r.Context(), user, "unregister", func(ctx context.Context) error {
 		_, err := p.store.DeleteRegistration(ctx, user, id, time.UnixMilli(registered))
 		return err
 	})

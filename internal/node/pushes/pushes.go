@@ -3,7 +3,7 @@
 //
 // There are two kinds of actors. A [call] decides which devices get pushes for one invitation, and when. A [lane] is a
 // bounded queue in front of something slow: the store, or one server of one app's provider. Requests run in goroutines
-// that their lane owns, so no actor waits.
+// that their lane owns, so no actor waits. When an invitation moves, its replicated [state] lets the next node continue.
 //
 //	event -> call -> lane of lookups -> call -> lane of the app and host -> provider -> call
 package pushes
@@ -21,6 +21,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway"
 	"github.com/ringfleet/ringfleet/internal/push/apps"
 	"github.com/ringfleet/ringfleet/internal/push/provider"
+	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/internal/telemetry/logsample"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
@@ -37,6 +38,9 @@ const (
 	// maxChanges bounds the concurrent requests of devices and links. It is below the gateway's limit of queries, so a
 	// database that hangs leaves room for queries of presence.
 	maxChanges = 128
+	// One user gets only these parts of maxQueue and maxChanges.
+	maxUserQueue   = maxQueue / 10
+	maxUserChanges = maxChanges / 4
 )
 
 const (
@@ -70,12 +74,19 @@ type Pushes struct {
 
 	calls           *engine.Directory[invitation.ID]
 	lookups, writes *lanes
-	changes         chan struct{} // a semaphore of maxChanges
+	changes         changes
 	rates           rates
 	pauses          pauses
 	records         records
 	metrics         metrics
 	log             *logsample.Logger
+
+	// Connect sets these three fields. They are nil on a node that is not part of a cluster.
+	states  *replica.Table[state]
+	holders func(key string) []string
+	cutOff  func() bool
+
+	resumed atomic.Pointer[time.Time] // see Suspended
 
 	ctx     context.Context // the context of all tasks
 	cancel  context.CancelFunc
@@ -105,7 +116,7 @@ func New(config Config) (*Pushes, error) {
 		config.Open = apps.Open
 	}
 	p := &Pushes{
-		config: config, store: config.Push.Store, apps: map[string]*app{}, changes: make(chan struct{}, maxChanges),
+		config: config, store: config.Push.Store, apps: map[string]*app{},
 		metrics: newMetrics(config.Push.Apps), log: logsample.New(config.Logger),
 	}
 	for _, settings := range config.Push.Apps {
@@ -146,7 +157,8 @@ func (p *Pushes) Gateway() *gateway.Push {
 	return &gateway.Push{Apps: p.welcome, Register: p.registerDevice, Unregister: p.unregisterDevice}
 }
 
-// Drain waits for the pushes that are in progress, for 2 s at most. It does not wait for retries.
+// Drain waits for the pushes that are in progress, for 2 s at most. It does not wait for retries, which
+// other nodes take over.
 func (p *Pushes) Drain(ctx context.Context) {
 	if p == nil || p.calls.Len() == 0 && p.tasks.Load() == 0 {
 		return

@@ -34,6 +34,7 @@ const (
 	unregistered   reason = "Unregistered"
 	ended          reason = "Ended"
 	overtaken      reason = "Overtaken"
+	moved          reason = "Moved"
 	expired        reason = "Expired"
 	paused         reason = "Paused"
 	tooLate        reason = "RetryTooLate"
@@ -53,6 +54,7 @@ var explanations = map[reason]string{
 	unregistered:   "The registration was removed, or belongs to another user now.",
 	ended:          "The call was answered or ended first.",
 	overtaken:      "The device showed the call, or the call ended, while the push was in the queue.",
+	moved:          "The call has moved to another node, which sends its pushes.",
 	expired:        "The time for this push was over.",
 	paused:         "The provider has asked the node to wait.",
 	tooLate:        "The next attempt would come too late.",

@@ -28,7 +28,9 @@ func (p *Pushes) register(ctx context.Context, r push.Registration) (push.Regist
 		return r, &invitation.Refusal{Message: err.Error()}
 	}
 	r.Registered = time.Now()
-	return r, p.callStore(ctx, "register", func(ctx context.Context) error { return p.store.PutRegistration(ctx, r) })
+	return r, p.callStore(ctx, r.User, "register", func(ctx context.Context) error {
+		return p.store.PutRegistration(ctx, r)
+	})
 }
 
 // registerDevice implements gateway.Push.Register.
@@ -47,7 +49,7 @@ func (p *Pushes) unregisterDevice(ctx context.Context, r push.Registration) erro
 			r.Token = stored.Token
 		}
 	}
-	return p.callStore(ctx, "unregister", func(ctx context.Context) (err error) {
+	return p.callStore(ctx, r.User, "unregister", func(ctx context.Context) (err error) {
 		switch {
 		case r.Token != "":
 			_, err = p.store.DeleteRegistration(ctx, r.User, r.ID(), time.Time{})
@@ -73,13 +75,13 @@ func (p *Pushes) deleteOfApp(ctx context.Context, r push.Registration) error {
 }
 
 // callStore calls the store for an external request, with a timeout and a concurrency limit.
-func (p *Pushes) callStore(ctx context.Context, operation string, do func(context.Context) error) error {
-	select {
-	case p.changes <- struct{}{}:
-		defer func() { <-p.changes }()
-	default:
+func (p *Pushes) callStore(
+	ctx context.Context, user invitation.User, operation string, do func(context.Context) error,
+) error {
+	if !p.changes.acquire(user) {
 		return errTooManyChanges
 	}
+	defer p.changes.release(user)
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	err := do(ctx)

@@ -21,9 +21,15 @@ type target struct {
 	kind     push.Kind    // the kind of the push that is due or running, or was sent last
 	due      time.Time    // when to try the push; zero if no push is waiting
 	canceled *atomic.Bool // cancels the attempt that is queued or running; nil if there is none
+	retry    bool         // the waiting push is a retry
 	attempts int          // the number of requests for this kind
 	rung     bool         // a ring may have reached the device
+	// inherited is set if the previous node has not completed the ring. This node sends the ring when it has found, too,
+	// that the callee must be woken.
+	inherited bool
 }
+
+func (t *target) isDue(now time.Time) bool { return !t.due.IsZero() && !t.due.After(now) }
 
 // choose returns the targets among a callee's registrations, which are sorted with the newest first. It marks the
 // targets that must ring as due. skip is called for each registration that is left out.
@@ -50,6 +56,12 @@ func (p *Pushes) choose(
 			targets = append(targets, &target{row: row, app: a, kind: push.Ring, due: now})
 		}
 	}
+	pairAlerts(targets)
+	return targets
+}
+
+// pairAlerts sets the alert of each VoIP target, and keeps that alert from ringing.
+func pairAlerts(targets []*target) {
 	for _, voip := range targets {
 		for _, alert := range targets {
 			if voip.app.kind == push.ProviderAPNsVoIP && alert.app.kind == push.ProviderAPNsAlert &&
@@ -58,5 +70,4 @@ func (p *Pushes) choose(
 			}
 		}
 	}
-	return targets
 }
