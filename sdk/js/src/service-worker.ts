@@ -29,6 +29,11 @@ export interface WorkerOptions {
   url?: string;
   /** Returns the fields that override the default notification, which has the caller's id and English texts. */
   look?: (push: Push) => Look | undefined;
+  /**
+   * Called when the browser has replaced the subscription. An open page registers the new subscription by itself. A
+   * worker has no login, so send the subscription to your back end here if calls must ring before the next visit.
+   */
+  resubscribed?: (subscription: PushSubscription) => unknown;
 }
 
 // The types of workers cannot be combined with the types of pages, so this file declares the parts that it uses.
@@ -42,9 +47,15 @@ interface WorkerEvent {
   waitUntil(promise: Promise<unknown>): void;
 }
 
+interface SubscriptionChange {
+  oldSubscription?: PushSubscription | null;
+  newSubscription?: PushSubscription | null;
+}
+
 interface WorkerEvents {
   push: WorkerEvent & { data: { json(): unknown } | null };
   notificationclick: WorkerEvent & { action: string; notification: Notification };
+  pushsubscriptionchange: WorkerEvent & SubscriptionChange;
   message: WorkerEvent & { data?: WorkerMessage; source: Page };
 }
 
@@ -59,6 +70,10 @@ interface Scope {
 
 /** How long a click waits for a page, which may have to load and to get a token. */
 const pageWaitMs = 60_000;
+
+/** WebKit ignores `close()` in the first 30 s of a notification, so it is repeated for a little longer. */
+const closeRetries = 16;
+const closeRetryMs = 2_000;
 
 function defaultLook({ kind, caller = "", missed, reason }: Push): Look {
   if (kind === "test") return { title: "Test", body: "Notifications of calls arrive here." };
@@ -87,7 +102,7 @@ function parse(data: WorkerEvents["push"]["data"]): Push | undefined {
  * Shows a notification for each push of ringfleet, and handles the clicks. Call it when the worker's script starts.
  * Other pushes and notifications are left to the worker's other listeners.
  */
-export function handlePushes({ url, look }: WorkerOptions = {}): void {
+export function handlePushes({ url, look, resubscribed }: WorkerOptions = {}): void {
   const scope = globalThis as unknown as Scope;
   const { registration, clients } = scope;
   const address = new URL(url ?? "", registration.scope).href;
@@ -111,6 +126,26 @@ export function handlePushes({ url, look }: WorkerOptions = {}): void {
   /** The notifications change one after the other, because a close may arrive while its ring is being shown. */
   let showing: Promise<unknown> = Promise.resolve();
   const showNext = (push: Push) => (showing = showing.catch(() => undefined).then(() => show(push)));
+
+  /** Closes the rings that are still shown beside the close of their call. */
+  const closeOldRings = async (tag: string | undefined) => {
+    for (let retry = 0; tag && retry <= closeRetries; retry++) {
+      const all = await registration.getNotifications({ tag });
+      const rings = all.filter((notification) => pushOf(notification)?.kind !== "close");
+      if (!rings.length || (!retry && rings.length === all.length)) return;
+      rings.forEach((notification) => notification.close());
+      await new Promise((resolve) => setTimeout(resolve, closeRetryMs));
+    }
+  };
+
+  const resubscribe = async ({ oldSubscription, newSubscription }: SubscriptionChange) => {
+    const { pushManager } = registration;
+    for (const page of await openPages()) page.postMessage({ ringfleet: "resubscribe" });
+    const subscription =
+      newSubscription ??
+      (await (oldSubscription ? pushManager.subscribe(oldSubscription.options) : pushManager.getSubscription()));
+    if (subscription) await resubscribed?.(subscription);
+  };
 
   const receive = async (push: Push) => {
     await showNext(push);
@@ -145,8 +180,9 @@ export function handlePushes({ url, look }: WorkerOptions = {}): void {
 
   scope.addEventListener("push", (event) => {
     const push = parse(event.data);
-    if (push) event.waitUntil(receive(push));
+    if (push) event.waitUntil(receive(push).then(() => closeOldRings(push.invitation)));
   });
+  scope.addEventListener("pushsubscriptionchange", (event) => event.waitUntil(resubscribe(event)));
   scope.addEventListener("notificationclick", (event) => {
     const push = pushOf(event.notification);
     if (!push) return;

@@ -15,6 +15,9 @@ import type { WorkerMessage } from "./worker-messages.js";
 /** How long `enableWebPush` waits for the page to register its service worker. */
 const workerWaitMs = 10_000;
 
+/** WebKit ignores `close()` in the first 30 s of a notification. */
+const closeAgainMs = 31_000;
+
 /** How many of its last calls a page remembers, to recognize their close pushes. */
 const rememberedCalls = 16;
 
@@ -34,6 +37,13 @@ function activeWorker(): Promise<ServiceWorkerRegistration> {
   });
 }
 
+/** Repeats the last `enableWebPush`; undefined after `disableWebPush`. */
+let enableAgain: (() => Promise<unknown>) | undefined;
+
+function onResubscribe({ data }: MessageEvent<WorkerMessage | undefined>) {
+  if (data?.ringfleet === "resubscribe") enableAgain?.().catch(() => undefined); // the next login registers again
+}
+
 function findApp(client: Client, name: string | undefined) {
   return client.pushApps.find((app) => app.provider === "webpush" && (!name || app.name === name));
 }
@@ -45,6 +55,13 @@ function findApp(client: Client, name: string | undefined) {
  */
 export async function enableWebPush(client: Client, app?: string): Promise<boolean> {
   if (!("PushManager" in globalThis) || (await Notification.requestPermission()) !== "granted") return false;
+  await subscribe(client, app);
+  enableAgain = () => subscribe(client, app);
+  navigator.serviceWorker.addEventListener("message", onResubscribe);
+  return true;
+}
+
+async function subscribe(client: Client, app: string | undefined): Promise<void> {
   if (!/^(connected|reconnecting)$/.test(client.connection))
     throw new RingfleetError("NOT_LOGGED_IN", "enableWebPush() needs a login");
   const found = findApp(client, app);
@@ -59,7 +76,6 @@ export async function enableWebPush(client: Client, app?: string): Promise<boole
   if (oldKey && new Uint8Array(oldKey).join() !== key.join()) await old.unsubscribe(); // the nodes have a new key
   const subscription = await pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key });
   await client.registerPush({ app: found.name, token: subscription.endpoint, ...subscription.toJSON().keys });
-  return true;
 }
 
 /**
@@ -67,6 +83,7 @@ export async function enableWebPush(client: Client, app?: string): Promise<boole
  * connection: then the nodes remove the registration when the push service rejects their next push.
  */
 export async function disableWebPush(client: Client, app?: string): Promise<void> {
+  enableAgain = undefined;
   const registration = "PushManager" in globalThis ? await navigator.serviceWorker.getRegistration() : undefined;
   const subscription = await registration?.pushManager.getSubscription();
   if (!subscription) return;
@@ -89,9 +106,12 @@ export function receiveWebPushes(
   /** The ids of the last incoming calls of this page. */
   let known: string[] = [];
 
-  const closeNotification = async (tag: string, which: (push?: Push) => boolean) => {
+  const closeNotification = async (tag: string, which: (push?: Push) => boolean, again = true) => {
     for (const notification of await (await workers.ready).getNotifications({ tag }))
-      if (which(pushOf(notification))) notification.close();
+      if (which(pushOf(notification))) {
+        notification.close();
+        if (again) setTimeout(() => void closeNotification(tag, which, false), closeAgainMs);
+      }
   };
 
   const askWorker = async () => {

@@ -3,7 +3,8 @@
  * the page that is open. A page sends `ready` in response, and also when it starts. The worker answers with `push`,
  * once.
  *
- * The worker sends `over` to all pages when it has shown that a call was accepted or declined.
+ * The worker sends `over` to all pages when it has shown that a call was accepted or declined. It sends `resubscribe`
+ * when the browser has replaced or dropped the subscription.
  *
  * @module
  */
@@ -11,7 +12,7 @@
 import type { Push } from "./push-links.js";
 
 export type WorkerMessage =
-  | { readonly ringfleet: "clicked" | "ready" }
+  | { readonly ringfleet: "clicked" | "ready" | "resubscribe" }
   | { readonly ringfleet: "over"; readonly invitation: string }
   | { readonly ringfleet: "push"; readonly push: Push; readonly accept: boolean };
 
