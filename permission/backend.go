@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/internal/web/hook"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -36,6 +37,8 @@ const (
 type Backend struct {
 	config  Config
 	answers answers
+	// slots has a slot for each connection, so that slow questions about one caller or one callee cannot occupy them all.
+	slots *fair.Pool
 }
 
 // New returns a Backend. The error says which settings are invalid.
@@ -56,7 +59,7 @@ func New(config Config) (*Backend, error) {
 	if config.Client == nil {
 		config.Client = hook.Client(maxParallel, maxParallel, maxAnswer)
 	}
-	return &Backend{config: config, answers: answers{limit: config.Remember}}, nil
+	return &Backend{config: config, answers: answers{limit: config.Remember}, slots: fair.New(maxParallel)}, nil
 }
 
 // question is the body of a request.
@@ -85,6 +88,11 @@ func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User)
 
 // ask sends a request, and returns the answer and how long it is valid.
 func (b *Backend) ask(ctx context.Context, q question) (answer, time.Duration, error) {
+	users := []string{"from " + string(q.Caller), "to " + string(q.Callee)}
+	if err := b.slots.Acquire(ctx, users...); err != nil {
+		return answer{}, 0, plain(err)
+	}
+	defer b.slots.Release(users...)
 	body, err := json.Marshal(q)
 	if err != nil {
 		return answer{}, 0, fmt.Errorf("encode the question: %w", err)

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -199,5 +200,36 @@ func TestWrongConfig(t *testing.T) {
 		if _, err := permission.New(config); err == nil || !strings.Contains(err.Error(), reason) {
 			t.Errorf("%+v: got %v, want an error with %q", config, err, reason)
 		}
+	}
+}
+
+func TestSlowUserDoesNotStarveOthers(t *testing.T) {
+	for _, side := range []string{"caller", "callee"} {
+		t.Run(side, func(t *testing.T) {
+			b, asked := backend(t, func(w http.ResponseWriter, r *http.Request) {
+				if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), "slow") {
+					<-r.Context().Done()
+				}
+				_, _ = io.WriteString(w, `{"allow": true}`)
+			}, permission.Config{})
+			var asking sync.WaitGroup
+			defer asking.Wait()
+			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			defer cancel()
+			for i := range 500 {
+				caller, callee := invitation.User("slow"), invitation.User(fmt.Sprint(i))
+				if side == "callee" {
+					caller, callee = callee, caller
+				}
+				asking.Go(func() { _, _ = b.MayInvite(ctx, caller, callee) })
+			}
+			for flooded := false; !flooded; {
+				before := asked.Load()
+				if may, err := b.MayInvite(ctx, "alice", "bob"); !may {
+					t.Fatalf("with %d slow questions in progress: %v", asked.Load(), err)
+				}
+				flooded = asked.Add(-1) == before && before >= 128
+			}
+		})
 	}
 }
