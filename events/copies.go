@@ -58,6 +58,7 @@ type ownCopy struct {
 type keptCopy struct {
 	event invitation.Event
 	since time.Time // when it was first queued
+	sinks []string  // as in Undelivered
 }
 
 // isCopied reports whether another node keeps a copy of an event. That is so for the events that a node cannot recreate
@@ -96,7 +97,7 @@ func newCopies(config *Config) *copies {
 	c.own = replica.New(replica.Config[*ownCopy]{
 		Max:      2 * config.Queue, // the queued outcomes, and as many early outcomes and tombstones
 		Holders:  holdersOf,
-		Send:     func(node string, entries []replica.Entry[*ownCopy]) { send(node, batchOf(entries)) },
+		Send:     func(node string, entries []replica.Entry[*ownCopy]) { send(node, c.batchOf(entries)) },
 		Interval: copyInterval,
 		Size:     func(o *ownCopy) int { return eventBytes + len(o.event.Content) + len(o.event.Response) },
 	})
@@ -119,7 +120,7 @@ func holdersOf(e *replica.Entry[*ownCopy]) []string {
 	return []string{"", e.Value.node}
 }
 
-func batchOf(entries []replica.Entry[*ownCopy]) copyBatch {
+func (c *copies) batchOf(entries []replica.Entry[*ownCopy]) copyBatch {
 	now, batch := time.Now(), make(copyBatch, len(entries))
 	for i := range entries {
 		e := &entries[i]
@@ -128,9 +129,21 @@ func batchOf(entries []replica.Entry[*ownCopy]) copyBatch {
 		}
 		if !e.Deleted {
 			batch[i].Value = e.Value.copy(now)
+			batch[i].Value.Sinks = c.waitingSinks(e.Value.queued)
 		}
 	}
 	return batch
+}
+
+// waitingSinks returns Undelivered.Sinks for an outcome.
+func (c *copies) waitingSinks(q *queued) (names []string) {
+	done := q.done.Load()
+	for i := range c.config.Sinks {
+		if done != 0 && done>>i&1 == 0 {
+			names = append(names, c.config.Sinks[i].Name)
+		}
+	}
+	return names
 }
 
 func (q *queued) copy(now time.Time) *Undelivered {
@@ -165,6 +178,7 @@ func (c *copies) replicate(q *queued, early bool) bool {
 				return false
 			}
 			q.event = before.event
+			q.done.Store(0) // no sink has received this outcome
 		}
 		if before.node != node {
 			c.release(id, before.node)
@@ -211,6 +225,16 @@ func (c *copies) finished(q *queued) {
 	c.update(copyID(q.event), func(o *ownCopy) {
 		if o.queued == q {
 			c.drop(o)
+		}
+	})
+}
+
+// narrow sends the copy of an outcome again after one of its sinks has finished, so that the backup will not deliver it
+// to that sink again. Nothing is sent if the other sinks finish before the next batch.
+func (c *copies) narrow(q *queued) {
+	c.update(copyID(q.event), func(o *ownCopy) {
+		if o.queued == q {
+			c.own.Put(c.ownEntry(o))
 		}
 	})
 }
@@ -262,7 +286,7 @@ func (s *Stream) Lost(node string) {
 	slices.SortFunc(adopted, func(a, b replica.Entry[*keptCopy]) int { return a.Value.since.Compare(b.Value.since) })
 	for _, e := range adopted {
 		if c.kept.Remove(e.Key) {
-			s.emit(&queued{event: &e.Value.event, since: e.Value.since})
+			s.adopt(&e.Value.event, e.Value.since, e.Value.sinks)
 		}
 	}
 	if len(adopted) > 0 {
@@ -273,7 +297,7 @@ func (s *Stream) Lost(node string) {
 func (c *copies) keptEntry(from string, e *Undelivered) replica.Entry[*keptCopy] {
 	since := time.Now().Add(-e.Age)
 	return replica.Entry[*keptCopy]{
-		Key: keyOf(copyID(&e.Event), from), Value: &keptCopy{e.Event, since}, Expires: since.Add(c.config.MaxAge),
+		Key: keyOf(copyID(&e.Event), from), Value: &keptCopy{e.Event, since, e.Sinks}, Expires: since.Add(c.config.MaxAge),
 	}
 }
 

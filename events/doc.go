@@ -20,7 +20,8 @@
 // node sends the event again.
 //
 // The queue is in memory. In a cluster another node keeps a copy of the last event of each invitation until it was
-// delivered, and delivers it if this node is lost (see [Peers]). Earlier events are lost with their node.
+// delivered, and if this node is lost, delivers it to the sinks that have not received it (see [Peers]).
+// Earlier events are lost with their node.
 //
 // # Concurrency and failure
 //

@@ -53,33 +53,21 @@ func (s *Stream) moved(q *queued, sinks int) {
 	for i := range finished {
 		finished[i] = q
 	}
-	s.finish(finished)
+	s.finish(finished, 0)
 }
 
 // Import queues an event that another node exported some time ago.
 func (s *Stream) Import(e *Undelivered, age time.Duration) {
-	q := &queued{event: &e.Event, since: time.Now().Add(-e.Age - age)}
-	if len(e.Sinks) == 0 {
-		s.emit(q)
-		return
-	}
-	var wanted []*sender
+	s.adopt(&e.Event, time.Now().Add(-e.Age-age), e.Sinks)
+}
+
+// adopt queues another node's event for the sinks with the given names, or for all sinks if there are no names.
+func (s *Stream) adopt(e *invitation.Event, since time.Time, sinks []string) {
+	q := &queued{event: e, since: since}
 	for _, n := range s.senders {
-		if slices.Contains(e.Sinks, n.config.Name) && n.wants(q.event) {
-			wanted = append(wanted, n)
+		if len(sinks) > 0 && !slices.Contains(sinks, n.config.Name) {
+			q.done.Or(n.bit)
 		}
 	}
-	if len(wanted) == 0 {
-		return
-	}
-	q.left = int32(len(wanted))
-	if isCopied(q.event) && !s.copies.replicate(q, false) {
-		return
-	}
-	s.mu.Lock()
-	s.undelivered++
-	s.mu.Unlock()
-	for _, n := range wanted {
-		n.add([]*queued{q})
-	}
+	s.emit(q)
 }

@@ -3,6 +3,7 @@ package events
 import (
 	"container/heap"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -13,6 +14,9 @@ type queued struct {
 	event *invitation.Event
 	since time.Time // when it was first queued
 	left  int32     // sinks that have not finished with it; guarded by Stream.mu
+	// done has the bit of each sink that no longer needs the event, in the order of Config.Sinks. The bit of the last sink
+	// to finish is never set, because an empty list in Undelivered.Sinks would mean all sinks.
+	done atomic.Uint64
 }
 
 // entry is an event in the queue of one sink.

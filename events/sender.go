@@ -31,6 +31,7 @@ func (c dropCause) String() string { return [causes]string{"full", "age", "burst
 type sender struct {
 	config SinkConfig
 	stream *Stream
+	bit    uint64 // of this sink in queued.done
 	kinds  uint16 // a bit for each kind of event that the sink receives
 	log    *slog.Logger
 	wake   chan struct{} // has room for one
@@ -80,6 +81,9 @@ func (n *sender) wants(e *invitation.Event) bool {
 	return n.gets(e.Kind) && (!e.SentOnly || n.gets(invitation.EventSent))
 }
 
+// needs reports whether the sink receives an event, and has not received it from another node.
+func (n *sender) needs(q *queued) bool { return n.wants(q.event) && q.done.Load()&n.bit == 0 }
+
 func (n *sender) gets(kind invitation.EventKind) bool { return n.kinds>>kind&1 != 0 }
 
 // add queues events.
@@ -87,7 +91,7 @@ func (n *sender) add(events []*queued) {
 	now := time.Now()
 	n.mu.Lock()
 	for _, e := range events {
-		if n.wants(e.event) {
+		if n.needs(e) {
 			n.queue.add(e, now)
 		}
 	}
@@ -100,7 +104,7 @@ func (n *sender) unlock() {
 	finished := n.finished
 	n.finished = nil
 	n.mu.Unlock()
-	n.stream.finish(finished)
+	n.stream.finish(finished, n.bit)
 }
 
 func (n *sender) wakeUp() {

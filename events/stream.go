@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -39,7 +40,7 @@ const (
 	defaultMaxAge = 15 * time.Minute
 	defaultSource = "/ringfleet"
 
-	maxSinks = 64
+	maxSinks = 64 // the bits of queued.done
 
 	// gatherTime is how long events are gathered before they go to the senders, so that they fill batches.
 	gatherTime = 5 * time.Millisecond
@@ -118,8 +119,9 @@ func New(config Config) (*Stream, error) {
 	s.copies = newCopies(&s.config)
 	s.flush = time.AfterFunc(time.Hour, s.distribute)
 	s.flush.Stop()
-	for _, sink := range s.config.Sinks {
+	for i, sink := range s.config.Sinks {
 		n := newSender(s, sink)
+		n.bit = 1 << i
 		s.senders = append(s.senders, n)
 		s.unbatched = s.unbatched || sink.Batch == 1
 		s.running.Go(func() { n.run(ctx) })
@@ -132,16 +134,16 @@ func New(config Config) (*Stream, error) {
 func (s *Stream) Emit(e *invitation.Event) { s.emit(&queued{event: e, since: time.Now()}) }
 
 func (s *Stream) emit(q *queued) {
-	for _, n := range s.senders {
-		if n.wants(q.event) {
-			q.left++
-		}
-	}
-	if q.left == 0 {
+	if !slices.ContainsFunc(s.senders, func(n *sender) bool { return n.needs(q) }) {
 		return
 	}
 	if isCopied(q.event) && !s.copies.replicate(q, false) {
 		return
+	}
+	for _, n := range s.senders {
+		if n.needs(q) {
+			q.left++
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -163,7 +165,7 @@ func (s *Stream) emit(q *queued) {
 // overflow drops an event that no sender has queued.
 func (s *Stream) overflow(q *queued) {
 	for _, n := range s.senders {
-		if n.wants(q.event) {
+		if n.needs(q) {
 			n.mu.Lock()
 			n.drop(&entry{queued: q}, causeBurst)
 			n.unlock()
@@ -185,14 +187,18 @@ func (s *Stream) distribute() {
 	}
 }
 
-// finish notes that a sink has delivered or dropped events.
-func (s *Stream) finish(finished []*queued) {
+// finish notes that a sink has delivered or dropped events. sink is its bit, or 0 if another node has taken them over.
+func (s *Stream) finish(finished []*queued, sink uint64) {
 	if len(finished) == 0 {
 		return
 	}
 	s.mu.Lock()
 	for _, q := range finished {
 		if q.left--; q.left > 0 {
+			q.done.Or(sink)
+			if isCopied(q.event) {
+				s.copies.narrow(q)
+			}
 			continue
 		}
 		s.undelivered--
