@@ -46,10 +46,13 @@ func (c codec) Unmarshal(data []byte, message any) error {
 	}
 	ignored, err := c.decode(data, m)
 	markIgnored(m, ignored)
+	detail := mistakenFilter(m, ignored)
 	if err != nil {
+		detail = placeOf(err)
+	}
+	if err != nil || detail != "" {
 		proto.Reset(m)
-		m.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, unread, protowire.BytesType),
-			placeOf(err)))
+		m.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, unread, protowire.BytesType), detail))
 	}
 	return nil
 }
@@ -71,7 +74,7 @@ func (c codec) decode(data []byte, m proto.Message) (ignored []string, err error
 }
 
 // unread is a field number that no message uses. In the message for a malformed body, this field holds the position of
-// the error.
+// the error, or the text of mistakenFilter.
 const unread protowire.Number = 536_870_911
 
 // These patterns find the position in protobuf's errors about JSON. The rest of the error text is not used, because it
