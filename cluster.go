@@ -13,6 +13,8 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 )
 
+const defaultClusterName = "ringfleet"
+
 // Link carries messages to the other members of a cluster. The default is a *link.Stream, over TCP. A *link.Memory
 // connects nodes of one process.
 type Link interface {
@@ -121,7 +123,7 @@ func (c ClusterConfig) resolve() (ClusterConfig, error) {
 
 func (c ClusterConfig) withDefaults() ClusterConfig {
 	if c.Name == "" {
-		c.Name = "ringfleet"
+		c.Name = defaultClusterName
 	}
 	if c.PeerAddress == "" {
 		c.PeerAddress = defaultPeerAddress

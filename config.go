@@ -80,8 +80,13 @@ type Config struct {
 	// default is none.
 	Store *store.Store
 	// HistoryRetention enables the history of calls in Store, and is how long a call stays there: a minute or more. All
-	// nodes of a cluster need the same value. The default, 0, is no history.
+	// nodes of a cluster need the same value. The default, 0, is no history. If the store remembers a longer retention,
+	// older calls are hidden at once, and deleted after a day.
 	HistoryRetention time.Duration
+	// HistoryConfirm applies a shorter HistoryRetention at once, or takes over the history of a cluster with another name.
+	// It names the cluster and the retention as the node's warning does, such as "ringfleet:30d". Any other value has no
+	// effect.
+	HistoryConfirm string
 	// Push wakes the devices of a callee with push notifications; see package [push]. It needs Events.Links, and a store
 	// for the registrations. The default is to send none. All nodes of a cluster need the same settings.
 	Push push.Config

@@ -1,9 +1,11 @@
 package ringfleet
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
+	"path"
 	"time"
 
 	"github.com/ringfleet/ringfleet/store"
@@ -36,4 +38,12 @@ func (c *ClusterConfig) mayHaveOtherMachines() bool {
 	}
 	address, err := netip.ParseAddrPort(c.GossipAddress)
 	return err == nil && !address.Addr().IsLoopback()
+}
+
+// historyOwner returns the name by which the store knows the cluster. c is nil for a single node.
+func (c *ClusterConfig) historyOwner() string {
+	if c == nil {
+		return defaultClusterName
+	}
+	return path.Join(c.Namespace, cmp.Or(c.Name, defaultClusterName))
 }

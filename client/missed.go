@@ -38,6 +38,7 @@ type UnansweredLink interface {
 //
 // Nodes keep calls for some minutes (--linger), or for --history-retention. The error is [errors.ErrUnsupported] if the
 // node keeps none. After a node was lost, and while the client has no connection, MissedCalls waits until ctx is done.
+// It also waits while the database is down, unless the nodes have recent missed calls in memory.
 // LIMIT_EXCEEDED, for queries that come too often, is a [RetryError].
 //
 // To list missed calls for a person, use [Client.UnansweredCalls].

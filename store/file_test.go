@@ -3,6 +3,7 @@ package store_test
 import (
 	"bytes"
 	"context"
+	"database/sql"
 	"fmt"
 	"os"
 	"os/exec"
@@ -81,4 +82,24 @@ func TestFileBackupDuringWrites(t *testing.T) {
 	backup := database{location: filepath.Join(dir, "backup.db")}
 	isPrivate(t, backup.location)
 	same(t, "registrations", tokens(t, backup.open(t), "bob"), "kept")
+}
+
+// Without a busy timeout, a writer that meets another writer in SQLite fails.
+func TestFileWritersTakeTurns(t *testing.T) {
+	db, err := sql.Open("sqlite", newFile(t).location+"?_txlock=immediate")
+	must(t, err)
+	s, err := store.New(store.Config{DB: db, Dialect: store.SQLite})
+	must(t, err)
+	defer s.Close()
+	registerUsers(t, s)
+}
+
+func TestCloseClosesBothDatabases(t *testing.T) {
+	d := newFile(t)
+	config := store.Config{DB: d.raw(t), ReadOnly: d.raw(t), Dialect: store.SQLite}
+	s, err := store.New(config)
+	must(t, err)
+	must(t, s.Close())
+	fails(t, "DB", config.DB.PingContext(t.Context()), "closed")
+	fails(t, "ReadOnly", config.ReadOnly.PingContext(t.Context()), "closed")
 }

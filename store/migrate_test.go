@@ -158,6 +158,7 @@ func TestErrorsHideThePassword(t *testing.T) {
 		"postgres://user:12/x?hunter2@127.0.0.1/db?a=b":      "write / as %2F",
 		"postgres://user:x@hunter2@127.0.0.1/db":             "@ as %40",
 		"postgres://user:hunter2@127.0.0.1/db?sslmode=maybe": "sslmode",
+		"postgres://user:hunter2@127.0.0.1/db?sslcrl=x":      "sslcrl is not supported",
 	} {
 		_, err := postgres.Open(url)
 		if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(err.Error(), want) {

@@ -620,7 +620,18 @@ tests:
         values: '1x40'
       - series: 'ringfleet_store_errors_total{job="ringfleet",namespace="n",instance="full",operation="write_history"}'
         values: '0+3x40'
+      - series: 'ringfleet_store_retention_unconfirmed{job="ringfleet",namespace="n",instance="typo"}'
+        values: '1x40'
+      - series: 'ringfleet_store_retention_unconfirmed{job="ringfleet",namespace="n",instance="full"}'
+        values: '0x40'
     alert_rule_test:
+      - eval_time: 90s
+        alertname: RingfleetRetentionUnconfirmed
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: page, instance: typo}
+            exp_annotations:
+              summary: "typo will delete history within a day, or uses the database of another cluster"
+              runbook: docs/operations.md#ringfleetretentionunconfirmed
       - eval_time: 90s
         alertname: RingfleetStoreDown
         exp_alerts:

@@ -40,6 +40,8 @@ type Config struct {
 
 	Store            *store.Store // nil: none
 	HistoryRetention time.Duration
+	HistoryOwner     string // the cluster's name in the store
+	HistoryConfirm   string
 
 	CallGrace time.Duration
 

@@ -137,6 +137,7 @@ func (n *Node) open() (err error) {
 	}
 	n.storage = storage.New(storage.Config{
 		Store: c.Store, Retention: c.HistoryRetention, PushStore: c.Push.Store, WallClock: c.WallClock, Logger: c.Logger,
+		Cluster: c.HistoryOwner, Confirm: c.HistoryConfirm, Forget: n.forgetErased,
 	})
 	if c.Gateway.Missed == nil {
 		c.Gateway.Missed = n.missed(false)
@@ -178,6 +179,14 @@ func (n *Node) open() (err error) {
 	return err
 }
 
+// forgetErased implements storage.Config.Forget.
+func (n *Node) forgetErased(user invitation.User) {
+	n.pushes.Erase(user)
+	if n.outcomes != nil {
+		n.outcomes.Erase(user)
+	}
+}
+
 // missed returns gateway.Config.Missed or Unanswered; nil if the node has neither outcomes nor a history.
 func (n *Node) missed(unanswered bool) storage.MissedFunc {
 	var recent storage.MissedFunc
@@ -210,7 +219,7 @@ func (n *Node) connect() {
 	if c.Store != nil {
 		n.busy.SaveIn(c.Store, c.Name, c.Logger)
 	}
-	n.storage.Register(n.remote)
+	n.storage.Register(n.remote, n.peers.Names)
 	var store *outcomes.Store
 	if c.MaxOutcomes < 0 {
 		store = history.Discard(n.remote)

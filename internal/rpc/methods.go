@@ -54,6 +54,9 @@ const (
 	// ListPushesHere does the same as ListPushes for the records of one node.
 	ListPushesHere = "ListPushesHere"
 
+	// EraseUserHere removes a user from the memory of one node. Its request is an apipb.EraseUserRequest.
+	EraseUserHere = "EraseUserHere"
+
 	// GetPresence returns the presence of users in a node's part of the directory. Its request is a
 	// peerpb.PresenceRequest.
 	GetPresence = "GetPresence"

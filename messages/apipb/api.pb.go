@@ -4417,6 +4417,8 @@ type EraseUserResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Records       uint32                 `protobuf:"varint,1,opt,name=records,proto3" json:"records,omitempty"`
 	Registrations uint32                 `protobuf:"varint,2,opt,name=registrations,proto3" json:"registrations,omitempty"`
+	// No request returns the user's data any more, but the nodes are still deleting some of it from the disk.
+	Unfinished    bool `protobuf:"varint,3,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4463,6 +4465,13 @@ func (x *EraseUserResponse) GetRegistrations() uint32 {
 		return x.Registrations
 	}
 	return 0
+}
+
+func (x *EraseUserResponse) GetUnfinished() bool {
+	if x != nil {
+		return x.Unfinished
+	}
+	return false
 }
 
 // GetClusterRequest is empty.
@@ -5405,10 +5414,13 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\bended_by\x18\x03 \x01(\x0e2\x19.ringfleet.client.v1.SideR\aendedBy\x12\"\n" +
 	"\rended_time_ms\x18\x04 \x01(\x04R\vendedTimeMs\"&\n" +
 	"\x10EraseUserRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\tR\x04user\"S\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\"s\n" +
 	"\x11EraseUserResponse\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\rR\arecords\x12$\n" +
-	"\rregistrations\x18\x02 \x01(\rR\rregistrations\"\x13\n" +
+	"\rregistrations\x18\x02 \x01(\rR\rregistrations\x12\x1e\n" +
+	"\n" +
+	"unfinished\x18\x03 \x01(\bR\n" +
+	"unfinished\"\x13\n" +
 	"\x11GetClusterRequest\"I\n" +
 	"\x12GetClusterResponse\x123\n" +
 	"\acluster\x18\x01 \x01(\v2\x19.ringfleet.api.v1.ClusterR\acluster\"\x15\n" +

@@ -39,6 +39,9 @@ func parse(url string) (*pgx.ConnConfig, error) {
 	if err != nil {
 		return nil, errors.New(withoutURL(err))
 	}
+	if strings.Contains(config.Database, "password=") { // errors and the log show the name of the database
+		return nil, errors.New("the URL has a password in its database name: write ? before the first parameter")
+	}
 	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, connectTimeout)
 	if !strings.Contains(url, "default_query_exec_mode") {
 		// A prepared statement belongs to one connection of the server, but a pooler may use another for each transaction.

@@ -18,6 +18,7 @@ import (
 
 	"modernc.org/sqlite"
 
+	"github.com/ringfleet/ringfleet/internal/files/redact"
 	"github.com/ringfleet/ringfleet/store"
 )
 
@@ -52,7 +53,7 @@ func Open(path string) (*store.Store, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	inspection.SetMaxIdleConns(0) // it is used only at the start
-	return store.New(store.Config{DB: db, Dialect: store.SQLite, ReadOnly: inspection, Name: path})
+	return store.New(store.Config{DB: db, Dialect: store.SQLite, ReadOnly: inspection, Name: redact.URL(path)})
 }
 
 type file struct {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/ringfleet/ringfleet/internal/files/redact"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
@@ -48,7 +49,7 @@ func (r *Result) file(s Sources, path string) {
 		word, value, found := splitLine(textfile.Unquote(line))
 		name, ok := known[plainName(word)]
 		if !ok {
-			r.add("%v: %s", from, unknownSetting(word, known, all))
+			r.add("%v: %s", from, unknownSetting(redact.URL(word), known, all))
 			continue
 		}
 		if given[name] {

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringfleet/ringfleet/internal/files/redact"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 )
 
@@ -135,7 +136,7 @@ func (r *Result) arguments(args []string, s Sources) (rest []string, err error) 
 		}
 		name, value, given := strings.Cut(strings.TrimPrefix(text[1:], "-"), "=")
 		if name == "" || name[0] == '-' {
-			r.add("%q is not a flag: want --name or --name=value", text)
+			r.add("%q is not a flag: want --name or --name=value", redact.URL(text))
 			continue
 		}
 		fl := r.lookup(name)
@@ -149,7 +150,7 @@ func (r *Result) arguments(args []string, s Sources) (rest []string, err error) 
 			if s.IsWord != nil && s.IsWord(text) {
 				return append([]string{text}, args...), nil
 			}
-			r.add("there is no %s --%s%s", what, name, look(name, names(r.flags)))
+			r.add("there is no %s --%s%s", what, redact.URL(name), look(name, names(r.flags)))
 			if !given && len(args) > 0 && !strings.HasPrefix(args[0], "-") {
 				args = args[1:] // skip the next argument, which is probably the flag's value
 			}
@@ -227,7 +228,7 @@ func (r *Result) variables(prefix string, environ []string) {
 			}
 		case hasComment(value):
 			r.mistake(name, Origin{Variable: variable}, fmt.Sprintf(
-				" %q: a variable cannot have a comment: remove it, or put a value with # in quotes", value))
+				" %q: a variable cannot have a comment: remove it, or put a value with # in quotes", redact.URL(value)))
 		default:
 			r.set(r.flags.Lookup(name), value, Origin{Variable: variable})
 		}
@@ -246,13 +247,17 @@ func (r *Result) set(fl *flag.Flag, text string, from Origin) {
 	if r.unquote {
 		value = textfile.Unquote(text)
 	}
+	if strings.HasSuffix(fl.Name, "-file") && redact.IsPastedKey("", value) {
+		r.mistake(fl.Name, from, " "+redact.ErrPastedKey.Error())
+		return
+	}
 	earlier := fl.Value.String()
 	value, err := normalize(fl, value)
 	if err == nil {
 		err = r.flags.Set(fl.Name, value)
 	}
 	if err != nil {
-		r.mistake(fl.Name, from, fmt.Sprintf(" %q: %v", text, err))
+		r.mistake(fl.Name, from, fmt.Sprintf(" %q: %v", redact.URL(text), err))
 	} else {
 		r.checkRepeat(fl, earlier, from)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
 	"github.com/ringfleet/ringfleet/internal/command/guide"
+	"github.com/ringfleet/ringfleet/internal/files/redact"
 	"github.com/ringfleet/ringfleet/internal/telemetry/renamed"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/session"
@@ -190,7 +191,7 @@ func parse(args, environ []string) (*settings, error) {
 		return s, err
 	}
 	if f.NArg() > 0 {
-		err = fmt.Errorf("unexpected argument %q: settings are flags (see --help)", f.Arg(0))
+		err = fmt.Errorf("unexpected argument %q: settings are flags (see --help)", redact.URL(f.Arg(0)))
 	}
 	err = s.origins.Err(err, s.resolve(err != nil || s.origins.Err() != nil))
 	return s, err

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -50,7 +51,7 @@ func run(program string, args, environ []string, stdout, stderr io.Writer) int {
 	s, err := parse(args, environ)
 	starts := verb == "" && !s.check
 	if !starts && s.origins != nil { // a node that starts logs the warnings itself
-		for _, warning := range s.origins.Warnings() {
+		for _, warning := range slices.Concat(s.origins.Warnings(), s.store.warnings) {
 			fmt.Fprintf(stderr, "%s: warning: %s\n", program, warning)
 		}
 	}
@@ -99,6 +100,9 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 	s.captureStandardLog()
 	for _, warning := range s.origins.Warnings() {
 		log.Warn("a setting is given more than once", "detail", warning)
+	}
+	for _, warning := range s.store.warnings {
+		log.Warn("the setting store may be a mistake", "detail", warning)
 	}
 	hint := func(flags string) []slog.Attr { return renamed.WithOldKeys(slog.String("hint", flags)) }
 	if s.tokens.mode == "development" {

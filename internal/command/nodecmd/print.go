@@ -4,13 +4,13 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/files/redact"
 )
 
 // print writes the settings in use as a file for --config, each with its origin. It shows no secrets, because secrets
@@ -77,25 +77,9 @@ var nextURL = regexp.MustCompile(`, *[a-z][a-z0-9+.-]*://`)
 
 // redacted returns a value without the passwords and queries of the URLs in it.
 func redacted(value string) string {
-	if !strings.Contains(value, "://") {
-		return value
-	}
 	parts := splitURLs(value)
 	for i, part := range parts {
-		u, err := url.Parse(part)
-		switch {
-		case err != nil:
-			parts[i] = "REDACTED"
-			continue
-		case u.User == nil && u.RawQuery == "":
-			continue
-		case u.User != nil:
-			u.User = url.User("REDACTED")
-		}
-		if u.RawQuery != "" {
-			u.RawQuery = "REDACTED"
-		}
-		parts[i] = u.String()
+		parts[i] = redact.URL(part)
 	}
 	return strings.Join(parts, ",")
 }

@@ -4,10 +4,16 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
+	"time"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/files/redact"
+	"github.com/ringfleet/ringfleet/internal/sys/days"
 	"github.com/ringfleet/ringfleet/store/postgres"
 	"github.com/ringfleet/ringfleet/store/sqlite"
 )
@@ -18,14 +24,35 @@ const defaultStore = "ringfleet.db"
 // storeSettings are the settings for the database (docs/store.md).
 type storeSettings struct {
 	location string
+	warnings []string // about a location that is valid, but probably a mistake
+}
+
+// notAPath matches words that were meant as "off" or as a kind of database, and variables that nothing has expanded.
+var notAPath = regexp.MustCompile(`(?i)^(none|no|false|0|null|nil|disabled?|undefined|on|yes|true|1|default|` +
+	`:?memory:?|sqlite3?|postgres(ql)?)$|\$[{(\w]|%\w+%|\{\{|^<.*>$|:\d+(/|$)`)
+
+// retentionValue is a flag.Value for a duration that may be in days or years.
+type retentionValue time.Duration
+
+// String implements flag.Value. It writes hours, so that earlier versions can read the output of config print.
+func (r *retentionValue) String() string { return time.Duration(*r).String() }
+
+// Set implements flag.Value.
+func (r *retentionValue) Set(text string) error {
+	d, err := days.Parse(text)
+	*r = retentionValue(d)
+	return err
 }
 
 func (s *storeSettings) register(f *flag.FlagSet, node *ringfleet.Config) {
 	flagset.Text(f, &s.location, "store", auto,
 		"`database` for push registrations, do-not-disturb and history: a postgres:// URL, or the path of an SQLite file; "+
 			"off: none; auto: "+defaultStore+" if push or history needs it, otherwise none", off, auto)
-	f.DurationVar(&node.HistoryRetention, "history-retention", 0,
-		"time for which the store keeps the history of calls, such as 720h for 30 days; 0: no history")
+	f.Var((*retentionValue)(&node.HistoryRetention), "history-retention",
+		"`duration` for which the store keeps the history of calls, such as 30d or 1y (m is minutes); 0: no history")
+	f.StringVar(&node.HistoryConfirm, "history-confirm", "",
+		"`cluster:retention` from the node's warning, to apply a shorter retention at once or to take over the history "+
+			"of another cluster")
 }
 
 // resolve sets the node's store, without connecting or creating a file. needed says that a feature other than history
@@ -39,15 +66,29 @@ func (s *storeSettings) resolve(node *ringfleet.Config, needed bool) (err error)
 		}
 	case strings.HasPrefix(location, "postgres://") || strings.HasPrefix(location, "postgresql://"):
 		node.Store, err = postgres.Open(location)
-	case strings.Contains(location, "://") || strings.Contains(location, "=") ||
+		for _, name := range postgres.UnknownParameters(location) {
+			s.warnings = append(s.warnings, fmt.Sprintf("store: %q is not a parameter of libpq: "+
+				"the node cannot connect unless the server has a setting of that name", name))
+		}
+	case strings.Contains(location, "://") || strings.Contains(location, "=") || lacksScheme(location) ||
 		strings.HasPrefix(location, "postgres:") || strings.HasPrefix(location, "sqlite:"):
 		err = errors.New("want postgres://user:password@host/database, or the path of an SQLite file")
 	default:
 		node.Store, err = sqlite.Open(location)
+		if notAPath.MatchString(location) {
+			s.warnings = append(s.warnings, fmt.Sprintf("store: %q is taken as the path of an SQLite file: "+
+				"write off for no store, or a postgres:// URL; variables are not expanded", redact.URL(location)))
+		}
 	}
 	if err != nil {
 		node.HistoryRetention = 0 // otherwise Check would add that history has no store
 		return fmt.Errorf("store: %w", err)
 	}
 	return nil
+}
+
+// lacksScheme reports whether a location is user:password@host rather than a path.
+func lacksScheme(location string) bool {
+	_, err := os.Stat(location)
+	return err != nil && !filepath.IsAbs(location) && redact.URL(location) != location
 }

@@ -58,3 +58,70 @@ func TestWrongStoreIsOneMistake(t *testing.T) {
 		t.Errorf("got %v, want only the mistake in store", err)
 	}
 }
+
+// output returns the exit status and all output of the command.
+func output(environ []string, args ...string) (int, string) {
+	var out strings.Builder
+	return run("ringfleet", args, environ, &out, &out), out.String()
+}
+
+func TestStoreMistakesAreNamed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const url = "--store postgres://127.0.0.1:1/db?"
+	for _, c := range []struct {
+		args, want string
+		status     int
+	}{
+		{"--history-retention 30d", " 720h0m0s ", exitOK},
+		{"--history-retention 1Y", " 8760h0m0s ", exitOK},
+		{"--history-retention 1w1.5d1h", " 205h0m0s ", exitOK},
+		{"--history-retention 12mo", "m for minutes", exitUsage},
+		{"--history-retention 999y", "at most 290y", exitUsage},
+		{"--store none", `warning: store: "none" is taken as the path`, exitOK},
+		{"--store ${DATABASE_URL}", `warning: store: "${DATABASE_URL}"`, exitOK},
+		{"--store calls.db", "calls.db", exitOK},
+		{url + "sslmod=require", `warning: store: "sslmod"`, exitOK},
+		{url + "keepalives_idle=30&search_path=x", "127.0.0.1:1/db", exitOK},
+		{url + "keepalives_idle=soon", "keepalives_idle: want a whole number", exitUsage},
+		{url + "gssencmode=require", "gssencmode is not supported", exitUsage},
+		{url + "hostaddr=db", "hostaddr: want one IP address", exitUsage},
+	} {
+		status, out := output(nil, strings.Fields("config print "+c.args)...)
+		warned := strings.Contains(out, "warning:")
+		if status != c.status || !strings.Contains(out, c.want) || warned != strings.HasPrefix(c.want, "warning:") {
+			t.Errorf("%s: status %d, want %d with %q: %.200s", c.args, status, c.status, c.want, out)
+		}
+	}
+}
+
+func TestSecretsAreNeverShown(t *testing.T) {
+	t.Chdir(t.TempDir())
+	hides := func(secret, file string, environ []string, args ...string) {
+		t.Helper()
+		if err := os.WriteFile("file", []byte(file), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, out := output(environ, append([]string{"config", "print"}, args...)...); strings.Contains(out, secret) {
+			t.Errorf("%q %q %q shows the secret", args, environ, file)
+		}
+	}
+	for _, url := range []string{
+		"postgres://user:2026#hunter2@127.0.0.1/db", "postgres://user:2026?hunter2@127.0.0.1/db",
+		"postgres://127.0.0.1/db?password=a@b#hunter2", "postgres://127.0.0.1/db&password=hunter2",
+		"user:hunter2@127.0.0.1/db", "//user:hunter2@127.0.0.1/db", "host=127.0.0.1 password=hunter2",
+	} {
+		hides("hunter2", "", nil, "--store", url)
+		hides("hunter2", "", nil, "--store "+url)
+		hides("hunter2", "", nil, "--history-retention", url)
+		hides("hunter2", "", nil, url)
+		hides("hunter2", "", []string{"RINGFLEET_STORE=" + url + " # production"})
+		hides("hunter2", url, nil, "--config", "file")
+	}
+	for _, key := range []string{
+		strings.Repeat("aB3-", 10) + "xyz", strings.Repeat("aB3+", 10) + "/yz=", strings.Repeat("0f", 32),
+	} {
+		hides(key, "apps:\n- {name: web, provider: webpush, key-file: "+key+"}", nil, "--push-apps-file", "file")
+		hides(key, "", nil, "--gossip-keys-file", key)
+		hides(key, "", nil, "--admin-tokens-file", key)
+	}
+}

@@ -146,6 +146,20 @@ func (r *records) add(record *apipb.PushRecord) {
 	r.oldest = (r.oldest + 1) % maxRecords
 }
 
+// Erase removes the records in which a user is the callee or the caller. If p is nil it does nothing.
+func (p *Pushes) Erase(user invitation.User) {
+	if p == nil {
+		return
+	}
+	r := &p.records
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.ring = slices.DeleteFunc(slices.Concat(r.ring[r.oldest:], r.ring[:r.oldest]), func(record *apipb.PushRecord) bool {
+		return record.GetUser() == string(user) || record.GetCaller() == string(user)
+	})
+	r.oldest = 0
+}
+
 // list returns the latest records of a user and an invitation, the oldest first. An empty value selects all.
 func (r *records) list(user, id string) []*apipb.PushRecord {
 	r.mu.Lock()

@@ -17,11 +17,12 @@ import (
 )
 
 // Register registers the handlers of the API's HistoryService. All nodes share the database, so the node that receives
-// a request handles it.
-func (s *Storage) Register(nodes *rpc.Nodes) {
-	s.nodes = nodes
+// a request handles it. members returns the names of all nodes.
+func (s *Storage) Register(nodes *rpc.Nodes, members func() []string) {
+	s.nodes, s.members = nodes, members
 	rpc.Handle(nodes, rpc.ListHistory, s.listHistory, rpc.ReadOnly)
 	rpc.Handle(nodes, rpc.EraseUser, s.eraseUser)
+	rpc.Handle(nodes, rpc.EraseUserHere, s.eraseUserHere, rpc.Idempotent)
 }
 
 func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) (*apipb.ListHistoryResponse, error) {
@@ -43,29 +44,6 @@ func (s *Storage) listHistory(ctx context.Context, r *apipb.ListHistoryRequest) 
 		out.Records = append(out.Records, recordMessage(&records[i], invitation.User(r.GetUser())))
 	}
 	return out, nil
-}
-
-func (s *Storage) eraseUser(ctx context.Context, r *apipb.EraseUserRequest) (*apipb.EraseUserResponse, error) {
-	user := invitation.User(r.GetUser())
-	// Clear the do-not-disturb in memory first, so that the erasure also covers the row that this change writes.
-	_, err := s.nodes.Follow(ctx, invitation.ShardOf(user), rpc.SetUserBusy, &apipb.SetUserBusyRequest{User: r.GetUser()})
-	if err != nil {
-		return nil, err
-	}
-	var erased store.Erased
-	if s.config.Store != nil {
-		if erased, err = s.config.Store.EraseUser(ctx, user, s.config.WallClock()); err != nil {
-			return nil, s.unavailable(err)
-		}
-	}
-	if s.config.PushStore != nil {
-		n, err := s.config.PushStore.DeleteRegistrations(ctx, user, "")
-		if err != nil {
-			return nil, s.unavailable(err)
-		}
-		erased.Registrations += n
-	}
-	return &apipb.EraseUserResponse{Records: uint32(erased.Records), Registrations: uint32(erased.Registrations)}, nil
 }
 
 // unavailable logs an error of the store, and returns the API's error for it, which names no host or file.

@@ -48,21 +48,22 @@ func (s *Storage) history(ctx context.Context, q store.Query) ([]store.Record, e
 	if err := s.failure.Load(); err != nil {
 		return nil, *err
 	}
-	if oldest := s.config.WallClock().Add(-s.config.Retention); q.Since.Before(oldest) {
+	if oldest := s.config.WallClock().Add(-time.Duration(s.visible.Load())); q.Since.Before(oldest) {
 		q.Since = oldest
 	}
 	return s.config.Store.History(ctx, q)
 }
 
 // missedTimeout is how long a query for missed calls waits for the database. The gateway allows a second in total.
-const missedTimeout = 500 * time.Millisecond
+const missedTimeout = 900 * time.Millisecond
 
 // MissedFunc is the type of gateway.Config.Missed and Unanswered.
 type MissedFunc = func(context.Context, invitation.User, invitation.Device) ([]invitation.MissedCall, error)
 
 // WithMissed adds the history's missed calls to the calls that the function `recent` finds in the nodes' memory. The
-// memory has calls that are not in the database yet, and it is the only source while the database is down. recent may
-// be nil.
+// memory has calls that are not in the database yet, and it is the only source while the database is down. If the
+// memory has no calls then, the result is an error, because an empty list would say that the user has missed none.
+// recent may be nil.
 func (s *Storage) WithMissed(recent MissedFunc, unanswered bool) MissedFunc {
 	if !s.KeepsHistory() {
 		return recent
@@ -71,21 +72,29 @@ func (s *Storage) WithMissed(recent MissedFunc, unanswered bool) MissedFunc {
 		if recent == nil {
 			return s.missed(ctx, user, device, unanswered)
 		}
-		stored := make(chan []invitation.MissedCall, 1)
+		var older []invitation.MissedCall
+		read := make(chan error, 1)
 		go func() {
-			calls, _ := s.missed(ctx, user, device, unanswered) // the store counts the error
-			stored <- calls
+			var err error
+			older, err = s.missed(ctx, user, device, unanswered)
+			read <- err
 		}()
 		calls, err := recent(ctx, user, device)
 		if err != nil {
 			return nil, err
 		}
 		select {
-		case older := <-stored:
-			return merged(calls, older), nil
+		case err = <-read:
 		case <-ctx.Done():
-			return calls, nil
+			err = context.Cause(ctx)
 		}
+		switch {
+		case err == nil:
+			return merged(calls, older), nil
+		case len(calls) == 0:
+			return nil, err
+		}
+		return calls, nil
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +13,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringfleet/ringfleet/internal/rpc"
+	"github.com/ringfleet/ringfleet/internal/sys/days"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -23,15 +24,16 @@ const (
 	checkTimeout  = 5 * time.Second
 	// remindInterval is how often the log repeats that the store is down.
 	remindInterval = time.Minute
-	// expireInterval is the mean time between two removals of expired rows, and the timeout of each removal.
-	expireInterval = 10 * time.Minute
 )
 
 // Config is what [New] needs.
 type Config struct {
-	Store     *store.Store  // nil: there is none
-	Retention time.Duration // how long the history is kept; 0 if the node keeps none
-	PushStore push.Store    // for erasing users, because it may differ from Store; may be nil
+	Store     *store.Store          // nil: there is none
+	Retention time.Duration         // how long the history is kept; 0 if the node keeps none
+	Cluster   string                // the name under which the store remembers the retention
+	Confirm   string                // see ringfleet.Config.HistoryConfirm
+	Forget    func(invitation.User) // removes an erased user from this node's memory
+	PushStore push.Store            // for erasing users, because it may differ from Store; may be nil
 	WallClock func() time.Time
 	Logger    *slog.Logger
 }
@@ -40,14 +42,23 @@ type Config struct {
 type Storage struct {
 	config  Config
 	nodes   *rpc.Nodes
+	members func() []string
 	up      atomic.Bool           // the last check has passed
-	failure atomic.Pointer[error] // the error of the last check; nil if it passed or none has run
+	failure atomic.Pointer[error] // the error of the last check; nil if the database can be read
 	stop    context.CancelFunc
 	running sync.WaitGroup
+
+	wake        chan struct{} // starts a removal of expired rows; has room for one
+	visible     atomic.Int64  // the age, as a time.Duration, from which queries omit a record
+	unconfirmed atomic.Bool   // the store remembers a longer retention or another cluster
 }
 
 // New returns the storage of a node. It does not use the database before [Storage.Start].
-func New(config Config) *Storage { return &Storage{config: config, stop: func() {}} }
+func New(config Config) *Storage {
+	s := &Storage{config: config, stop: func() {}, wake: make(chan struct{}, 1)}
+	s.visible.Store(int64(config.Retention))
+	return s
+}
 
 // Start starts the background work, which runs until [Storage.Close].
 func (s *Storage) Start() {
@@ -68,12 +79,13 @@ func (s *Storage) Close() {
 
 // watch checks the database, and logs each change of its state.
 func (s *Storage) watch(ctx context.Context) {
+	log := s.config.Logger.With("store", s.config.Store.Name())
 	var logged time.Time // when the last failure was logged
 	for {
 		checking, cancel := context.WithTimeout(ctx, checkTimeout)
 		err := s.config.Store.Check(checking)
 		cancel()
-		if err != nil {
+		if err != nil && !errors.Is(err, store.ErrNotWritable) {
 			s.failure.Store(&err)
 		} else {
 			s.failure.Store(nil)
@@ -82,29 +94,18 @@ func (s *Storage) watch(ctx context.Context) {
 		case ctx.Err() != nil:
 			return
 		case err == nil && !wasUp:
-			s.config.Logger.Info("store available")
+			log.Info("store available", "history", days.Words(s.config.Retention))
+			s.expireSoon()
 		case err == nil, !wasUp && time.Since(logged) < remindInterval:
 		case errors.Is(err, store.ErrDamaged), errors.Is(err, store.ErrNewer):
-			s.config.Logger.Error("store refused: calls go on without it", "error", err)
+			log.Error("store refused: calls go on without it", "error", err)
 			logged = time.Now()
 		default:
-			s.config.Logger.Warn("store unavailable: calls go on without it, retrying", "error", err)
+			log.Warn("store unavailable: calls go on without it, retrying", "error", err)
 			logged = time.Now()
 		}
 		if !sleep(ctx, checkInterval) {
 			return
-		}
-	}
-}
-
-// expire removes expired rows. The intervals are random, so that the nodes of a cluster rarely do it at once.
-func (s *Storage) expire(ctx context.Context) {
-	for wait := rand.N(time.Minute); sleep(ctx, wait); wait = expireInterval/2 + rand.N(expireInterval) {
-		expiring, cancel := context.WithTimeout(ctx, expireInterval)
-		err := s.config.Store.Expire(expiring, s.config.WallClock(), s.config.Retention)
-		cancel()
-		if err != nil && s.up.Load() && ctx.Err() == nil {
-			s.config.Logger.Warn("failed to remove expired rows from the store", "error", err)
 		}
 	}
 }
@@ -126,14 +127,18 @@ func (s *Storage) Collectors() []prometheus.Collector {
 	}
 	return []prometheus.Collector{
 		s.config.Store.Collector(),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "ringfleet_store_up",
-			Help: "1 if the store has passed its last check; 0 if it is unreachable, damaged, or needs a newer version.",
-		}, func() float64 {
-			if s.up.Load() {
-				return 1
-			}
-			return 0
-		}),
+		gauge(&s.up, "ringfleet_store_up",
+			"1 if the store has passed its last check; 0 if it is unreachable, rejects writes, is damaged, or is too new."),
+		gauge(&s.unconfirmed, "ringfleet_store_retention_unconfirmed",
+			"1 if a shorter history retention will soon delete records, or if the store belongs to another cluster."),
 	}
+}
+
+func gauge(on *atomic.Bool, name, help string) prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 {
+		if on.Load() {
+			return 1
+		}
+		return 0
+	})
 }

@@ -203,11 +203,16 @@ func awaitSavedBusy(t *testing.T, s *store.Store, want string) {
 
 func (n node) awaitUp(want float64) {
 	n.t.Helper()
-	eventually(n.t, "ringfleet_store_up", want, func() float64 {
+	n.awaitGauge("ringfleet_store_up", want)
+}
+
+func (n node) awaitGauge(name string, want float64) {
+	n.t.Helper()
+	eventually(n.t, name, want, func() float64 {
 		families, err := n.Registry().Gather()
 		must(n.t, err)
 		for _, f := range families {
-			if f.GetName() == "ringfleet_store_up" {
+			if f.GetName() == name {
 				return f.GetMetric()[0].GetGauge().GetValue()
 			}
 		}

@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/ringfleet/ringfleet/internal/files/redact"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -166,8 +167,8 @@ func readKey(folder, setting, name string) ([]byte, error) {
 	switch {
 	case name == "":
 		return nil, fmt.Errorf("%s is missing", setting)
-	case strings.Contains(name, "PRIVATE KEY"): // the error of opening it would print the key
-		return nil, fmt.Errorf("%s contains a key: want the name of a file", setting)
+	case redact.IsPastedKey(folder, name):
+		return nil, fmt.Errorf("%s %w", setting, redact.ErrPastedKey)
 	case !filepath.IsAbs(name):
 		name = filepath.Join(folder, name)
 	}

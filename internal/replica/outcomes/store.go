@@ -111,7 +111,25 @@ func (s *Store) removed(o *Outcome, cause replica.Cause) {
 			delete(s.byUser, user)
 		}
 	}
-	if o.CallerDevice != invitation.Agent || cause != replica.Expired && cause != replica.Evicted {
+	if cause == replica.Expired || cause == replica.Evicted {
+		s.keepID(o)
+	}
+}
+
+// Erase removes the outcomes of a user's invitations from this node.
+func (s *Store) Erase(user invitation.User) {
+	ofUser := func(e *replica.Entry[*Outcome]) bool { return e.Value.Caller == user || e.Value.Callee == user }
+	for _, e := range s.table.Select(ofUser) {
+		s.mu.Lock()
+		s.keepID(e.Value)
+		s.mu.Unlock()
+		s.table.Remove(e.Key)
+	}
+}
+
+// keepID records a removed outcome for [Store.Forgotten]. The caller holds mu.
+func (s *Store) keepID(o *Outcome) {
+	if o.CallerDevice != invitation.Agent {
 		return
 	}
 	if s.forgotten[0] == nil || len(s.forgotten[0]) >= s.config.Max {

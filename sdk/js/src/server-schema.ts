@@ -730,6 +730,8 @@ export interface EraseUserRequest {
 export interface EraseUserResponse {
   records?: number;
   registrations?: number;
+  /** No request returns the user's data any more, but the nodes are still deleting some of it from the disk. */
+  unfinished?: boolean;
 }
 
 /** GetClusterRequest is empty. */

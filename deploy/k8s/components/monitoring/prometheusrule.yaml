@@ -232,6 +232,14 @@ spec:
             summary: "{{ $labels.instance }} cannot use its database: it wakes no phones and writes no history"
             runbook: docs/operations.md#ringfleetstoredown
 
+        - alert: RingfleetRetentionUnconfirmed
+          expr: ringfleet_store_retention_unconfirmed == 1
+          for: 1m
+          labels: {severity: page}
+          annotations:
+            summary: "{{ $labels.instance }} will delete history within a day, or uses the database of another cluster"
+            runbook: docs/operations.md#ringfleetretentionunconfirmed
+
         - alert: RingfleetStoreErrors
           expr: |
             sum by (job, namespace, instance) (rate(ringfleet_store_errors_total[2m])) > 0
