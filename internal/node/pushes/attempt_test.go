@@ -12,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/push/provider"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
+	"github.com/ringfleet/ringfleet/push"
 )
 
 func TestOnlyADeadTokenIsRemoved(t *testing.T) {
@@ -170,4 +171,13 @@ func TestRecordsKeepTheLatest(t *testing.T) {
 	if len(all) != maxListed || all[maxListed-1].GetTimeMs() != maxRecords+499 || some[0].GetTimeMs() != 1007 {
 		t.Errorf("%d records up to %v are listed, and a user's begin with %v", len(all), all[len(all)-1], some[0])
 	}
+}
+
+func TestUnregisteringATokenNeedsItsApp(t *testing.T) {
+	inBubble(t, false, func(w *world) {
+		err := w.unregisterDevice(w.t.Context(), push.Registration{User: "bob", Device: "phone", Token: "phone"})
+		if err == nil || !strings.Contains(err.Error(), "name of its app") {
+			w.t.Errorf("the error is %v", err)
+		}
+	})
 }

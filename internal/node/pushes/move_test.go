@@ -147,3 +147,22 @@ func TestCloseIsSentOnceIfItsNodeOnlySeemedLost(t *testing.T) {
 		a.expect("ring phone at 0s", "missed phone at 0s", "missed phone at 3s")
 	})
 }
+
+func TestCheckWaitsForADistantHolderButNotForADeadOne(t *testing.T) {
+	twoNodes(t, func(a, b *world) {
+		config := stateConfig()
+		config.Holders = func(*replica.Entry[state]) []string { return []string{"a"} }
+		config.Send = func(string, []replica.Entry[state]) {}
+		b.states = replica.New(config)
+		defer b.states.Close()
+		a.add("bob", "phone", "fcm", "phone")
+		answered := a.invitation("bob").offline().arriveAt(b).offline()
+		unanswered := a.invitation("bob").offline().arriveAt(b).offline()
+		time.Sleep(400 * time.Millisecond)
+		answer, _ := a.states.Get(stateKey(answered.stage.View.Terms))
+		b.states.Receive("a", []replica.Entry[state]{answer})
+		time.Sleep(checkTimeout)
+		answered.expectRecords("")
+		unanswered.expectRecords("ring")
+	})
+}

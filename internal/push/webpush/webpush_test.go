@@ -3,6 +3,9 @@ package webpush
 import (
 	"bytes"
 	"crypto/ecdh"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"encoding/base64"
 	"net/http"
 	"net/http/httptest"
@@ -111,5 +114,13 @@ func TestOnlyTheBrowsersServicesUseTheProxy(t *testing.T) {
 		if v := p.send(t.Context(), e, r, provider.Message{Body: []byte("{}")}); !strings.Contains(v.Detail, c.want) {
 			t.Errorf("%s with the proxy %v: the verdict is %+v", c.host, c.proxy, v)
 		}
+	}
+}
+
+func TestFailedSignatureIsNotKept(t *testing.T) {
+	v := must(New(push.WebPush{Key: pushmock.NewKey()}, nil)).vapid
+	v.key = must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader))
+	if header, err := v.header("https://a.example", time.Now()); err == nil || len(v.byOrigin) > 0 {
+		t.Errorf("a key on the wrong curve has made the header %q", header)
 	}
 }
