@@ -139,7 +139,7 @@ func (c *call) decide(s state, now time.Time) {
 	unfounded := c.until.IsZero() && !c.entitled
 	switch {
 	case c.epoch != 0 && s.Epoch <= c.epoch:
-	case c.orphan != 0 && s.Epoch == c.orphan:
+	case c.orphan != 0 && s.Epoch == c.orphan && len(s.Targets) > 0:
 		c.takeOver(s, now)
 	case c.orphan != 0, s.Ended, s.Node != "" && !c.entitled, unfounded:
 		c.abandon(moved)

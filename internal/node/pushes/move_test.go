@@ -166,3 +166,16 @@ func TestCheckWaitsForADistantHolderButNotForADeadOne(t *testing.T) {
 		unanswered.expectRecords("ring")
 	})
 }
+
+func TestCutOffHolderRepeatsNoCloseThatWasSentMeanwhile(t *testing.T) {
+	twoNodes(t, func(a, b *world) {
+		b.cutOff = func() bool { return time.Since(a.start) < 20*time.Second }
+		a.add("bob", "phone", "fcm", "phone")
+		i := a.invitation("bob").offline()
+		a.scripts["phone"] = failsOnce
+		i.canceled(invitation.CallerCanceled)
+		b.Lost([]string{"a"})
+		time.Sleep(time.Minute)
+		a.expect("ring phone at 0s", "missed phone at 0s", "missed phone at 10s")
+	})
+}
