@@ -38,9 +38,12 @@ func (r *request) offer() {
 	// Send the device locations to the invitation actor if the forwarded message may have been lost, if no device is
 	// connected, or if the user is busy.
 	if online && sync.WantReply || offline || refused {
+		reply := r.in.Sync.Facts.Reply(places.Recipients)
+		if c := e.caller(sync.ID); recreated && c != nil && c.missed != nil {
+			reply.Merge(&facts.Facts{Decision: c.missed.decision, Recipients: c.missed.answerer})
+		}
 		r.sendSync(r.in.From, &facts.Sync{
-			ID: sync.ID, Side: invitation.Caller, Facts: r.in.Sync.Facts.Reply(places.Recipients),
-			CalleeOffline: !online && !refused, CalleeFull: full,
+			ID: sync.ID, Side: invitation.Caller, Facts: reply, CalleeOffline: !online && !refused, CalleeFull: full,
 		})
 	}
 }
@@ -107,7 +110,25 @@ func (r *request) remember(online bool) (full bool) {
 	t := &sync.Facts.Invite.Timers
 	c.home, c.number, c.cancel, c.waiting = r.in.From, sync.Facts.Caller.Number, sync.Facts.Cancel, waits
 	c.until = r.now.Add(t.NoResponse + t.Expire + t.AcceptWindow + t.Grace)
+	c.noteEnd(sync)
 	e.setCounts(c, waits)
 	r.sweepAt = min(r.sweepAt, c.until)
 	return false
+}
+
+// missedEnd is an outcome that the caller's device has not reported. If that device resumes the invitation on another
+// node, the callee's devices may have forgotten the outcome, and would ring again.
+type missedEnd struct {
+	decision facts.Decision
+	answerer []facts.Recipient // the device that has answered, with its response; empty if none has
+}
+
+// noteEnd updates c.missed from a message of the invitation.
+func (c *caller) noteEnd(sync *facts.Sync) {
+	switch f := &sync.Facts; {
+	case sync.Ring || f.CallerEnd != invitation.LocalIdle || f.Confirmed != "":
+		c.missed = nil
+	case f.Decision.Outcome != invitation.NoOutcome:
+		c.missed = &missedEnd{f.Decision, f.For(f.Decision.Answerer).Recipients}
+	}
 }

@@ -164,6 +164,9 @@ func (v *Invitation) show(s *Step) {
 		return
 	}
 	n := v.notice(s.Now)
+	if v.state.Stage == invitation.Accepting && v.readClaims().confirmed == "" {
+		v.exchange.askedConfirm = true
+	}
 	v.exchange.answer(s, conn, &n, func(request invitation.Request) (invitation.CallError, bool) {
 		switch {
 		case request == invitation.Send:

@@ -37,6 +37,38 @@ func (h *Home) CallerOf(id invitation.ID) (caller facts.Address, ok bool) {
 	return facts.Address{Node: c.facts.Caller.Node, Device: facts.Device{User: terms.Caller, Name: terms.Device}}, true
 }
 
+// OpenCall reports whether the home has this invitation between its device and peer. It returns true only once for each
+// invitation, so that one send cannot pay for many calls.
+func (h *Home) OpenCall(id invitation.ID, side invitation.Side, peer invitation.User) bool {
+	if side == invitation.Caller {
+		i, known := h.findOutgoing(id)
+		if !known || peer == "" || h.outgoing[i].callee != peer {
+			return false
+		}
+		h.outgoing[i].callee = ""
+		return true
+	}
+	c := h.find(id)
+	if c == nil || c.callOpened || c.facts.Invite == nil || c.facts.Invite.Caller != peer {
+		return false
+	}
+	c.callOpened = true
+	return true
+}
+
+// AllowSend counts one send toward the user's send rate. It returns false, and counts nothing, if the user is at the
+// limit.
+func (h *Home) AllowSend(now Time) bool {
+	_, ok := h.senders.allow(h.device.User, "", now, h.config)
+	return ok
+}
+
+// AllowRecovery is like AllowSend, but for a call that the device has brought from another node. These calls are
+// counted separately, with the same rate and the given burst.
+func (h *Home) AllowRecovery(now Time, burst int) bool {
+	return h.senders.allowRecovery(h.device.User, now, h.config.SendRate, burst)
+}
+
 // calls is what a home knows about the calls of its device.
 type calls struct {
 	any       bool

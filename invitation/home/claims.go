@@ -143,7 +143,14 @@ var forgotten = facts.Decision{Outcome: invitation.Forgotten, Reason: invitation
 // awaitsAccept reports whether the invitation waits for the device that the caller's device claims to have confirmed.
 func (v *Invitation) awaitsAccept() bool {
 	name := v.readClaims().confirmed
-	return name != "" && !v.facts.Decision.GaveUp && v.facts.Recipient(name).End == invitation.RemoteIdle
+	if name == "" || v.facts.Decision.GaveUp {
+		return false
+	}
+	// A confirm that this invitation has asked for has reached no other node. So the callee's device cannot have received
+	// it, and will report nothing if its home says that the invitation had ended before the app was started.
+	r := v.facts.Recipient(name)
+	tooLate := v.exchange.askedConfirm && v.endedAt != 0 && r.Skipped && r.HomeReason != invitation.NoReason
+	return r.End == invitation.RemoteIdle && !tooLate
 }
 
 // uncounted reports whether the send has not yet been counted toward the user's send rate.

@@ -29,10 +29,11 @@ func (v *Invitation) decide(s *Step) bool {
 	if v.state.Stage < invitation.Confirmed {
 		d, due = v.cause()
 	}
-	if !due {
-		var at Time
-		at, d = v.expiry()
-		due = at != 0 && at <= s.Now
+	// A node that was paused may learn of a later login only after the deadline. That login has canceled nothing.
+	if !due || d.Reason == invitation.CallerLoggedOut && f.Caller.Lost {
+		if at, expired := v.expiry(); at != 0 && at <= s.Now {
+			d, due = expired, true
+		}
 	}
 	if !due {
 		return false
@@ -147,8 +148,12 @@ func (v *Invitation) reportedEnd() (facts.Decision, bool) {
 	why := invitation.OutcomeForgotten // of several reasons the lowest wins, so that their order does not matter
 	ended := false
 	answerer := v.facts.Decision.Answerer
+	// A cancel reaches all devices. So if one device has failed, the others were canceled because it had accepted.
+	failed := slices.ContainsFunc(v.facts.Recipients, func(r facts.Recipient) bool {
+		return r.End == invitation.RemoteFailure
+	})
 	for _, r := range v.facts.Recipients {
-		otherAnswered := answerer != "" && answerer != r.Name
+		otherAnswered := answerer != "" && answerer != r.Name || failed && !v.sentHere
 		hasEnd := r.End != invitation.RemoteIdle
 		skippedAfterEnd := r.Skipped && r.HomeReason != invitation.NoReason
 		switch {

@@ -12,6 +12,8 @@ import (
 type exchange struct {
 	last digest // the digest of the last notice; the zero value: no notice was sent
 
+	askedConfirm bool // the caller's device was asked for a confirm that it had not reported
+
 	// requests are answered later, with the ids in requestIDs. A free slot is NoRequest. Three slots are enough, because
 	// each side has only three kinds of request.
 	requests   [3]invitation.Request

@@ -57,8 +57,9 @@ type Home struct {
 // outgoing is a home's record of an invitation that its device has sent.
 type outgoing struct {
 	id        invitation.ID
-	live      bool // see [ToHome.Live]
-	awaitsEnd bool // see [ToHome.AwaitsEnd]
+	callee    invitation.User // set if this home has counted the send, until [Home.OpenCall]
+	live      bool            // see [ToHome.Live]
+	awaitsEnd bool            // see [ToHome.AwaitsEnd]
 	// reportedOnly is set if the record was made for a report of an outcome. No send was needed to create such a record,
 	// so it counts toward the home's limit of records until the invitation is removed.
 	reportedOnly bool
@@ -141,7 +142,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 // the device has missed the Welcome with the new number, lastLogin returns the new number.
 func (h *Home) lastLogin(login *invitation.Login) uint64 {
 	last := facts.Place{Number: login.Stamp}.Login()
-	if last != 0 && last == h.readLazy().raised {
+	if raisedThrough(last, h.readLazy().raised, h.place.Login()) {
 		return h.place.Login()
 	}
 	return last

@@ -33,6 +33,7 @@ type incoming struct {
 	// acceptKnown is set once a message shows that the invitation actor has received this device's report "accepted". If
 	// the copy closes before that, it reports the outcome to the back end itself; see reportAccepted.
 	acceptKnown bool
+	callOpened  bool // see [Home.OpenCall]
 	unreported  bool // the device may have the invitation, and was asked for its report; see checkReported
 
 	// offeredAt is the send time of the newest offer that may ring the device. Facts alone never start a device ringing,
@@ -242,8 +243,10 @@ func (c *incoming) expire(s *Step) {
 	case c.callerGoneAt == 0:
 		c.callerGoneAt = s.Now
 	}
-	if c.callerGoneAt != 0 && s.View.ResumedAt != 0 {
-		c.heldUntil = s.View.ResumedAt.Add(holdTime)
+	if resumed := s.View.ResumedAt; resumed != 0 && c.callerGoneAt != 0 {
+		c.heldUntil = resumed.Add(holdTime)
+	} else if resumed != 0 { // the outcome may be among the messages that have waited
+		c.heldUntil = max(c.heldUntil, resumed.Add(expiryMargin))
 	}
 	if at, why := c.expiry(); at != 0 && at <= s.Now {
 		r := c.recipient()

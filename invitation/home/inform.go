@@ -184,12 +184,14 @@ func (v *Invitation) informHome(s *Step, r *facts.Recipient, t topic, sync *fact
 }
 
 // informDirectory sends sync to the callee's part of the directory: the first offer, each repetition, and the outcome
-// of an invitation that the directory counts toward the callee's limit.
+// of an invitation that the directory counts toward the callee's limit. The directory also gets the outcome if the
+// caller's device has missed it, because that device may resume the invitation on another node.
 func (v *Invitation) informDirectory(s *Step, sync *facts.Sync, repeat bool) {
 	c := &v.callee
 	directory := s.directory(v.facts.Invite.Callee)
 	firstOffer := v.state.Stage <= invitation.Ringing && c.directory == (facts.Member{})
-	release := v.state.Stage == invitation.Ended && c.counted && !c.released
+	callerMissed := v.facts.Caller.Lost && v.facts.CallerEnd == invitation.LocalIdle
+	release := v.state.Stage == invitation.Ended && (c.counted || callerMissed) && !c.released
 	if firstOffer || repeat || release {
 		s.sendSync(v.address(s), directory, sync)
 	}

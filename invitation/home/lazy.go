@@ -7,7 +7,7 @@ import (
 
 // lazyState is the state that most homes do not have. A node has millions of homes, so it is allocated on demand.
 type lazyState struct {
-	raised     uint64     // the login number before the directory raised it; 0: not raised
+	raised     uint64     // the login number before the directory first raised it; 0: not raised
 	logoutAt   Time       // of the last logout
 	movesUntil Time       // the device was sent to another node, and counts as connected until then; 0: not moving
 	busy       facts.Busy // the zero value: the user takes calls

@@ -1,6 +1,7 @@
 package home
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -109,6 +110,7 @@ func (h *Home) receiveRegistered(s *Step, m *facts.Registered) {
 		return
 	case m.Round == 0 && m.Place == h.place: // an earlier login is not over, but callers have the location
 		h.expectOffers(s.Now, m)
+		h.awaitCalls(s.Now, m)
 	case m.Place == h.place:
 		h.expectOffers(s.Now, m)
 		h.confirmRound(s.Now, m)
@@ -124,18 +126,9 @@ func (h *Home) confirmRound(now Time, m *facts.Registered) {
 	if h.loginAt == 0 {
 		h.loginAt = m.LoginAt
 	}
-	var awaited []invitation.ID
-	if now < h.connectedAt.Add(h.config.Timers.Grace) { // after that no caller can be waiting
-		awaited = slices.DeleteFunc(slices.Clone(m.Callers), h.knows)
-	}
-	if len(awaited) > 0 || h.lazy != nil {
-		h.writeLazy().awaitedCalls = awaited
-	}
+	h.awaitCalls(now, m)
 	switch {
 	case r.findCallers: // the running backoff continues
-	case len(awaited) > 0: // the callers are about to send their invitations
-		r.findCallers = true
-		r.retry = retry{at: now.Add(retryFirst)}
 	case !r.done(): // a later round is still unanswered
 	case r.recheck:
 		r.retry = retry{at: now.Add(recheckAfter)}
@@ -143,6 +136,22 @@ func (h *Home) confirmRound(now Time, m *facts.Registered) {
 		r.retry = retry{at: now.Add(retryRinging)}
 	default:
 		r.retry = retry{at: now.Add(registrationInterval)}
+	}
+}
+
+// awaitCalls notes the invitations that wait for the user. Their callers are about to send them, and the home asks for
+// those that do not arrive.
+func (h *Home) awaitCalls(now Time, m *facts.Registered) {
+	var awaited []invitation.ID
+	if now < h.connectedAt.Add(h.config.Timers.Grace) { // after that no caller can be waiting
+		awaited = slices.DeleteFunc(slices.Clone(m.Callers), h.knows)
+	}
+	if len(awaited) > 0 || h.lazy != nil {
+		h.writeLazy().awaitedCalls = awaited
+	}
+	if r := &h.registration; len(awaited) > 0 && !r.findCallers {
+		r.findCallers = true
+		r.retry = retry{at: now.Add(retryFirst)}
 	}
 }
 
@@ -166,19 +175,34 @@ func (h *Home) raise(s *Step, m *facts.Registered) {
 	case sameLogin && m.End == 0:
 		h.place.Number = m.Place.Number + 1
 	case m.End == 0 && h.sameProgram(m):
-		h.writeLazy().raised = h.place.Login()
+		h.noteRaised()
 		h.place.Number = m.Place.Number + 1
 	default:
-		h.writeLazy().raised = h.place.Login()
+		h.noteRaised()
 		h.place.Number = facts.LoginNumber(m.Place.Login() + 1)
 	}
 	s.toDevice(h.conn, &invitation.Down{Welcome: &invitation.Welcome{Stamp: h.place.Number}})
 	h.placeChanged(s)
 }
 
+// noteRaised remembers the login's first number, because the device may miss the Welcomes of several raises in a row.
+func (h *Home) noteRaised() {
+	l := h.writeLazy()
+	l.raised = cmp.Or(l.raised, h.place.Login())
+}
+
+// raisedThrough reports whether a login may have had a number while it was raised from first to last. first is 0 if the
+// login was not raised.
+func raisedThrough(number, first, last uint64) bool {
+	return first != 0 && first <= number && number <= last
+}
+
 // sameProgram reports whether another location of the device belongs to the same login as this location. Either login
 // number, or both, may have been raised.
 func (h *Home) sameProgram(m *facts.Registered) bool {
+	if resumed := h.loginAt == 0; resumed && raisedThrough(h.place.Login(), m.RaisedFrom, m.Place.Login()) {
+		return true
+	}
 	own := []uint64{h.place.Login(), h.readLazy().raised}
 	return slices.Contains(own, m.Place.Login()) || m.RaisedFrom != 0 && slices.Contains(own, m.RaisedFrom)
 }

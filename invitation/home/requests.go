@@ -189,6 +189,9 @@ func (h *Home) forward(s *Step, id invitation.ID, up *invitation.Up, counted boo
 		h.outgoing = slices.Insert(h.outgoing, i, outgoing{id: id, awaitsEnd: true, reportedOnly: ended})
 		h.setLive(i, !ended)
 	}
+	if counted {
+		h.outgoing[i].callee = up.Call.Callee
+	}
 	m := &ToInvitation{ID: id, Create: !known, FromDevice: up}
 	if !counted && !h.agent() { // a node itself resumes the calls of the API, so they were counted before
 		m.senders = h.senders

@@ -17,13 +17,14 @@ type Senders struct {
 
 	lock    Locker
 	users   map[invitation.User]sender
-	sweepAt int // the number of users at which allow next removes the unused entries
+	sweepAt int // the number of users at which sweep next removes the unused entries
 }
 
 type sender struct {
-	live   int // outgoing invitations that have not ended
-	sends  rateLimit
-	groups []group // the last groups that have counted as a send; at most maxGroups
+	live       int // outgoing invitations that have not ended
+	sends      rateLimit
+	recoveries rateLimit // see [Home.AllowRecovery]
+	groups     []group   // the last groups that have counted as a send; at most maxGroups
 }
 
 // group is a call to several users.
@@ -93,14 +94,7 @@ func (s *Senders) allow(
 	}
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	if len(s.users) >= max(s.sweepAt, leastSweep) {
-		for u, e := range s.users {
-			if e.live == 0 && e.sends.full(now, config.SendRate) {
-				delete(s.users, u)
-			}
-		}
-		s.sweepAt = 2 * len(s.users)
-	}
+	s.sweep(now, config.SendRate)
 	e := s.users[u]
 	if i := slices.IndexFunc(e.groups, func(g group) bool { return g.name == groupName && g.left > 0 }); i >= 0 {
 		e.groups[i].left--
@@ -112,6 +106,33 @@ func (s *Senders) allow(
 	}
 	s.users[u] = e
 	return wait, ok
+}
+
+// allowRecovery counts a call that has come from another node, and reports whether the limit allows it.
+func (s *Senders) allowRecovery(u invitation.User, now Time, perSecond float64, burst int) bool {
+	if s == nil {
+		return true
+	}
+	s.lock.Lock()
+	defer s.lock.Unlock()
+	s.sweep(now, perSecond)
+	e := s.users[u]
+	_, ok := e.recoveries.allow(now, perSecond, burst)
+	s.users[u] = e
+	return ok
+}
+
+// sweep removes the unused entries whenever the number of users has doubled. The caller holds the lock.
+func (s *Senders) sweep(now Time, perSecond float64) {
+	if len(s.users) < max(s.sweepAt, leastSweep) {
+		return
+	}
+	for u, e := range s.users {
+		if e.live == 0 && e.sends.full(now, perSecond) && e.recoveries.full(now, perSecond) {
+			delete(s.users, u)
+		}
+	}
+	s.sweepAt = 2 * len(s.users)
 }
 
 // rateLimit is a token bucket. The zero value is full.
