@@ -159,6 +159,20 @@ func (s *Stream) Early(e *invitation.Event) {
 	s.copies.replicate(&queued{event: e, since: time.Now()}, true)
 }
 
+// Withdraw drops an outcome that was passed to [Stream.Early], because it will not be emitted. It returns false if the
+// stream has kept a stronger outcome of that invitation instead.
+func (s *Stream) Withdraw(e *invitation.Event) bool {
+	withdrawn := true
+	s.copies.update(copyID(e), func(o *ownCopy) {
+		if withdrawn = o.event == e; withdrawn {
+			s.copies.drop(o)
+		}
+	})
+	return withdrawn
+}
+
+func strength(e *invitation.Event) outcomes.Strength { return outcomes.StrengthOf(e.Outcome, e.Reason) }
+
 // replicate sends a copy of an outcome to another node. An outcome never replaces one that has precedence over it. If
 // the outcome with precedence is already queued, replicate returns false. If it is an early outcome, it replaces the
 // event in q.
@@ -173,7 +187,7 @@ func (c *copies) replicate(q *queued, early bool) bool {
 	defer mu.Unlock()
 	if known, ok := c.own.Get(keyOf(id, "")); ok {
 		before := known.Value
-		if outcomes.Compare(q.event.Outcome, before.event.Outcome) < 0 {
+		if strength(q.event) < strength(before.event) {
 			if early || !before.early {
 				return false
 			}

@@ -103,7 +103,7 @@ type Encoded struct {
 	Subject string // the invitation's id
 	Body    []byte // a CloudEvent 1.0 in the JSON format
 	// Revision is a hash of the outcome in ended, group_ended and call_ended events, "" in others. Such an event may be
-	// sent again with the same ID and a corrected outcome, and then has another Revision. The last event is the correct
-	// one.
+	// sent again with the same ID and a corrected outcome, and then has another Revision. docs/events.md says which of
+	// them to keep.
 	Revision string
 }

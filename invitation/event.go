@@ -64,7 +64,8 @@ type Event struct {
 	// An ended event has three durations: from the send to the first acknowledgement, from then to the answer (or to the
 	// outcome if nobody answered), and from the send to the outcome. A duration is 0 if its step did not happen.
 	SetUp, Ring, Total time.Duration
-	// Recovered is set if the node that accepted the send was lost. The durations were lost with it, and are 0.
+	// Recovered is set if the node that accepted the send was lost. The durations were lost with it, and are 0. For
+	// call_ended it is set if the node has not seen the invitation.
 	Recovered bool
 	// Replied is set for ended if a device had accepted or refused. CalleeDevice is empty if the caller then canceled.
 	Replied bool

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -166,20 +167,26 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 		if err != nil {
 			return err
 		}
-		var ended, calls batch[invitation.ID]
+		var ended, calls, claims batch[invitation.ID]
 		for _, e := range events {
 			switch {
 			case erased.covers(e.Caller, millisOf(e)) || erased.covers(e.Callee, millisOf(e)):
 			case e.Kind == invitation.EventEnded:
 				ended.add(e.ID, outcomeRow(e)...)
-			case e.Kind == invitation.EventCallEnded && e.CallEnd != nil:
+			case e.Kind != invitation.EventCallEnded || e.CallEnd == nil:
+			case e.OneSided && e.Recovered:
+				claims.add(e.ID, claimRow(e)...)
+			default:
 				calls.add(e.ID, callRow(e)...)
 			}
 		}
 		if err := ended.write(ctx, tx, s.config.Dialect, upsertOutcome); err != nil {
 			return err
 		}
-		return calls.write(ctx, tx, s.config.Dialect, upsertCall)
+		if err := calls.write(ctx, tx, s.config.Dialect, upsertCall); err != nil {
+			return err
+		}
+		return claims.write(ctx, tx, s.config.Dialect, updateClaim)
 	})
 }
 
@@ -188,8 +195,17 @@ func millisOf(e *invitation.Event) int64 { return e.At / 1_000 }
 // rank is an expression that orders the outcomes of one invitation as package outcomes does: by strength, and then by
 // whether the node that received the send has reported it.
 func rank(row string) string {
-	return fmt.Sprintf(`(CASE %[1]s.outcome WHEN 0 THEN 0 WHEN %[2]d THEN 2 WHEN %[3]d THEN 6 ELSE 4 END +
-		CASE %[1]s.sent_at WHEN 0 THEN 0 ELSE 1 END)`, row, invitation.Forgotten, invitation.Accepted)
+	outcome := func(o invitation.Outcome) string { return fmt.Sprintf("%s.outcome = %d", row, o) }
+	reason := func(r invitation.Reason) string { return fmt.Sprintf("%s.reason = %d", row, r) }
+	when := func(is string, s outcomes.Strength) string { return fmt.Sprintf(" WHEN %s THEN %d", is, s) }
+	cases := when(outcome(invitation.NoOutcome), outcomes.None) +
+		when(outcome(invitation.Forgotten), outcomes.Forgotten) +
+		when(outcome(invitation.Accepted), outcomes.Accepted) +
+		when(outcome(invitation.Refused)+" AND NOT "+reason(invitation.CalleeBusy), outcomes.Chosen) +
+		when(reason(invitation.CallerCanceled)+" OR "+reason(invitation.AnsweredElsewhere), outcomes.Chosen) +
+		when(reason(invitation.CallerLoggedOut), outcomes.LoggedOut)
+	return fmt.Sprintf("(2 * CASE%s ELSE %d END + CASE %s.sent_at WHEN 0 THEN 0 ELSE 1 END)",
+		cases, outcomes.Inferred, row)
 }
 
 // A repeated outcome changes nothing, so that the record keeps its position.
@@ -217,20 +233,51 @@ func outcomeRow(e *invitation.Event) []any {
 	}
 }
 
-// upsertCall stores the end of a call. A later event corrects an earlier one, but one device cannot overrule what both
-// devices have reported.
-const upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
+// callRank is an expression that orders the ends of one call. One device cannot overrule what both devices have
+// reported. Apart from that, a hang-up outranks a logout, and a logout outranks a node's conclusion that a device is lost.
+func callRank(row string) string {
+	return fmt.Sprintf(`(CASE WHEN %[1]s.call_one_sided THEN 0 ELSE 3 END +
+		CASE %[1]s.call_reason WHEN %[2]d THEN 2 WHEN %[3]d THEN 1 ELSE 0 END)`,
+		row, invitation.CallHungUp, invitation.CallLoggedOut)
+}
+
+// upsertCall stores the end of a call. Of two ends with the same rank the first one stays, because the second one comes
+// from a node that has learned of the end late.
+var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
 		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET call_ended_at = excluded.call_ended_at,
 		call_reason = excluded.call_reason, call_ended_by = excluded.call_ended_by,
 		call_one_sided = excluded.call_one_sided, talk_ms = excluded.talk_ms
-	WHERE h.call_ended_at = 0 OR h.call_one_sided AND NOT excluded.call_one_sided
-		OR h.call_one_sided = excluded.call_one_sided AND h.call_ended_at <= excluded.call_ended_at`
+	WHERE h.call_ended_at = 0 OR ` + callRank("excluded") + ` > ` + callRank("h") + `
+		OR ` + callRank("excluded") + ` = ` + callRank("h") + ` AND excluded.call_ended_at < h.call_ended_at`
 
 func callRow(e *invitation.Event) []any {
 	return []any{
 		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e), millisOf(e), int(e.CallEnd.Reason),
 		int(e.CallEnd.By), e.OneSided, e.CallEnd.Talk.Milliseconds(),
 	}
+}
+
+// claimSlackMs is how much the clocks of two nodes may differ for the check of a claimed duration.
+const claimSlackMs = 5_000
+
+// updateClaim stores the end of a call that neither an invitation nor the other side has confirmed to the node. A device
+// may have made it up, so it never adds a row, and it cannot have begun before its invitation. The values are texts,
+// because PostgreSQL cannot infer their types here.
+var updateClaim = fmt.Sprintf(`UPDATE ringfleet_history AS h SET call_ended_at = c.call_ended_at,
+		call_reason = c.call_reason, call_ended_by = c.call_ended_by, call_one_sided = TRUE, talk_ms = c.talk_ms
+	FROM (SELECT column1 AS invitation, column2 AS caller, column3 AS callee, CAST(column4 AS BIGINT) AS call_ended_at,
+		CAST(column5 AS INTEGER) AS call_reason, CAST(column6 AS INTEGER) AS call_ended_by,
+		CAST(column7 AS BIGINT) AS talk_ms, TRUE AS call_one_sided FROM (VALUES {rows}) AS v) AS c
+	WHERE h.invitation = c.invitation AND h.caller = c.caller AND h.callee = c.callee
+		AND c.talk_ms <= c.call_ended_at - h.sent_at + %d AND (h.call_ended_at = 0 OR %s > %s)`,
+	claimSlackMs, callRank("c"), callRank("h"))
+
+func claimRow(e *invitation.Event) []any {
+	row := []any{e.ID.String(), string(e.Caller), string(e.Callee)}
+	for _, n := range []int64{millisOf(e), int64(e.CallEnd.Reason), int64(e.CallEnd.By), e.CallEnd.Talk.Milliseconds()} {
+		row = append(row, strconv.FormatInt(n, 10))
+	}
+	return row
 }

@@ -100,7 +100,11 @@ func testHistoryCorrections(t *testing.T, d database) {
 		return e
 	}
 	event := func(outcome invitation.Outcome, at int) *invitation.Event {
-		return ended("x", "alice", "bob", outcome, at)
+		e := ended("x", "alice", "bob", outcome, at)
+		if outcome == invitation.Canceled {
+			e.Reason = invitation.CallerCanceled
+		}
+		return e
 	}
 	for i, step := range []struct {
 		event *invitation.Event

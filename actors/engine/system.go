@@ -104,12 +104,17 @@ func New(options Options) *System {
 	s.wheel = timingwheel.New(timingwheel.Config[Context]{
 		Now: s.clock.Now, Tick: options.Tick, Expire: (*Context).expire, Between: s.pool.backlogged,
 		Stall: func(d time.Duration) { s.Contain("stall", func() { options.Stall(d) }) }, StallAfter: options.StallAfter,
+		LongPause: defaultStall,
 	})
 	return s
 }
 
 // Now returns the system's time.
 func (s *System) Now() invitation.Time { return s.clock.Now() }
+
+// PausedAt returns the time at which the process was last suspended for 3 s or longer, or 0 if it never was. It knows
+// of the pause even if Options.Stall has not been called yet.
+func (s *System) PausedAt(now invitation.Time) invitation.Time { return s.wheel.PausedAt(now) }
 
 // DeliverAndRun calls deliver, which may send messages to actors, and then runs actors on this goroutine for a while,
 // because that is cheaper than waking a worker. An actor must not call it.

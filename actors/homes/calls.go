@@ -127,7 +127,7 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 	}
 	var effects []call.Effect
 	a.host.step(now, func(step *home.Step) {
-		s := &call.Step{Step: step, Config: &options.Config, Home: &a.machine}
+		s := &call.Step{Step: step, Config: &options.Config, Home: &a.machine, PausedAt: a.host.system.PausedAt(now)}
 		if a.calls == nil {
 			a.calls = &calls{Home: *call.New(s)}
 		}

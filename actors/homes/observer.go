@@ -16,10 +16,11 @@ type Stage struct {
 	From  invitation.Stage // the previous stage
 	Since invitation.Time  // when the previous stage was reached
 
-	Rang      invitation.Time // when a device first showed it; 0: none has
-	Answered  invitation.Time // when it was accepted or refused; 0: it was not
-	Recovered bool            // the invitation was recreated after the loss of a node, and its time of sending is unknown
-	Guessed   bool            // another node has reported the true outcome, which this node must not replace
+	Rang       invitation.Time // when a device first showed it; 0: none has
+	Answered   invitation.Time // when it was accepted or refused; 0: it was not
+	Recovered  bool            // the invitation was recreated after the loss of a node, and its time of sending is unknown
+	Guessed    bool            // another node has reported the true outcome, which this node must not replace
+	CallerAway bool            // the caller's device is not connected to this node
 
 	// EventCalleeOffline was sent, here or perhaps by another node
 	Unreachable  invitation.Reason // with EventCalleeOffline and EventCallerOffline: why the device does not answer

@@ -47,7 +47,7 @@ func (l *leg) decide(s *Step) {
 	if unsupported != l.unsupported {
 		l.unsupported, l.viewDue = unsupported, true
 	}
-	lost := invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.talk(s.Now)}
+	lost := invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.certainTalk(s.Now)}
 	switch {
 	case s.View.CutOff || s.View.Quiet:
 	case l.deviceLost(s) && l.reached(s.Now, l.home.holdUntil):

@@ -57,7 +57,7 @@ func (l *leg) mergeTalk(p *peer) {
 // plausibleTalk returns the duration that the other side has reported with its end. If that duration contradicts this
 // home's own measurement, it returns the measurement instead.
 func (l *leg) plausibleTalk(s *Step, reported time.Duration) time.Duration {
-	own, longest := l.talk(s.Now), talkTolerance
+	own, longest := l.certainTalk(s.Now), talkTolerance
 	if l.answered {
 		longest += s.Now.Sub(l.answeredAt)
 	}

@@ -17,7 +17,8 @@ const eventDelay = 2 * time.Second
 // owesEvent reports whether the back end may not know the end yet. If the device only repeats an end that an earlier
 // home told it, this home cannot verify the end, and leaves the event to the other side's home.
 func (l *leg) owesEvent() bool {
-	return l.end != nil && l.answered && !l.denied && l.origin != endedBefore && !l.emitted && !l.peers[0].emitted
+	verified := l.end != nil && l.origin != endedBefore && !l.guessed()
+	return verified && l.answered && !l.denied && !l.emitted && !l.peers[0].emitted
 }
 
 // emitIfDue emits the event of the end, unless the other side's home may still do that.
@@ -36,14 +37,14 @@ func (l *leg) emitIfDue(s *Step) {
 
 // emit emits the event of the end, if the back end may not know it yet and the call is known to be permitted.
 func (l *leg) emit(s *Step) {
-	if !l.owesEvent() || !l.permitted {
+	if !l.owesEvent() || !l.permitted || !l.charge(s) {
 		return
 	}
 	l.emitted = true
 	l.changed()
 	e := &Ended{
 		ID: l.id, Caller: l.home.session.Device, Callee: facts.Device{User: l.peerUser, Name: l.peerDevice},
-		End: *l.end, OneSided: !l.peers[0].answered,
+		End: *l.end, OneSided: !l.peers[0].answered, Recovered: !l.invited, Measured: l.measured,
 	}
 	if l.side == invitation.Callee {
 		e.Caller, e.Callee = e.Callee, e.Caller

@@ -20,14 +20,17 @@ const (
 
 // Home is what the home of a device keeps for calls and messages. Create it with [New].
 type Home struct {
-	session   home.Session // as of the last input
-	view      *home.View   // as of the last input
-	legs      []*leg       // by invitation id
-	due       Time         // no leg needs an update before this time; 0: never
-	holdUntil Time         // see settleTime
-	busyUntil Time         // 0: no leg makes the user busy
-	counts    Counts
-	inbox     inbox
+	session    home.Session // as of the last input
+	view       *home.View   // as of the last input
+	legs       []*leg       // by invitation id
+	due        Time         // no leg needs an update before this time; 0: never
+	holdUntil  Time         // see settleTime
+	pausedAt   Time         // Step.PausedAt of the last input
+	doubtUntil Time         // see doubtTime
+	chargeAt   Time         // see chargeAgain
+	busyUntil  Time         // 0: no leg makes the user busy
+	counts     Counts
+	inbox      inbox
 }
 
 // Counts are numbers of legs that have not ended.
@@ -38,7 +41,7 @@ type Counts struct {
 }
 
 // New returns the calls of a device that has none.
-func New(s *Step) *Home { return &Home{session: s.Home.Session(), view: s.View} }
+func New(s *Step) *Home { return &Home{session: s.Home.Session(), view: s.View, pausedAt: s.PausedAt} }
 
 // FromDevice handles a message from the device on a connection. The gateway has checked its text, and the permission
 // for a peer message.
@@ -106,7 +109,7 @@ func (h *Home) Update(s *Step) {
 // follow applies the changes of the device's session and of the members, and updates the legs that are due.
 func (h *Home) follow(s *Step) {
 	before, now := h.session, s.Home.Session()
-	changed := now != before || s.View != h.view
+	changed := h.followPause(s) || now != before || s.View != h.view
 	if h.view.CutOff || h.view.Quiet || s.View.ResumedAt != h.view.ResumedAt {
 		h.holdUntil = s.Now.Add(settleTime)
 	}

@@ -33,6 +33,11 @@ type leg struct {
 	permitted, denied bool
 	checkedAt         Time // when the host was last asked; 0: never
 
+	// These decide what the leg costs its user; see charge.go.
+	invited bool // the home had the invitation when the device opened the leg
+	matched bool // a leg of the other side names this one
+	paid    bool
+
 	answered   bool
 	answeredAt Time
 	measured   bool // a home has seen the answer, so answeredAt does not depend on a device's report
@@ -41,6 +46,8 @@ type leg struct {
 	// awayAt is when the device disconnected. It stays set until the device reports the leg again, because a program may
 	// resume a login without its calls. It is 0 if the leg was reported on the current connection.
 	awayAt Time
+	// doubtedSince is the start of a pause in which the call may have ended elsewhere (pause.go); 0: there is no doubt.
+	doubtedSince Time
 
 	end        *invitation.CallEnd // nil: the call goes on
 	endedAt    Time
@@ -82,6 +89,8 @@ func newLeg(s *Step, h *Home, r *invitation.Leg) *leg {
 	if r.Answered {
 		l.answered, l.answeredAt = true, s.Now.Add(-min(r.Talk, maxReportedTalk))
 	}
+	l.invited = r.Talk <= talkTolerance && s.Home.OpenCall(r.ID, r.Side, r.Peer)
+	l.paid = l.invited
 	return l
 }
 
@@ -115,6 +124,9 @@ func (l *leg) report(s *Step, r *invitation.Leg) {
 	}
 	if l.awayAt != 0 {
 		l.awayAt, l.reportedAt, l.endShown, l.version.Number = 0, s.Now, false, l.home.session.Number
+		if r.End == nil { // the call has not ended elsewhere
+			l.doubtedSince = 0
+		}
 		l.viewDue = slices.ContainsFunc(l.peers, func(p peer) bool { return p.shown != notShown }) || l.unsupported
 		l.changed()
 	}
@@ -137,13 +149,16 @@ func (l *leg) reportEnd(now Time, r *invitation.Leg) {
 	l.deviceDone = true
 	l.changed()
 	if l.end != nil {
+		if r.End.Reason == l.end.Reason { // the device agrees
+			l.doubtedSince = 0
+		}
 		return
 	}
 	// The home has measured the call only until a disconnect. The device knows at what time it hung up while it was
 	// disconnected.
 	end := invitation.CallEnd{Reason: r.End.Reason, By: l.side}
 	if l.answered {
-		end.Talk = min(max(r.Talk, l.talk(now)), now.Sub(l.answeredAt))
+		end.Talk = min(max(r.Talk, l.certainTalk(now)), now.Sub(l.answeredAt))
 	}
 	if r.End.By != l.side || end.Reason > invitation.CallNotAccepted {
 		// The device repeats what an earlier home has told it. If the other side does not know that end, the call ends as
@@ -201,7 +216,7 @@ func (l *leg) sessionChanged(s *Step, before home.Session) {
 // loginEnded ends the leg after the device's login has ended, because that program will not report the leg again.
 func (l *leg) loginEnded(now Time, why invitation.CallEndReason) {
 	if !l.deviceDone {
-		l.endHere(invitation.CallEnd{Reason: why, By: l.side, Talk: l.talk(now)})
+		l.endHere(invitation.CallEnd{Reason: why, By: l.side, Talk: l.certainTalk(now)})
 		l.deviceDone = true
 		l.changed()
 	}
@@ -248,7 +263,7 @@ func (l *leg) askPermission(s *Step) {
 	if l.permitted || l.denied || l.side == invitation.Caller && !l.answered {
 		return
 	}
-	if l.checkedAt == 0 || l.reached(s.Now, l.checkedAt.Add(checkAgain)) {
+	if due := l.checkedAt == 0 || l.reached(s.Now, l.checkedAt.Add(checkAgain)); due && l.chargeCheck(s) {
 		l.checkedAt = s.Now
 		s.Effects = append(s.Effects, Effect{Check: new(l.check())})
 		l.wakeAt(s.Now.Add(checkAgain))
@@ -265,6 +280,7 @@ func (l *leg) advance(s *Step) (over bool) {
 		}
 		return true
 	}
+	l.updateDoubt(s)
 	l.askPermission(s)
 	l.decide(s)
 	if l.end != nil {

@@ -446,3 +446,34 @@ func TestFloodOfPeerMessagesKeepsNoCallMessageOut(t *testing.T) {
 		t.Errorf("bob got %d frames, %d of them in the call", len(bob.got), bob.messages())
 	}
 }
+
+func TestHomeEndsNoCallWhileItsNodeIsCutOff(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.talking()
+	bob.disconnect()
+	c.lose = loseAll
+	c.wait(grace - moment)
+	c.now = c.now.Add(moment) // the verdict is due in the step that brings the new view
+	c.nodes[0].changeView(func(v *home.View) { v.CutOff = true })
+	c.wait(grace)
+	alice.wantNoEnd()
+}
+
+func TestTextNeedsThePairedSender(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.talking()
+	bob.send(alice, 1)
+	for _, forge := range []func(*call.Envelope){
+		func(e *call.Envelope) { e.From.Device.User = "mallory" },
+		func(e *call.Envelope) { e.From.Device.Name = "tablet" },
+		func(e *call.Envelope) { e.Text.From++ },
+	} {
+		e := *c.envelopes[len(c.envelopes)-1]
+		e.Text = new(*e.Text)
+		forge(&e)
+		alice.node.do(func() { alice.node.ReceiveCall(&e) })
+	}
+	if alice.messages() != 1 {
+		t.Errorf("alice got %d messages, want only bob's", alice.messages())
+	}
+}

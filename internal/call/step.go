@@ -26,9 +26,11 @@ type Config struct {
 type Step struct {
 	*home.Step
 
-	Config  *Config
-	Home    *home.Home // the home of the device
-	Effects []Effect
+	Config *Config
+	Home   *home.Home // the home of the device
+	// PausedAt is when the process was last suspended for so long that devices may have left it; 0: never.
+	PausedAt Time
+	Effects  []Effect
 }
 
 // Effect is one action of the host. One field is set.
@@ -53,6 +55,10 @@ type Ended struct {
 	// OneSided is set if the other side's device has not said that the call was answered. Either that device uses
 	// invitations only, it was lost together with its node, or this device has made the call up.
 	OneSided bool
+	// Recovered is set if the home has not seen the invitation, and knows the call only from the device.
+	Recovered bool
+	// Measured is set if a home has measured End.Talk. Otherwise devices have reported it.
+	Measured bool
 }
 
 func (s *Step) send(e *Envelope) { s.Effects = append(s.Effects, Effect{Envelope: e}) }

@@ -28,6 +28,7 @@ func (l *leg) receive(s *Step, e *Envelope) bool {
 		l.receiveGone(s.Now, from.Name, in.Version.Number)
 		return true
 	}
+	l.matched = true
 	if in.Permitted {
 		l.permit(true)
 	}
@@ -113,7 +114,7 @@ func (l *leg) receiveGone(now Time, device invitation.Device, number uint64) {
 	case l.end != nil:
 		p.done = true
 	case restarted && p.end == nil:
-		p.end = &invitation.CallEnd{Reason: invitation.CallLost, By: opposite(l.side), Talk: l.talk(now)}
+		p.end = &invitation.CallEnd{Reason: invitation.CallLost, By: opposite(l.side), Talk: l.certainTalk(now)}
 		p.done = true
 	}
 }

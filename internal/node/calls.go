@@ -37,7 +37,7 @@ func (n *Node) sendCall(e *call.Envelope) {
 
 // callEnded is called when an answered call has ended.
 func (n *Node) callEnded(e *call.Ended) {
-	n.metrics.calls.Ended(e.End)
+	n.metrics.calls.Ended(e.End, e.Measured && !(e.OneSided && e.Recovered))
 	n.events.CallEnded(e)
 }
 

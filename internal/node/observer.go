@@ -108,7 +108,7 @@ func (n *Node) expired(v *invitation.View) {
 		n.outcomes.Add(outcomes.Of(v.Terms.Caller, v, time.Time{}, n.config.WallClock()))
 	}
 	if n.events != nil {
-		s := homes.Stage{View: *v, Now: n.homes.Now(), Recovered: true, OfflineKnown: true}
+		s := homes.Stage{View: *v, Now: n.homes.Now(), Recovered: true, OfflineKnown: true, CallerAway: true}
 		n.events.Happened(invitation.EventClose, s, true)
 		n.events.Happened(invitation.EventEnded, s, true)
 	}

@@ -64,6 +64,9 @@ const (
 	// GetBusy returns a user's do-not-disturb as an apipb.BusyState. Its request is an apipb.GetUserRequest.
 	GetBusy = "GetBusy"
 
+	// GetOutcome is like GetInvitation, but returns only a stored outcome, and an empty response if there is none.
+	GetOutcome = "GetOutcome"
+
 	// TakeEvents moves undelivered events from a node that shuts down. Its request is a peerpb.TakeEventsRequest.
 	TakeEvents = "TakeEvents"
 

@@ -73,6 +73,7 @@ func New(config Config) *Handlers {
 	n := config.Nodes
 
 	rpc.Handle(n, rpc.GetInvitation, h.getInvitation, rpc.ReadOnly, rpc.Recoverable)
+	rpc.Handle(n, rpc.GetOutcome, h.getOutcome, rpc.ReadOnly)
 	rpc.Handle(n, rpc.SendInvitation, h.send, rpc.Idempotent)
 	rpc.Handle(n, rpc.CancelInvitation, h.cancel, rpc.Recoverable)
 	rpc.Handle(n, rpc.Answer, h.answer)

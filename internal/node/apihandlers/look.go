@@ -31,6 +31,18 @@ func (h *Handlers) getInvitation(
 	return &apipb.GetInvitationResponse{Invitation: found}, nil
 }
 
+func (h *Handlers) getOutcome(_ context.Context, r *apipb.GetInvitationRequest) (*apipb.GetInvitationResponse, error) {
+	id, err := rpc.InvitationID(r)
+	if err != nil {
+		return nil, err
+	}
+	response := new(apipb.GetInvitationResponse)
+	if o, ok := h.config.Outcomes.Find(id); ok {
+		response.Invitation = outcomeOf(&o)
+	}
+	return response, nil
+}
+
 // find returns an invitation whose caller is a user of this node.
 func (h *Handlers) find(ctx context.Context, id invitation.ID) (*apipb.Invitation, error) {
 	found, err := h.findHere(ctx, id)

@@ -34,12 +34,13 @@ type Config struct {
 // Source creates events from the stages of invitations. It implements homes.Events. Make it with [New]. A nil Source
 // drops all events.
 type Source struct {
-	config Config
-	stream *events.Stream
-	peers  *peers.Peers
-	remote *rpc.Nodes
-	copies copies
-	groups groups
+	config  Config
+	stream  *events.Stream
+	peers   *peers.Peers
+	remote  *rpc.Nodes
+	copies  copies
+	groups  groups
+	guesses guesses
 }
 
 // New returns a source, nil if there are no sinks. Call [Source.Connect] before the first event.
@@ -121,12 +122,13 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 		e.Reason = stage.Unreachable
 		e.Remaining = max(v.Deadline.Sub(stage.Now), 0)
 	}
-	if kind == invitation.EventEnded && !final {
-		s.stream.Early(e)
-	} else {
+	switch {
+	case kind != invitation.EventEnded:
 		s.stream.Emit(e)
-	}
-	if kind == invitation.EventEnded && final {
+	case !final:
+		s.stream.Early(e)
+	default:
+		s.emitOutcome(e, stage.CallerAway)
 		s.invitationEnded(groupKey{terms.Caller, terms.Group})
 	}
 }
@@ -143,7 +145,7 @@ func (s *Source) CallEnded(c *call.Ended) {
 	s.stream.Emit(&invitation.Event{
 		Kind: invitation.EventCallEnded, ID: c.ID, At: s.config.WallClock().UnixMicro(),
 		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
-		CallEnd: &end, OneSided: c.OneSided,
+		CallEnd: &end, OneSided: c.OneSided, Recovered: c.Recovered,
 	})
 }
 

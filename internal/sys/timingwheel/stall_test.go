@@ -66,3 +66,29 @@ func TestOverdueTimerPostponesNoTurn(t *testing.T) {
 		}
 	})
 }
+
+func TestLongPauseIsKnownBeforeTheNextTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		clock := &jumpy{clock: newClock()}
+		w := newWheel(clock.Now, usualTick, never)
+		w.config.LongPause = 3 * time.Second
+		defer w.Stop()
+		w.Arm(&newOwned(func() {}).Timer, clock.Now().Add(time.Hour))
+		pause := func(d time.Duration) invitation.Time {
+			time.Sleep(10 * time.Second)
+			synctest.Wait()
+			clock.ahead.Add(int64(d))
+			return w.PausedAt(clock.Now())
+		}
+		if at := pause(2 * time.Second); at != 0 {
+			t.Errorf("a short pause is reported at %v", at)
+		}
+		at := pause(time.Minute)
+		if ago := clock.Now().Sub(at).Round(time.Second); ago != time.Minute {
+			t.Errorf("the pause began %v ago, want a minute", ago)
+		}
+		if later := pause(time.Second); later != at {
+			t.Errorf("after further turns the pause began at %v, want %v", later, at)
+		}
+	})
+}

@@ -3,6 +3,7 @@ package timingwheel
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -41,6 +42,10 @@ type Wheel[T any] struct {
 	alarm   *time.Timer      // calls turn when the tick `next` is reached
 	slots   [slots]*Timer[T] // by their tick
 	due     *Timer[T]        // taken from their slots, about to fire
+
+	// PausedAt reads these times without the lock.
+	waitsSince atomic.Int64 // the same as rested while the wheel waits for its next turn; otherwise 0
+	pausedAt   atomic.Int64 // the start of the last long pause that a turn has noticed
 }
 
 // Config configures a [Wheel].
@@ -57,6 +62,8 @@ type Config[T any] struct {
 	// fire. It may also be called for a pause that is up to four ticks shorter than StallAfter. Stall may be nil.
 	Stall      func(time.Duration)
 	StallAfter time.Duration
+	// LongPause is the shortest pause that [Wheel.PausedAt] reports.
+	LongPause time.Duration
 }
 
 // Timer is one deadline of its owner. It must not be copied after it has been armed. All fields except Owner are
@@ -147,6 +154,7 @@ func (w *Wheel[T]) tickAfter(t invitation.Time) int64 { return int64(t)/int64(w.
 
 // await schedules the next turn for a tick, but not before the first tick after now.
 func (w *Wheel[T]) await(now invitation.Time, tick int64) {
+	w.waitsSince.Store(int64(w.rested))
 	w.next = max(tick, w.tickAfter(now))
 	w.alarm = time.AfterFunc(time.Duration(w.next)*w.config.Tick-time.Duration(now), w.turn)
 }
@@ -160,11 +168,22 @@ func (w *Wheel[T]) nextUsed() int64 {
 	return tick
 }
 
+// PausedAt returns when the last long pause of the process began, or 0 if there was none. Unlike Config.Stall it does
+// not depend on the wheel's goroutine being the first to run after the pause.
+func (w *Wheel[T]) PausedAt(now invitation.Time) invitation.Time {
+	if since := invitation.Time(w.waitsSince.Load()); since != 0 && now.Sub(since) >= w.config.LongPause {
+		return since
+	}
+	return invitation.Time(w.pausedAt.Load())
+}
+
 // turn handles one tick.
 func (w *Wheel[T]) turn() {
 	now := w.config.Now()
 	w.mu.Lock()
 	late := now.Sub(w.rested)
+	w.pausedAt.Store(int64(w.PausedAt(now)))
+	w.waitsSince.Store(0)
 	w.mu.Unlock()
 	if w.config.Stall != nil && late >= w.config.StallAfter {
 		w.config.Stall(late)

@@ -32,10 +32,12 @@ func NewCalls() *Calls {
 	return m
 }
 
-// Ended counts the end of a call.
-func (m *Calls) Ended(end invitation.CallEnd) {
+// Ended counts the end of a call. Its duration counts only if it is verified, because a device can report any duration.
+func (m *Calls) Ended(end invitation.CallEnd, verified bool) {
 	m.ended.WithLabelValues(end.Reason.String()).Inc()
-	m.talk.Observe(end.Talk.Seconds())
+	if verified {
+		m.talk.Observe(end.Talk.Seconds())
+	}
 }
 
 // Collector returns the metrics. talking returns how many calls in progress have their caller on the node, and how many

@@ -57,7 +57,7 @@ func (n *Node) AtCalls(d facts.Device, input func(*call.Home, *call.Step)) bool 
 
 // stepWithCalls runs one input of a home, and carries out its effects. The home must have calls after that input.
 func (n *Node) stepWithCalls(h *Home, input func(*call.Step)) {
-	s := call.Step{Config: n.CallConfig, Home: h.Machine}
+	s := call.Step{Config: n.CallConfig, Home: h.Machine, PausedAt: n.PausedAt}
 	n.step(func(step *home.Step) {
 		s.Step = step
 		input(&s)

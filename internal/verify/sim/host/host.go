@@ -89,6 +89,7 @@ type Node struct {
 	// Set both of these if devices use calls.
 	CallEnv    CallEnvironment
 	CallConfig *call.Config
+	PausedAt   call.Time // see [call.Step]
 
 	Homes       []*Home       // in the order of their creation
 	Invitations []*Invitation // in the order of their creation

@@ -1,0 +1,48 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// While a node is paused, its devices move to other nodes and end their calls there. The node that wakes up sees only
+// closed connections and later logins, and would conclude that the calls were lost. So it doubts each leg until the
+// device shows that it is still here. The home of a doubted leg behaves like a home that was lost with its node: it
+// leaves the event to the other side, unless somebody has hung up here.
+
+// doubtTime is how long a device must stay connected after a pause to count as still being here.
+const doubtTime = 15 * time.Second
+
+// followPause doubts all legs if the process was paused since the last input. It reports whether it did.
+func (h *Home) followPause(s *Step) bool {
+	paused := s.PausedAt > h.pausedAt && len(h.view.Members) > 1 // the devices of a single node cannot move
+	h.pausedAt = max(h.pausedAt, s.PausedAt)
+	if paused {
+		h.doubtUntil = s.Now.Add(doubtTime)
+		for _, l := range h.legs {
+			l.doubtedSince = invitation.Earliest(l.doubtedSince, s.PausedAt)
+		}
+	}
+	return paused
+}
+
+// updateDoubt doubts the leg while the node is cut off, because such a node sends its devices to other nodes. It trusts
+// the leg again if its device has stayed connected.
+func (l *leg) updateDoubt(s *Step) {
+	connected := l.awayAt == 0 && !l.home.session.LoggedOut
+	switch {
+	case s.View.CutOff:
+		l.doubtedSince = invitation.Earliest(l.doubtedSince, s.Now)
+	case l.doubtedSince != 0 && connected && l.reached(s.Now, l.home.doubtUntil):
+		l.doubtedSince = 0
+	}
+}
+
+// guessed reports whether the leg's end is a conclusion that another node may know to be wrong.
+func (l *leg) guessed() bool { return l.doubtedSince != 0 && l.end.Reason != invitation.CallHungUp }
+
+// certainTalk is like talk, but without the time since a pause in which the call may have ended.
+func (l *leg) certainTalk(now Time) time.Duration {
+	return l.talk(invitation.Earliest(now, l.doubtedSince))
+}

@@ -1,0 +1,54 @@
+package node_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/cluster/placement"
+	"github.com/ringfleet/ringfleet/internal/verify/testnode"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// TestGuessIsSentOnlyWithoutABetterOutcome: two callers' node is lost, and one of them has just canceled. The callee's
+// node has missed that, and ends both calls by itself.
+func TestGuessIsSentOnlyWithoutABetterOutcome(t *testing.T) {
+	callCluster(t, func(t *testing.T, f *fleet, b *backEnd, nodes []*ringfleet.Node) {
+		table, err := placement.New([]string{"a", "b", "c"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		bob := testnode.Dial(t, nodes[1], client.Options{User: "bob", OnCall: func(*client.Call) {}})
+		defer bob.Close()
+		var caller *rawDevice
+		var id invitation.ID
+		for n, calls := 0, 0; calls < 2; n++ {
+			user := invitation.User(fmt.Sprint("caller", n))
+			if owner, _ := table.Owner(invitation.ShardOf(user)); owner == "c" {
+				caller = openRaw(t, nodes[0], user, "d")
+				caller.request(invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"})
+				id = caller.answer().ID
+				calls++
+			}
+		}
+		time.Sleep(time.Second)
+		f.links.Cut("a", "b")
+		caller.request(invitation.Call{Request: invitation.Cancel, ID: id})
+		time.Sleep(500 * time.Millisecond)
+		f.kill("a")
+		time.Sleep(2 * time.Minute)
+		got := map[string]int{}
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		for _, m := range b.taken {
+			if m.Data.Outcome != "" {
+				got[m.Data.Reason]++
+			}
+		}
+		if got["CALLER_CANCELED"] == 0 || got["CALLER_GONE"] != 1 {
+			t.Errorf("the back end got the outcomes %v, want the cancel, and CALLER_GONE for the other call", got)
+		}
+	})
+}

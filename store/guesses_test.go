@@ -1,0 +1,70 @@
+package store_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/store"
+)
+
+func onlyRecord(t *testing.T, s *store.Store, user invitation.User) store.Record {
+	t.Helper()
+	records, err := s.History(t.Context(), store.Query{User: user})
+	must(t, err)
+	if len(records) != 1 {
+		t.Fatalf("%s has the records %+v, want one", user, records)
+	}
+	return records[0]
+}
+
+// The guess comes later, and from the node that has received the send.
+func testGuessedOutcomes(t *testing.T, d database) {
+	s := d.open(t)
+	for i, c := range []struct{ did, guess invitation.Reason }{
+		{invitation.CallerCanceled, invitation.AcceptNotConfirmed},
+		{invitation.CallerCanceled, invitation.CallerLoggedOut},
+		{invitation.CallerCanceled, invitation.CalleeBusy},
+		{invitation.AnsweredElsewhere, invitation.Expired},
+		{invitation.RejectedElsewhere, invitation.CallerGone},
+		{invitation.CallerLoggedOut, invitation.Expired},
+	} {
+		user := invitation.User(fmt.Sprint("user", i))
+		did, guess := ended("x", user, "bob", facts.OutcomeOf(c.did), 1), ended("x", user, "bob", facts.OutcomeOf(c.guess), 9)
+		did.Reason, did.Recovered, guess.Reason = c.did, true, c.guess
+		add(t, s, guess, did, guess)
+		same(t, "reason after "+c.guess.String(), onlyRecord(t, s, user).Reason, c.did)
+	}
+}
+
+func testGuessedCallEnds(t *testing.T, d database) {
+	s := d.open(t)
+	for _, why := range []invitation.CallEndReason{invitation.CallLost, invitation.CallLoggedOut, invitation.CallHungUp} {
+		accepted := ended("x", invitation.User(why.String()), "bob", invitation.Accepted, 0)
+		hungUp, late := callEnded(accepted, 26, false), callEnded(accepted, 71, false)
+		hungUp.CallEnd.Reason, late.CallEnd.Reason = invitation.CallHungUp, why
+		early := callEnded(accepted, 5, false)
+		early.CallEnd.Reason = invitation.CallLost
+		add(t, s, accepted, early, late, hungUp, late, early)
+		same(t, "end after "+why.String(), *onlyRecord(t, s, accepted.Caller).Call, *hungUp.CallEnd)
+	}
+}
+
+func testClaimedCalls(t *testing.T, d database) {
+	s := d.open(t)
+	accepted := ended("x", "mallory", "alice", invitation.Accepted, 0)
+	claim := func(at int, talk time.Duration) *invitation.Event {
+		e := callEnded(accepted, at, true)
+		e.Recovered, e.CallEnd.Talk = true, talk
+		return e
+	}
+	add(t, s, claim(9, time.Second)) // a hidden row would appear with the outcome
+	add(t, s, accepted, claim(9, time.Hour))
+	if call := onlyRecord(t, s, "alice").Call; call != nil {
+		t.Fatalf("alice has the made-up call %+v", *call)
+	}
+	add(t, s, claim(9, 9*time.Second), claim(3600, time.Hour))
+	same(t, "talk time", onlyRecord(t, s, "alice").Call.Talk, 9*time.Second)
+}
