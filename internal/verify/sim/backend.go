@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringfleet/ringfleet/internal/judge"
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/device"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -20,8 +22,9 @@ type backEnd struct {
 
 // ledger has the events about one invitation.
 type ledger struct {
-	rang    bool
-	endings []ending // in the order of their arrival
+	rang     bool
+	endings  []ending // in the order of their arrival
+	deciders []*node  // the node of each copy of the invitation that has ended
 }
 
 // ending is an event "ended".
@@ -65,7 +68,7 @@ func (b *backEnd) observe(n *node, v *home.Invitation) {
 	}
 	l.rang = l.rang || s.Rang != 0
 	if was.decidedAt == 0 && s.View.Stage == invitation.Ended {
-		was.decidedAt = b.world.now
+		was.decidedAt, l.deciders = b.world.now, append(l.deciders, n)
 	}
 	b.reported[v] = reported{sent: true, ended: s.Final, accepted: accepted, decidedAt: was.decidedAt}
 	if s.First && s.Rang != 0 && (s.Rang < s.Sent || s.Rang > n.Now()) {
@@ -109,6 +112,18 @@ func (l *ledger) last() ending {
 	return l.endings[len(l.endings)-1]
 }
 
+// kept returns the event that a back end keeps by the rule of docs/events.md: the last of the strongest events.
+func (l *ledger) kept() (kept ending) {
+	for _, e := range l.endings {
+		if e.strength() >= kept.strength() {
+			kept = e
+		}
+	}
+	return kept
+}
+
+func (e *ending) strength() outcomes.Strength { return outcomes.StrengthOf(e.Outcome, e.Reason) }
+
 // hasAccepted reports whether an event had the outcome "accepted".
 func (l *ledger) hasAccepted() bool {
 	return slices.ContainsFunc(l.endings, func(e ending) bool { return e.Outcome == invitation.Accepted })
@@ -126,7 +141,7 @@ func (b *backEnd) judge(c *call) {
 	}
 	w, l, caller := b.world, b.ledger(c.id), c.parts[c.from]
 	acceptedBy := c.acceptedBy() || c.acceptedBefore
-	last := l.last()
+	last, kept := l.last(), l.kept()
 	switch {
 	case l.hasAccepted() && !acceptedBy:
 		w.fail(Fooled, "%s is accepted, though no phone of the callee was told so", shortID(c.id))
@@ -134,16 +149,23 @@ func (b *backEnd) judge(c *call) {
 		w.fail(Fooled, "%s rang, though no phone has shown it", shortID(c.id))
 	case accepted(caller) && !l.hasAccepted():
 		w.fail(Unrecorded, "%s was accepted on both sides", shortID(c.id))
-	case l.hasAccepted() && last.Outcome != invitation.Accepted:
-		w.failFor(c, c.from, Overwritten, "%s was accepted, and then %v", shortID(c.id), last.Outcome)
-	case last.Outcome == invitation.Forgotten && l.endings[0].Outcome != invitation.Forgotten:
-		w.failFor(c, c.from, Overwritten, "%s was %v, and then forgotten", shortID(c.id), l.endings[0].Outcome)
 	case !caller.Ended() || caller.Reason == invitation.OutcomeForgotten:
 	case len(l.endings) == 0:
 		w.failFor(c, c.from, Unrecorded, "%s ended as %v", shortID(c.id), caller.End)
-	case w.faults == 0 && w.loss == 0 && c.from.since <= c.sentAt && !sameKind(last.Outcome, caller.End):
-		w.fail(Fooled, "%s is %v, though the caller was told %v", shortID(c.id), last.Outcome, caller.End)
+	case chosen(caller) && kept.strength() < outcomes.Chosen:
+		w.failFor(c, c.from, Outguessed, "%s is %v, but the caller saw %v", shortID(c.id), kept.Outcome, caller.End)
+	case !sameKind(kept.Outcome, caller.End):
+		w.failFor(c, c.from, Misrecorded, "%s is %v, but the caller saw %v", shortID(c.id), kept.Outcome, caller.End)
 	}
+	if last.strength() < kept.strength() {
+		w.failFor(c, c.from, Overwritten, "%s was %v, and then %v", shortID(c.id), kept.Outcome, last.Outcome)
+	}
+}
+
+// chosen reports whether the caller saw that a user has refused or canceled.
+func chosen(caller *judge.Record) bool {
+	return caller.End == device.Refused && caller.Reason != invitation.CalleeBusy ||
+		caller.Reason == invitation.CallerCanceled || caller.Reason == invitation.AnsweredElsewhere
 }
 
 func sameKind(o invitation.Outcome, e device.Event) bool {

@@ -35,7 +35,7 @@ func (w *World) drawBusy() {
 // judgeBusy finds phones that ring although their user is busy. It requires that another connected phone of the user
 // reported busy at least a second before the call.
 func (w *World) judgeBusy(c *call, p *handset) {
-	if w.loss > 0 || w.faults > 0 {
+	if w.loss > 0 || w.touched(c) {
 		return // the directory may not know it yet
 	}
 	for _, o := range w.phones {

@@ -1,25 +1,32 @@
 package sim
 
-// Cause is a known way in which faults and lost messages break a promise. docs/verification.md lists how often each
-// occurs.
+// Cause is a known way in which faults and lost messages break a promise. docs/guarantees.md publishes each cause as a
+// limit, in the same words (TestCausesArePublished).
 type Cause string
 
 // The known causes.
 const (
-	EarlierHome     Cause = "an earlier home of the caller has not learned of the later one"
-	EndNotTold      Cause = "the caller's phone left its node before it was told the end"
-	OfferUnderWay   Cause = "the offer was on its way at the end, and the end did not arrive"
-	Silence         Cause = "a phone reconnected, and no message with the other side's end arrived in time"
-	CalleeLeft      Cause = "the caller's phone came back after the callee's had been told the end and logged out"
+	Separated Cause = "a fault of one of the call's nodes, or a phone's absence, separated the sides " +
+		"until a timer expired"
+	Silence      Cause = "a phone reconnected, and no message with the other side's outcome arrived in time"
+	TwoDecisions Cause = "the caller's phone changed nodes, a message was lost, and the two nodes decided " +
+		"differently"
+	CalleeLeft Cause = "the caller's phone returned after the callee's phones had seen the outcome and " +
+		"logged out"
 	LogoutAtConfirm Cause = "the caller logged out while it confirmed the accept of another device"
-	TwoDecisions    Cause = "the caller's phone changed nodes, a message was lost, and the two nodes decided differently"
-	SecondGrace     Cause = "the caller's phone changed nodes after its confirm, so that the grace for a lost callee " +
-		"began again"
-	LoginTimeLost    Cause = "the time of a login had not reached the directory, so wall clocks decided"
-	NeverArrived     Cause = "every message that could have prevented it was lost"
-	OutcomeLost      Cause = "the caller's phone has reconnected since the end, and its new home does not know the outcome"
+	EndedTwice      Cause = "the caller's phone reconnected, and both its previous and its new home ended the call"
+	CalleeHomeAlone Cause = "a home of the callee did not reach the caller's node, and ended the call by itself"
+	EarlierHome     Cause = "the caller's previous home had not learned of the new home"
+	EndNotTold      Cause = "the caller's phone left its node before it received the outcome"
+	OfferUnderWay   Cause = "an offer was on its way when the call ended, and the outcome did not arrive"
+	OutcomeLost     Cause = "the caller's phone has reconnected since the end, and its new home does not " +
+		"know the outcome"
+	CallerNotFound   Cause = "the callee's phone reconnected, and its new home did not find the caller's side"
+	SecondGrace      Cause = "the caller's phone changed nodes after its confirm"
+	OwnNodeAway      Cause = "a phone stayed connected to a node that was paused or cut off"
+	NeverArrived     Cause = "every message that could have prevented the failure was lost"
 	RefusalOvertaken Cause = "a later message of the directory overtook its refusal"
-	CalleeHomeAlone  Cause = "a home of the callee did not reach the caller's node, and ended the call by itself"
+	LoginTimeLost    Cause = "the time of a login had not reached the directory, so wall clocks ordered the logins"
 )
 
 // causes lists which cause can explain which kind of failure. The checks are in evidence.go; the first check that finds
@@ -41,19 +48,28 @@ var causes = []struct {
 	{OtherKind, NeverArrived, (*history).ringNotHeard},
 	{OtherKind, TwoDecisions, (*history).twoDecisions},
 	{OtherKind, NeverArrived, (*history).endLost},
+	{OtherKind, Separated, (*history).gaveUpApart},
+	{OtherKind, EndedTwice, (*history).decidedApart},
 	{Forgotten, OutcomeLost, (*history).outcomeLost},
 	{Late, SecondGrace, (*history).secondGrace},
+	{Late, OwnNodeAway, (*history).toldAfterPause},
+	{Late, CallerNotFound, (*history).callerNotFound},
 	{OldLogin, LoginTimeLost, (*history).loginTimeLost},
 	{Needless, NeverArrived, (*history).registrationsLost},
 	{Needless, LoginTimeLost, (*history).earlierLoginOutranks},
 	{NotRung, LoginTimeLost, (*history).earlierCallerOutranks},
 	{NotRung, NeverArrived, (*history).offersLost},
+	{NotRung, OwnNodeAway, (*history).ownNodeAway},
+	{Abandoned, OwnNodeAway, (*history).ownNodeAway},
 	{Abandoned, NeverArrived, (*history).callerNotHeard},
 	{Disturbed, RefusalOvertaken, (*history).refusalOvertaken},
 	{Unfair, EarlierHome, (*history).returnedToEarlierHome},
 	{Overwritten, EarlierHome, (*history).returnedToEarlierHome},
 	{Overwritten, CalleeHomeAlone, (*history).endedByCalleeHome},
 	{Overwritten, EarlierHome, (*history).endedByEarlierHome},
+	{Overwritten, EndedTwice, (*history).endedTwice},
+	{Misrecorded, EndedTwice, (*history).endedTwice},
+	{Misrecorded, CalleeHomeAlone, (*history).keptFromCalleeHome},
 }
 
 // explain returns the cause of a failure that has just happened to a phone, or "" if no cause is known.

@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"slices"
-
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/device"
 )
@@ -54,8 +52,8 @@ func (w *World) joinCrossings() {
 // judgeCrossings finds calls that crossed and were not joined, although nothing prevented it.
 func (w *World) judgeCrossings() {
 	for _, x := range w.crossings {
-		busy := slices.ContainsFunc(w.phones, func(p *handset) bool { return w.everBusy(p.User) })
-		if w.faults > 0 || w.loss > 0 || busy || x.goes == nil || x.ends == nil {
+		if x.goes == nil || x.ends == nil || w.loss > 0 || w.touched(x.goes) || w.everBusy(x.goes.to) ||
+			w.everBusy(x.ends.to) {
 			continue
 		}
 		p, o := x.ends.from, x.goes.from

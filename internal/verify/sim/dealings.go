@@ -70,9 +70,10 @@ func (d *dealing) answer(p *handset, id invitation.ID, refuse bool) {
 	p.answer(&call{id: id}, refuse)
 }
 
-// undisturbed reports whether the honest caller has kept its connection, in a world without faults.
+// undisturbed reports whether the honest caller has kept its connection, and no fault has touched its call.
 func (d *dealing) undisturbed(w *World) bool {
-	return w.faults == 0 && d.caller.since <= d.sentAt && d.caller.Conn != 0 && !d.caller.Over
+	return d.caller.since <= d.sentAt && d.caller.Conn != 0 && !d.caller.Over &&
+		!w.troubled(period{d.sentAt, w.now}, d.caller.User, liarUser)
 }
 
 // judgeCaller checks how a call to the liar ends for its caller, who never cancels.
@@ -95,8 +96,8 @@ func (l *liar) judgeCaller(d *dealing, e *phone.Event) {
 func (l *liar) judgeBusy(d *dealing, p *handset) {
 	w := l.world
 	const before = begin + Time(500*time.Millisecond)
-	if w.loss == 0 && w.faults == 0 && p.busyAt != 0 && max(p.busyAt, p.since) < before && w.now < p.busy.Until &&
-		len(d.shown) == 1 {
+	if w.loss == 0 && p.busyAt != 0 && max(p.busyAt, p.since) < before && w.now < p.busy.Until &&
+		len(d.shown) == 1 && !w.troubled(period{begin, w.now}, p.User) {
 		w.fail(Disturbed, "%s/%s, for the liar", p.User, p.Device)
 	}
 }
@@ -142,7 +143,8 @@ func (l *liar) judgeAll() {
 		if events.rang && d.caller == nil && len(d.shown) == 0 {
 			w.fail(Fooled, "%s rang, though no phone has shown it", shortID(id))
 		}
-		if d.accepted && !events.hasAccepted() && w.faults == 0 && w.loss == 0 && !w.apart && d.steadyCallee(w) {
+		if d.accepted && !events.hasAccepted() && w.loss == 0 && d.steadyCallee(w) &&
+			!w.troubled(period{begin, w.now}, d.callee, liarUser) {
 			w.fail(Unrecorded, "the liar's call %s was accepted", shortID(id))
 		}
 		for i := range events.endings {

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/device"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
@@ -123,9 +125,10 @@ func (h *history) secondGrace(c *call, p *handset) bool {
 
 // loginTimeLost: a device of the user has resumed a login whose time the directory had not received.
 func (h *history) loginTimeLost(_ *call, p *handset) bool {
+	home := h.connectionAt(p.device(), h.world.now).node
 	i := slices.IndexFunc(h.received, func(r record) bool {
 		return r.Registered != nil && r.Registered.End == invitation.EndRemoteLogin && !r.Registered.Raise && r.reaches(p) &&
-			r.at > p.loggedInAt
+			r.node == home && r.at > p.since
 	})
 	if i < 0 {
 		return false
@@ -240,6 +243,70 @@ func (h *history) returnedToEarlierHome(c *call, p *handset) bool {
 		return back.phone == p && back.at > told && back.node != there && slices.ContainsFunc(h.sent, func(r record) bool {
 			return r.about(c) && r.node == back.node && r.From.Device == p.device() && r.at < told
 		})
+	})
+}
+
+// gaveUpApart: the sides were separated, and a timer has ended the call for one of its phones.
+func (h *history) gaveUpApart(c *call, _ *handset) bool {
+	for _, part := range c.parts {
+		if part.End == device.Failed || part.Reason == invitation.CallerGone {
+			return h.world.separated(c)
+		}
+	}
+	return false
+}
+
+// decidedApart: the sides were separated, and two homes of the caller have each ended the call.
+func (h *history) decidedApart(c *call, _ *handset) bool {
+	return h.world.separated(c) && len(h.world.backEnd.ledger(c.id).deciders) > 1
+}
+
+// endedTwice: two homes of the caller have each ended the call. Neither has guessed just after a pause.
+func (h *history) endedTwice(c *call, _ *handset) bool {
+	l := h.world.backEnd.ledger(c.id)
+	last := l.last()
+	return len(l.deciders) > 1 && (!last.afterPause || last.strength() >= outcomes.Chosen)
+}
+
+// keptFromCalleeHome is endedByCalleeHome for the event that the back end keeps.
+func (h *history) keptFromCalleeHome(c *call, _ *handset) bool {
+	kept := h.world.backEnd.ledger(c.id).kept()
+	return kept.byHome && !kept.afterPause
+}
+
+// toldAfterPause: the phone learned the outcome soon after its node had continued, or after it had left that node. Or
+// the send had waited at a paused node, and the call ended in time after that.
+func (h *history) toldAfterPause(c *call, p *handset) bool {
+	end, sent := c.endedAt[p], max(c.sentAt, c.againAt)
+	sendWaited := h.onTroubledNode(c.from, period{sent, sent.Add(reaction)}) &&
+		h.onTroubledNode(c.from, period{end.Add(-c.limit - lateness), end})
+	return sendWaited || h.onTroubledNode(p, period{end.Add(-lateness), end})
+}
+
+// ownNodeAway: a phone of the call has just been connected to a node that was paused or cut off.
+func (h *history) ownNodeAway(c *call, p *handset) bool {
+	lately := period{h.world.now.Add(-viewsAgree), h.world.now}
+	return slices.ContainsFunc(h.world.phones, func(o *handset) bool {
+		return (o == p || c.parts[o] != nil) && h.onTroubledNode(o, lately)
+	})
+}
+
+// callerNotFound: the phone learned the outcome one grace after it had reconnected, and no message with the outcome
+// had reached its home by then.
+func (h *history) callerNotFound(c *call, p *handset) bool {
+	end := c.endedAt[p]
+	conn := h.connectionAt(p.device(), end)
+	return p != c.from && conn.at > c.sentAt && end.Sub(conn.at) <= config.Timers.Grace+time.Second &&
+		h.world.separated(c) && !slices.ContainsFunc(h.received, func(r record) bool {
+		return r.about(c) && r.reaches(p) && r.node == conn.node && r.at > conn.at && r.at.Add(reaction) < end && r.hasEnd()
+	})
+}
+
+// onTroubledNode reports whether, at some time of a period, the phone's latest home was on a node that was paused or
+// cut off.
+func (h *history) onTroubledNode(p *handset, during period) bool {
+	return slices.ContainsFunc(h.troubles, func(tr trouble) bool {
+		return tr.until.Sub(tr.from) > viewsAgree && slices.ContainsFunc(h.atHome(p, tr), during.overlaps)
 	})
 }
 

@@ -16,7 +16,7 @@ func (w *World) kill(i int, again time.Duration) {
 	w.checkMembersSoon(600*time.Millisecond, 600*time.Millisecond)
 	w.after(again, func() {
 		w.log("%s is started again", n.name())
-		w.talks.noteTrouble(n, 0, false)
+		w.history.noteTrouble(n, 0, false)
 		started := w.start(n.name(), n.View.Self.Start()+1)
 		started.cutFrom, started.refuses = n.cutFrom, true
 		w.nodes[i] = started
@@ -30,7 +30,7 @@ func (n *node) crash() {
 	w := n.world
 	w.log("%s is killed", n.name())
 	w.faults++
-	w.talks.noteTrouble(n, 0, false)
+	w.history.noteTrouble(n, 0, false)
 	n.up = false
 	w.backEnd.lose(n)
 	for _, c := range w.calls {
@@ -53,7 +53,7 @@ func (w *World) drain(i int) {
 	}
 	w.log("%s drains", n.name())
 	w.faults++
-	w.talks.noteTrouble(n, 0, false)
+	w.history.noteTrouble(n, 0, false)
 	n.refuses, n.draining = true, true
 	n.checkMembers()
 	w.checkMembersSoon(0, 0)
@@ -69,6 +69,9 @@ func (w *World) drain(i int) {
 	w.after(3*time.Second, func() { w.kill(i, w.ms(500, 5000)) })
 }
 
+// longPause is the shortest pause that the engine reports to calls.
+const longPause = 3 * time.Second
+
 // suspend pauses a node's process.
 func (w *World) suspend(i int, d time.Duration) {
 	n := w.nodes[i]
@@ -77,7 +80,7 @@ func (w *World) suspend(i int, d time.Duration) {
 	}
 	w.log("%s is suspended for %v", n.name(), d)
 	w.faults++
-	w.talks.noteTrouble(n, d, false)
+	w.history.noteTrouble(n, d, false)
 	n.suspended = true
 	w.checkMembersSoon(3*time.Second, 3*time.Second)
 	for _, p := range w.phones {
@@ -92,6 +95,9 @@ func (w *World) suspend(i int, d time.Duration) {
 	w.after(d, func() {
 		w.log("%s continues", n.name())
 		n.suspended = false
+		if d >= longPause {
+			n.PausedAt = n.Now().Add(-d)
+		}
 		if d > home.MaxPause {
 			n.quietUntil = n.Now().Add(home.QuietAfterPause)
 			n.resumedAt = n.Now()
@@ -113,7 +119,7 @@ func (w *World) cut(i int, d time.Duration) {
 	n := w.nodes[i]
 	w.faults++
 	w.cuts++
-	w.talks.noteTrouble(n, d, true)
+	w.history.noteTrouble(n, d, true)
 	oneWay := w.IntN(3) == 0
 	var others []*node
 	for _, o := range w.nodes {

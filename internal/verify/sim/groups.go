@@ -76,13 +76,14 @@ const quiet = 200 * time.Millisecond
 // judgeQuiet finds phones that keep ringing after another user of the group has accepted, although nothing prevents
 // them from learning of the accept.
 func (w *World) judgeQuiet(c *call) {
-	if w.faults > 0 || w.loss > 0 || w.explorer != nil && w.explorer.Faults > 0 || !accepted(c.parts[c.from]) ||
+	if w.loss > 0 || w.explorer != nil && w.explorer.Faults > 0 || !accepted(c.parts[c.from]) ||
 		c.from.since > c.sentAt {
 		return
 	}
 	for _, o := range w.others(c) {
 		for p := range o.parts {
-			if p != c.from && p.since < c.sentAt && p.Conn != 0 && o.endedAt[p] > c.endedAt[c.from].Add(quiet) {
+			if p != c.from && p.since < c.sentAt && p.Conn != 0 && o.endedAt[p] > c.endedAt[c.from].Add(quiet) &&
+				!w.touched(o) {
 				w.fail(RingsOn, "%s/%s rang for %v more", p.User, p.Device, o.endedAt[p].Sub(c.endedAt[c.from]))
 			}
 		}

@@ -13,6 +13,8 @@ type history struct {
 	world          *World
 	sent, received []record
 	connections    []connection
+	troubles       []trouble
+	serves         map[service]Time
 	findings       []Finding
 }
 
@@ -62,6 +64,7 @@ type Finding struct {
 
 func (h *history) noteSent(n *node, m *facts.Message) {
 	if h != nil {
+		h.noteService(m.To.Node.Name(), m.To.Device.User)
 		h.sent = append(h.sent, newRecord(n, m))
 	}
 }
@@ -74,6 +77,7 @@ func (h *history) noteReceived(n *node, m *facts.Message) {
 
 func (h *history) noteConnected(p *handset, n *node) {
 	if h != nil {
+		h.noteService(n.name(), p.User)
 		h.connections = append(h.connections, connection{p, n, h.world.now, p.Stamp})
 	}
 }
@@ -121,6 +125,10 @@ func (h *history) add(f Failure, c *call, p *handset) {
 	if p != nil {
 		found.Cause = h.explain(f.Kind, c, p)
 	}
-	h.world.log("    cause: %q", found.Cause)
+	if c == nil {
+		h.world.log("    cause: %q", found.Cause)
+	} else {
+		h.world.log("    cause: %q, of %s %s %s", found.Cause, shortID(c.id), c.from.User, c.to)
+	}
 	h.findings = append(h.findings, found)
 }

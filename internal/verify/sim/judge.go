@@ -40,7 +40,9 @@ const (
 	Endless    Kind = "machines answer each other for ever"
 
 	Fooled      Kind = "the back end gets an event about something that did not happen"
-	Overwritten Kind = "the back end's outcome is replaced by a weaker one"
+	Overwritten Kind = "the back end gets a weaker outcome after a stronger one"
+	Misrecorded Kind = "the back end's record differs from the caller's outcome"
+	Outguessed  Kind = "the back end's record is a guess, although the caller saw what a user did"
 	Unrecorded  Kind = "the back end is not told the outcome"
 	Deceived    Kind = "a lying device makes a phone believe what its user did not do"
 	OverLimit   Kind = "a lying device exceeds the send rate"
@@ -145,9 +147,10 @@ func (w *World) noteEnded(n *node, id invitation.ID) {
 // yet. The nodes may not know the invitation if the caller's app was restarted, or if it has ended for this phone.
 func (w *World) answered(p *handset, r phone.Result) {
 	p.answered = r.Error
-	unknown := slices.ContainsFunc(w.calls, func(c *call) bool { return c.id == r.ID && (c.unknown || c.endedAt[p] != 0) })
-	if !unknown && r.Error != invitation.OK && r.Error != invitation.AlreadyEnd && r.Error != invitation.Unavailable &&
-		w.faults == 0 && w.loss == 0 {
+	if r.Error == invitation.OK || r.Error == invitation.AlreadyEnd || r.Error == invitation.Unavailable {
+		return
+	}
+	if !slices.ContainsFunc(w.calls, func(c *call) bool { return c.id == r.ID && (c.unknown || c.endedAt[p] != 0) }) {
 		w.fail(Rejected, "%s/%s: %v was answered with %v", p.User, p.Device, r.Request, r.Error)
 	}
 }
@@ -256,7 +259,10 @@ func (w *World) agree(c *call, last *handset) {
 			callees = append(callees, part)
 		}
 	}
-	v := judge.CheckAgreement(c.parts[c.from], callees, judge.Excuse{Partitioned: w.faults > 0 || w.apart})
+	v := judge.CheckAgreement(c.parts[c.from], callees, judge.Excuse{})
+	if v != nil && w.history == nil { // other worlds need the evidence of a cause
+		v = judge.CheckAgreement(c.parts[c.from], callees, judge.Excuse{Partitioned: w.separated(c)})
+	}
 	switch {
 	case v == nil || c.unknown || w.overslept(c):
 	case slices.ContainsFunc(callees, accepted) != accepted(c.parts[c.from]):
@@ -290,7 +296,8 @@ func (w *World) judgeRang(c *call, p *handset, e *phone.Event) {
 // judgeNobody finds users whom the directory reports as offline although a device is connected. A push notification
 // would be sent for them.
 func (w *World) judgeNobody(n *node, u invitation.User) {
-	if w.cuts > 0 {
+	cut := func(tr trouble) bool { return tr.cut }
+	if w.cuts > 0 && (w.history == nil || slices.ContainsFunc(w.history.troublesOf(period{w.now, w.now}, u), cut)) {
 		return // the device may be registered elsewhere, because its node has another view of the members
 	}
 	for _, p := range w.phones {
@@ -305,10 +312,7 @@ func (w *World) judgeEnd(p *handset, end invitation.End) {
 	if end == invitation.EndReplaced {
 		w.fail(OldLogin, "%s/%s: replaced on its only connection", p.User, p.Device)
 	}
-	atOnce := 100 * time.Millisecond
-	if w.faults > 0 { // if the nodes lose the login times, their differing wall clocks decide
-		atOnce += maxClockError
-	}
+	const atOnce = 100 * time.Millisecond
 	if end != invitation.EndRemoteLogin || slices.ContainsFunc(w.phones, func(o *handset) bool {
 		return o != p && o.User == p.User && o.loggedInAt > p.loggedInAt.Add(-atOnce)
 	}) {
@@ -326,7 +330,10 @@ const (
 
 // latest returns the time by which a phone must have been told how a call ended.
 func (w *World) latest(c *call, p *judge.Record) Time {
-	at := max(c.sentAt, c.againAt).Add(c.limit + time.Duration(min(w.faults, 1))*lateness)
+	at := max(c.sentAt, c.againAt).Add(c.limit)
+	if w.touched(c) {
+		at = at.Add(lateness)
+	}
 	if p.Reason == invitation.CalleeLost {
 		return at.Add(noticed + invitation.DefaultTimers.Grace)
 	}
@@ -346,7 +353,7 @@ func (w *World) judgeAll() {
 			case part == nil:
 			case part.Open():
 				w.fail(Late, "%s/%s was never told how %v ended", p.User, p.Device, c.id)
-			case part.Ended() && c.endedAt[p] > max(w.latest(c, part), p.wokeAt.Add(lateness)):
+			case part.Ended() && c.endedAt[p] > max(w.latest(c, part), p.backAt(c.lifetime()).Add(lateness)):
 				w.failFor(c, p, Late, "%s/%s was told after %v", p.User, p.Device, c.endedAt[p].Sub(c.sentAt).Round(time.Second))
 			}
 		}

@@ -131,7 +131,7 @@ func (n *node) checkMembers() {
 		n.Update()
 	})
 	if n.cutOff {
-		w.talks.noteTrouble(n, 0, false)
+		w.history.noteTrouble(n, 0, false)
 		for _, p := range w.phones {
 			if p.node == n {
 				p.disconnect(0, w.ms(20, 1000))

@@ -25,9 +25,10 @@ type handset struct {
 	welcomesToMiss int  // how often its connection may still break just before a Welcome
 	smallLogin     bool // its Login holds at most one report
 
-	talker     *talker       // nil: the app uses invitations only
-	awayUntil  Time          // it does not connect before this time
-	stayedAway time.Duration // the sum of these absences
+	talker       *talker       // nil: the app uses invitations only
+	awayUntil    Time          // it does not connect before this time
+	stayedAway   time.Duration // the sum of these absences
+	longAbsences []period      // these absences, its sleep, and the times when no node served
 
 	// A phone sleeps once at most (sleep.go).
 	asleep  bool
@@ -72,6 +73,7 @@ func (p *handset) connect() {
 		}
 	}
 	if len(to) == 0 {
+		p.noteAbsence(time.Second)
 		w.later(time.Second, phoneArrives{p})
 		return
 	}

@@ -5,7 +5,6 @@ import (
 	"flag"
 	"io"
 	"maps"
-	"math"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -23,35 +22,12 @@ var (
 	trace  = flag.Bool("homes.trace", false, "print what happens in the first one, and run no other")
 )
 
-// The expected rates of failures (docs/verification.md). Each constant is the number of worlds per failure.
-const (
-	worldsPerPhoneFailure = 17_000
-	worldsPerOverwritten  = 3_100
-	worldsPerUnexplained  = 170_000 // see limits.rarelyUnexplained
-)
+// TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails for each failure without
+// the evidence of a published cause.
+func TestWorlds(t *testing.T) { testWorlds(t, Run, *worlds) }
 
-// maxFailures returns how many of the given number of worlds may fail. The number of failures has a Poisson
-// distribution, and at the expected rate fewer than one in a million sets of seeds exceed this limit.
-func maxFailures(worlds, worldsPerFailure uint64) uint64 {
-	expected := float64(worlds) / float64(worldsPerFailure)
-	return uint64(expected + 5*math.Sqrt(expected) + 4)
-}
-
-// TestWorlds runs many worlds and lists their failures by kind and cause (make sim). It fails if too many worlds fail,
-// and for failures without a known cause.
-func TestWorlds(t *testing.T) {
-	testWorlds(t, Run, *worlds, limits{
-		perFailure: worldsPerPhoneFailure, perOverwritten: worldsPerOverwritten, rarelyUnexplained: []Kind{OldLogin, NotRung},
-	})
-}
-
-// TestSleep is TestWorlds for worlds in which a device sleeps. No cause excuses a phone that rings because of a sleep.
-// The causes do not cover devices that are away for minutes, so for the lesser failures only the rate is checked.
-func TestSleep(t *testing.T) {
-	testWorlds(t, RunWithSleep, *sleeps, limits{
-		perFailure: 600, perOverwritten: 1_200, unexplained: []Kind{Late, OldLogin, Forgotten, OtherKind, Overwritten},
-	})
-}
+// TestSleep is TestWorlds for worlds in which a device sleeps.
+func TestSleep(t *testing.T) { testWorlds(t, RunWithSleep, *sleeps) }
 
 // TestSleepNeedsTheWallClock shows that TestSleep fails if phones trust their monotonic clock, for callers and callees.
 func TestSleepNeedsTheWallClock(t *testing.T) {
@@ -69,18 +45,7 @@ func TestSleepNeedsTheWallClock(t *testing.T) {
 	}
 }
 
-// limits says which failures a set of worlds may have.
-type limits struct {
-	perFailure, perOverwritten uint64 // the allowed rates, as worlds per failure
-	unexplained                []Kind // these need no known cause
-
-	// rarelyUnexplained are the kinds of failure for which evidence.go finds no cause in one of every worldsPerUnexplained
-	// worlds. For them only that rate is checked, because otherwise almost every second set of 100,000 new seeds would
-	// fail by chance.
-	rarelyUnexplained []Kind
-}
-
-func testWorlds(t *testing.T, run func(uint64, Mutant, io.Writer) Result, worlds uint64, allowed limits) {
+func testWorlds(t *testing.T, run func(uint64, Mutant, io.Writer) Result, worlds uint64) {
 	if *trace {
 		r := run(*from, Mutant{}, os.Stdout)
 		t.Logf("%+v", r)
@@ -98,14 +63,9 @@ func testWorlds(t *testing.T, run func(uint64, Mutant, io.Writer) Result, worlds
 		})
 	}
 	workers.Wait()
-	var unexplained uint64
 	for _, e := range slices.SortedFunc(maps.Keys(all.rows), explained.compare) {
 		r, report := all.rows[e], t.Logf
-		switch {
-		case e.cause != "" || slices.Contains(allowed.unexplained, e.kind):
-		case slices.Contains(allowed.rarelyUnexplained, e.kind):
-			unexplained += uint64(len(r.seeds))
-		default:
+		if e.cause == "" {
 			report = t.Errorf
 		}
 		slices.Sort(r.seeds)
@@ -113,27 +73,17 @@ func testWorlds(t *testing.T, run func(uint64, Mutant, io.Writer) Result, worlds
 			"-homes.from %v)",
 			e.kind, cmp.Or(e.cause, "NO KNOWN CAUSE"), len(r.seeds), r.lossless, r.mild, r.seeds[:min(len(r.seeds), 10)])
 	}
-	if limit := maxFailures(worlds, worldsPerUnexplained); unexplained > limit {
-		t.Errorf("%d worlds have failed without a known cause: want at most %d", unexplained, limit)
-	}
-	if limit := maxFailures(worlds, allowed.perFailure); all.failed > limit {
-		t.Errorf("%d worlds have failed for phones: want at most %d", all.failed, limit)
-	}
-	if limit := maxFailures(worlds, allowed.perOverwritten); all.overwritten > limit {
-		t.Errorf("%d worlds have replaced an outcome: want at most %d", all.overwritten, limit)
-	}
-	t.Logf("%d worlds, %d failed for phones, %d replaced an outcome, %d calls, %.0f worlds/s; callers were told: %v",
-		worlds, all.failed, all.overwritten, all.calls, float64(worlds)/time.Since(start).Seconds(), all.ends)
+	t.Logf("%d worlds, %d of them at a limit, %d calls, %.0f worlds/s; callers were told: %v",
+		worlds, all.failed, all.calls, float64(worlds)/time.Since(start).Seconds(), all.ends)
 }
 
 // tally adds up the results of worlds.
 type tally struct {
-	mu          sync.Mutex
-	calls       int
-	failed      uint64 // worlds with a failure other than Overwritten
-	overwritten uint64 // worlds
-	ends        map[string]int
-	rows        map[explained]*row
+	mu     sync.Mutex
+	calls  int
+	failed uint64 // worlds
+	ends   map[string]int
+	rows   map[explained]*row
 }
 
 type explained struct {
@@ -159,11 +109,8 @@ func (t *tally) add(seed uint64, r Result) {
 	for end, n := range r.Ends {
 		t.ends[end] += n
 	}
-	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Kind != Overwritten }) {
+	if len(r.Findings) > 0 {
 		t.failed++
-	}
-	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Kind == Overwritten }) {
-		t.overwritten++
 	}
 	for _, f := range r.Findings {
 		e := explained{f.Kind, f.Cause}

@@ -56,7 +56,8 @@ func (p *handset) sleep(d time.Duration) {
 		return
 	}
 	w.log("%s/%s sleeps for %v", p.User, p.Device, d)
-	p.asleep, p.slept, p.sleptOn, w.apart = true, d, p.node, true
+	p.asleep, p.slept, p.sleptOn = true, d, p.node
+	p.noteAbsence(d)
 	p.disconnect(w.ms(0, 25000), 0)
 	w.after(d, func() {
 		w.log("%s/%s wakes", p.User, p.Device)
@@ -81,7 +82,7 @@ func (w *World) overslept(c *call) bool {
 		limit = config.Timers.Grace - maxWakeTime
 	}
 	return slices.ContainsFunc(w.phones, func(p *handset) bool {
-		return max(p.slept, w.talks.keptAway(p)) >= limit && c.parts[p] != nil
+		return max(p.slept, w.talks.keptAway(p, c)) >= limit && c.parts[p] != nil
 	})
 }
 

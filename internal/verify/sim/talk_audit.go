@@ -80,12 +80,16 @@ func (p *part) goneAt() Time {
 func (t *talks) auditBusy() {
 	w := t.world
 	i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.up })
-	if i < 0 || !t.calm(w.now.Add(-time.Second)) {
+	if i < 0 {
 		return
 	}
 	busy := map[facts.Device]bool{}
 	for _, p := range w.phones {
 		owner := w.nodes[i].View.Owner(p.User)
+		disputed := slices.ContainsFunc(w.nodes, func(n *node) bool { return n.up && n.View.Owner(p.User) != owner })
+		if disputed || w.troubled(period{w.now.Add(-time.Second), never}, p.User) {
+			continue
+		}
 		for _, n := range w.nodes {
 			if n.View.Self == owner && !lies(p.User) && !w.everSetBusy(p.User) {
 				_, busy[p.device()] = n.Directory.BusyDevices(n.Now(), n.View.Members, p.User)[p.Device]
@@ -122,5 +126,5 @@ func (t *talks) mayBeBusy(p *part) bool {
 	}
 	// The device's own home waits 15 s longer than the grace, and then its last registration may be lost.
 	since := w.now.Add(-noticed - callGrace - 15*time.Second - busyTime)
-	return p.goneAt() > since || !t.calm(since)
+	return p.goneAt() > since || w.troubled(period{since, never}, p.app.phone.User, p.peer)
 }

@@ -2,40 +2,17 @@ package sim
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 )
 
-// This file records the faults of a world with calls, and decides which failures they excuse.
+// This file decides which failures of calls the faults of a world excuse.
 
-// period is a time span on the world's clock.
-type period struct{ from, until Time }
-
-const never = Time(math.MaxInt64 / 2)
-
-// trouble is a fault of a node. It lasts until all nodes have noticed that the fault is over.
-type trouble struct {
-	period
-
-	node string
-	cut  bool
-}
-
-// viewsAgree is how long nodes take to agree on the members after a fault has begun or ended.
-const viewsAgree = 5 * time.Second
-
-// noteTrouble records that a node is suspended or cut off for a time. A duration of 0 records a change of the members.
-func (t *talks) noteTrouble(n *node, lasts time.Duration, cut bool) {
-	if t != nil {
-		t.troubles = append(t.troubles, trouble{period{t.world.now, t.world.now.Add(lasts + viewsAgree)}, n.name(), cut})
-	}
-}
-
-// calm reports whether, since the given time, the apps have stayed connected and no node has had a fault.
+// calm reports whether, since the given time, the apps have stayed connected and none of their nodes has had a fault.
 func (t *talks) calm(since Time, apps ...*talker) bool {
-	return !slices.ContainsFunc(t.troubles, func(p trouble) bool { return p.until > since }) &&
-		!slices.ContainsFunc(apps, func(a *talker) bool { return a.onlineSince() > since || a.phone.ending() })
+	return !slices.ContainsFunc(apps, func(a *talker) bool {
+		return a.onlineSince() > since || a.phone.ending() || t.world.troubled(period{since, never}, a.phone.User)
+	})
 }
 
 // undisturbed reports whether nothing has gone wrong since the earlier of two legs was created.
@@ -98,29 +75,14 @@ func (t *talks) separations(p *part) (periods []period) {
 	// A new home needs the directory. While nodes see different members, they look for a user in different parts of the
 	// directory.
 	needsDirectory := slices.ContainsFunc(sides, (*part).disconnectedInCall)
-	for _, tr := range t.troubles {
+	for _, tr := range t.world.history.troublesOf(period{t.sentAt(p), never}, p.peer, p.app.phone.User) {
 		periods = append(periods, period{tr.from, tr.from.Add(viewsAgree)}, period{tr.until.Add(-viewsAgree), tr.until})
 		if tr.cut && needsDirectory {
 			periods = append(periods, tr.period)
 		}
 		for _, s := range sides {
-			periods = append(periods, t.atHome(s, tr)...)
+			periods = append(periods, t.world.history.atHome(s.app.phone, tr)...)
 		}
-	}
-	return periods
-}
-
-// atHome returns the periods during a fault in which the faulty node had the latest home of p's device.
-func (t *talks) atHome(p *part, tr trouble) (periods []period) {
-	until := never
-	for _, c := range slices.Backward(t.world.history.connections) {
-		if c.phone != p.app.phone {
-			continue
-		}
-		if both := (period{max(c.at, tr.from), min(until, tr.until)}); c.node.name() == tr.node && both.from < both.until {
-			periods = append(periods, both)
-		}
-		until = c.at
 	}
 	return periods
 }
@@ -135,8 +97,8 @@ func (t *talks) mayBeUnrecorded(p *part) bool {
 		return true
 	}
 	h := p.app.phone
-	homeLost := slices.ContainsFunc(t.troubles, func(tr trouble) bool {
-		return tr.until > p.createdAt && len(t.atHome(p, tr)) > 0
+	homeLost := slices.ContainsFunc(t.world.history.troubles, func(tr trouble) bool {
+		return tr.until > p.createdAt && len(t.world.history.atHome(h, tr)) > 0
 	})
 	last := t.world.history.connectionAt(h.device(), p.app.overAt)
 	lastReport := max(p.answeredAt, last.at)

@@ -27,6 +27,7 @@ const (
 	NotBusy     Kind = "call: a user in a call is not busy"
 	NoEvent     Kind = "call: the back end is not told the end"
 	TwoEvents   Kind = "call: the back end gets the end event twice, without a failure"
+	LateGuess   Kind = "call: a node that wakes up reports a call as lost that was hung up during its pause"
 	LegLeft     Kind = "call: a node or an app keeps a leg for ever"
 )
 
@@ -196,6 +197,24 @@ func (t *talks) judgeEvent(e *legs.Ended) {
 	}
 }
 
+// judgeGuess checks an event against the events that other nodes have sent while the node n was paused. A phone that
+// has itself seen the call end in another way may contradict them.
+func (t *talks) judgeGuess(n *node, e *legs.Ended) {
+	seen := slices.ContainsFunc(t.parts, func(p *part) bool {
+		return p.id == e.ID && p.endedAt != 0 && p.End().Reason == e.End.Reason
+	})
+	if n.PausedAt == 0 || e.End.Reason == invitation.CallHungUp || seen || lies(e.Caller.User) || lies(e.Callee.User) {
+		return
+	}
+	for _, before := range t.events {
+		at := before.at.Add(n.clock)
+		if before.ID == e.ID && before.End.Reason == invitation.CallHungUp && !before.OneSided && at > n.PausedAt &&
+			at < n.resumedAt {
+			t.world.fail(LateGuess, "%s on %s", shortID(e.ID), n.name())
+		}
+	}
+}
+
 func otherUser(e *legs.Ended, s invitation.Side) invitation.User {
 	if s == invitation.Caller {
 		return e.Callee.User
@@ -240,7 +259,7 @@ func (t *talks) judgeEvents(p *part) {
 	w, other := t.world, t.otherSide(p)
 	n := 0
 	for i := range t.events {
-		if e := &t.events[i]; e.ID == p.id && otherUser(e, p.side) == p.peer &&
+		if e := &t.events[i].Ended; e.ID == p.id && otherUser(e, p.side) == p.peer &&
 			otherUser(e, opposite(p.side)) == p.app.phone.User {
 			n++
 		}
@@ -248,8 +267,8 @@ func (t *talks) judgeEvents(p *part) {
 	switch {
 	case n == 0 && !t.mayBeUnrecorded(p):
 		w.fail(NoEvent, "%v", p)
-	case n > 1 && other != nil && !lies(p.peer) && w.loss == 0 && w.faults == 0 && !p.disconnectedInCall() &&
-		!other.disconnectedInCall():
+	case n > 1 && other != nil && !lies(p.peer) && w.loss == 0 && !p.disconnectedInCall() &&
+		!other.disconnectedInCall() && !w.troubled(period{p.createdAt, w.now}, p.peer, p.app.phone.User):
 		w.fail(TwoEvents, "%v", p)
 	}
 }

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"flag"
-	"math"
 	"slices"
 	"testing"
 	"time"
@@ -15,10 +14,8 @@ import (
 
 var callWorlds = flag.Uint64("homes.calls", 200, "how many worlds in which apps go on after the accept")
 
-// TestCalls is TestWorlds for worlds in which apps go on after the accept. No cause excuses a failure in them.
-func TestCalls(t *testing.T) {
-	testWorlds(t, RunWithCalls, *callWorlds, limits{perFailure: math.MaxUint64, perOverwritten: math.MaxUint64})
-}
+// TestCalls is TestWorlds for worlds in which apps go on after the accept.
+func TestCalls(t *testing.T) { testWorlds(t, RunWithCalls, *callWorlds) }
 
 // changedSync returns a mutant whose homes change each Sync.
 func changedSync(change func(*legs.Envelope, *legs.Sync)) Mutant {

@@ -19,11 +19,17 @@ type talks struct {
 	config  legs.Config
 	moments []time.Duration // most things happen at one of these, so that they race
 
-	parts    []*part
-	events   []legs.Ended           // for the back end, in the order of their arrival
-	hungUp   map[invitation.ID]Time // when the back end has ended a call
-	troubles []trouble
-	letters  []*letter
+	parts   []*part
+	events  []callEvent            // for the back end, in the order of their arrival
+	hungUp  map[invitation.ID]Time // when the back end has ended a call
+	letters []*letter
+}
+
+// callEvent is an event call_ended.
+type callEvent struct {
+	legs.Ended
+
+	at Time
 }
 
 // TalkMutant breaks a rule of calls. Each function may change its argument, and drops it by returning false.
@@ -69,19 +75,7 @@ func RunWithCalls(seed uint64, m Mutant, trace io.Writer) Result {
 	if w.IntN(8) == 0 {
 		w.drawSleep()
 	}
-	r := w.finish(24 * time.Minute)
-	r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool { return slices.Contains(needShortFaults, f.Kind) })
-	r.Failure = Failure{}
-	if len(r.Findings) > 0 {
-		r.Failure = r.Findings[0].Failure
-	}
-	return r
-}
-
-// needShortFaults are the failures of invitations that RunWithCalls ignores. Their checks and causes assume at most two
-// faults and absences of a few seconds.
-var needShortFaults = []Kind{
-	OtherKind, Forgotten, Late, Again, Ghost, Overslept, NotRung, Abandoned, OldLogin, Needless, Overwritten, Unrecorded,
+	return w.finish(24 * time.Minute)
 }
 
 // newTalks makes the nodes and phones of a world use calls. The world must not have run yet.
@@ -202,15 +196,16 @@ func (t *talks) disturbPhone() {
 
 func (p *handset) stayAway(d time.Duration) {
 	p.awayUntil, p.stayedAway = max(p.awayUntil, p.world.now.Add(d)), p.stayedAway+d
+	p.noteAbsence(d)
 }
 
 // keptAway returns the maximum time for which the absences and faults of a world with calls have kept a phone out of
-// reach.
-func (t *talks) keptAway(p *handset) (d time.Duration) {
+// reach during an invitation.
+func (t *talks) keptAway(p *handset, c *call) (d time.Duration) {
 	if t == nil {
 		return 0
 	}
-	for _, trouble := range t.troubles {
+	for _, trouble := range t.world.history.troublesOf(c.lifetime(), c.from.User, c.to) {
 		d += trouble.until.Sub(trouble.from)
 	}
 	return d + p.stayedAway
@@ -284,6 +279,7 @@ func (n *node) CheckCall(d facts.Device, c *legs.Check) {
 func (n *node) CallEnded(e *legs.Ended) {
 	t := n.world.talks
 	t.world.log("### %s emits call_ended for %s: %+v", n.name(), shortID(e.ID), e.End)
-	t.events = append(t.events, *e)
+	t.judgeGuess(n, e)
+	t.events = append(t.events, callEvent{*e, t.world.now})
 	t.judgeEvent(e)
 }
