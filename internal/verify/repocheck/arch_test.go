@@ -137,7 +137,7 @@ var rules = []rule{
 	{
 		in: []string{"./push", "./internal/push/..."},
 		only: []string{
-			"std", "./push", "./internal/push/...", "./invitation", "./internal/files/textfile",
+			"std", "./push", "./internal/push/...", "./invitation", "./internal/files/textfile", "./internal/files/redact",
 			"github.com/golang-jwt/jwt/v5", "go.yaml.in/yaml/v3",
 		},
 		reason: "a provider sends one push and returns a verdict; queues, actors and the database belong to the node",
