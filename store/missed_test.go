@@ -13,9 +13,11 @@ const answeredCalls = 5_000
 
 // fillAnswered gives bob a few old calls that his phone did not answer, and then many calls that it did answer.
 func fillAnswered(t *testing.T, d database, s *store.Store) {
-	desk, tablet := ended("desk", "x", "bob", invitation.Accepted, -4), ended("tablet", "x", "bob", invitation.Accepted, -3)
+	desk := ended("desk", "x", "bob", invitation.Accepted, -4)
+	tablet := ended("tablet", "x", "bob", invitation.Accepted, -3)
 	busy := ended("busy", "x", "bob", invitation.Refused, -2)
-	desk.CalleeDevice, tablet.CalleeDevice, busy.CalleeDevice, busy.Reason = "desk", "tablet", "phone", invitation.CalleeBusy
+	desk.CalleeDevice, tablet.CalleeDevice = "desk", "tablet"
+	busy.CalleeDevice, busy.Reason = "phone", invitation.CalleeBusy
 	add(t, s, desk, tablet, busy, ended("missed", "x", "bob", invitation.Unanswered, -1),
 		ended("same time", "x", "bob", invitation.Accepted, -1), ended("new", "x", "bob", invitation.Canceled, 900))
 	d.exec(t, fmt.Sprintf(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d)

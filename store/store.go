@@ -24,7 +24,7 @@ var (
 
 var (
 	errClosed   = errors.New("the store is closed")
-	errVanished = errors.New("the tables have vanished: restore them from a backup, or restart a node to create empty ones")
+	errVanished = errors.New("the tables have vanished: restore a backup, or restart a node to create empty tables")
 )
 
 // Config configures a [Store] on connections that the program has opened itself.
