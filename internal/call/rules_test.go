@@ -477,3 +477,35 @@ func TestTextNeedsThePairedSender(t *testing.T) {
 		t.Errorf("alice got %d messages, want only bob's", alice.messages())
 	}
 }
+
+// Bob's new home has heard from alice's home, but none of its own Syncs has arrived there.
+func TestTextForALostNodeGoesThroughTheDirectory(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.talking()
+	c.kill(1)
+	c.lose = func(e *call.Envelope) bool { return e.From.Device.User == "bob" }
+	bob.connect(2)
+	bob.report()
+	c.wait(20 * time.Second)
+	if alice.send(bob, 1); bob.messages() != 1 {
+		t.Errorf("bob got %d messages, want 1", bob.messages())
+	}
+}
+
+// Bob keeps reading, but sends no receipt for the messages that he gets.
+func TestHomeAwaitsALimitedNumberOfReceipts(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.online("alice", "phone", 0), c.online("bob", "phone", 1)
+	receipt := func(seq uint32) {
+		bob.say(invitation.Talk{Receipt: &invitation.PeerReceipt{Peer: "alice", Stream: 1, Seq: seq}})
+	}
+	for seq := range uint32(256 + 1) {
+		alice.say(invitation.Talk{Peer: &invitation.PeerMessage{Peer: "bob", Stream: 1, Seq: seq + 1}})
+		receipt(0)
+	}
+	receipt(1)
+	receipt(2)
+	if len(alice.got) != 1 || alice.got[0].Receipt.Seq != 2 {
+		t.Errorf("alice got %d receipts, want only the receipt for the second message", len(alice.got))
+	}
+}
