@@ -115,9 +115,9 @@ func (h *history) outcomeLost(c *call, p *handset) bool {
 }
 
 // secondGrace: the caller's phone reconnected after its confirm, and learned the outcome within one grace after that
-// reconnect.
+// reconnect. If the Login had no room for the call, the grace runs from the phone's report.
 func (h *history) secondGrace(c *call, p *handset) bool {
-	return p == c.from && c.endedAt[p] <= p.since.Add(config.Timers.Grace+time.Second) &&
+	return p == c.from && c.endedAt[p] <= max(p.since, p.reportedAt).Add(config.Timers.Grace+time.Second) &&
 		slices.ContainsFunc(h.sent, func(r record) bool {
 			return r.about(c) && r.Sync.Facts.Confirmed != "" && r.at < p.since
 		})

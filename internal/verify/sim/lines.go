@@ -52,7 +52,7 @@ func (p *handset) limitLogin(login *invitation.Login) {
 	report := func(after time.Duration, words []invitation.Word) {
 		w.after(after, func() {
 			if p.Conn == conn {
-				p.Now = p.clock()
+				p.Now, p.reportedAt = p.clock(), w.now
 				p.handle(p.Report(words))
 			}
 		})

@@ -24,11 +24,12 @@ type handset struct {
 
 	welcomesToMiss int  // how often its connection may still break just before a Welcome
 	smallLogin     bool // its Login holds at most one report
+	reportedAt     Time // when it last sent the reports that its Login could not hold
 
 	talker       *talker       // nil: the app uses invitations only
 	awayUntil    Time          // it does not connect before this time
 	stayedAway   time.Duration // the sum of these absences
-	longAbsences []period      // these absences, its sleep, and the times when no node served
+	longAbsences []period      // when it could not connect; see noteAbsence
 
 	// A phone sleeps once at most (sleep.go).
 	asleep  bool
@@ -200,6 +201,9 @@ func (p *handset) disconnect(learns, again time.Duration) {
 		} else {
 			p.endSession()
 		}
+	}
+	if again >= longAbsence {
+		p.noteAbsence(again)
 	}
 	n.lose(p.device(), conn, learns)
 	w.later(again, phoneArrives{p})

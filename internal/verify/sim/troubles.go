@@ -107,6 +107,9 @@ func (w *World) separated(c *call) bool {
 	return w.touched(c)
 }
 
+// longAbsence is how long a callee's home waits beyond a deadline for a caller that reconnects.
+const longAbsence = 5 * time.Second
+
 // noteAbsence records that the phone cannot connect for a time.
 func (p *handset) noteAbsence(d time.Duration) {
 	if w := p.world; w.history != nil {
