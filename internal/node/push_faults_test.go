@@ -136,7 +136,9 @@ func TestNoRingAfterTheCloseOfACallThatHasMoved(t *testing.T) {
 
 func TestCloseNeedsNoDatabase(t *testing.T) {
 	t.Parallel()
-	for name, lose := range map[string]func(*fleet, string){"same node": nil, "drain": (*fleet).stop, "kill": (*fleet).kill} {
+	for name, lose := range map[string]func(*fleet, string){
+		"same node": nil, "drain": (*fleet).stop, "kill": (*fleet).kill,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c, f := newPushFleet(t)

@@ -258,15 +258,16 @@ func (c *call) chooseTargets(rows []push.Registration, now time.Time) {
 		s.row = &row
 		c.pushes.notSent(s, why)
 	})
-	if c.end == nil {
+	if !c.moved {
 		return
 	}
 	for _, t := range c.targets { // the other node has left no state, so assume that it has rung the same targets
-		t.rung, t.due = !t.due.IsZero(), time.Time{}
+		t.rung = !t.due.IsZero()
+		if c.end != nil {
+			t.due = time.Time{}
+		}
 	}
-	for _, t := range c.targets {
-		c.close(t, now)
-	}
+	c.updateTargets(now)
 }
 
 // send queues an attempt. The device that has answered needs no close.
@@ -365,6 +366,9 @@ func (c *call) advance(now time.Time) (next time.Time, active bool) {
 	case now.Before(next):
 		return next, true
 	case c.recheck:
+		if c.end != nil {
+			c.patientUntil = now.Add(rejoinTime)
+		}
 		c.beginCheck(now)
 	case c.closing() && c.looking && now.Before(c.lookedAt.Add(lookupTimeout)):
 		return c.lookedAt.Add(lookupTimeout), true

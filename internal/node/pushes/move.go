@@ -18,7 +18,7 @@ const (
 	// checkTimeout is how long a check waits for the holders. After that it uses the state that this node has.
 	checkTimeout = time.Second
 	checkPoll    = 25 * time.Millisecond
-	// rejoinTime is how long a node may need after a pause until the other members answer it again.
+	// rejoinTime is how long a node may need to notice that it is cut off, or to reach the other members again.
 	rejoinTime = 10 * time.Second
 	// orphanDelay is the head start of the first holder when the closes of a lost node are taken over.
 	orphanDelay = 2 * time.Second
@@ -49,7 +49,9 @@ type ownership struct {
 
 	checkAt time.Time // when the holders are asked; zero: no check is in progress
 	asked   bool
-	recheck bool // the next lookup is a retry, and needs a check first
+	// patientUntil extends checkTimeout. A close that is late already waits until the node knows whether it is cut off.
+	patientUntil time.Time
+	recheck      bool // the next lookup is a retry, and needs a check first
 }
 
 func (o *ownership) checking() bool { return !o.checkAt.IsZero() }
@@ -88,6 +90,7 @@ func (c *call) checkEnd(now time.Time) {
 
 func (c *call) onOrphaned(o orphaned, now time.Time) {
 	c.end, c.orphan, c.moved = o.end, o.epoch, true
+	c.patientUntil = now.Add(rejoinTime)
 	if !o.first {
 		now = now.Add(orphanDelay)
 	}
@@ -98,12 +101,13 @@ func (c *call) onOrphaned(o orphaned, now time.Time) {
 func (c *call) check(now time.Time) time.Time {
 	p, key := c.pushes, stateKey(c.terms)
 	switch quiet := p.resumedAt().Add(home.QuietAfterPause); {
-	case !now.Before(c.keepUntil()):
+	case !now.Before(c.keepUntil()), c.orphan != 0 && p.cutOff(): // the majority takes over the closes of lost nodes
 		c.checkAt = time.Time{}
 		c.abandon(expired)
 		return time.Time{}
 	case p.cutOff():
 		c.beginCheck(now.Add(checkTimeout))
+		c.patientUntil = now.Add(rejoinTime)
 	case c.checkAt.Before(quiet):
 		c.beginCheck(quiet)
 	}
@@ -114,7 +118,7 @@ func (c *call) check(now time.Time) time.Time {
 		c.asked = true
 		p.states.PutNow(c.question(key))
 	}
-	patient := now.Before(c.checkAt.Add(checkTimeout)) || c.justResumed(now)
+	patient := now.Before(c.checkAt.Add(checkTimeout)) || now.Before(c.patientUntil) || c.justResumed(now)
 	if patient && p.states.Pending(key) {
 		return now.Add(checkPoll)
 	}

@@ -150,11 +150,7 @@ func TestCloseIsSentOnceIfItsNodeOnlySeemedLost(t *testing.T) {
 
 func TestCheckWaitsForADistantHolderButNotForADeadOne(t *testing.T) {
 	twoNodes(t, func(a, b *world) {
-		config := stateConfig()
-		config.Holders = func(*replica.Entry[state]) []string { return []string{"a"} }
-		config.Send = func(string, []replica.Entry[state]) {}
-		b.states = replica.New(config)
-		defer b.states.Close()
+		b.isolate()
 		a.add("bob", "phone", "fcm", "phone")
 		answered := a.invitation("bob").offline().arriveAt(b).offline()
 		unanswered := a.invitation("bob").offline().arriveAt(b).offline()
@@ -167,15 +163,53 @@ func TestCheckWaitsForADistantHolderButNotForADeadOne(t *testing.T) {
 	})
 }
 
-func TestCutOffHolderRepeatsNoCloseThatWasSentMeanwhile(t *testing.T) {
+func TestSecondHolderRepeatsNoCloseThatWasSentMeanwhile(t *testing.T) {
 	twoNodes(t, func(a, b *world) {
-		b.cutOff = func() bool { return time.Since(a.start) < 20*time.Second }
+		b.holders = func(string) []string { return []string{"c", "b"} }
 		a.add("bob", "phone", "fcm", "phone")
 		i := a.invitation("bob").offline()
 		a.scripts["phone"] = failsOnce
 		i.canceled(invitation.CallerCanceled)
+		time.Sleep(9 * time.Second)
 		b.Lost([]string{"a"})
 		time.Sleep(time.Minute)
 		a.expect("ring phone at 0s", "missed phone at 0s", "missed phone at 10s")
+	})
+}
+
+// isolate gives a node a table of its own, whose holder does not answer.
+func (w *world) isolate() {
+	config := stateConfig()
+	config.Holders = func(*replica.Entry[state]) []string { return []string{"a"} }
+	config.Send = func(string, []replica.Entry[state]) {}
+	w.states = replica.New(config)
+	w.t.Cleanup(w.states.Close)
+}
+
+func TestHolderThatIsBeingCutOffTakesNothingOver(t *testing.T) {
+	twoNodes(t, func(a, b *world) {
+		b.isolate()
+		b.cutOff = func() bool { return time.Since(a.start) > 5*time.Second && time.Since(a.start) < 20*time.Second }
+		a.add("bob", "phone", "fcm", "phone")
+		i := a.invitation("bob").offline()
+		a.scripts["phone"] = failsOnce
+		i.canceled(invitation.CallerCanceled)
+		unsent, _ := a.states.Get(stateKey(i.stage.View.Terms))
+		b.states.Receive("a", []replica.Entry[state]{unsent})
+		b.Lost([]string{"a"})
+		time.Sleep(time.Minute)
+		a.expect("ring phone at 0s", "missed phone at 0s", "missed phone at 10s")
+	})
+}
+
+func TestRingOfAnUnreachableNodeIsClosed(t *testing.T) {
+	twoNodes(t, func(a, b *world) {
+		b.isolate()
+		a.add("bob", "phone", "fcm", "phone")
+		i := a.invitation("bob").offline()
+		a.scripts["phone"] = failsOnce
+		i = i.arriveAt(b).offline()
+		time.Sleep(2 * checkTimeout)
+		i.canceled(invitation.CallerCanceled).expectRecords("ring Down, ring Ended, close")
 	})
 }
