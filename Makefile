@@ -277,7 +277,8 @@ push-test: ## Test push notifications against local servers and other people's l
 
 .PHONY: chaos-smoke
 chaos-smoke: ## Make calls while faults of every kind are injected into real nodes (two minutes)
-	go run ./internal/verify/chaostest --users 120 --rate 60 --chaos-count 12 --chaos-longest 4s --chaos-every 3s --linger 10s --seed $(SEED)
+	go run ./internal/verify/chaostest --users 120 --rate 40 --chaos-count 12 --chaos-longest 4s --chaos-every 3s --linger 10s \
+		--chaos-backend --seed $(SEED)
 
 .PHONY: chaos-broken
 chaos-broken: ## The same on nodes whose recovery is broken: fails unless that is found within a minute
@@ -287,7 +288,7 @@ chaos-broken: ## The same on nodes whose recovery is broken: fails unless that i
 .PHONY: chaos
 chaos: ## As chaos-smoke for ten minutes, with longer faults; also checks that the nodes free their memory
 	go run ./internal/verify/chaostest --users 300 --rate 125 --duration 10m --chaos-every 8s --linger 30s --chaos-idle $(IDLE) \
-		--chaos-excused 1 --seed $(SEED)
+		--chaos-backend --seed $(SEED)
 
 .PHONY: chaos-three
 chaos-three: ## Run make chaos with SEED and the two seeds after it, and print all summaries at the end

@@ -147,6 +147,13 @@ type conditions struct {
 	now    time.Time // when these conditions were recorded
 	faults []Fault   // of nodes and their network, during the call
 	noisy  bool      // messages between nodes are lost, duplicated, reordered and delayed all the time
+
+	touches func(Fault) bool // see Chaos.Touches; nil: each fault touches the call
+}
+
+// separates reports whether a fault can keep the two sides of this call from communicating.
+func (c conditions) separates(f Fault) bool {
+	return f.Separates() && (c.touches == nil || c.touches(f))
 }
 
 // disturbed reports whether a side was disconnected during the call.
@@ -173,7 +180,7 @@ func (c conditions) allow(due time.Time) time.Time {
 func (c conditions) separated(from, until time.Time) bool {
 	for i := range c.faults {
 		f := c.faults[i]
-		if f.Separates() && !f.Begin().After(until) && !f.Over(c.now).Add(slack).Before(from) {
+		if c.separates(f) && !f.Begin().After(until) && !f.Over(c.now).Add(slack).Before(from) {
 			return true
 		}
 	}
@@ -183,7 +190,7 @@ func (c conditions) separated(from, until time.Time) bool {
 // longestSeparation returns for how long one fault has kept the two sides from communicating.
 func (c conditions) longestSeparation() (longest time.Duration) {
 	for _, f := range c.faults {
-		if f.Separates() {
+		if c.separates(f) {
 			longest = max(longest, f.Over(c.now).Sub(f.Begin()))
 		}
 	}

@@ -211,6 +211,9 @@ func (c *call) conditions(at time.Time) conditions {
 	}
 	if ch := o.Chaos; ch != nil {
 		m.now, m.faults, m.noisy = at, ch.Faults(c.intended, at), ch.Noisy
+		if ch.Touches != nil {
+			m.touches = func(f Fault) bool { return ch.Touches(f, c.route()) }
+		}
 	}
 	return m
 }

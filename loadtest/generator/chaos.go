@@ -28,6 +28,17 @@ type Chaos struct {
 	SetUp func(due time.Time, took time.Duration)
 	// Explain returns the faults and the nodes' logs around the time of a call that went wrong.
 	Explain func(r *Run, sent, from, to time.Time) string
+
+	// The other hooks may be nil.
+
+	// Touches reports whether a fault has hit a node that a call needs. Only such a fault excuses the call's outcome.
+	Touches func(Fault, Route) bool
+	// Judged is called for each call after its verdict.
+	Judged func(Seen)
+	// Token returns the token with which a user logs in.
+	Token func(context.Context, invitation.User) (string, error)
+	// Sleeper returns a new user, for a call whose callee is not logged in. If it returns "", the generator makes one up.
+	Sleeper func() invitation.User
 }
 
 // Fault is a fault of the nodes or their network. It has the methods that decide whether the fault excuses what

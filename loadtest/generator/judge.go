@@ -39,6 +39,7 @@ type history struct {
 	endedAt         [3]time.Time
 	slowest         time.Duration // the longest latency of its set-up
 	survival        survival
+	hungUp          bool // both sides have seen the hang-up of their talk
 
 	failed   string // why the call failed; "": it did not
 	excused  string // the absence that excuses the outcome; "": none was needed

@@ -42,9 +42,9 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 	switch s.callee {
 	case connected, busy:
 	case absent:
-		c.callee = invitation.User(fmt.Sprintf("%s-absent-%d", r.prefix, c.number))
+		c.callee = r.sleeper("absent", c.number)
 	case late:
-		c.peer = r.newUser(invitation.User(fmt.Sprintf("%s-late-%d", r.prefix, c.number)), lateStream+uint64(a.draw))
+		c.peer = r.newUser(r.sleeper("late", c.number), lateStream+uint64(a.draw))
 		c.callee = c.peer.name
 		defer r.dismiss(c.peer)
 	}
@@ -64,6 +64,16 @@ func (r *Run) makeCallWithHook(ctx context.Context, a attempt, begun func(*call)
 		c.talk()
 	}
 	r.judge(c)
+}
+
+// sleeper returns the name of a new callee who is not logged in.
+func (r *Run) sleeper(kind string, number int64) invitation.User {
+	if ch := r.options.Chaos; ch != nil && ch.Sleeper != nil {
+		if user := ch.Sleeper(); user != "" {
+			return user
+		}
+	}
+	return invitation.User(fmt.Sprintf("%s-%s-%d", r.prefix, kind, number))
 }
 
 // newCall returns a call that is about to be made.
@@ -253,6 +263,9 @@ func (r *Run) judge(c *call) {
 		defer c.mu.Unlock()
 		outcome := c.history.finish(now, cond)
 		c.together.judge(&c.history)
+		if ch := r.options.Chaos; ch != nil && ch.Judged != nil {
+			ch.Judged(c.seen(outcome))
+		}
 		r.outcome(c, cond, outcome)
 	}
 	if c.over.Load() {

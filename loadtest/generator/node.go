@@ -57,6 +57,7 @@ type rotatingCarrier struct {
 
 	mu       sync.Mutex
 	dials    int
+	visits   []visit
 	link     client.Link     // the current connection; nil: none
 	receiver client.Receiver // of link
 }
@@ -79,9 +80,10 @@ func (p *rotatingCarrier) Dial(
 	ctx context.Context, login invitation.Login, receiver client.Receiver,
 ) (client.Link, error) {
 	p.mu.Lock()
+	n := p.order[p.dials%len(p.order)]
 	p.dials++
+	p.visits = append(p.visits[max(len(p.visits)+1-keptVisits, 0):], visit{n.target, time.Now()})
 	p.mu.Unlock()
-	n := p.node()
 	link, err := n.carrier.Dial(ctx, login, receiver)
 	if err != nil {
 		n.failed.Add(1)

@@ -94,6 +94,7 @@ func (o *Options) carrier(target string) client.Carrier {
 	w := &client.WebSocket{URLs: []string{target}, JSON: o.json, TokenFor: o.tokens.source()}
 	if o.Chaos != nil {
 		w.PingAfter, w.PongTimeout = o.Chaos.Ping, o.Chaos.Ping
+		w.TokenFor = o.Chaos.Token
 	}
 	return w
 }

@@ -98,7 +98,8 @@ func (h *history) expiredInFault(reason invitation.Reason, cond conditions) bool
 		if !h.endAnswered.IsZero() && h.endAnswered.Add(slack).Before(f.Begin()) {
 			continue
 		}
-		if f.Separates() && !f.Begin().After(until.Add(limit)) && !f.Takeover(cond.now).Add(slack).Before(from.Add(limit)) {
+		if cond.separates(f) && !f.Begin().After(until.Add(limit)) &&
+			!f.Takeover(cond.now).Add(slack).Before(from.Add(limit)) {
 			return true
 		}
 	}

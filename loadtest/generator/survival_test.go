@@ -213,3 +213,14 @@ func TestStalled(t *testing.T) {
 		t.Errorf("stalled, then away: %+v, %v", got, known)
 	}
 }
+
+func TestOnlyAFaultThatTouchesACallExcusesIt(t *testing.T) {
+	cut := fault(faults.Partition, 55*time.Second, 65*time.Second)
+	h := &history{timers: invitation.DefaultTimers, offeredAt: epoch}
+	for _, touches := range []bool{false, true} {
+		cond := conditions{now: epoch.Add(time.Hour), faults: []Fault{&cut}, touches: func(Fault) bool { return touches }}
+		if h.expiredInFault(invitation.Expired, cond) != touches || cond.separated(epoch, cond.now) != touches {
+			t.Errorf("a fault with touches=%v excuses the call: %v", touches, !touches)
+		}
+	}
+}

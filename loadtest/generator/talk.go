@@ -114,6 +114,9 @@ func (t talk) converse(caller, callee *talker) {
 	if !hungUp {
 		return
 	}
+	t.mu.Lock()
+	t.history.hungUp = true
+	t.mu.Unlock()
 	for _, pair := range [][2]*talker{{first, second}, {second, first}} {
 		from, to := pair[0], pair[1]
 		if to.received != from.sent {

@@ -138,7 +138,7 @@ var rules = []rule{
 		in: []string{"./push", "./internal/push/..."},
 		only: []string{
 			"std", "./push", "./internal/push/...", "./invitation", "./internal/files/textfile", "./internal/files/redact",
-			"github.com/golang-jwt/jwt/v5", "go.yaml.in/yaml/v3",
+			"github.com/golang-jwt/jwt/v5", "go.yaml.in/yaml/v3", "golang.org/x/oauth2/...",
 		},
 		reason: "a provider sends one push and returns a verdict; queues, actors and the database belong to the node",
 		bites:  sample{"push/config.go", "github.com/ringfleet/ringfleet/actors/engine"},
@@ -169,10 +169,10 @@ var rules = []rule{
 	},
 	{
 		in:     []string{"./loadtest/..."},
-		except: []string{"loadtest/generator/selfhost.go"},
+		except: []string{"loadtest/generator/selfhost.go", "internal/verify/chaostest/chaos/owners.go"},
 		never:  serverSide,
 		reason: "the load generator sees what a client sees, so it cannot cheat; only the file behind --self-host " +
-			"starts a node",
+			"starts a node, and the chaos run computes the users' owners only to deny excuses",
 		bites: sample{"loadtest/generator/run.go", "github.com/ringfleet/ringfleet"},
 	},
 	{

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os/exec"
 	"slices"
 	"strconv"
@@ -27,6 +28,9 @@ type chaosRun struct {
 	fleet    *fleet.Fleet
 	log      faults.Log
 	setups   setups
+	topology topology
+	seen     seenCalls
+	backend  *backend // with --chaos-backend
 	out      io.Writer
 	targets  map[string]int // index in the load's targets, by the name of the node
 	before   []resources    // each node's usage before the first user connected
@@ -38,6 +42,11 @@ type chaosRun struct {
 func (c *chaosRun) hooks() *generator.Chaos {
 	return &generator.Chaos{
 		Play: c.play, Finish: c.finish, Faults: c.faultsBetween, SetUp: c.setups.add, Explain: c.explain,
+		Judged: c.keep,
+		Touches: func(f generator.Fault, r generator.Route) bool {
+			record, ok := f.(*faults.Record)
+			return ok && c.topology.touches(record, r)
+		},
 	}
 }
 
@@ -87,9 +96,17 @@ func (c *chaosRun) start(ctx context.Context) error {
 		}
 	}
 	var err error
+	args := nodeFlags(c.load.Timers)
+	if c.options.backend {
+		if c.backend, err = startBackend(ctx); err != nil {
+			return err
+		}
+		args = append(args, c.backend.flags...)
+		c.load.Chaos.Token, c.load.Chaos.Sleeper = c.backend.token, c.backend.sleeper
+	}
 	c.fleet, err = fleet.New(fleet.Config{
 		Binary: binary, Dir: c.options.dir, Proxied: c.options.proxied(), Seed: c.options.seed,
-		Args: nodeFlags(c.load.Timers),
+		Args: args,
 	})
 	if err != nil {
 		return err
@@ -104,10 +121,14 @@ func (c *chaosRun) start(ctx context.Context) error {
 	if err = c.fleet.Settled(settling); err != nil {
 		return err
 	}
+	c.topology.urls = map[string]string{}
 	for i, n := range c.fleet.Nodes() {
-		c.targets[n.Name()] = i
+		c.targets[n.Name()], c.topology.urls[n.Name()] = i, n.ClientURL()
 		c.load.Targets = append(c.load.Targets, n.ClientURL())
 		c.load.Metrics = append(c.load.Metrics, n.AdminURL()+"/metrics")
+	}
+	if c.topology.owner, err = ownerAmong(slices.Sorted(maps.Keys(c.targets))); err != nil {
+		return err
 	}
 	c.before, err = c.readUsage(ctx)
 	return err
@@ -125,6 +146,9 @@ func nodeFlags(t invitation.Timers) []string {
 func (c *chaosRun) close() {
 	if c.fleet != nil {
 		c.fleet.Close()
+	}
+	if c.backend != nil {
+		c.backend.close()
 	}
 	if c.binaries != nil {
 		c.binaries.Remove()
@@ -346,7 +370,8 @@ func (c *chaosRun) finish(ctx context.Context, r *generator.Run) any {
 		}
 	}
 	c.judgeLogs(r)
-	c.judgeExcuses(r)
+	res.Audit = c.audit(ctx, r)
+	c.capExcuses(r)
 	return res
 }
 

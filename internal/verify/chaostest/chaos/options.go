@@ -21,6 +21,7 @@ type options struct {
 	longest   time.Duration
 	count     int
 	noise     bool
+	backend   bool
 	idle      time.Duration
 	binary    string
 	tags      string
@@ -47,6 +48,9 @@ func (c *options) register(f *flag.FlagSet) {
 	f.IntVar(&c.count, "chaos-count", 0, "end the run after this many faults; default: after --duration")
 	f.BoolVar(&c.noise, "chaos-noise", true,
 		"lose, duplicate, reorder and delay a few messages between nodes all the time; not with --hold")
+	f.BoolVar(&c.backend, "chaos-backend", false,
+		"give the nodes tokens, a may-invite hook, a webhook, a store and local push providers, and compare the events, "+
+			"the history and the pushes with what the phones saw")
 	f.DurationVar(&c.idle, "chaos-idle", 0,
 		"at the end, wait up to this long until every node has collected its garbage, and fail if it uses more memory "+
 			"than before; idle nodes collect it every 2 minutes; default: do not check memory")
@@ -60,7 +64,7 @@ func (c *options) register(f *flag.FlagSet) {
 	f.DurationVar(&c.within, "hold-within", 0,
 		"with --hold: fail if a caller's query is answered later than this after the fault began; default: no limit")
 	f.Float64Var(&c.excused, "chaos-excused", 0,
-		"fail if more than this many thousandths of the calls are excused; default: no limit")
+		"also fail if published limits excuse more than this many thousandths of the calls")
 }
 
 // registerHold adds the flags that mean something else in a run without faults.

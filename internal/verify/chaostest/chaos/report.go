@@ -23,6 +23,7 @@ type result struct {
 	After    []nodeAfter   `json:"afterwards"`
 	Left     int           `json:"nodes_with_leftovers"`
 	Hold     *holdResult   `json:"hold,omitempty"`
+	Audit    *auditResult  `json:"audit"`
 }
 
 // faultResult describes one fault. Its JSON names are stable.
@@ -118,33 +119,20 @@ func (res *result) printSummary(w io.Writer, all *figures.Run) {
 	fmt.Fprintf(w, "\nsummary: %d calls of %d users in %.0f s, %d nodes, %d faults (%s), seed %d\n", all.Completed,
 		all.Users, all.Seconds,
 		res.Nodes, len(res.Faults), strings.Join(parts, ", "), res.Seed)
-	causes, total := excuses(all.ExcusedBy, all.AllowedBy)
-	thousandths := func(n int64) float64 { return 1000 * float64(n) / float64(max(all.Completed, 1)) }
-	fmt.Fprintf(w, "%d calls excused by the contract, %.3f ‰\n", total, thousandths(total))
-	for _, cause := range slices.Sorted(maps.Keys(causes)) {
-		fmt.Fprintf(w, "  %6d, %.3f ‰: %s\n", causes[cause], thousandths(causes[cause]), cause)
-	}
+	res.Audit.print(w)
 	printAfterwards(w, res.After)
 	fmt.Fprintf(w, "%d violations, %d failed calls, %d errors\n", all.Violations, all.Failed, all.Errors)
 }
 
-// excuses returns how many calls are excused, by cause and in all.
-func excuses(counts ...map[string]int64) (causes map[string]int64, total int64) {
-	causes = map[string]int64{}
-	for _, by := range counts {
-		for text, n := range by {
-			_, cause, _ := strings.Cut(text, ": ")
-			causes[cause] += n
+// capExcuses counts an error if more calls are excused than --chaos-excused allows. The flag excuses no call.
+func (c *chaosRun) capExcuses(r *generator.Run) {
+	completed, excused, allowed := r.Excused()
+	var total int64
+	for _, counts := range []map[string]int64{excused, allowed} {
+		for _, n := range counts {
 			total += n
 		}
 	}
-	return causes, total
-}
-
-// judgeExcuses counts an error if more calls are excused than --chaos-excused allows.
-func (c *chaosRun) judgeExcuses(r *generator.Run) {
-	completed, excused, allowed := r.Excused()
-	_, total := excuses(excused, allowed)
 	if most := c.options.excused; most > 0 && float64(total) > most*float64(completed)/1000 {
 		r.Fail(fmt.Errorf("chaos: more than %v ‰ of the calls are excused", most))
 	}
