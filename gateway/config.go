@@ -48,7 +48,8 @@ type Config struct {
 	// an [*invitation.Refusal] also rejects the Send, and the caller receives its cause and message. For any other error
 	// the caller receives UNAVAILABLE, unless AllowUndecided is set.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
-	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries.
+	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries, nor to a
+	// question that has used up its time in the queue of package permission while the back end works.
 	AllowUndecided bool
 	// PeerMessages lets a device send texts to a user without a call, if MayInvite allows one of the two users to invite
 	// the other. The default is that only the two sides of a call can send each other texts.

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -47,7 +48,7 @@ func (g *Gateway) mayInvite(caller, callee invitation.User) invitation.Answer {
 	case err != nil:
 		g.stats.hookErrors.Add(1)
 		g.sampledLog.Log(slog.LevelWarn, "may_invite", "MayInvite failed", slog.Any("error", err))
-		if g.config.AllowUndecided {
+		if g.config.AllowUndecided && !errors.Is(err, fair.ErrCrowded) { // a caller can crowd the queue on purpose
 			return invitation.Answer{}
 		}
 		a := g.unavailable(nil)

@@ -38,7 +38,8 @@ type Backend struct {
 	config  Config
 	answers answers
 	// slots has a slot for each connection, so that slow questions about one caller or one callee cannot occupy them all.
-	slots *fair.Pool
+	slots   *fair.Pool
+	silence silence
 }
 
 // New returns a Backend. The error says which settings are invalid.
@@ -76,7 +77,7 @@ func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User)
 	if a, ok := b.answers.get(q, time.Now()); ok {
 		return a.verdict()
 	}
-	a, age, err := b.ask(ctx, q)
+	a, age, err := b.askInTurn(ctx, q)
 	if err != nil {
 		return false, fmt.Errorf("permission: %w", err)
 	}
@@ -88,11 +89,6 @@ func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User)
 
 // ask sends a request, and returns the answer and how long it is valid.
 func (b *Backend) ask(ctx context.Context, q question) (answer, time.Duration, error) {
-	users := []string{"from " + string(q.Caller), "to " + string(q.Callee)}
-	if err := b.slots.Acquire(ctx, users...); err != nil {
-		return answer{}, 0, plain(err)
-	}
-	defer b.slots.Release(users...)
 	body, err := json.Marshal(q)
 	if err != nil {
 		return answer{}, 0, fmt.Errorf("encode the question: %w", err)

@@ -4,8 +4,13 @@ package fair
 import (
 	"container/list"
 	"context"
+	"errors"
 	"sync"
 )
+
+// ErrCrowded is for work that has run out of time because it waited for a slot. Such a failure says nothing about the
+// service that the pool protects.
+var ErrCrowded = errors.New("the request waited too long behind other requests of this node")
 
 // Pool is a semaphore whose slots are held on behalf of keys, such as users. A request gets a slot only while its keys
 // together hold fewer slots than are free. So one key gets half of the pool, and a key that holds nothing waits only
