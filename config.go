@@ -87,6 +87,9 @@ type Config struct {
 	// It names the cluster and the retention as the node's warning does, such as "ringfleet:30d". Any other value has no
 	// effect.
 	HistoryConfirm string
+	// HistoryOwner is the name by which the store tells this deployment from others. The default is the name of Cluster
+	// with its namespace, or "ringfleet" for a single node.
+	HistoryOwner string
 	// Push wakes the devices of a callee with push notifications; see package [push]. It needs Events.Links, and a store
 	// for the registrations. The default is to send none. All nodes of a cluster need the same settings.
 	Push push.Config

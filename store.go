@@ -40,10 +40,10 @@ func (c *ClusterConfig) mayHaveOtherMachines() bool {
 	return err == nil && !address.Addr().IsLoopback()
 }
 
-// historyOwner returns the name by which the store knows the cluster. c is nil for a single node.
-func (c *ClusterConfig) historyOwner() string {
-	if c == nil {
-		return defaultClusterName
+// historyOwner returns the name by which the store knows the deployment.
+func (c Config) historyOwner() string {
+	if c.HistoryOwner != "" || c.Cluster == nil {
+		return cmp.Or(c.HistoryOwner, defaultClusterName)
 	}
-	return path.Join(c.Namespace, cmp.Or(c.Name, defaultClusterName))
+	return path.Join(c.Cluster.Namespace, cmp.Or(c.Cluster.Name, defaultClusterName))
 }

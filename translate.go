@@ -67,7 +67,7 @@ func (c Config) node() node.Config {
 		CallGrace: c.CallGrace, WallClock: c.WallClock, Status: func(s node.State) any { return statusOf(c.Name, s) },
 	}
 	out.Store, out.HistoryRetention, out.Push = c.Store, c.HistoryRetention, c.Push
-	out.HistoryOwner, out.HistoryConfirm = c.Cluster.historyOwner(), c.HistoryConfirm
+	out.HistoryOwner, out.HistoryConfirm = c.historyOwner(), c.HistoryConfirm
 	if c.Cluster != nil {
 		out.Cluster, out.Balance = c.Cluster.peers(c.Name, boot), !c.Cluster.NoBalance
 	}

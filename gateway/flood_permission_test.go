@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
@@ -52,7 +53,8 @@ func TestFloodGetsNoPermission(t *testing.T) {
 					c.call(send(id+1, "bob"))
 					answers = append(answers, func() *invitation.Answer { return c.receive().Down.Answer })
 				}
-				time.Sleep(time.Millisecond)
+				synctest.Wait()
+				time.Sleep(time.Millisecond) // so that the questions have different deadlines
 			}
 			rings := 0
 			for _, answer := range answers {

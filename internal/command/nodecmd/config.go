@@ -224,6 +224,9 @@ func (s *settings) resolve(failed bool) error {
 	s.logger()
 	cluster, err := s.cluster.resolve(s.node.Name)
 	s.node.Cluster = cluster
+	if cluster == nil {
+		s.node.HistoryOwner = s.cluster.name
+	}
 	errs = append(errs, err)
 	s.node.API, err = s.api.resolve(s.tokens.mode == "development")
 	errs = append(errs, err, checkListen("client-address", s.node.ClientAddress),

@@ -102,7 +102,7 @@ func (s *settings) serve(ctx context.Context, stdout io.Writer, restore func()) 
 		log.Warn("a setting is given more than once", "detail", warning)
 	}
 	for _, warning := range s.store.warnings {
-		log.Warn("the setting store may be a mistake", "detail", warning)
+		log.Warn("a setting of the store may be a mistake", "detail", warning)
 	}
 	hint := func(flags string) []slog.Attr { return renamed.WithOldKeys(slog.String("hint", flags)) }
 	if s.tokens.mode == "development" {

@@ -24,7 +24,7 @@ const defaultStore = "ringfleet.db"
 // storeSettings are the settings for the database (docs/store.md).
 type storeSettings struct {
 	location string
-	warnings []string // about a location that is valid, but probably a mistake
+	warnings []string // about settings that are valid, but probably mistakes
 }
 
 // notAPath matches words that were meant as "off" or as a kind of database, and variables that nothing has expanded.
@@ -58,6 +58,10 @@ func (s *storeSettings) register(f *flag.FlagSet, node *ringfleet.Config) {
 // resolve sets the node's store, without connecting or creating a file. needed says that a feature other than history
 // needs a store.
 func (s *storeSettings) resolve(node *ringfleet.Config, needed bool) (err error) {
+	if r := node.HistoryRetention; r >= time.Minute && r < time.Hour { // a new database has no retention to compare with
+		s.warnings = append(s.warnings, fmt.Sprintf("history-retention: calls are kept for only %s: "+
+			"for months, write days or years, such as 90d or 1y", days.Words(r)))
+	}
 	switch location := s.location; {
 	case location == off || location == "":
 	case location == auto:
@@ -90,5 +94,6 @@ func (s *storeSettings) resolve(node *ringfleet.Config, needed bool) (err error)
 // lacksScheme reports whether a location is user:password@host rather than a path.
 func lacksScheme(location string) bool {
 	_, err := os.Stat(location)
-	return err != nil && !filepath.IsAbs(location) && redact.URL(location) != location
+	absolute := filepath.IsAbs(location) && !strings.HasPrefix(location, "//")
+	return err != nil && !absolute && redact.URL(location) != location
 }

@@ -59,6 +59,13 @@ func TestWrongStoreIsOneMistake(t *testing.T) {
 	}
 }
 
+func TestSingleNodeOwnsTheStoreUnderItsClusterName(t *testing.T) {
+	s, err := parse(strings.Fields("--gossip-address off --cluster-name staging"), nil)
+	if err != nil || s.node.HistoryOwner != "staging" {
+		t.Errorf("got %q, %v", s.node.HistoryOwner, err)
+	}
+}
+
 // output returns the exit status and all output of the command.
 func output(environ []string, args ...string) (int, string) {
 	var out strings.Builder
@@ -77,6 +84,8 @@ func TestStoreMistakesAreNamed(t *testing.T) {
 		{"--history-retention 1w1.5d1h", " 205h0m0s ", exitOK},
 		{"--history-retention 12mo", "m for minutes", exitUsage},
 		{"--history-retention 999y", "at most 290y", exitUsage},
+		{"--history-retention 12M", "warning: history-retention: calls are kept for only 12 minutes", exitOK},
+		{"--store //user:hunter2@127.0.0.1/db", "want postgres://", exitUsage},
 		{"--store none", `warning: store: "none" is taken as the path`, exitOK},
 		{"--store ${DATABASE_URL}", `warning: store: "${DATABASE_URL}"`, exitOK},
 		{"--store calls.db", "calls.db", exitOK},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/sys/days"
@@ -46,6 +47,13 @@ func (s *Storage) expire(ctx context.Context) {
 	}
 }
 
+// confirmed reports whether Confirm names the node's cluster and its retention, in any unit.
+func (c *Config) confirmed() bool {
+	text, ours := strings.CutPrefix(c.Confirm, c.Cluster+":")
+	retention, err := days.Parse(text)
+	return ours && err == nil && retention == c.Retention
+}
+
 // settleRetention compares this node's retention with the retention that the store remembers, and warns if they differ.
 // It returns the arguments for Store.Expire.
 func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time.Duration, err error) {
@@ -58,7 +66,7 @@ func (s *Storage) settleRetention(ctx context.Context) (now time.Time, keep time
 	// A confirmation names what it confirms, so that it does not cover a later mistake if it stays in the settings.
 	confirmation := c.Cluster + ":" + days.Format(c.Retention)
 	stored, err := c.Store.RequestRetention(ctx, now, store.RetentionRequest{
-		Cluster: c.Cluster, Retention: c.Retention, Confirmed: c.Confirm == confirmation,
+		Cluster: c.Cluster, Retention: c.Retention, Confirmed: c.confirmed(),
 	})
 	if err != nil {
 		return now, 0, err

@@ -14,10 +14,10 @@ func TestWrongRetentionDeletesNothing(t *testing.T) {
 	const day, kept = 24 * time.Hour, "carol canceled"
 	s := testdb.SQLite(t)
 	for _, step := range []struct {
-		name, cluster, namespace, confirm string
-		retention, later                  time.Duration
-		warning, listed                   string
-		stored                            int
+		name, cluster, namespace, owner, confirm string
+		retention, later                         time.Duration
+		warning, listed                          string
+		stored                                   int
 	}{
 		{name: "first start", confirm: "ringfleet:1y", retention: 365 * day, listed: kept, stored: 1},
 		{
@@ -26,17 +26,19 @@ func TestWrongRetentionDeletesNothing(t *testing.T) {
 		},
 		{name: "corrected", retention: 365 * day, listed: kept, stored: 1},
 		{name: "staging", cluster: "staging", retention: day, warning: "another cluster", listed: kept, stored: 1},
+		{name: "single", owner: "one", confirm: "1d", retention: day, warning: "one:1d", listed: kept, stored: 1},
 		{name: "namespace", namespace: "test", retention: day, warning: "test/ringfleet:1d", listed: kept, stored: 1},
 		{name: "shortened", retention: 7 * day, warning: `to="7 days"`, stored: 1},
 		{name: "a day later", retention: 7 * day, later: day},
 		{name: "taken over", cluster: "new", confirm: "new:1d", retention: day},
+		{name: "another unit", confirm: "ringfleet:24h", retention: day},
 	} {
 		t.Run(step.name, func(t *testing.T) {
 			addMissed(t, s, "carol", 30*day)
 			addMissed(t, s, "dave", 400*day) // its deletion shows that the node has removed the expired records
 			config := configWith(s)
 			config.HistoryRetention = step.retention
-			config.HistoryConfirm = step.confirm
+			config.HistoryOwner, config.HistoryConfirm = step.owner, step.confirm
 			config.WallClock = func() time.Time { return time.Now().Add(step.later) }
 			if step.cluster+step.namespace != "" {
 				config.Cluster = &ringfleet.ClusterConfig{
