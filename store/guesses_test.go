@@ -67,4 +67,9 @@ func testClaimedCalls(t *testing.T, d database) {
 	}
 	add(t, s, claim(9, 9*time.Second), claim(3600, time.Hour))
 	same(t, "talk time", onlyRecord(t, s, "alice").Call.Talk, 9*time.Second)
+
+	accepted = ended("y", "mallory", "carol", invitation.Accepted, 0)
+	accepted.Recovered = true
+	add(t, s, accepted, claim(9, time.Hour), claim(9, 9*time.Second))
+	same(t, "talk time without the time of the send", onlyRecord(t, s, "carol").Call.Talk, 9*time.Second)
 }

@@ -151,7 +151,8 @@ func scanRecord(rows *sql.Rows) (r Record, err error) {
 }
 
 // AddEvents adds the events ended and call_ended to the history in one transaction, and ignores other kinds. Events may
-// repeat and come in any order. A node with a HistoryRetention calls it.
+// repeat and come in any order, except that a call_ended with OneSided and Recovered is ignored before its ended.
+// A node with a HistoryRetention calls it.
 func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error {
 	if len(events) == 0 {
 		return nil
@@ -234,7 +235,7 @@ func outcomeRow(e *invitation.Event) []any {
 }
 
 // callRank is an expression that orders the ends of one call. One device cannot overrule what both devices have
-// reported. Apart from that, a hang-up outranks a logout, and a logout outranks a node's conclusion that a device is lost.
+// reported. Apart from that, a hang-up outranks a logout, and a logout outranks a node's guess of a loss.
 func callRank(row string) string {
 	return fmt.Sprintf(`(CASE WHEN %[1]s.call_one_sided THEN 0 ELSE 3 END +
 		CASE %[1]s.call_reason WHEN %[2]d THEN 2 WHEN %[3]d THEN 1 ELSE 0 END)`,
@@ -262,17 +263,18 @@ func callRow(e *invitation.Event) []any {
 // claimSlackMs is how much the clocks of two nodes may differ for the check of a claimed duration.
 const claimSlackMs = 5_000
 
-// updateClaim stores the end of a call that neither an invitation nor the other side has confirmed to the node. A device
-// may have made it up, so it never adds a row, and it cannot have begun before its invitation. The values are texts,
-// because PostgreSQL cannot infer their types here.
+// updateClaim stores the end of a call that neither an invitation nor the other side has confirmed to the node. A
+// device may have made it up, so it never adds a row, and it cannot have begun before the send. If that time is lost,
+// the bound is one linger before the outcome. The values are texts, because PostgreSQL cannot infer their types here.
 var updateClaim = fmt.Sprintf(`UPDATE ringfleet_history AS h SET call_ended_at = c.call_ended_at,
 		call_reason = c.call_reason, call_ended_by = c.call_ended_by, call_one_sided = TRUE, talk_ms = c.talk_ms
 	FROM (SELECT column1 AS invitation, column2 AS caller, column3 AS callee, CAST(column4 AS BIGINT) AS call_ended_at,
 		CAST(column5 AS INTEGER) AS call_reason, CAST(column6 AS INTEGER) AS call_ended_by,
 		CAST(column7 AS BIGINT) AS talk_ms, TRUE AS call_one_sided FROM (VALUES {rows}) AS v) AS c
 	WHERE h.invitation = c.invitation AND h.caller = c.caller AND h.callee = c.callee
-		AND c.talk_ms <= c.call_ended_at - h.sent_at + %d AND (h.call_ended_at = 0 OR %s > %s)`,
-	claimSlackMs, callRank("c"), callRank("h"))
+		AND c.talk_ms <= c.call_ended_at - CASE h.sent_at WHEN 0 THEN h.ended_at - %d ELSE h.sent_at END + %d
+		AND (h.call_ended_at = 0 OR %s > %s)`,
+	invitation.DefaultTimers.Linger.Milliseconds(), claimSlackMs, callRank("c"), callRank("h"))
 
 func claimRow(e *invitation.Event) []any {
 	row := []any{e.ID.String(), string(e.Caller), string(e.Callee)}

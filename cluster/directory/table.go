@@ -75,7 +75,7 @@ type caller struct {
 	until   Time
 	cancel  invitation.Reason // the reason of the cancel, according to its last message
 	waiting bool              // no device was connected at its last offer
-	missed *missedEnd // nil: none
+	missed  *missedEnd        // nil: none
 
 	counts bool // it counts for the user's limits: it is waiting, and no home has counted it since
 }

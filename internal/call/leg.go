@@ -192,6 +192,9 @@ func (l *leg) sessionChanged(s *Step, before home.Session) {
 	switch {
 	case now.LoggedOut:
 		l.loginEnded(s.Now, invitation.CallLoggedOut)
+		if !now.Displaced { // the device has logged out here
+			l.doubtedSince = 0
+		}
 	case now.Replaced, reconnected && newLogin: // the app was started again
 		l.loginEnded(s.Now, invitation.CallLost)
 	case now.Left:

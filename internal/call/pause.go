@@ -9,7 +9,7 @@ import (
 // While a node is paused, its devices move to other nodes and end their calls there. The node that wakes up sees only
 // closed connections and later logins, and would conclude that the calls were lost. So it doubts each leg until the
 // device shows that it is still here. The home of a doubted leg behaves like a home that was lost with its node: it
-// leaves the event to the other side, unless somebody has hung up here.
+// leaves the event to the other side, unless somebody has hung up or logged out here.
 
 // doubtTime is how long a device must stay connected after a pause to count as still being here.
 const doubtTime = 15 * time.Second

@@ -115,3 +115,15 @@ func TestDevicesThatStayAfterAPauseCanBeLost(t *testing.T) {
 		})
 	}
 }
+
+func TestLogoutAfterAPauseIsNoGuess(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.talkingOnOneNode()
+	wake := c.pause()
+	c.wait(4 * time.Second)
+	wake()
+	bob.disconnect()
+	alice.node.do(func() { alice.node.FromDevice(alice.Device, alice.conn, &invitation.Up{Logout: true}) })
+	c.wait(time.Hour)
+	c.wantEvent(invitation.CallEnd{Reason: invitation.CallLoggedOut, By: caller, Talk: 10 * time.Second})
+}

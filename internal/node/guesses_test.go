@@ -3,6 +3,7 @@ package node_test
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringfleet/ringfleet"
@@ -39,6 +40,7 @@ func TestGuessIsSentOnlyWithoutABetterOutcome(t *testing.T) {
 		time.Sleep(500 * time.Millisecond)
 		f.kill("a")
 		time.Sleep(2 * time.Minute)
+		synctest.Wait()
 		got := map[string]int{}
 		b.mu.Lock()
 		defer b.mu.Unlock()

@@ -79,7 +79,8 @@ func (s *slowSender) callsEnded() int { return strings.Count(s.backEnd.kinds(), 
 func (s *slowSender) wantAtMost(limit int) {
 	s.t.Helper()
 	talks := metricOf(s.t, s.node, "ringfleet_call_talk_seconds_count")
-	if events, questions := s.callsEnded(), int(s.questions.Load()); events == 0 || max(events, questions) > limit || talks > 0 {
+	events, questions := s.callsEnded(), int(s.questions.Load())
+	if events == 0 || max(events, questions) > limit || talks > 0 {
 		s.t.Errorf("%d events, %d questions to the hook and %d talk times in the metrics; want at most %d, %[4]d and 0",
 			events, questions, talks, limit)
 	}
@@ -94,6 +95,11 @@ func TestMadeUpLegsCountAsSends(t *testing.T) {
 				time.Sleep(50 * time.Millisecond)
 			}
 			s.wantAtMost(sendsInAMinute)
+			phone := openRaw(s.t, s.node, "mallory", "d")
+			phone.request(invitation.Call{Request: invitation.Send, Key: "k", Callee: "bob"})
+			if a := phone.answer(); a.Error != invitation.OK {
+				s.t.Errorf("the waiting legs have left no room for a send: %v", a.Error)
+			}
 		})
 	}
 }

@@ -15,6 +15,7 @@ type Session struct {
 	ConnectedAt Time   // when its last connection here was opened
 	Number      uint64 // the epoch of the device's location
 	LoggedOut   bool
+	Displaced   bool // with LoggedOut: the login of another device has ended this login
 	Left        bool // the device is connected to another node, and the home is done
 	Replaced    bool // with Left: the device has a different login there
 }
@@ -23,7 +24,8 @@ type Session struct {
 func (h *Home) Session() Session {
 	return Session{
 		Device: h.device, Conn: h.connection(), ConnectedAt: h.connectedAt, Number: h.place.Number,
-		LoggedOut: h.logout != 0, Left: h.left, Replaced: h.replaced,
+		LoggedOut: h.logout != 0, Displaced: h.logout != 0 && h.logout != invitation.EndLoggedOut,
+		Left: h.left, Replaced: h.replaced,
 	}
 }
 
@@ -56,10 +58,12 @@ func (h *Home) OpenCall(id invitation.ID, side invitation.Side, peer invitation.
 	return true
 }
 
-// AllowSend counts one send toward the user's send rate. It returns false, and counts nothing, if the user is at the
-// limit.
+// AllowSend counts a call toward the user's send rate. It returns false, and counts nothing, if that would use more
+// than half of the burst, so that the user can still send invitations.
 func (h *Home) AllowSend(now Time) bool {
-	_, ok := h.senders.allow(h.device.User, "", now, h.config)
+	config := *h.config
+	config.SendBurst = (config.SendBurst + 1) / 2
+	_, ok := h.senders.allow(h.device.User, "", now, &config)
 	return ok
 }
 

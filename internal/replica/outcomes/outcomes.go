@@ -83,7 +83,7 @@ const (
 	None      Strength = iota
 	Forgotten          // the node does not know the outcome
 	Inferred           // the node has concluded it from a timer, a lost connection or a busy user
-	LoggedOut // the caller has logged out, or the node has learned of a later login
+	LoggedOut          // the caller has logged out, or the node has learned of a later login
 	Chosen             // a user has refused or canceled
 	Accepted
 )
