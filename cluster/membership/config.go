@@ -94,7 +94,7 @@ type Config struct {
 	// OnConflict is called when another node of this name, which started earlier, is alive. This node is in no view then,
 	// and should stop. The default is to log only.
 	OnConflict func(error)
-	// NameTimeout is how long a node that is still joining waits for that other node to stop, before OnConflict is called.
+	// NameTimeout is how long this node waits for that other node to drain or stop, before OnConflict is called.
 	// Its view is empty meanwhile. The default is not to wait.
 	NameTimeout time.Duration
 	// Timing of the gossip.

@@ -17,6 +17,9 @@
 // [Config].OnConflict is called if the first node is still alive after [Config].NameTimeout. The first node is probed
 // until it is known whether it is alive.
 //
+// A draining node never causes a conflict. It loses its name to a node that serves, and a node that is still joining
+// waits until the draining node has stopped. A draining node does not join its seeds either.
+//
 // # Guarantees
 //
 // A view has each name once. It includes this node, unless its name is contested. Nodes that can reach each other get

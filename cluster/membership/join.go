@@ -39,6 +39,9 @@ func (m *Membership) Seeds() Seeds {
 }
 
 // join keeps joining other nodes: often while no other node serves or after a member was lost, otherwise rarely.
+//
+// A draining node joins nobody, because its seeds may already lead to the cluster that replaces its own. After a
+// partition the serving members join the draining node.
 func (m *Membership) join() {
 	backoff := time.Duration(0) // 0 while another node serves
 	timer := time.NewTimer(0)
@@ -54,7 +57,9 @@ func (m *Membership) join() {
 		case <-m.joinNow:
 		case <-timer.C:
 		}
-		m.joinOnce()
+		if m.Self().Lifecycle < cluster.Draining {
+			m.joinOnce()
+		}
 		wait := m.rejoinInterval()
 		if m.othersServe() {
 			backoff = 0

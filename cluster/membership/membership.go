@@ -177,12 +177,13 @@ func (m *Membership) View() cluster.View {
 }
 
 // Knows reports whether this boot of a node is in the gossip, so that it may connect as a peer. That includes members
-// that this node has found dead, because this node may be the one that is cut off.
+// that this node has found dead, because this node may be the one that is cut off. It excludes a draining node
+// whose successor serves.
 func (m *Membership) Knows(name string, boot uint64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e := m.roster.others[gossipName(name, boot)]
-	return e != nil && e.member.Lifecycle != cluster.Left
+	return e != nil && e.member.Lifecycle != cluster.Left && !m.roster.replaced(e.member)
 }
 
 // Stats returns the counts.
@@ -226,7 +227,9 @@ func signal(c chan struct{}) {
 func (m *Membership) publish() {
 	m.mu.Lock()
 	members, contested := m.roster.members()
-	if m.roster.self.Lifecycle == cluster.Joining && !slices.Contains(members, m.roster.self) {
+	if slices.Contains(members, m.roster.self) {
+		m.nameTakenAt = time.Time{}
+	} else if m.roster.self.Lifecycle != cluster.Left {
 		// Another node has this node's name. If this node connected to the members, it would replace that node's connections.
 		members = nil
 	}

@@ -157,7 +157,7 @@ func (m *Membership) finishProbe(gossip string, alive bool, cause error) {
 	case changed:
 		m.config.Logger.Warn("member does not answer", slog.String("gossip", gossip), slog.Any("evidence", cause))
 	case owner.Name == m.config.Name && owner.Boot < m.config.Boot:
-		m.nameTaken(gossip)
+		m.nameTaken(gossip, owner.Lifecycle)
 	case owner.Name != "":
 		m.once.Log(slog.LevelWarn, "name "+gossip, "a node claims a name that is in use, and is ignored",
 			slog.String("member", owner.Name), slog.String("in_use_by", gossip))
@@ -169,13 +169,14 @@ func (m *Membership) finishProbe(gossip string, alive bool, cause error) {
 
 // nameTaken handles an answer from an earlier node that has this node's name. That node may be about to stop, for
 // example in a pod that was deleted by force. So the conflict is reported only after Config.NameTimeout, and only once.
-func (m *Membership) nameTaken(gossip string) {
+// It is never reported while that node drains.
+func (m *Membership) nameTaken(gossip string, owner cluster.Lifecycle) {
 	m.mu.Lock()
 	first, told := m.nameTakenAt.IsZero(), m.conflict
 	if first {
 		m.nameTakenAt = time.Now()
 	}
-	waits := m.roster.self.Lifecycle == cluster.Joining && time.Since(m.nameTakenAt) < m.config.NameTimeout
+	waits := owner >= cluster.Draining || time.Since(m.nameTakenAt) < m.config.NameTimeout
 	m.conflict = told || !waits
 	m.mu.Unlock()
 	if waits && first {

@@ -122,12 +122,27 @@ func (r *roster) find(name string, boot uint64) (string, bool) {
 	best, found := "", false
 	for gossip, e := range r.others {
 		switch {
-		case e.member.Name != name || boot != 0 && e.member.Boot != boot || boot == 0 && e.dead:
+		case e.member.Name != name || boot != 0 && e.member.Boot != boot || boot == 0 && (e.dead || r.replaced(e.member)):
 		case !found || e.member.Boot < r.others[best].member.Boot:
 			best, found = gossip, true
 		}
 	}
 	return best, found
+}
+
+// replaced reports whether m drains while another live node serves under its name. A successor that is still joining
+// does not replace m, because m needs its connections to hand its state over.
+func (r *roster) replaced(m cluster.Member) bool {
+	if m.Lifecycle != cluster.Draining {
+		return false
+	}
+	serves := func(other cluster.Member) bool { return other.Name == m.Name && other.Lifecycle == cluster.Serving }
+	for _, e := range r.others {
+		if !e.dead && serves(e.member) {
+			return true
+		}
+	}
+	return serves(r.self)
 }
 
 // members returns the members of the view, sorted by name. It also returns the gossip names of the contested nodes,
@@ -140,10 +155,12 @@ func (r *roster) members() (members []cluster.Member, contested []string) {
 		}
 		return r.others[gossip].member.Boot
 	}
-	first[r.self.Name] = ""
+	if !r.replaced(r.self) {
+		first[r.self.Name] = ""
+	}
 	rivals := map[string]bool{}
 	for gossip, e := range r.others {
-		if e.dead || e.member.Lifecycle == cluster.Left {
+		if e.dead || e.member.Lifecycle == cluster.Left || r.replaced(e.member) {
 			continue
 		}
 		other, taken := first[e.member.Name]

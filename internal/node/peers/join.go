@@ -33,7 +33,7 @@ const (
 
 // Reasons why a joining node does not serve yet.
 const (
-	waitsForName   = "another node with this name still answers; this node exits unless the other node stops soon"
+	waitsForName   = "another node with this name still answers; this node exits unless that node drains or stops soon"
 	waitsForAnswer = "none of the addresses to join has answered yet"
 	waitsForSeeds  = "the addresses to join answer, but have other gossip keys, another cluster name or " +
 		"another version, " +
