@@ -166,6 +166,7 @@ func startLoad(t *testing.T) *serviceLoad {
 	t.Helper()
 	service := runKubectl(t, "get", "service", "ringfleet", "-o", "jsonpath={.spec.clusterIP}")
 	awaitService(t, service+":8080")
+	useNewAddress(t, service)
 	l := &serviceLoad{file: filepath.Join(t.TempDir(), "result.json")}
 	l.cmd = exec.CommandContext(t.Context(), command(t, "loadtest"), "--target", "ws://"+service+":8080",
 		"--users", "200", "--rate", fmt.Sprint(callsPerSecond), "--duration", "1h", "--seed", "1", "--json", l.file,

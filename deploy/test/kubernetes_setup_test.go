@@ -189,6 +189,22 @@ func delayStop(t *testing.T, pod string) (resume func()) {
 	}
 }
 
+// clientAddresses counts the calls of useNewAddress.
+var clientAddresses int
+
+// useNewAddress gives later connections to a service a source address that earlier scenarios have not used.
+//
+// If a pod is deleted while a client connects to it, the kernel's connection tracking keeps the unanswered attempt for
+// two minutes. A new connection from the same address and port goes to the deleted pod again. The SDKs would retry
+// from another port, but the load generator counts a failed first login as an error.
+func useNewAddress(t *testing.T, service string) {
+	t.Helper()
+	address := fmt.Sprint("10.244.0.", 201+clientAddresses%50) // above the pods' range in kubernetes/network.conflist
+	clientAddresses++
+	mustRun(t, exec.Command("ip", "address", "replace", address+"/32", "dev", "lo"))
+	mustRun(t, exec.Command("ip", "route", "replace", service, "dev", "cni0", "src", address))
+}
+
 // operatorToken returns the token for the pods' admin address.
 func operatorToken(t *testing.T) string {
 	t.Helper()
