@@ -57,9 +57,9 @@ type conn struct {
 		attached, detached bool
 	}
 	pendingHooks atomic.Int32 // Sends that wait for MayInvite
-	expectedAcks atomic.Int32 // invitations and messages that the device has not acknowledged yet
 
 	mu            sync.Mutex
+	owed          owedAcks
 	outBuffered   int32          // queued bytes that are counted in Gateway.buffered, while stalled
 	out           *buffer        // frames that wait
 	sending       *buffer        // frames that are being written
@@ -170,12 +170,7 @@ func (c *conn) appendFrame(f wire.ServerFrame) error {
 		c.lastPing = c.g.now()
 	}
 	c.g.stats.framesOut.Add(1)
-	if n := f.Down.Notice; n != nil && n.Remote == invitation.RemoteInvitationReceived {
-		c.expectedAcks.Add(1)
-	}
-	if needsAck(f.Down.Talk) && int(c.expectedAcks.Load()) < c.g.config.FrameBurst {
-		c.expectedAcks.Add(1)
-	}
+	c.owed.add(&f.Down, c.g.config.FrameBurst+c.g.config.QueueFrames)
 	if c.stalled {
 		c.countOut(len(c.out.b) - start)
 	}

@@ -24,9 +24,10 @@ func (c *conn) handle(h ws.Header, payload []byte, now invitation.Time) func() {
 		c.discard(len(payload))
 		return nil
 	}
-	over, ok := c.countFrame(now)
-	if !ok {
-		return nil
+	if !h.Fin || h.OpCode.IsControl() { // handleMessage counts the last frame of a message
+		if _, ok := c.countFrame(now); !ok {
+			return nil
+		}
 	}
 	switch {
 	case h.OpCode == ws.OpPing:
@@ -39,28 +40,9 @@ func (c *conn) handle(h ws.Header, payload []byte, now invitation.Time) func() {
 		return nil
 	}
 	if message, whole := c.assemble(h, payload); whole {
-		return c.handleMessage(message, over, now)
+		return c.handleMessage(message, now)
 	}
 	return nil
-}
-
-// countFrame counts a frame against the connection's rate limit, and returns the time by which the frame is too early.
-// It returns false if it has closed the connection for exceeding the limit. The acknowledgement of an invitation or a
-// message is not counted.
-func (c *conn) countFrame(now invitation.Time) (over time.Duration, ok bool) {
-	if c.expectedAcks.Load() > 0 {
-		c.expectedAcks.Add(-1)
-		return 0, true
-	}
-	over = c.frames.add(now, c.g.config.FrameRate, c.g.config.FrameBurst)
-	if over > 0 {
-		c.g.stats.overRate.Add(1)
-		if over > burstTime(c.g.config.FrameRate, c.g.config.FrameBurst) {
-			c.finish(invitation.Ending{End: invitation.EndRateExceeded}, "")
-			return over, false
-		}
-	}
-	return over, true
 }
 
 // ended reports whether the connection is closing, so that only a close frame matters.
@@ -111,9 +93,13 @@ func (c *conn) assemble(h ws.Header, payload []byte) (message []byte, whole bool
 	return message, true
 }
 
-// handleMessage handles a message of the protocol. over is the time by which the message exceeds the rate limit.
-func (c *conn) handleMessage(data []byte, over time.Duration, now invitation.Time) func() {
+// handleMessage handles a message of the protocol.
+func (c *conn) handleMessage(data []byte, now invitation.Time) func() {
 	f, err := wire.DecodeUp(c.codec, data)
+	over, ok := c.countMessage(&f.Up, len(data), now)
+	if !ok {
+		return nil
+	}
 	if f.Up.Call != nil {
 		c.g.timing.begin(c.id, f.Up.Call.RequestID, now)
 	}
@@ -176,7 +162,8 @@ func (c *conn) beforeLogin(up invitation.Up) {
 	}
 }
 
-// handleUp handles a message that the device has sent after its login.
+// handleUp handles a message that the device has sent after its login. over is the time by which the message exceeds
+// the rate limit. Reports and accepts pass even then, because the other side of a call waits for them.
 func (c *conn) handleUp(up invitation.Up, over time.Duration) func() {
 	if up.Busy != nil {
 		c.forwardBusy(up.Busy)
@@ -191,7 +178,7 @@ func (c *conn) handleUp(up invitation.Up, over time.Duration) func() {
 		c.forward(up)
 		return nil
 	}
-	if over > 0 {
+	if over > 0 && call.Request != invitation.Accept {
 		c.answer(call, invitation.Answer{
 			Error: invitation.LimitExceeded, RetryAfter: over, Refusal: invitation.FrameRate.Refusal(),
 		})

@@ -48,13 +48,22 @@ func (c *conn) beginLarge(h ws.Header, now invitation.Time) {
 		c.fail(invitation.EndFrameTooLarge, "")
 		return
 	}
-	if l.left == 0 && l.fin {
+	if l.left == 0 && c.countLarge(now) && l.fin {
 		c.endLarge(now)
 	}
 }
 
+// countLarge counts a part of a large message as a frame, and reports whether the connection stays open.
+func (c *conn) countLarge(now invitation.Time) (ok bool) {
+	l := c.partial.large
+	l.part = 0
+	l.over, ok = c.countFrame(now)
+	c.discarding = !ok
+	return ok
+}
+
 // readLarge reads a part of a large message, and returns its length. The rate limit and the idle timeout count each
-// MaxFrame bytes as a frame.
+// fragment, and each MaxFrame bytes of it, as a frame.
 func (c *conn) readLarge(data []byte, now invitation.Time) int {
 	l := c.partial.large
 	n := int(min(int64(len(data)), l.left, int64(c.g.config.MaxFrame-l.part)))
@@ -65,15 +74,11 @@ func (c *conn) readLarge(data []byte, now invitation.Time) int {
 	l.part += n
 	c.g.stats.bytesIn.Add(uint64(n))
 	ends := l.left == 0 && l.fin
-	if ends || l.part == c.g.config.MaxFrame {
-		l.part = 0
+	if l.left == 0 || l.part == c.g.config.MaxFrame {
 		c.lastFrameAt.Store(int64(now))
-		over, ok := c.countFrame(now)
-		if !ok {
-			c.discarding = true
+		if !c.countLarge(now) {
 			return n
 		}
-		l.over = over
 	}
 	switch {
 	case l.outline.Lost():

@@ -48,13 +48,6 @@ func textOf(t *invitation.Talk) (text string, ok bool) {
 	return "", false
 }
 
-// needsAck reports whether a device has to acknowledge t. Other users decide how often that happens, so the
-// acknowledgement does not count for the frame rate.
-func needsAck(t *invitation.Talk) bool {
-	_, ok := textOf(t)
-	return ok
-}
-
 // droppable reports whether t may be dropped when the device reads slowly, because senders repeat their messages. So a
 // flood from another user cannot close a connection.
 func droppable(t *invitation.Talk) bool { return t != nil && t.View == nil && t.Error == nil }

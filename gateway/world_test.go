@@ -60,6 +60,13 @@ func (b *backend) Say(conn uint64, _ invitation.User, _ invitation.Device, up in
 	return b.sayErr
 }
 
+func (b *backend) Talk(conn uint64, _ invitation.User, _ invitation.Device, _ *invitation.Talk) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.log = append(b.log, fmt.Sprintf("talk %d", conn))
+	return nil
+}
+
 func (b *backend) Detach(conn uint64, _ invitation.User, _ invitation.Device) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -65,8 +65,8 @@ func limitsTable() string {
 	row("`words` of a Login", digits(invitation.MaxLoginWords), "Ending BAD_FRAME")
 	row("a frame", "`max_frame_bytes` of the Welcome ("+digits(g.MaxFrame)+")",
 		"a request: INVALID_ARGUMENT; any other, and more than 16 MiB: Ending FRAME_TOO_LARGE")
-	row("frames, beside one for each invitation that rings", rate(g.FrameRate, g.FrameBurst),
-		"requests: LIMIT_EXCEEDED; twice that far over: Ending RATE_EXCEEDED")
+	row("frames, except one acknowledgement for each ring and text", rate(g.FrameRate, g.FrameBurst),
+		"requests other than Accept: LIMIT_EXCEEDED; twice that far over: Ending RATE_EXCEEDED")
 	row("live invitations of a user", fmt.Sprintf("%d outgoing, %d incoming", s.MaxOutgoing, s.MaxIncoming),
 		"LIMIT_EXCEEDED, also to the caller")
 	row("sends of a user", rate(s.SendRate, s.SendBurst), "LIMIT_EXCEEDED")
