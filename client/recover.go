@@ -246,11 +246,15 @@ func (c *Client) resendState(inv *common) {
 
 // resendRequests repeats the unanswered requests about inv.
 func (c *Client) resendRequests(inv *common) {
-	for _, p := range c.sortedPending() {
+	var requests []*pending // only these are sorted, because a node may ask about each of thousands of invitations
+	for p := range c.pending.all {
 		if p.inv == inv && p.call.Request != invitation.Send && p.call.Request != invitation.Query {
-			p.interval = minRetryInterval
-			c.resend(p)
+			requests = append(requests, p)
 		}
+	}
+	for _, p := range oldestFirst(requests) {
+		p.interval = minRetryInterval
+		c.resend(p)
 	}
 }
 

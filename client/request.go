@@ -246,6 +246,11 @@ func (c *Client) sortedPending() []*pending {
 	for p := range c.pending.all {
 		all = append(all, p)
 	}
+	return oldestFirst(all)
+}
+
+// oldestFirst sorts requests, and returns them.
+func oldestFirst(all []*pending) []*pending {
 	slices.SortFunc(all, func(a, b *pending) int { // request ids may wrap around
 		if int64(a.call.RequestID-b.call.RequestID) < 0 {
 			return -1

@@ -6,11 +6,10 @@ import "github.com/asynkron/protoactor-go/actor"
 // The behavior's context, the mailbox and the timer are in the same object, which saves allocations.
 type activation[K comparable] struct {
 	Context
-	mailbox mailbox
-	key     K
-	hash    uint32 // of the key
-	shard   *shard[K]
-	next    *activation[K] // see actors
+	key   K
+	hash  uint32 // of the key
+	shard *shard[K]
+	next  *activation[K] // see actors
 }
 
 var _ actor.Actor = (*activation[int])(nil)

@@ -35,6 +35,7 @@ type Context struct {
 	pid      *actor.PID
 	behavior Behavior
 	timer    timingwheel.Timer[Context]
+	mailbox  mailbox
 }
 
 // Now returns the node's time. It reads the clock.
@@ -59,6 +60,9 @@ func (c *Context) Leave() { c.sys.root.Stop(c.pid) }
 // forever if an actor sends itself more messages than it receives. If the actor leaves first, the message is handled
 // like the others in the mailbox.
 func (c *Context) Tell(msg any) { c.sys.root.Send(c.pid, msg) }
+
+// Waiting returns how many messages wait in the actor's mailbox.
+func (c *Context) Waiting() int { return c.mailbox.UserMessageCount() }
 
 // PID returns the actor's PID, with which other protoactor actors can send it messages, watch it and stop it. The PID
 // belongs to this actor and not to its key, so the guarantees of [Directory] do not hold for messages sent to it. A

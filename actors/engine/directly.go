@@ -17,4 +17,7 @@ func (d *Directory[K]) TellLive(key K, msg any) bool {
 
 // TellAlways is [Directory.Tell] without the limits on the mailbox and on live actors, for messages that must not be
 // lost and whose number is limited elsewhere. The error is [ErrStopped] or [ErrPanic].
-func (d *Directory[K]) TellAlways(key K, msg any) error { return d.tell(key, msg, false) }
+func (d *Directory[K]) TellAlways(key K, msg any) error { return d.tell(key, msg, unlimited) }
+
+// TellUpTo is [Directory.Tell] with another limit on the mailbox, for messages that must leave room for others.
+func (d *Directory[K]) TellUpTo(key K, msg any, mailbox int) error { return d.tell(key, msg, mailbox) }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"iter"
+	"math"
 	"sync"
 	"sync/atomic"
 
@@ -45,6 +46,7 @@ const (
 	shards         = 256
 	defaultMailbox = 1_024
 	defaultLimit   = 8 << 20
+	unlimited      = math.MaxInt
 )
 
 // Directory has the actors of one kind on this node, by key. An actor is created by the first message for its key and
@@ -119,12 +121,12 @@ func NewDirectory[K comparable](sys *System, options DirectoryOptions[K]) *Direc
 // Tell sends msg to the actor of key, which is created if it does not exist. It never waits for the actor. The error is
 // [ErrBusy], [ErrFull], [ErrStopped] or [ErrPanic]; nil means that an actor or Miss has msg. msg must not be changed
 // after that, and must not be a message type of protoactor.
-func (d *Directory[K]) Tell(key K, msg any) error { return d.tell(key, msg, true) }
+func (d *Directory[K]) Tell(key K, msg any) error { return d.tell(key, msg, d.mailbox) }
 
-// tell sends msg to the actor of key, or to Miss. limited is whether the limits on the mailbox and on live actors
-// apply.
-func (d *Directory[K]) tell(key K, msg any, limited bool) error {
-	missed, err := d.post(key, msg, limited)
+// tell sends msg to the actor of key, or to Miss. mailbox is the limit of waiting messages. If it is unlimited, the
+// limit on live actors does not apply either.
+func (d *Directory[K]) tell(key K, msg any, mailbox int) error {
+	missed, err := d.post(key, msg, mailbox)
 	if missed {
 		d.callMiss(key, msg)
 	}
@@ -132,13 +134,13 @@ func (d *Directory[K]) tell(key K, msg any, limited bool) error {
 }
 
 // post puts msg into the mailbox of the actor of key. It returns true if the key has no actor and none is created.
-func (d *Directory[K]) post(key K, msg any, limited bool) (missed bool, err error) {
+func (d *Directory[K]) post(key K, msg any, mailbox int) (missed bool, err error) {
 	defer d.sys.recoverPanic("directory")
 	err = ErrPanic // returned if the function panics
 	s, hash := d.shard(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	a, refused := s.find(key, hash, msg, limited)
+	a, refused := s.find(key, hash, msg, mailbox)
 	if a != nil {
 		d.sys.root.Send(a.pid, msg)
 	}
@@ -152,13 +154,13 @@ func (d *Directory[K]) shard(key K) (*shard[K], uint32) {
 }
 
 // find returns the actor for msg, or nil if no actor should be created.
-func (s *shard[K]) find(key K, hash uint32, msg any, limited bool) (*activation[K], error) {
+func (s *shard[K]) find(key K, hash uint32, msg any, mailbox int) (*activation[K], error) {
 	if s.closed {
 		return nil, ErrStopped
 	}
 	a := s.live.get(hash, key)
 	switch {
-	case a != nil && limited && a.mailbox.UserMessageCount() >= s.dir.mailbox:
+	case a != nil && a.mailbox.UserMessageCount() >= mailbox:
 		s.busy++
 		return nil, ErrBusy
 	case a != nil:
@@ -168,7 +170,7 @@ func (s *shard[K]) find(key K, hash uint32, msg any, limited bool) (*activation[
 	switch {
 	case behavior == nil:
 		return nil, nil //nolint:nilnil // the message goes to Miss
-	case limited && s.dir.live.Load() >= s.dir.limit:
+	case mailbox != unlimited && s.dir.live.Load() >= s.dir.limit:
 		s.busy++
 		return nil, ErrFull
 	}

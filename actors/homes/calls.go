@@ -93,6 +93,8 @@ func (h *Host) ReceiveCall(e *call.Envelope) {
 		for _, next := range call.Forward(h.view.Load(), h.Places(user), h.Presence(user), e) {
 			h.sendCall(next)
 		}
+	case e.Sync == nil:
+		_ = h.homes.TellUpTo(e.To.Device, e, textMailbox)
 	default:
 		_ = h.homes.Tell(e.To.Device, e)
 	}

@@ -107,6 +107,7 @@ func New(options Options) *Host {
 	h.updateView()
 	h.homes = engine.NewDirectory(h.system, engine.DirectoryOptions[facts.Device]{
 		Activate: h.newHome, Miss: h.noHome, Limit: options.MaxHomes,
+		Mailbox: h.mailbox(),
 	})
 	h.invitations = engine.NewDirectory(h.system, engine.DirectoryOptions[invitation.ID]{
 		Activate: h.newInvitation, Miss: h.noInvitation, Limit: options.MaxInvitations,
@@ -187,9 +188,11 @@ func (h *Host) Connect(conn uint64, age time.Duration, login *invitation.Login) 
 	return h.homes.Tell(facts.Device{User: login.User, Name: login.Device}, m)
 }
 
-// FromDevice handles a message from a device. Messages that the device does not repeat are never rejected.
+// FromDevice handles a message from a device. Accepts, and messages that the device does not repeat, are never
+// rejected.
 func (h *Host) FromDevice(d facts.Device, conn uint64, up invitation.Up) error {
-	if up.Word != nil || up.Busy != nil || up.Talk != nil && up.Talk.Leg != nil {
+	accepts := up.Call != nil && up.Call.Request == invitation.Accept
+	if accepts || up.Word != nil || up.Busy != nil || up.Talk != nil && up.Talk.Leg != nil {
 		return h.homes.TellAlways(d, &deviceInput{conn, up})
 	}
 	return h.homes.Tell(d, &deviceInput{conn, up})

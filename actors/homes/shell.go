@@ -117,7 +117,8 @@ func (h *Host) rejectInvitation(m *home.ToInvitation) {
 type homeActor struct {
 	host    *Host
 	machine home.Home
-	calls   *calls // nil: the device has no calls
+	calls   *calls   // nil: the device has no calls
+	backlog *backlog // nil: the home is not behind
 	timer   invitation.Time
 }
 
@@ -169,6 +170,14 @@ func (h *Host) endInternal(conn uint64) {
 
 // Receive implements engine.Behavior.
 func (a *homeActor) Receive(c *engine.Context, msg any) {
+	if _, ok := msg.(backlogTurn); ok {
+		a.takeTurn(c)
+	} else if !a.putOff(c, msg) {
+		a.handle(c, msg)
+	}
+}
+
+func (a *homeActor) handle(c *engine.Context, msg any) {
 	if l, ok := msg.(inspect[home.Device]); ok {
 		found := a.machine.Inspect()
 		l.reply <- &found
@@ -209,6 +218,7 @@ func (a *homeActor) Receive(c *engine.Context, msg any) {
 	}
 	if m.Done(now) {
 		a.dropCalls()
+		a.returnBacklog(c)
 		c.Leave()
 	} else {
 		arm(c, &a.timer, a.deadline(), msg)

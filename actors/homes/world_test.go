@@ -31,6 +31,7 @@ type world struct {
 	// change it while messages are being sent.
 	loss  float64
 	delay time.Duration                             // the travel time of messages between nodes
+	calls *CallOptions                              // may be nil
 	seen  *seen                                     // observes all nodes; may be nil
 	lost  atomic.Pointer[func(*facts.Message) bool] // whether a message between nodes is lost; may be nil
 }
@@ -92,6 +93,7 @@ func (w *world) start() *node {
 	if w.seen != nil {
 		options.Observer = w.seen
 	}
+	options.Calls = w.calls
 	n.host = New(options)
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -100,6 +100,12 @@ func newHelpline(t *testing.T, calls int, outgoing, json bool) *helpline {
 	}
 	h.line = &muted{Carrier: &client.WebSocket{URLs: []string{"ws://ring.example"}, NetDial: b.slowly, JSON: json}}
 	h.Client = dial(t, h.line, client.Options{User: "helpline", OnRemoteInvitation: h.rings})
+	h.ring(t, node, calls, outgoing)
+	return h
+}
+
+// ring makes calls ring between the helpline and new devices on a node.
+func (h *helpline) ring(t *testing.T, node *ringfleet.Node, calls int, outgoing bool) {
 	var sends sync.WaitGroup
 	for i := range calls {
 		user := invitation.User(fmt.Sprint("user", i))
@@ -121,7 +127,6 @@ func newHelpline(t *testing.T, calls int, outgoing, json bool) *helpline {
 	if len(h.callees) != calls {
 		t.Fatalf("%d of %d calls ring", len(h.callees), calls)
 	}
-	return h
 }
 
 // TestMoreCallsThanALoginHolds: a device has more calls than its Login has room for. Some are accepted, and its
