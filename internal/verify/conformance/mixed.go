@@ -26,6 +26,8 @@ type mix struct {
 	third   chan struct{} // closed when a third of the calls have started
 	killed  chan struct{} // closed when a node was killed. The last third of the calls waits for that
 
+	began sync.Map // the time.Time at which each call was started, by its content
+
 	mu       sync.Mutex
 	outcomes map[string]int
 	messages int
@@ -107,9 +109,6 @@ func (m *mix) killNode(ctx context.Context, at *site, over <-chan struct{}) erro
 
 // play makes calls between two phones until the run has made enough calls.
 func (m *mix) play(s *scene, a, b *phone) {
-	// If the killed node had both phones and had told only the caller the outcome, the callee's call ends after the grace;
-	// see docs/guarantees.md.
-	s.extraWait = longGrace
 	for {
 		n := int(m.started.Add(1))
 		if n > m.calls {
@@ -130,7 +129,7 @@ func (m *mix) play(s *scene, a, b *phone) {
 	for _, p := range []*phone{a, b} {
 		p.roundTrip()
 		for _, in := range p.seen(0, event{Event: "incoming"}) {
-			p.ended(in.Ref, event{})
+			m.ended(p, in.Ref)
 		}
 	}
 	s.complete = true
@@ -144,13 +143,14 @@ func (m *mix) call(s *scene, ref string, caller, callee *phone) {
 		return p.start(c)
 	}
 	for {
+		m.began.Store(ref, time.Now())
 		// The other side's last call may still ring here although it was canceled. In that case the SDK returns the incoming
 		// call instead of making a new call.
 		same := step(caller, command{Do: "call", Ref: ref, Callees: []string{callee.user}, Content: ref}).ok().Same
 		if same == "" {
 			break
 		}
-		caller.ended(same, event{})
+		m.ended(caller, same)
 	}
 	step(caller, command{Do: "send", Ref: ref, Text: ref + " offer"})
 	plan := rand.N(10)
@@ -186,9 +186,9 @@ func (m *mix) call(s *scene, ref string, caller, callee *phone) {
 		last := ends[rand.N(2)]
 		step(last.phone, command{Do: "hangUp", Ref: last.ref, Text: "bye"})
 	}
-	for i, mark := range []int{callerMark, calleeMark} {
-		if e := ends[i]; e.ref != "" {
-			end := e.awaitFrom(mark, event{Event: "ended", Ref: e.ref})
+	for _, e := range ends {
+		if e.ref != "" {
+			end := m.ended(e.phone, e.ref)
 			s.require(outcome.Outcome != "accepted" || end.Reason == "HUNG_UP", "%s: the call was lost: %v", e.name, end)
 		}
 	}
@@ -197,6 +197,16 @@ func (m *mix) call(s *scene, ref string, caller, callee *phone) {
 	m.outcomes[outcome.Outcome]++
 	m.messages += len(caller.seen(callerMark, event{Event: "message"}))
 	m.messages += len(callee.seen(calleeMark, event{Event: "message"}))
+}
+
+// ended waits for the end of a phone's call.
+func (m *mix) ended(p *phone, ref string) event {
+	for _, in := range p.seen(0, event{Event: "incoming", Ref: ref}) {
+		if began, ok := m.began.Load(in.Content); ok {
+			return p.incomingEnded(ref, began.(time.Time))
+		}
+	}
+	return p.ended(ref, event{})
 }
 
 // shownUnlessEnded returns the callee's ref of a call when it rings, or "" if the call ends before that.

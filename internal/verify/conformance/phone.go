@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/verify/conformance/adapter"
@@ -53,7 +54,8 @@ type phone struct {
 	fronts  []*front.Front // in the order of nodes
 	// log has the adapter's events. It also has an event for each frame. The patterns [sends] and [gets] match these
 	// events.
-	log adapter.Log
+	log        adapter.Log
+	welcomedAt atomic.Pointer[time.Time] // when a node last sent a Welcome
 
 	mu      sync.Mutex
 	tokens  func() command // returns a command with the field Token or Error
@@ -148,6 +150,9 @@ func (p *phone) addFrame(f front.Frame) {
 	e, arrow := gets(f.Kind), "gets"
 	if f.Up {
 		e, arrow = sends(f.Kind), "sends"
+	}
+	if f.Kind == "welcome" {
+		p.welcomedAt.Store(new(time.Now()))
 	}
 	e.Socket, e.Text = f.Conn, f.Text
 	text := f.Text

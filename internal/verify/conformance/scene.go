@@ -52,8 +52,6 @@ type scene struct {
 	script transcript
 	// complete means that every call must have ended on both sides when the scenario returns.
 	complete bool
-	// extraWait is added to each wait, if the contract allows an event to come that much later.
-	extraWait time.Duration
 }
 
 // A failure is the value of the panic that ends a scenario.
@@ -88,7 +86,7 @@ func (s *scene) run(play func(*scene)) (err error) {
 	for _, p := range s.phones {
 		histories = append(histories, p.history())
 	}
-	s.check(verdict(histories, s.complete, s.site.hadOutage))
+	s.check(verdict(histories, s.complete, s.hadOutage))
 	return nil
 }
 
@@ -147,7 +145,7 @@ func (s *scene) note(format string, args ...any) {
 
 // patience returns the context for one wait.
 func (s *scene) patience() (context.Context, context.CancelFunc) {
-	return s.within(s.wait + s.extraWait)
+	return s.within(s.wait)
 }
 
 func (s *scene) within(limit time.Duration) (context.Context, context.CancelFunc) {

@@ -51,7 +51,7 @@ type site struct {
 	secret []byte // signs tokens; nil if the nodes ask for none
 
 	mu      sync.Mutex
-	outages []period
+	outages []outage
 }
 
 // A period lasts from one time to another. A zero end means that it still lasts.
@@ -206,9 +206,11 @@ func (at *site) token(user string, life time.Duration) string {
 // kill kills a node, which begins an outage.
 func (at *site) kill(n *fleet.Node) error {
 	at.mu.Lock()
-	at.outages = append(at.outages, period{from: time.Now()})
-	at.mu.Unlock()
-	return n.Kill()
+	defer at.mu.Unlock()
+	began := time.Now()
+	err := n.Kill()
+	at.outages = append(at.outages, outage{period{from: began}, n, time.Now()})
+	return err
 }
 
 // restart starts the node that was killed last. The outage ends when the cluster has settled.
@@ -225,13 +227,4 @@ func (at *site) restart(ctx context.Context, n *fleet.Node) error {
 	defer at.mu.Unlock()
 	at.outages[len(at.outages)-1].to = time.Now()
 	return nil
-}
-
-// hadOutage reports whether a node was missing at some time of a period that has ended.
-func (at *site) hadOutage(during period) bool {
-	at.mu.Lock()
-	defer at.mu.Unlock()
-	return slices.ContainsFunc(at.outages, func(o period) bool {
-		return !o.from.After(during.to) && (o.to.IsZero() || !o.to.Before(during.from))
-	})
 }

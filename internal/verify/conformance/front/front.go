@@ -27,11 +27,12 @@ type Front struct {
 
 	upgrades, downstream gate
 
-	mu     sync.Mutex
-	conns  map[*conn]bool
-	opened int
-	rule   func(Frame) Action
-	shut   bool
+	mu       sync.Mutex
+	conns    map[*conn]bool
+	opened   int
+	closedAt time.Time // when a connection last ended
+	rule     func(Frame) Action
+	shut     bool
 }
 
 // An Action is what happens to a frame.
@@ -132,6 +133,7 @@ func (f *Front) remove(c *conn) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.conns, c)
+	f.closedAt = time.Now()
 }
 
 func (f *Front) connections() (all []*conn) {
@@ -145,6 +147,13 @@ func (f *Front) connections() (all []*conn) {
 
 // Connected reports whether the client has a connection through this proxy.
 func (f *Front) Connected() bool { return len(f.connections()) > 0 }
+
+// ConnectedSince reports whether the client had a connection through this proxy at or after a time.
+func (f *Front) ConnectedSince(t time.Time) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.conns) > 0 || !f.closedAt.Before(t)
+}
 
 // SetRule sets the function that decides about each frame of the client protocol. It is called for one frame at a
 // time. Without a rule all frames pass.
