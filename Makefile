@@ -188,6 +188,8 @@ sim: ## Simulate 100,000 random clusters (minutes); SIMFLAGS='-homes.from N -hom
 
 # The tests in internal/verify/fleet that belong to `make compat`.
 COMPAT = TestOlder|TestReplaceCluster$$
+# The tests among them that concern only commits before 5032a43.
+COMPAT_FULL = TestOlderLoadtestModes|TestReplaceCluster
 
 .PHONY: cluster-test
 cluster-test: ## Test clusters of real processes: restarts, partitions, bad peers, upgrades (FULL=1: for longer)
@@ -199,14 +201,16 @@ network-test: ## Test real nodes behind nginx and HAProxy in network namespaces 
 		-fleet.network -fleet.commit '$(COMMIT)' $(NETWORKFLAGS)
 
 .PHONY: compat
-compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings and clients of the commits 1337613 and 8a54bfb work with this one
-	cd compat && go vet . && go test -count=1 .
-	go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 20m -run '$(COMPAT)' -fleet.size short
+compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings, clients and stores of commit 5032a43 work with this one (FULL=1: also of 8a54bfb and 1337613)
+	cd compat && go vet ./... && go test -count=1 .
+	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 40m -run '$(COMPAT)' \
+		$(if $(FULL),-fleet.size full,-fleet.size short -skip '$(COMPAT_FULL)')
 	$(MAKE) --no-print-directory upgrade-test
+	cd compat && go test -count=1 -timeout 30m ./sdks $(if $(FULL),-breaks)
 
 .PHONY: upgrade-test
-upgrade-test: ## Upgrade a cluster of commit 8a54bfb and roll it back, under load (FULL=1: for longer)
-	go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 20m -run 'TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
+upgrade-test: ## Upgrade a cluster of commit 5032a43 and roll it back, under load (needs PostgreSQL; FULL=1: for longer, and also of 8a54bfb)
+	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 20m -run 'TestUpgradeAndBack$$' -fleet.size $(if $(FULL),full,short)
 
 .PHONY: trace-demo
 trace-demo: ## Trace a call between two nodes, and print the trace
@@ -347,7 +351,7 @@ actor-coverage: ## Count with Go's coverage that protoactor spawns, delivers and
 ci: ## Run everything that CI runs
 	bash .ci/run
 
-NIGHTLY := platforms install-check js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test upgrade-test \
+NIGHTLY := platforms install-check js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test
 
 .PHONY: nightly

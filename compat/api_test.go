@@ -23,25 +23,32 @@ var growing = map[string][]string{
 	module + "/invitation": {"EventKinds", "MaxUser", "Reasons"},
 }
 
-// TestAPI compares the exported API of every importable package with the API of the promised commit.
+// TestAPI compares the exported API of every importable package with the APIs of the promised commits.
 func TestAPI(t *testing.T) {
-	before, now := load(t, promisedSource(t)), load(t, "..")
-	if len(before) < 30 {
-		t.Fatalf("commit %s has %d packages, want 30 or more", fleet.Promised, len(before))
-	}
-	for _, change := range breakingChanges(before, now) {
-		t.Errorf("programs of commit %s break: %s", fleet.Promised, strings.ReplaceAll(change, module+"/", ""))
-	}
+	now := load(t, "..")
+	forPromised(t, func(t *testing.T, source string) {
+		before := load(t, source)
+		if len(before) < 30 {
+			t.Fatalf("the commit has %d packages, want 30 or more", len(before))
+		}
+		for _, change := range breakingChanges(before, now) {
+			t.Errorf("programs break: %s", strings.ReplaceAll(change, module+"/", ""))
+		}
+	})
 }
 
-// promisedSource returns the directory with the files of the promised commit.
-func promisedSource(t *testing.T) string {
+// forPromised runs a test for each promised commit. source is the directory with the commit's files.
+func forPromised(t *testing.T, test func(t *testing.T, source string)) {
 	t.Helper()
-	dir, err := fleet.Source(t.Context(), fleet.Promised)
-	if err != nil {
-		t.Fatal(err)
+	for _, commit := range []string{fleet.Promised, fleet.PromisedBefore} {
+		t.Run(commit, func(t *testing.T) {
+			source, err := fleet.Source(t.Context(), commit)
+			if err != nil {
+				t.Fatal(err)
+			}
+			test(t, source)
+		})
 	}
-	return dir
 }
 
 // load returns the packages of the module in dir by their paths, without its commands.

@@ -20,6 +20,25 @@ import (
 // latest such commit.
 const promised = "1337613"
 
+// forPromised runs a test for [fleet.Promised]. The long form also runs it for the earlier commits that are given.
+func forPromised(t *testing.T, test func(t *testing.T, commit string), earlier ...string) {
+	t.Helper()
+	for _, commit := range append([]string{fleet.Promised}, pick(requireSize(t), earlier, nil)...) {
+		t.Run(commit, func(t *testing.T) { test(t, commit) })
+	}
+}
+
+// addAll starts nodes of a program, and waits until they form a cluster.
+func (b *testCluster) addAll(binary string, names []string) {
+	b.Helper()
+	for _, name := range names {
+		if _, err := b.Add(within(b.T, limit), fleet.NodeOptions{Name: name, Binary: binary}); err != nil {
+			b.Fatal(err)
+		}
+	}
+	b.settled()
+}
+
 // olderPrograms has a function for each commit that builds its programs, once.
 var olderPrograms sync.Map
 
@@ -54,13 +73,11 @@ func removeOlderPrograms() {
 // TestOlderPrograms runs the programs of each promised commit against a node of this commit, and the clients of this
 // commit against a node of the promised commit. The load generators check every call.
 func TestOlderPrograms(t *testing.T) {
-	requireSize(t)
-	for _, commit := range []string{promised, fleet.Promised} {
-		t.Run(commit, func(t *testing.T) { testOlderPrograms(t, builtAt(t, commit), built(t)) })
-	}
+	forPromised(t, testOlderPrograms, fleet.PromisedBefore, promised)
 }
 
-func testOlderPrograms(t *testing.T, before, now *fleet.Binaries) {
+func testOlderPrograms(t *testing.T, commit string) {
+	before, now := builtAt(t, commit), built(t)
 	t.Run("flags", func(t *testing.T) {
 		for _, command := range []struct {
 			words string
@@ -96,9 +113,15 @@ func testOlderPrograms(t *testing.T, before, now *fleet.Binaries) {
 		}
 		runs(t, now.Path("node"), "config", "check", "--config", file)
 	})
+	talks := func(t *testing.T, clients *fleet.Binaries, target string) {
+		if commit == fleet.Promised { // the earlier commits have only invitations
+			runs(t, clients.Path("loadtest"), "--target", target, "--users", "100", "--calls", "100", "--mix", "talk=1")
+		}
+	}
 	t.Run("older clients", func(t *testing.T) {
 		target := startCluster(t, fleet.Config{}, "node").Nodes()[0].ClientURL()
 		runs(t, before.Path("loadtest"), "--target", target, "--users", "100", "--calls", "2000")
+		talks(t, before, target)
 		runs(t, before.Path("ringctl"), "demo", "--target", target)
 		runs(t, before.Path("ringctl"), "demo", "--target", target, "--json")
 	})
@@ -109,6 +132,7 @@ func testOlderPrograms(t *testing.T, before, now *fleet.Binaries) {
 			t.Fatal(err)
 		}
 		runs(t, now.Path("loadtest"), "--target", n.ClientURL(), "--users", "100", "--calls", "2000")
+		talks(t, now, n.ClientURL())
 	})
 }
 
@@ -154,9 +178,10 @@ func TestOlderLoadtestModes(t *testing.T) {
 
 // TestOlderNpmPackage compares the npm package with the package of the promised commit, and runs each of the two
 // against the node of the other commit. It needs the tools that `make compat` installs in sdk/js/.
-func TestOlderNpmPackage(t *testing.T) {
-	requireSize(t)
-	source, err := fleet.Source(t.Context(), fleet.Promised)
+func TestOlderNpmPackage(t *testing.T) { forPromised(t, testOlderNpmPackage, fleet.PromisedBefore) }
+
+func testOlderNpmPackage(t *testing.T, commit string) {
+	source, err := fleet.Source(t.Context(), commit)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -167,7 +192,7 @@ func TestOlderNpmPackage(t *testing.T) {
 	runs(t, "node", script, "types", source)
 	runs(t, "node", script, "program", source, built(t).Path("node"))
 	runs(t, "node", script, "old-sdk", source, built(t).Path("node"))
-	runs(t, "node", script, "new-sdk", source, builtAt(t, fleet.Promised).Path("node"))
+	runs(t, "node", script, "new-sdk", source, builtAt(t, commit).Path("node"))
 }
 
 // runs runs a command that must succeed.

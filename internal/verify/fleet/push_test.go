@@ -180,8 +180,8 @@ func (s *pushSite) wake(ring push.Payload) <-chan *client.Call {
 	return calls
 }
 
-// talk accepts the incoming call, sends a text in each direction, and hangs up.
-func (s *pushSite) talk(out *client.Call, calls <-chan *client.Call) {
+// accept accepts the incoming call, and returns it.
+func (s *pushSite) accept(out *client.Call, calls <-chan *client.Call) *client.Call {
 	s.Helper()
 	var in *client.Call
 	select {
@@ -193,6 +193,13 @@ func (s *pushSite) talk(out *client.Call, calls <-chan *client.Call) {
 	if answer, err := out.Answered(s.ctx); err != nil || !answer.Accepted() {
 		s.Fatalf("the call to %s has the answer %+v, %v", out.Peer(), answer, err)
 	}
+	return in
+}
+
+// talk accepts the incoming call, sends a text in each direction, and hangs up.
+func (s *pushSite) talk(out *client.Call, calls <-chan *client.Call) {
+	s.Helper()
+	in := s.accept(out, calls)
 	for _, side := range [][2]*client.Call{{out, in}, {in, out}} {
 		s.check(side[0].Send("hello"))
 		if m, err := side[1].Receive(s.ctx); err != nil || m.Text != "hello" {

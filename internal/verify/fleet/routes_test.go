@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 )
@@ -27,6 +29,11 @@ var promisedRoutes = []string{
 	"api POST /grpc.health.v1.Health/Check",
 }
 
+// laterRoutes are the routes that [fleet.PromisedBefore] lacks.
+var laterRoutes = []string{
+	"client POST /v1/ringing/x", "client POST /v1/unregister/x", "admin GET /explain?user=carol", "api GET /openapi.json",
+}
+
 // httpAnswer is what a program may rely on in a response.
 type httpAnswer struct {
 	status int
@@ -37,9 +44,10 @@ type httpAnswer struct {
 // TestOlderRoutes sends the same requests to a node of the promised commit and to a node of this one, after the same
 // calls. Each answer of the new node must have the same status and content type as the old node's answer, and all of
 // its JSON fields and metrics.
-func TestOlderRoutes(t *testing.T) {
-	requireSize(t)
-	before, now := answersOf(t, builtAt(t, fleet.Promised).Path("node")), answersOf(t, built(t).Path("node"))
+func TestOlderRoutes(t *testing.T) { forPromised(t, testOlderRoutes, fleet.PromisedBefore) }
+
+func testOlderRoutes(t *testing.T, commit string) {
+	before, now := answersOf(t, builtAt(t, commit).Path("node"), commit), answersOf(t, built(t).Path("node"), commit)
 	if n := len(before["admin GET /metrics"].names); n < 100 {
 		t.Errorf("the older node has %d metrics and labels, want 100 or more", n)
 	}
@@ -59,26 +67,26 @@ func TestOlderRoutes(t *testing.T) {
 	}
 }
 
-// answersOf starts a cluster of two nodes, and returns the answers of the first by their routes.
-func answersOf(t *testing.T, binary string) map[string]httpAnswer {
+// answersOf starts a cluster of two nodes, and returns the answers of the first by their routes. It uses the
+// settings and the routes that a commit has.
+func answersOf(t *testing.T, binary, commit string) map[string]httpAnswer {
 	t.Helper()
 	key := filepath.Join(t.TempDir(), "key")
 	write(t, key, strings.Repeat("A", 44))
 	args := append(webhookArgs(t, &lateWebhook{}), "--api-address", "127.0.0.1:0",
 		"--links-url", "https://ring.example", "--links-key-file", key)
+	var routes []string
+	if commit == fleet.Promised {
+		routes = slices.Clone(laterRoutes)
+		args = append(args, storeArgs(pushmock.Start(t), testdb.StartPostgres(t).URL())...)
+	}
 	b := startCluster(t, fleet.Config{Args: args})
 	defer b.Close() // with -fleet.logs the next cluster has the same folder, and the nodes would find each other
-	for _, name := range numbered("node-", 2) {
-		if _, err := b.Add(within(t, limit), fleet.NodeOptions{Name: name, Binary: binary}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	b.settled()
+	b.addAll(binary, numbered("node-", 2))
 	n := b.Node("node-1")
 	if err := b.call("alice", n, "bob", b.Node("node-2"), invitation.Accepted); err != nil {
 		t.Fatal(err)
 	}
-	var routes []string
 	for services, i := apipb.File_ringfleet_api_v1_api_proto.Services(), 0; i < services.Len(); i++ {
 		for methods, j := services.Get(i).Methods(), 0; j < methods.Len(); j++ {
 			if m := methods.Get(j); m.Name() != "DrainNode" { // the node must go on serving

@@ -10,7 +10,10 @@ import (
 
 // Promised is the latest commit whose programs, clients and settings work with every later commit. Its nodes form one
 // cluster with the nodes of every later commit. `make compat` checks both.
-const Promised = "8a54bfb"
+const Promised = "5032a43"
+
+// PromisedBefore is an earlier commit with the same promise. Its nodes have neither calls nor a store.
+const PromisedBefore = "8a54bfb"
 
 // Source returns a directory with the files of a commit of the repository around the working directory. The caller must
 // not change them.

@@ -18,8 +18,11 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/events"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
+	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
+	"github.com/ringfleet/ringfleet/internal/verify/testdb"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
@@ -29,29 +32,35 @@ import (
 // at a time and under load. In each mix of versions it makes calls, and sets users busy and free. After each step every
 // node must know all of that. The webhook is down until the end, and must then get the outcome of every call.
 //
-// The nodes of the promised commit copy busy users one by one, and lose the calls of the API in a restart. So this test
-// has few busy users, and only phones make calls.
-func TestUpgradeAndBack(t *testing.T) {
-	full := requireSize(t)
-	older, newer := builtAt(t, fleet.Promised).Path("node"), built(t).Path("node")
+// From [fleet.Promised] on, the nodes share a store, the load has calls in progress, and one call lasts through all steps.
+// The nodes of [fleet.PromisedBefore] copy busy users one by one, and lose the calls of the API in a restart. So this
+// test has few busy users, and only phones make calls.
+func TestUpgradeAndBack(t *testing.T) { forPromised(t, testUpgradeAndBack, fleet.PromisedBefore) }
+
+func testUpgradeAndBack(t *testing.T, commit string) {
+	full, hasCalls := *size == "full", commit == fleet.Promised
+	older, newer := builtAt(t, commit).Path("node"), built(t).Path("node")
+	mix := "accept=30,refuse=10,cancel=10,cancel-before=5,race=10,late=2,long-accept=15,long-refuse=5,long-cancel=5"
+	var store []string
+	if hasCalls {
+		mix += ",talk=5,long-talk=5"
+		store = storeArgs(pushmock.Start(t), testdb.StartPostgres(t).URL())
+	}
 	u := &upgrade{
 		outcomes: map[invitation.User]invitation.Outcome{}, busy: map[invitation.User]bool{},
 		webhook: &lateWebhook{outcomes: map[string]events.Message{}},
 	}
-	u.testCluster = startCluster(t, fleet.Config{Args: slices.Concat(webhookArgs(t, u.webhook), []string{
+	u.testCluster = startCluster(t, fleet.Config{Args: slices.Concat(webhookArgs(t, u.webhook), store, []string{
 		"--api-address", "127.0.0.1:0", "--api-rate", "10000", "--send-rate", "1000", "--send-burst", "1000",
 		"--frame-rate", "5000", "--linger", "10m", "--webhook-events", "ended",
 	})})
-	for _, name := range numbered("node-", 3) {
-		if _, err := u.Add(within(t, limit), fleet.NodeOptions{Name: name, Binary: older}); err != nil {
-			t.Fatal(err)
-		}
+	u.addAll(older, numbered("node-", 3))
+	if hasCalls {
+		u.startLongCall()
 	}
-	u.settled()
 	// The long calls ring through a restart. No call has a short timer, which a busy machine would make late.
 	l := startLoad(t, u.Nodes(), "--users", pick(full, "600", "100"), "--rate", pick(full, "200", "30"),
-		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s",
-		"--mix", "accept=30,refuse=10,cancel=10,cancel-before=5,race=10,late=2,long-accept=15,long-refuse=5,long-cancel=5")
+		"--duration", longest.String(), "--allow-reconnects", "--takeover", "5s", "--mix", mix)
 	l.running()
 	for _, to := range []struct{ name, binary string }{{"new", newer}, {"old", older}} {
 		for _, n := range u.Nodes() {
@@ -62,6 +71,7 @@ func TestUpgradeAndBack(t *testing.T) {
 			u.start(n, fleet.StartOptions{Binary: to.binary})
 			l.lasts(pick(full, 10*time.Second, time.Second))
 			u.checkState(step)
+			u.checkLongCall(step)
 		}
 	}
 	u.webhook.start()
@@ -79,11 +89,33 @@ type upgrade struct {
 	busy     map[invitation.User]bool               // false: set free again
 	freeNext []invitation.User                      // busy users whom the next addState sets free
 	users    int
+	longCall []*client.Call // both sides; nil: there is none
 }
 
 func (u *upgrade) newUser(prefix string) invitation.User {
 	u.users++
 	return invitation.User(fmt.Sprint(prefix, u.users))
+}
+
+// startLongCall connects two phones that may use any node.
+func (u *upgrade) startLongCall() {
+	u.Helper()
+	site := &pushSite{testCluster: u.testCluster, ctx: within(u.T, limit)}
+	_, calls := site.login("listener")
+	out := site.callFrom("talker", "listener")
+	u.longCall = []*client.Call{out, site.accept(out, calls)}
+}
+
+// checkLongCall sends a text in each direction.
+func (u *upgrade) checkLongCall(text string) {
+	u.Helper()
+	for i, from := range u.longCall {
+		err := from.Send(text)
+		got, receiveErr := u.longCall[1-i].Receive(within(u.T, limit))
+		if err := errors.Join(err, receiveErr); err != nil || got.Text != text {
+			u.Fatalf("%s: %s has received %q, %v", text, from.Peer(), got.Text, err)
+		}
+	}
 }
 
 // addState makes calls between all nodes, and sets users busy and free through each node.

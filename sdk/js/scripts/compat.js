@@ -28,6 +28,7 @@ import ts from "typescript";
 const root = fileURLToPath(new URL("..", import.meta.url));
 const [check, oldSource, node] = process.argv.slice(2);
 const oldRoot = ["sdk/js", "js"].map((path) => join(oldSource, path)).find(existsSync);
+const hasCalls = existsSync(join(oldRoot, "test/call-node.test.ts")); // commit 8a54bfb has only invitations
 const folder = mkdtempSync(join(tmpdir(), "ringfleet-compat-"));
 
 const fail = (text) => {
@@ -151,8 +152,8 @@ const compare = (checker, was, is) => {
 };
 
 /**
- * Results that the earlier SDK and node got wrong. Each entry has the test file, the text that the test expects, and
- * the correct text.
+ * Results that the SDK and node of commit 8a54bfb got wrong. Each entry has the test file, the text that the test
+ * expects, and the correct text.
  */
 const corrected = {
   sdk: [
@@ -208,11 +209,13 @@ const runProgram = async () => {
 const runTests = async (sdk) => {
   const dir = copy(oldRoot, "js");
   cpSync(join(sdk, "src"), join(dir, "src"), { recursive: true });
-  for (const [name, wrong, right] of [...(sdk === root ? corrected.sdk : corrected.node), ...races]) {
+  const edits = hasCalls ? [] : [...(sdk === root ? corrected.sdk : corrected.node), ...races];
+  for (const [name, wrong, right] of edits) {
     const file = join(dir, `test/${name}.test.ts`);
     writeFileSync(file, readFileSync(file, "utf8").replace(wrong, right));
   }
   const names = ["node", "crossing", "group", "busy", "missed", "losses"];
+  if (hasCalls) names.push("call-node", "rtm-node", "sessions", "deprecated");
   await build({
     absWorkingDir: dir,
     entryPoints: names.map((name) => `test/${name}.test.ts`),
