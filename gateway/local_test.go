@@ -208,3 +208,20 @@ func TestLocalSaysFromReceive(t *testing.T) {
 		w.wantLog("attach 1 alice/desk", "say 1 word SEEN")
 	})
 }
+
+// TestLocalEndsOnce: the backend ends a connection whose device has just closed it. The device hears nothing more, and
+// the connection is detached once.
+func TestLocalEndsOnce(t *testing.T) {
+	bubble(t, nil, func(w *world) {
+		l, e := w.open("alice")
+		var once sync.Once
+		w.backend.onDetach = func(conn uint64) {
+			once.Do(func() { w.g.Deliver(conn, invitation.Down{Ending: &invitation.Ending{End: invitation.EndReplaced}}) })
+		}
+		_ = l.Close()
+		if down, n := e.last(); n != 1 {
+			w.t.Errorf("after Close the device got %+v", down.Ending)
+		}
+		w.wantLog("attach 1 alice/desk", "detach 1")
+	})
+}

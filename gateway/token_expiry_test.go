@@ -283,3 +283,25 @@ func headerAddress(r *http.Request) netip.Addr {
 	a, _ := netip.ParseAddr(r.Header.Get("X-Test-Address"))
 	return a
 }
+
+// careless is an authenticator that accepts the token "old", although it reports that the token has expired.
+type careless struct{ auth.Authenticator }
+
+func (a careless) Authenticate(ctx context.Context, r auth.Request) (auth.Identity, error) {
+	if r.Token == "old" {
+		return auth.Identity{User: r.User, Expires: time.Now().Add(-time.Minute)}, nil
+	}
+	return a.Authenticator.Authenticate(ctx, r)
+}
+
+// TestGatewayChecksTheExpiryOfARenewal: an expired token does not replace a valid token, with any authenticator.
+func TestGatewayChecksTheExpiryOfARenewal(t *testing.T) {
+	bubble(t, withTokens(t, func(c *gateway.Config) { c.Authenticator = careless{c.Authenticator} }), func(w *world) {
+		c := w.loginWith(time.Hour)
+		time.Sleep(time.Second)
+		c.send(renewFrame("old"))
+		if s := c.state(); !strings.Contains(s.Refused, "expired") || s.Remaining < 59*time.Minute {
+			w.t.Errorf("answered by %+v", s)
+		}
+	})
+}

@@ -19,8 +19,9 @@ import (
 
 // backend is a Backend that records its calls and welcomes every device. With echo it answers every call with OK.
 type backend struct {
-	g    *gateway.Gateway
-	echo bool
+	g        *gateway.Gateway
+	echo     bool
+	onDetach func(conn uint64) // may be nil
 
 	mu        sync.Mutex
 	log       []string // "attach 1 alice/phone", "say 1 send", "say 1 word SEEN", "detach 1"
@@ -68,6 +69,9 @@ func (b *backend) Talk(conn uint64, _ invitation.User, _ invitation.Device, _ *i
 }
 
 func (b *backend) Detach(conn uint64, _ invitation.User, _ invitation.Device) {
+	if b.onDetach != nil {
+		b.onDetach(conn)
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.log = append(b.log, fmt.Sprintf("detach %d", conn))

@@ -12,7 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-// TestHomeThatIsBehind blocks a home and fills its mailbox. Texts are rejected first, then queries, and an accept is not
+// TestHomeThatIsBehind blocks a home and fills its mailbox. Texts are rejected first, then queries. An accept is not
 // rejected. The accept overtakes the queries, and the repetitions of a query get one answer.
 func TestHomeThatIsBehind(t *testing.T) {
 	in(t, 1, session.Config{}, func(t *testing.T, w *world) {

@@ -12,7 +12,7 @@ const kotlinSources = "core/src/main/kotlin/com/ringfleet/"
 
 var kotlin = sdk{name: "kotlin", folder: "sdk/kotlin", list: listKotlin, edits: []edit{
 	{kotlinSources + "Call.kt", "public fun endedAsync", "internal fun endedAsync", "endedAsync"},
-	{kotlinSources + "Call.kt", "public fun hangUp", "public fun extra(): Int = 1\npublic fun hangUp", ""},
+	{kotlinSources + "Call.kt", "public fun answeredAsync", "public fun extra() {}\npublic fun answeredAsync", ""},
 	{kotlinSources + "Types.kt", "OUTGOING, INCOMING", "OUTGOING, INCOMING, SIDEWAYS", "SIDEWAYS"},
 	{kotlinSources + "Platform.kt", "interface Clock {", "interface Clock {\npublic fun extra(): Int = 1", ""},
 	{kotlinSources + "SystemCalls.kt", "interface SystemCalls {", "interface SystemCalls {\npublic fun must()", "must"},

@@ -32,7 +32,7 @@ import (
 // at a time and under load. In each mix of versions it makes calls, and sets users busy and free. After each step every
 // node must know all of that. The webhook is down until the end, and must then get the outcome of every call.
 //
-// From [fleet.Promised] on, the nodes share a store, the load has calls in progress, and one call lasts through all steps.
+// From [fleet.Promised] on, the nodes share a store, the load has calls in progress, and one call lasts throughout.
 // The nodes of [fleet.PromisedBefore] copy busy users one by one, and lose the calls of the API in a restart. So this
 // test has few busy users, and only phones make calls.
 func TestUpgradeAndBack(t *testing.T) { forPromised(t, testUpgradeAndBack, fleet.PromisedBefore) }
