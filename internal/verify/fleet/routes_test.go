@@ -1,7 +1,9 @@
 package fleet_test
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
 	"net/http"
@@ -97,12 +99,34 @@ func answersOf(t *testing.T, binary, commit string) map[string]httpAnswer {
 	urls := map[string]string{
 		"client": "http" + strings.TrimPrefix(n.ClientURL(), "ws"), "admin": n.AdminURL(), "api": apiAddress(t, n),
 	}
+	if commit == fleet.Promised {
+		awaitHistory(t, urls["api"])
+	}
 	answers := map[string]httpAnswer{}
 	for _, route := range append(routes, promisedRoutes...) {
 		words := strings.Fields(route)
 		answers[route] = askRoute(t, words[1], urls[words[0]]+words[2])
 	}
+	// JSON omits a duration that happens to be 0.
+	maps.DeleteFunc(answers["api POST "+listHistory].names, func(name string, _ bool) bool {
+		return strings.HasSuffix(name, "Ms") && !strings.HasSuffix(name, "TimeMs")
+	})
 	return answers
+}
+
+const listHistory = "/ringfleet.api.v1.HistoryService/ListHistory"
+
+// awaitHistory waits for the first record, which a node writes in the background.
+func awaitHistory(t *testing.T, api string) {
+	t.Helper()
+	if err := fleet.Until(within(t, limit), func(context.Context) error {
+		if !askRoute(t, http.MethodPost, api+listHistory).names[".records"] {
+			return errors.New("the history is empty")
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
 }
 
 var (
