@@ -206,7 +206,7 @@ compat: sdk/js/node_modules/.package-lock.json ## Check that programs, settings,
 	TEST_POSTGRES=1 go test ./internal/verify/fleet -count=1 $(VERBOSE) -timeout 40m -run '$(COMPAT)' \
 		$(if $(FULL),-fleet.size full,-fleet.size short -skip '$(COMPAT_FULL)')
 	$(MAKE) --no-print-directory upgrade-test
-	cd compat && go test -count=1 -timeout 30m ./sdks $(if $(FULL),-breaks)
+	cd compat/sdks && go test -count=1 -timeout 30m . $(if $(FULL),-breaks)
 
 .PHONY: upgrade-test
 upgrade-test: ## Upgrade a cluster of commit 5032a43 and roll it back, under load (needs PostgreSQL; FULL=1: for longer, and also of 8a54bfb)
