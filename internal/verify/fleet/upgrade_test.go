@@ -52,7 +52,7 @@ func testUpgradeAndBack(t *testing.T, commit string) {
 	}
 	u.testCluster = startCluster(t, fleet.Config{Args: slices.Concat(webhookArgs(t, u.webhook), store, []string{
 		"--api-address", "127.0.0.1:0", "--api-rate", "10000", "--send-rate", "1000", "--send-burst", "1000",
-		"--frame-rate", "5000", "--linger", "10m", "--webhook-events", "ended",
+		"--frame-rate", "5000", "--linger", "10m", "--webhook-events", "ended", "--events-content",
 	})})
 	u.addAll(older, numbered("node-", 3))
 	if hasCalls {
@@ -229,7 +229,8 @@ func (u *upgrade) checkEvents(loadCalls int64) {
 		for id := range w.outcomes {
 			data := w.outcomes[id].Data
 			caller := invitation.User(data.Caller)
-			if strings.HasPrefix(string(caller), "load-") {
+			// An invitation of the load without content only checks whether a user is busy, and is not one of its calls.
+			if strings.HasPrefix(string(caller), "load-") && data.Content != "" {
 				ofLoad++
 			} else if data.Outcome == u.outcomes[caller].String() {
 				delete(missing, caller)
