@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -90,8 +89,7 @@ func outlinesIn(t *testing.T, dir string) map[string][]*outline {
 	check(t, err)
 	check(t, server.Start())
 	defer func() {
-		_ = in.Close() // the server exits at the end of its input
-		_, _ = io.Copy(io.Discard, out)
+		cancel() // kills the server, which does not exit at the end of its input
 		_ = server.Wait()
 	}()
 
