@@ -89,7 +89,7 @@ func outlinesIn(t *testing.T, dir string) map[string][]*outline {
 	check(t, err)
 	check(t, server.Start())
 	defer func() {
-		cancel() // kills the server, which does not exit at the end of its input
+		cancel() // kills the server
 		_ = server.Wait()
 	}()
 
