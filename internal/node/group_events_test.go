@@ -109,3 +109,37 @@ func TestGroupEndedWithoutCaller(t *testing.T) {
 		f.end()
 	})
 }
+
+// TestGroupEndedJustBeforeShutdown: the caller's node stops before it has looked the group up.
+func TestGroupEndedJustBeforeShutdown(t *testing.T) {
+	for _, names := range [][]string{{"a"}, {"a", "b", "c"}, {"b", "c", "a"}, {"c", "a", "b"}} {
+		inBubble(t, func() peers.NetworkOptions { return peers.NetworkOptions{} }, func(t *testing.T, f *fleet) {
+			b := &backEnd{}
+			f.events = b.config()
+			f.adjust = func(c *ringfleet.Config) { c.API = nil }
+			stops := f.start(names[0])
+			for _, name := range names[1:] {
+				f.start(name)
+			}
+			time.Sleep(time.Minute)
+			team := newTeam(t, stops, 2)
+			g := team.alice.NewGroupInvitation(team.users...)
+			if err := errors.Join(g.SetKey("last"), g.Send(t.Context())); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			if err := team.call("member 1").Accept(t.Context(), ""); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(100 * time.Millisecond)
+			_ = team.alice.Logout(t.Context()) // so that the node does not wait for the caller to reconnect
+			f.stop(names[0])
+			time.Sleep(2 * time.Minute)
+			want := []string{"last: member 1 accepted, member 0 canceled ANSWERED_ELSEWHERE, member 1 accepted "}
+			if got := b.groupEnds(); !slices.Equal(got, want) {
+				t.Errorf("nodes %v: got %q, want %q", names, got, want)
+			}
+			f.end()
+		})
+	}
+}

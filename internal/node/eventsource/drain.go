@@ -44,6 +44,7 @@ func (s *Source) Drain(ctx context.Context) {
 		return
 	}
 	s.releaseGuesses()
+	s.awaitGroups(ctx)
 	delivering, cancel := limited(ctx, drainTime)
 	defer cancel()
 	if err := s.stream.Drain(delivering); err != nil && !errors.Is(err, context.Canceled) {
