@@ -90,7 +90,12 @@ func abandonOne(url string, i int) (net.Conn, error) {
 		}
 		return compile(ws.NewBinaryFrame(data))
 	}
-	login := say(loginFrame(invitation.Login{User: invitation.User(fmt.Sprint("gone-", i)), Device: "phone"}, ""))
+	user := invitation.User(fmt.Sprint("gone-", i))
+	token, err := newToken(secret, user, time.Now().Add(time.Hour))
+	if err != nil {
+		return nil, err
+	}
+	login := say(loginFrame(invitation.Login{User: user, Device: "phone"}, token))
 	switch i % 4 {
 	case 0:
 		return conn, nil
@@ -171,7 +176,7 @@ func TestReaderThatStops(t *testing.T) {
 		w.must(tcp.SetReadBuffer(256 << 10))
 	}
 	_, err := conn.Write(compile(ws.NewBinaryFrame(encode(t, wire.Binary,
-		loginFrame(invitation.Login{User: "bob", Device: "stuck"}, "")))))
+		loginFrame(invitation.Login{User: "bob", Device: "stuck"}, w.token("bob"))))))
 	w.must(err)
 	alice := w.online("alice", "phone")
 	w.eventually("bob's session is there", func() bool { return w.node.Status().Sessions == 2 })

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/gobwas/ws"
-	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/gateway"
@@ -20,39 +19,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-var secret = []byte("a secret of the tests, of 32 bytes or more")
-
-// tokened returns a world on loopback whose clients need tokens.
-func tokened(t *testing.T, config ringfleet.Config) *world {
-	t.Helper()
-	key, err := auth.SecretKey(secret)
-	if err != nil {
-		t.Fatal(err)
-	}
-	authenticator, err := auth.NewJWT(auth.JWTConfig{Keys: []auth.Key{key}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	config.Gateway.Authenticator = authenticator
-	w := loopback(t, config)
-	w.token = func(user invitation.User) string { return sign(t, secret, user, time.Now().Add(time.Hour)) }
-	return w
-}
-
-func sign(t *testing.T, secret []byte, user invitation.User, expires time.Time) string {
-	t.Helper()
-	claims := jwt.RegisteredClaims{Subject: string(user), ExpiresAt: jwt.NewNumericDate(expires)}
-	token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(secret)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return token
-}
-
 // TestBadInput sends a node all kinds of invalid input. Each gets its answer or ends its connection, and the node keeps
 // working.
 func TestBadInput(t *testing.T) {
-	w := tokened(t, ringfleet.Config{Session: quick})
+	w := loopback(t, ringfleet.Config{Session: quick})
 	before := healthOf(w)
 	w.run("requests", w.badRequests)
 	w.run("frames", w.badFrames)
@@ -300,7 +270,7 @@ func (w *world) tokenExpires(t *testing.T) {
 
 // TestLoginNeverSent opens connections and sends nothing.
 func TestLoginNeverSent(t *testing.T) {
-	w := tokened(t, ringfleet.Config{Session: quick, Gateway: gateway.Config{LoginTimeout: time.Second}})
+	w := loopback(t, ringfleet.Config{Session: quick, Gateway: gateway.Config{LoginTimeout: time.Second}})
 	before := healthOf(w)
 	silent, half := w.connect(wire.JSON), w.connect(wire.Binary)
 	half.bytes(header(1_000))

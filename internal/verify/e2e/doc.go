@@ -1,6 +1,9 @@
 // Package e2e tests whole calls: real WebSockets and a real node, as an embedder starts it. It has no code except
 // tests.
 //
+// The nodes have production settings: clients need a JWT, and there is no API. Only the examples of the manual log in
+// without a token.
+//
 // Most tests run in synctest bubbles, with fake time and connections in memory. So the timers of the contract are
 // tested exactly and at their real length. Tests that depend on the kernel (readers that stop, abandoned connections)
 // run over loopback.

@@ -13,6 +13,7 @@ import (
 	"github.com/gobwas/ws"
 
 	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/wire"
 )
 
@@ -108,7 +109,7 @@ var spoken = regexp.MustCompile(`^(\w*) ?([<>]) (\{.*)$`)
 // client's frames verbatim, and compares the node's frames.
 func TestDocumentedCall(t *testing.T) {
 	lines := documented(t, "played: call")
-	bubble(t, ringfleet.Config{}, func(w *world) {
+	bubble(t, ringfleet.Config{Authenticator: auth.Development{}}, func(w *world) {
 		terminals := map[string]*terminal{}
 		frames := 0
 		for _, line := range lines {
@@ -137,7 +138,7 @@ func TestDocumentedCall(t *testing.T) {
 // TestDocumentedMistakes does the same with the documented mistakes, each on its own connection.
 func TestDocumentedMistakes(t *testing.T) {
 	lines := documented(t, "played: mistakes")
-	bubble(t, ringfleet.Config{}, func(w *world) {
+	bubble(t, ringfleet.Config{Authenticator: auth.Development{}}, func(w *world) {
 		mistakes := 0
 		var c *terminal
 		for _, line := range lines {

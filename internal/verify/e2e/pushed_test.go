@@ -21,7 +21,7 @@ func TestAcceptBeforeWelcome(t *testing.T) {
 				accept := invitation.Call{Request: invitation.Accept, RequestID: 1, ID: id}
 				var both []byte
 				for _, f := range []wire.ClientFrame{
-					loginFrame(invitation.Login{User: bob, Device: "phone"}, ""), {Up: invitation.Up{Call: &accept}},
+					loginFrame(invitation.Login{User: bob, Device: "phone"}, w.token(bob)), {Up: invitation.Up{Call: &accept}},
 				} {
 					data, err := wire.EncodeUp(nil, codec, f)
 					w.must(err)

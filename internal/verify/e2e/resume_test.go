@@ -286,7 +286,7 @@ func TestShutdownAndReturn(t *testing.T) {
 // TestTwoNodesShareNothing runs two separate nodes in one process.
 func TestTwoNodesShareNothing(t *testing.T) {
 	bubble(t, ringfleet.Config{Name: "one"}, func(one *world) {
-		two := &world{t: one.t, config: ringfleet.Config{Name: "two"}, patience: one.patience, seen: map[any]bool{}}
+		two := newWorld(one.t, ringfleet.Config{Name: "two"}, one.patience)
 		two.startPiped()
 		one.t.Cleanup(func() { two.stop() })
 		here, there := one.phone("alice", "phone"), two.phone("alice", "desk")

@@ -9,8 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/golang-jwt/jwt/v5"
+
 	"github.com/ringfleet/ringfleet"
 	"github.com/ringfleet/ringfleet/client"
+	"github.com/ringfleet/ringfleet/gateway/auth"
 	"github.com/ringfleet/ringfleet/internal/verify/testnode"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -30,11 +33,42 @@ type world struct {
 	seen map[any]bool // codes and reasons that devices have received
 }
 
+var secret = []byte("a secret of the tests, of 32 bytes or more")
+
+// newWorld returns a world without a node. Its clients need a JWT, unless config has an authenticator.
+func newWorld(t *testing.T, config ringfleet.Config, patience time.Duration) *world {
+	t.Helper()
+	w := &world{t: t, config: config, patience: patience, seen: map[any]bool{}}
+	if config.Authenticator != nil || config.Gateway.Authenticator != nil {
+		return w
+	}
+	key, err := auth.SecretKey(secret)
+	w.must(err)
+	w.config.Gateway.Authenticator, err = auth.NewJWT(auth.JWTConfig{Keys: []auth.Key{key}})
+	w.must(err)
+	w.token = func(user invitation.User) string { return sign(t, secret, user, time.Now().Add(24*time.Hour)) }
+	return w
+}
+
+func newToken(secret []byte, user invitation.User, expires time.Time) (string, error) {
+	claims := jwt.RegisteredClaims{Subject: string(user), ExpiresAt: jwt.NewNumericDate(expires)}
+	return jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(secret)
+}
+
+func sign(t *testing.T, secret []byte, user invitation.User, expires time.Time) string {
+	t.Helper()
+	token, err := newToken(secret, user, expires)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return token
+}
+
 // bubble runs f in a synctest bubble, with a node whose connections are in memory.
 func bubble(t *testing.T, config ringfleet.Config, f func(w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, config: config, patience: 20 * time.Minute, seen: map[any]bool{}}
+		w := newWorld(t, config, 20*time.Minute)
 		w.startPiped()
 		// until the node no longer expects invitations from a predecessor
 		time.Sleep(config.Session.Timers.Or(invitation.DefaultTimers).Grace)
@@ -47,8 +81,8 @@ func bubble(t *testing.T, config ringfleet.Config, f func(w *world)) {
 func loopback(t *testing.T, config ringfleet.Config) *world {
 	t.Helper()
 	config.ClientAddress = "127.0.0.1:0"
-	w := &world{t: t, config: config, patience: 30 * time.Second, seen: map[any]bool{}}
-	w.node = testnode.Start(t, config)
+	w := newWorld(t, config, 30*time.Second)
+	w.node = testnode.Start(t, w.config)
 	w.dial = func() (net.Conn, error) { return net.Dial("tcp", w.node.ClientAddress().String()) }
 	return w
 }
