@@ -21,6 +21,11 @@ func TestDefaultCredentials(t *testing.T) {
 	var denied atomic.Bool
 	metadata := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
+		if r.PostFormValue("refresh_token") == "login" {
+			w.Header().Set("Content-Type", "application/json")
+			mock.IssueAccessToken(w)
+			return
+		}
 		if denied.Load() || r.URL.Path != "/computeMetadata/v1/instance/service-accounts/default/token" ||
 			!strings.HasSuffix(r.URL.Query().Get("scopes"), "/firebase.messaging") {
 			http.NotFound(w, r)
@@ -66,6 +71,21 @@ func TestDefaultCredentials(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(open(t, app), "delivered")
+
+	// FCM accepts the login of a person only together with a quota project.
+	login := `{"type":"authorized_user","refresh_token":"login","token_uri":"` + metadata.URL + `"`
+	for want, credentials := range map[string]string{
+		"": string(withKey.FCM.ServiceAccount), "example-phone": login + "}", "paid": login + `,"quota_project_id":"paid"}`,
+	} {
+		if err := os.WriteFile(file, []byte(credentials), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		r := mock.NewRegistration(fcm)
+		open(t, app).Send(t.Context(), r, ring())
+		if got := mock.Wait(r.Token, 1)[0].Header.Get("X-Goog-User-Project"); got != want {
+			t.Errorf("the quota project is %q, want %q", got, want)
+		}
+	}
 	mock.Always(fcm, pushmock.Response{Status: http.StatusForbidden, Reason: "PERMISSION_DENIED"})
 	expect(p, "misconfigured PERMISSION_DENIED (default-credentials, project)")
 }

@@ -3,6 +3,7 @@ package fcm
 import (
 	"context"
 	"crypto/x509"
+	"encoding/json"
 	"net/http"
 	"time"
 
@@ -17,7 +18,7 @@ type tokenSource func(ctx context.Context, now time.Time) (string, time.Duration
 
 // defaultCredentials returns the source that uses Google's Application Default Credentials. It searches for them anew
 // for each token, so that it notices a replaced file, and does not get a rejected token from the library's cache.
-func defaultCredentials(roots *x509.CertPool) tokenSource {
+func (p *Provider) defaultCredentials(project string, roots *x509.CertPool) tokenSource {
 	transport := provider.NewTransport(roots)
 	transport.Proxy, transport.DisableKeepAlives = http.ProxyFromEnvironment, true
 	client := &http.Client{Transport: transport, Timeout: provider.RequestTimeout}
@@ -37,9 +38,27 @@ func defaultCredentials(roots *x509.CertPool) tokenSource {
 		if err != nil {
 			return failed(provider.Retry, err)
 		}
+		p.quotaProject.Store(quotaProject(credentials.JSON, project))
 		if token.Expiry.IsZero() {
 			return token.AccessToken, time.Hour, provider.Verdict{}
 		}
 		return token.AccessToken, min(time.Until(token.Expiry), time.Hour), provider.Verdict{}
 	}
+}
+
+// quotaProject returns the project whose quota the requests must name, or nil. FCM rejects the login of a person
+// without one. Other credentials get none by default, because naming a project needs a further permission.
+func quotaProject(credentials []byte, project string) *string {
+	var file struct {
+		Type         string `json:"type"`
+		QuotaProject string `json:"quota_project_id"`
+	}
+	_ = json.Unmarshal(credentials, &file) // the metadata server has no file
+	switch {
+	case file.QuotaProject != "":
+		return &file.QuotaProject
+	case file.Type == "authorized_user":
+		return &project
+	}
+	return nil
 }

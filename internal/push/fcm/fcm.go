@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/push/keys"
@@ -29,6 +30,8 @@ type Provider struct {
 	client      *provider.Client
 	tokens      *accessTokens
 	credentials string // the key of the apps file that chooses the credentials
+	// quotaProject is set by the default credentials, before they return a token.
+	quotaProject atomic.Pointer[string]
 }
 
 // New returns the provider for a configuration that has passed [push.App.Check].
@@ -38,7 +41,7 @@ func New(config push.FCM, roots *x509.CertPool) (*Provider, error) {
 	base, project := cmp.Or(config.URL, googleURL), config.Project
 	p := &Provider{host: strings.TrimPrefix(base, "https://"), client: provider.NewClient(transport)}
 	if config.DefaultCredentials {
-		p.tokens, p.credentials = &accessTokens{request: defaultCredentials(roots)}, "default-credentials"
+		p.tokens, p.credentials = &accessTokens{request: p.defaultCredentials(project, roots)}, "default-credentials"
 	} else {
 		account, err := keys.ParseServiceAccount(config.ServiceAccount)
 		if err != nil {
@@ -85,6 +88,9 @@ func (p *Provider) send(ctx context.Context, r push.Registration, m provider.Mes
 			return failure
 		}
 		header := http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json; charset=utf-8"}}
+		if project := p.quotaProject.Load(); project != nil {
+			header.Set("X-Goog-User-Project", *project)
+		}
 		sent := time.Now()
 		response, err := p.client.Post(ctx, p.url, header, body(r, m))
 		if err != nil {
