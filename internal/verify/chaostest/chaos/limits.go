@@ -121,7 +121,9 @@ func (e exposure) stopsCallersNode(f *faults.Record) bool {
 const lossTime = 5 * time.Second
 
 func (e exposure) endsGroupLookup(f *faults.Record) bool {
-	return e.stopsCallersNode(f) || f.Separates() && f.Ended.Sub(f.Began) > lossTime
+	// A drain waits for the lookup, unless another fault makes the lookup fail for longer than that.
+	waits := f.Kind == faults.Drain && len(e.faults) == 1
+	return e.stopsCallersNode(f) && !waits || f.Separates() && f.Ended.Sub(f.Began) > lossTime
 }
 
 // hitsCallerAt returns the condition that the caller's node had a fault at the given time.
