@@ -16,7 +16,7 @@ import (
 // queued for longer can bring the old data back.
 const maxDelay = 24 * time.Hour
 
-// ErrUnfinished is part of the error of [Store.EraseUser] if no query returns the user's data any more, but some of it
+// ErrUnfinished is part of the error of [Store.EraseUser] if queries no longer return the user's data, but some of it
 // is still on the disk. [Store.Expire] removes the rest.
 var ErrUnfinished = errors.New("the erasure is unfinished")
 

@@ -16,7 +16,7 @@ import (
 // A tokenSource returns a new access token with its lifetime, or "" and the reason why there is none.
 type tokenSource func(ctx context.Context, now time.Time) (string, time.Duration, provider.Verdict)
 
-// defaultCredentials returns the source that uses Google's Application Default Credentials. It searches for them anew
+// defaultCredentials returns the source that uses Google's Application Default Credentials. It searches for them again
 // for each token, so that it notices a replaced file, and does not get a rejected token from the library's cache.
 func (p *Provider) defaultCredentials(project string, roots *x509.CertPool) tokenSource {
 	transport := provider.NewTransport(roots)
