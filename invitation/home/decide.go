@@ -1,6 +1,7 @@
 package home
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -170,7 +171,7 @@ func (v *Invitation) reportedEnd() (facts.Decision, bool) {
 		case r.HomeReason != invitation.NoReason:
 			why = min(why, r.HomeReason)
 		case r.End == invitation.RemoteCanceled:
-			why = min(why, invitation.CallerGone)
+			why = min(why, cmp.Or(v.facts.Cancel, invitation.CallerGone))
 		case r.End == invitation.RemoteFailure && r.Reply == invitation.Accept:
 			why = min(why, invitation.AcceptNotConfirmed)
 		case r.End == invitation.RemoteFailure:

@@ -77,6 +77,25 @@ func TestEndedCallDoesNotRingAgainWhenItsCallerReturns(t *testing.T) {
 	}
 }
 
+// Both nodes are lost after bob has seen the cancel. His phone reports "canceled" without the reason.
+func TestRepeatedCancelKeepsItsReason(t *testing.T) {
+	w := newWorld(1, 4, Mutant{}, nil)
+	alice, bob := w.phone("alice", "a"), w.phone("bob", "b")
+	alice.connectTo(w.nodes[0])
+	bob.connectTo(w.nodes[1])
+	w.run(10 * time.Second)
+	c := w.send(alice, "bob", invitation.Timers{})
+	w.run(time.Second)
+	c.cancel()
+	alice.disconnect(time.Hour, 10*time.Second)
+	w.run(time.Second)
+	w.kill(0, time.Hour)
+	w.kill(1, time.Hour)
+	if w.run(time.Minute); c.parts[alice].Reason != invitation.CallerCanceled {
+		t.Errorf("alice has %+v", c.parts[alice])
+	}
+}
+
 func TestWorldsThatShowedBugs(t *testing.T) {
 	for symptom, r := range map[string]Result{
 		"a restarted app never rings":                           Run(1000473234, Mutant{}, nil),
