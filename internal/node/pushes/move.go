@@ -18,6 +18,8 @@ const (
 	// checkTimeout is how long a check waits for the holders. After that it uses the state that this node has.
 	checkTimeout = time.Second
 	checkPoll    = 25 * time.Millisecond
+	// promptAnswer is the time within which reachable holders usually answer a check.
+	promptAnswer = 2 * checkPoll
 	// rejoinTime is how long a node may need to notice that it is cut off, or to reach the other members again.
 	rejoinTime = 10 * time.Second
 	// orphanDelay is the head start of the first holder when the closes of a lost node are taken over.
@@ -46,6 +48,7 @@ type ownership struct {
 	// state from another node. orphan is the epoch of a lost node, from which the call may take it, too.
 	entitled bool
 	orphan   int64
+	yielded  bool // the call has already waited once for the lost node to return
 
 	checkAt time.Time // when the holders are asked; zero: no check is in progress
 	asked   bool
@@ -121,6 +124,13 @@ func (c *call) check(now time.Time) time.Time {
 	patient := now.Before(c.checkAt.Add(checkTimeout)) || now.Before(c.patientUntil) || c.justResumed(now)
 	if patient && p.states.Pending(key) {
 		return now.Add(checkPoll)
+	}
+	// A late answer may mean that a partition has just healed. The node that seemed lost then completes its own check at
+	// the same moment and sends the close, so this node waits for that node's next state.
+	if late := now.Sub(c.checkAt) > promptAnswer && !p.states.Pending(key); late && c.orphan != 0 && !c.yielded {
+		c.yielded = true
+		c.beginCheck(now.Add(orphanDelay))
+		return c.checkAt
 	}
 	latest, _ := p.states.Get(key)
 	c.checkAt = time.Time{}
