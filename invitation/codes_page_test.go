@@ -94,7 +94,7 @@ func TestEveryConstantHasARow(t *testing.T) {
 // TestEveryReasonIsToldToClients looks for each reason where the authors of clients find them.
 func TestEveryReasonIsToldToClients(t *testing.T) {
 	for file, place := range map[string]string{
-		"../docs/spec.md": "the outcomes of §5", "../sdk/js/src/outcome.ts": "the type Reason",
+		"../docs/spec.md": "the outcomes of §5", "../sdk/js/src/wire/outcome.ts": "the type Reason",
 	} {
 		text, err := os.ReadFile(file)
 		if err != nil {

@@ -13,8 +13,8 @@ import (
 const (
 	schemaFile     = "ringfleet/api/v1/api.proto"
 	openAPIFile    = "internal/apiserver/openapi.json"
-	typesFile      = "sdk/js/src/server-schema.ts"
-	proceduresFile = "sdk/js/src/server-procedures.ts"
+	typesFile      = "sdk/js/src/server/schema.ts"
+	proceduresFile = "sdk/js/src/server/procedures.ts"
 )
 
 func main() { protogen.Options{}.Run(generate) }

@@ -15,7 +15,7 @@ const (
 func writeTypes(out *protogen.GeneratedFile, s *schema) {
 	out.P(generatedHeader)
 	out.P()
-	out.P(`import type { RequestOptions } from "./server-api.js";`)
+	out.P(`import type { RequestOptions } from "./request.js";`)
 	out.P()
 	out.P("/** The procedures of the API. Responses leave out fields that are zero or empty. */")
 	out.P("export interface Api {")

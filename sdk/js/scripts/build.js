@@ -1,12 +1,30 @@
 /** Writes dist/: ES modules, CommonJS, each with its types, and bundles for script tags. */
 
 import { execFileSync } from "node:child_process";
-import { rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { posix, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const tsc = fileURLToPath(import.meta.resolve("typescript/bin/tsc"));
+
+/**
+ * Moves the files of all subfolders into `dir`, so that calls/leg.js becomes calls-leg.js. Servers that pass the modules
+ * to pages without a bundler, such as examples/video, serve no subfolders.
+ */
+function flatten(dir) {
+  const flat = (path) => path.replaceAll("/", "-");
+  const paths = readdirSync(dir, { recursive: true }).map((path) => path.replaceAll(sep, "/"));
+  for (const path of paths.filter(posix.extname)) {
+    const moved = (_, target) => `"./${flat(posix.join(posix.dirname(path), target))}"`;
+    writeFileSync(
+      `${dir}/${flat(path)}`,
+      readFileSync(`${dir}/${path}`, "utf8").replace(/"(\.\.?\/[\w/-]+\.js)"/g, moved),
+    );
+  }
+  for (const path of paths) if (!posix.extname(path)) rmSync(`${dir}/${path}`, { recursive: true });
+}
 
 rmSync(`${root}dist`, { recursive: true, force: true });
 for (const [name, ...options] of [
@@ -19,6 +37,7 @@ for (const [name, ...options] of [
     cwd: root,
     stdio: "inherit",
   });
+  flatten(`${root}dist/${name}`);
 }
 writeFileSync(`${root}dist/cjs/package.json`, '{ "type": "commonjs" }\n');
 

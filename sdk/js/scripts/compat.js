@@ -9,16 +9,7 @@
  */
 
 import { execFileSync } from "node:child_process";
-import {
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -86,7 +77,7 @@ const withoutNewMembers = (context) => {
  */
 const declared = (from, name) => {
   const dir = copy(from, name);
-  const sources = readdirSync(join(dir, "src")).map((file) => join(dir, "src", file));
+  const sources = ts.sys.readDirectory(join(dir, "src"), [".ts"]);
   const output = { declaration: true, emitDeclarationOnly: true, stripInternal: true, noCheck: true };
   ts.createProgram(sources, { ...options, ...output, rootDir: join(dir, "src"), outDir: join(dir, "dist/esm") }).emit(
     undefined,

@@ -4,11 +4,12 @@
  * @module
  */
 
-import { countDown } from "./availability.js";
-import type { TurnedAway } from "./availability.js";
-import { attaching } from "./deprecated.js";
-import type { BusyFrame } from "./frames.js";
-import type { Session, SocketConstructor } from "./session.js";
+import { countDown } from "./session/availability.js";
+import type { TurnedAway } from "./session/availability.js";
+import { attaching } from "./session/attach.js";
+import type { BusyFrame } from "./wire/frames.js";
+import type { Session } from "./session/session.js";
+import type { SocketConstructor } from "./platform/socket.js";
 
 export type { TurnedAway };
 

@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { Client } from "./client.js";
-import type { IncomingInvitation, OutgoingInvitation } from "./invitation.js";
+import type { Client } from "./api/client.js";
+import type { IncomingInvitation, OutgoingInvitation } from "./invitations/invitation.js";
 
 export interface CrossingListeners {
   /** A user calls. It is the client's event `invitation`. */

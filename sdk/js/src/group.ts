@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { Client } from "./client.js";
-import type { GroupInvitation, GroupOptions } from "./group-calls.js";
+import type { Client } from "./api/client.js";
+import type { GroupInvitation, GroupOptions } from "./invitations/group.js";
 
 export type { GroupInvitation, GroupOptions };
 

@@ -4,15 +4,15 @@
  * @module
  */
 
-export { Client } from "./client.js";
-export type { ClientEvents, ClientOptions, Step } from "./client.js";
+export { Client } from "./api/client.js";
+export type { ClientEvents, ClientOptions, Step } from "./api/client.js";
 export type {
   IncomingInvitation,
   Invitation,
   InvitationBase,
   InviteOptions,
   OutgoingInvitation,
-} from "./invitation.js";
+} from "./invitations/invitation.js";
 export type {
   Call,
   CallBase,
@@ -25,15 +25,15 @@ export type {
   IncomingCall,
   OutgoingCall,
   PeerState,
-} from "./call.js";
-export type { GroupInvitation, GroupOptions } from "./group-calls.js";
-export type { DoNotDisturb, TurnedAway } from "./availability.js";
-export type { MissedCall } from "./missed-calls.js";
-export type { PastCall, RecentCalls } from "./recent-calls.js";
-export type { Push } from "./push-links.js";
-export type { PushApp, PushRegistration } from "./push-registration.js";
-export type { InvitationState } from "./invitation-table.js";
-export { RingfleetError } from "./outcome.js";
-export type { Accepted, Canceled, Failed, FailureCode, Outcome, Reason, Refused } from "./outcome.js";
-export type { ConnectionState, Socket, SocketConstructor } from "./session.js";
-export type { ClientFrame, ServerFrame } from "./frames.js";
+} from "./calls/call.js";
+export type { GroupInvitation, GroupOptions } from "./invitations/group.js";
+export type { DoNotDisturb, TurnedAway } from "./session/availability.js";
+export type { MissedCall } from "./api/missed-calls.js";
+export type { PastCall, RecentCalls } from "./api/recent-calls.js";
+export type { Push } from "./push/links.js";
+export type { InvitationState } from "./invitations/table.js";
+export { RingfleetError } from "./wire/outcome.js";
+export type { Accepted, Canceled, Failed, FailureCode, Outcome, Reason, Refused } from "./wire/outcome.js";
+export type { ConnectionState } from "./session/session.js";
+export type { Socket, SocketConstructor } from "./platform/socket.js";
+export type { ClientFrame, PushApp, PushRegistration, ServerFrame } from "./wire/frames.js";

@@ -4,10 +4,11 @@
  * @module
  */
 
-import { attaching } from "./deprecated.js";
-import { queryMissed } from "./missed-calls.js";
-import type { MissedCall } from "./missed-calls.js";
-import type { Session, SocketConstructor } from "./session.js";
+import { attaching } from "./session/attach.js";
+import { queryMissed } from "./api/missed-calls.js";
+import type { MissedCall } from "./api/missed-calls.js";
+import type { Session } from "./session/session.js";
+import type { SocketConstructor } from "./platform/socket.js";
 
 export type { MissedCall };
 

@@ -5,10 +5,10 @@
  */
 
 import { useCallback, useEffect, useMemo, useSyncExternalStore } from "react";
-import type { Call, IncomingCall } from "./call.js";
-import type { Client } from "./client.js";
-import type { IncomingInvitation, Invitation, OutgoingInvitation } from "./invitation.js";
-import type { ConnectionState } from "./session.js";
+import type { Call, IncomingCall } from "./calls/call.js";
+import type { Client } from "./api/client.js";
+import type { IncomingInvitation, Invitation, OutgoingInvitation } from "./invitations/invitation.js";
+import type { ConnectionState } from "./session/session.js";
 
 export interface RingfleetState {
   readonly connection: ConnectionState;

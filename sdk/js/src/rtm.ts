@@ -5,16 +5,16 @@
  * @module
  */
 
-import { randomKey } from "./invitation-table.js";
-import type { InvitationRecord } from "./invitation-table.js";
-import { checkId, checkText, checkUrls, maxChannel, maxText, repairText } from "./check.js";
-import { localStates, remoteStates, State } from "./machine.js";
-import { newNodeEmitter } from "./node-emitter.js";
-import type { NodeEmitter } from "./node-emitter.js";
-import type { RingfleetError } from "./outcome.js";
-import { newPeerMessages } from "./peer-messages.js";
-import { decodeMessage, encodeMessage } from "./rtm-message.js";
-import { maxSubscriptions, newSubscriptions } from "./rtm-presence.js";
+import { randomKey } from "./invitations/table.js";
+import type { InvitationRecord } from "./invitations/table.js";
+import { checkId, checkText, checkUrls, maxChannel, maxText, repairText } from "./wire/check.js";
+import { localStates, remoteStates, State } from "./invitations/machine.js";
+import { newNodeEmitter } from "./rtm/node-emitter.js";
+import type { NodeEmitter } from "./rtm/node-emitter.js";
+import type { RingfleetError } from "./wire/outcome.js";
+import { newPeerMessages } from "./calls/peer-messages.js";
+import { decodeMessage, encodeMessage } from "./rtm/message.js";
+import { maxSubscriptions, newSubscriptions } from "./rtm/presence.js";
 import type {
   LocalInvitation,
   RemoteInvitation,
@@ -24,9 +24,9 @@ import type {
   RtmConfig,
   RtmMessage,
   RtmStatusCode,
-} from "./rtm-types.js";
-import { newSession } from "./session.js";
-import type { ConnectionState as SessionState, SessionHost } from "./session.js";
+} from "./rtm/types.js";
+import { newSession } from "./session/session.js";
+import type { ConnectionState as SessionState, SessionHost } from "./session/session.js";
 
 export type {
   LocalInvitation,
@@ -39,7 +39,7 @@ export type {
   RtmRawMessage,
   RtmStatusCode,
   RtmTextMessage,
-} from "./rtm-types.js";
+} from "./rtm/types.js";
 
 /** How long the events of a new invitation wait, so that listeners that are added after a render miss none. */
 const listenTime = 50;

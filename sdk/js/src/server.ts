@@ -3,12 +3,13 @@
  * Node.js has from version 20. Never use it in a page, because it holds your keys.
  */
 
-export { RingfleetError } from "./outcome.js";
-export { ApiError, createApi } from "./server-api.js";
-export type { ApiOptions, RequestOptions } from "./server-api.js";
-export * from "./server-events.js";
-export * from "./server-schema.js";
-export { signToken } from "./server-token.js";
-export type { TokenOptions } from "./server-token.js";
-export { verifyMayInvite, verifyWebhook } from "./server-webhook.js";
-export type { RawBody, RequestHeaders } from "./server-webhook.js";
+export { RingfleetError } from "./wire/outcome.js";
+export { ApiError, createApi } from "./server/api.js";
+export type { ApiOptions } from "./server/api.js";
+export type { RequestOptions } from "./server/request.js";
+export * from "./server/events.js";
+export * from "./server/schema.js";
+export { signToken } from "./server/token.js";
+export type { TokenOptions } from "./server/token.js";
+export { verifyMayInvite, verifyWebhook } from "./server/webhook.js";
+export type { RawBody, RequestHeaders } from "./server/webhook.js";

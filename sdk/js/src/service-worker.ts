@@ -4,10 +4,10 @@
  * @module
  */
 
-import { reportRinging, requestLink } from "./push-links.js";
-import type { Push } from "./push-links.js";
-import { pushOf } from "./worker-messages.js";
-import type { WorkerMessage } from "./worker-messages.js";
+import { reportRinging, requestLink } from "./push/links.js";
+import type { Push } from "./push/links.js";
+import { pushOf } from "./push/worker-messages.js";
+import type { WorkerMessage } from "./push/worker-messages.js";
 
 export type { Push };
 

@@ -4,13 +4,13 @@
  * @module
  */
 
-import type { IncomingCall } from "./call.js";
-import { invalid } from "./check.js";
-import type { Client } from "./client.js";
-import { RingfleetError } from "./outcome.js";
-import type { Push } from "./push-links.js";
-import { pushOf } from "./worker-messages.js";
-import type { WorkerMessage } from "./worker-messages.js";
+import type { IncomingCall } from "./calls/call.js";
+import { invalid } from "./wire/check.js";
+import type { Client } from "./api/client.js";
+import { RingfleetError } from "./wire/outcome.js";
+import type { Push } from "./push/links.js";
+import { pushOf } from "./push/worker-messages.js";
+import type { WorkerMessage } from "./push/worker-messages.js";
 
 /** How long `enableWebPush` waits for the page to register its service worker. */
 const workerWaitMs = 10_000;

@@ -8,7 +8,7 @@
  * @module
  */
 
-import type { Call } from "./call.js";
+import type { Call } from "./calls/call.js";
 
 export interface ConnectOptions {
   /** Leaves the tracks of this side running after the call. By default they are stopped, which frees the camera. */

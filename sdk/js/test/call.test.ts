@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, mock, test } from "node:test";
-import type { LegFrame, LegView } from "../src/frames.js";
+import type { LegFrame, LegView } from "../src/wire/frames.js";
 import type { ClientOptions, IncomingCall, ServerFrame } from "../src/index.js";
 import { moveWallClock, offer, settled, stopClock, world } from "./fake.js";
 import { heard, numbers } from "./talker.js";

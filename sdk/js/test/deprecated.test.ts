@@ -11,7 +11,7 @@ import { joinCrossing } from "../src/crossing.js";
 import { inviteGroup } from "../src/group.js";
 import { newMissed } from "../src/missed.js";
 import { createInstance } from "../src/rtm.js";
-import type { SocketConstructor } from "../src/session.js";
+import type { SocketConstructor } from "../src/platform/socket.js";
 import { TestNode } from "./node.js";
 import { logout, nextConnection, phone, until } from "./phone.js";
 

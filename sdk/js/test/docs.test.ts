@@ -386,7 +386,9 @@ test("the error for a page of another origin names the setting", async () => {
 });
 
 test("the names in the documents exist", () => {
-  const sources = readdirSync(join(root, "sdk/js/src")).map((name) => `sdk/js/src/${name}`);
+  const sources = readdirSync(join(root, "sdk/js/src"), { recursive: true, encoding: "utf8" })
+    .filter((name) => name.endsWith(".ts"))
+    .map((name) => `sdk/js/src/${name}`);
   const known = new Set(
     [...sources, "client/crossing.go", "docs/codes.md", "docs/reference.md", "sdk/js/package.json"].flatMap((file) =>
       text(file).match(/[\w-]+/g)!,

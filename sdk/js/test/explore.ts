@@ -5,11 +5,11 @@
 
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import type { InvitationRecord, InvitationTable, Host } from "../src/invitation-table.js";
-import type { Answer, ClientFrame, RequestKind, View } from "../src/frames.js";
-import type { Machine } from "../src/machine.js";
+import type { InvitationRecord, InvitationTable, Host } from "../src/invitations/table.js";
+import type { Answer, ClientFrame, RequestKind, View } from "../src/wire/frames.js";
+import type { Machine } from "../src/invitations/machine.js";
 
-/** A step: a function of src/machine.ts, the machine before it, and its other arguments. */
+/** A step: a function of src/invitations/machine.ts, the machine before it, and its other arguments. */
 export interface Taken {
   readonly name: "send" | "cancel" | "reply" | "forget" | "fail" | "rejected" | "update";
   readonly before: Machine;
@@ -31,10 +31,10 @@ const recorder = `
 `;
 
 const compile = async () => {
-  const resolveDir = fileURLToPath(new URL("../../src", import.meta.url));
+  const resolveDir = fileURLToPath(new URL("../../src/invitations", import.meta.url));
   const { outputFiles } = await build({
     stdin: {
-      contents: 'export { newInvitationTable } from "./invitation-table.js"; export { taken } from "./machine.js";',
+      contents: 'export { newInvitationTable } from "./table.js"; export { taken } from "./machine.js";',
       resolveDir,
       loader: "ts",
     },

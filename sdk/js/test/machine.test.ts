@@ -6,12 +6,12 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import type { Report, Request, View } from "../src/frames.js";
-import * as machine from "../src/machine.js";
-import type { Machine, Output } from "../src/machine.js";
+import type { Report, Request, View } from "../src/wire/frames.js";
+import * as machine from "../src/invitations/machine.js";
+import type { Machine, Output } from "../src/invitations/machine.js";
 import { explore } from "./explore.js";
 import type { Taken } from "./explore.js";
-import { endName } from "../src/endings.js";
+import { endName } from "../src/wire/endings.js";
 
 interface Input {
   do: string;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, mock, test } from "node:test";
-import type { Presence, ServerFrame, View } from "../src/frames.js";
+import type { Presence, ServerFrame, View } from "../src/wire/frames.js";
 import AgoraRTM, { createInstance } from "../src/rtm.js";
 import type { LocalInvitation, RemoteInvitation, RtmClient, RtmStatusCode } from "../src/rtm.js";
 import { FakeSocket, settled, stopClock } from "./fake.js";

@@ -141,7 +141,7 @@ test("verifyWebhook throws for the mistakes of a receiver", async () => {
 
 test("the types of events have the fields and kinds that the node has", () => {
   const go = readFileSync(join(root, "events/event.go"), "utf8");
-  const ts = readFileSync(join(root, "sdk/js/src/server-events.ts"), "utf8");
+  const ts = readFileSync(join(root, "sdk/js/src/server/events.ts"), "utf8");
   const all = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), ([, found]) => found!);
   const fields = all(go, /`json:"(.*?)"`/g).map((tag) => tag.replace(",omitempty", "?"));
   assert.deepEqual(all(ts, /^ {2}(\w+\??):/gm), fields);

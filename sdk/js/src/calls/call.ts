@@ -1,0 +1,123 @@
+/**
+ * A call as the application sees it: an invitation and what follows it (docs/calls.md).
+ *
+ * @module
+ */
+
+import type { DeprecatedInviteOptions } from "../invitations/deprecated.js";
+import type { Invitation, InviteOptions } from "../invitations/invitation.js";
+import type { Accepted, Canceled, Failed, Refused } from "../wire/outcome.js";
+
+export interface CallOptions extends Omit<InviteOptions, keyof DeprecatedInviteOptions> {
+  /** Aborting this signal hangs up the call. */
+  signal?: AbortSignal;
+}
+
+/**
+ * `sending`, `ringing` and `accepting` are the states of the invitation. A call is `active` from the answer on, and
+ * `ending` while this side has hung up and waits for the server.
+ */
+export type CallState = "sending" | "ringing" | "accepting" | "active" | "ending" | "ended";
+
+/**
+ * The state of the other side of an active call. `unsupported` means that the other side or the server supports only
+ * invitations. In that case messages do not arrive, and the call lasts until this side hangs up.
+ */
+export type PeerState = "connected" | "reconnecting" | "unsupported";
+
+/** The outcome of a call's invitation. Each variant has `reason`, so that it can be destructured. */
+export type CallOutcome = (Accepted & { readonly reason?: undefined }) | Refused | Canceled | Failed;
+
+export type CallEndReason = "HUNG_UP" | "LOGGED_OUT" | "LOST" | "NOT_ACCEPTED" | "LIMIT_EXCEEDED";
+
+/** How a call has ended. */
+export interface CallEnd {
+  /** With `NOT_ACCEPTED` the call's `outcome` has the details. */
+  readonly reason: CallEndReason;
+  /** Who has hung up, has logged out or was lost. `server` is your back end, or a time limit of the invitation. */
+  readonly by: "self" | "peer" | "server";
+  /** The text that was passed to `hangUp`; empty if there was none. */
+  readonly text: string;
+  /**
+   * The time from the answer to the end. If a device was disconnected when the call ended, that last period is not
+   * included.
+   */
+  readonly talkMs: number;
+}
+
+/** The events of a call and the arguments of their listeners. */
+export interface CallEvents {
+  /**
+   * A message from the other side. The first listener also gets the messages that arrived before it was added. Until
+   * the call is answered, messages may come from any ringing device. `from` is that device's user.
+   */
+  message: [text: string, from: string];
+  /** `peerState` has changed. */
+  peer: [state: PeerState];
+  /** A property of the call has changed, other than `talkMs`. */
+  change: [state: CallState];
+}
+
+/** The part of a call that is the same on both sides. */
+export interface CallBase {
+  /** The id of `invitation`. */
+  readonly id: string;
+  /** The id as a UUID, for CallKit and the like. */
+  readonly callUuid: string;
+  /**
+   * A key that is unique in this client, is set from the start and never changes. Use it as the key of a row in a list.
+   */
+  readonly key: string;
+  /** The other user. In a call to a team it is the first member until one has accepted. */
+  readonly peer: string;
+  readonly content: string;
+  readonly channelId: string;
+  /** The invitation with `peer`. */
+  readonly invitation: Invitation;
+  /** One invitation for each member of a team, otherwise only `invitation`. */
+  readonly invitations: readonly Invitation[];
+  readonly state: CallState;
+  /** Undefined until the call is answered and the server has reported the state of the other side. */
+  readonly peerState: PeerState | undefined;
+  /** Resolves to the outcome of the invitation, even if nobody has accepted. It never rejects. */
+  readonly answered: Promise<CallOutcome>;
+  /** The value of `answered`, or undefined until it resolves. */
+  readonly outcome: CallOutcome | undefined;
+  /** Resolves when the call has ended, after `answered`. It never rejects. */
+  readonly ended: Promise<CallEnd>;
+  /** The value of `ended`, or undefined until it resolves. */
+  readonly end: CallEnd | undefined;
+  /** The time since the answer; 0 before the answer, and `end.talkMs` after the end. */
+  readonly talkMs: number;
+  /**
+   * Sends a text of at most 32,768 bytes to the other side, even while the call rings. Texts arrive in order and
+   * exactly once. Resolves to true when a device of the other side has the text, and to false if the call ends first or
+   * the other side is `unsupported`. It never rejects. If the text cannot be sent, it throws a `RingfleetError` whose
+   * `cause` is `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`.
+   */
+  send(text: string): Promise<boolean>;
+  /**
+   * Cancels, refuses or hangs up, depending on the state, and returns `ended`. The other side gets the first 256 bytes
+   * of the text, unless the call is canceled.
+   */
+  hangUp(text?: string): Promise<CallEnd>;
+  /** Adds a listener; returns a function that removes it. */
+  on<E extends keyof CallEvents>(event: E, listener: (...args: CallEvents[E]) => void): () => void;
+}
+
+/**
+ * A call that this client has made. If the other user calls at the same time and that user's call wins, this call
+ * becomes `incoming` before the answer. So the two sides of an answered call always have different directions.
+ */
+export interface OutgoingCall extends CallBase {
+  readonly direction: "outgoing";
+}
+
+/** A call that has rung here. */
+export interface IncomingCall extends CallBase {
+  readonly direction: "incoming";
+  /** Accepts, and returns `answered`. Rejects only if the response is not a text of at most 8,192 bytes. */
+  accept(response?: string): Promise<CallOutcome>;
+}
+
+export type Call = OutgoingCall | IncomingCall;

@@ -1,0 +1,234 @@
+/**
+ * One device's part in a call: what it reports to its node, and when the call has ended (docs/protocol-calls.md,
+ * "Legs").
+ *
+ * Nothing here reads a clock or a socket. Times are milliseconds, and 0 means never.
+ *
+ * @module
+ */
+
+import type { PeerState } from "./call.js";
+import type { LegEnd, LegFrame, LegView } from "../wire/frames.js";
+import { newStream, setConnected } from "../wire/stream.js";
+import type { Stream } from "../wire/stream.js";
+
+/** How long the device waits for the node's view after it has hung up. */
+export const hangUpWaitMs = 1_000;
+/** The maximum time for which an ended leg is reported. */
+const lingerMs = 300_000;
+/** Bounds the streams of a leg in case new devices of the callee keep appearing. */
+const maxStreams = 64;
+
+export interface Leg {
+  readonly legId: number;
+  readonly caller: boolean;
+  readonly peer: string;
+  readonly callWaiting: boolean;
+  /** The id of the invitation; empty until the Send is answered. */
+  id: string;
+  /** The other side's device. For a caller it is not set until the call is answered. */
+  peerDevice: string;
+  /** The legs of the other side that views have listed, by device. */
+  readonly streams: Map<string, Stream>;
+  /** The last view has said that the other side opens no leg. */
+  unsupported: boolean;
+  busy: boolean;
+  answeredAt: number;
+  /**
+   * An end that arrived while the invitation was still live. It is the app's hang-up, or the end that a view has
+   * reported.
+   */
+  earlyEnd?: LegEnd;
+  end?: LegEnd;
+  endedAt: number;
+  /** After this device hangs up, it waits for the node's view until this time. */
+  waitUntil: number;
+  /** The node needs no more reports. */
+  settled: boolean;
+  /** The leg must be sent again, because the node lacks its current state. */
+  changed: boolean;
+  /** The call grace of the last node to which the leg was sent, or 0 if it was never sent. */
+  graceMs: number;
+  /** The time since which the leg cannot be sent, and the time at which it ends for that reason. */
+  awayAt: number;
+  lostAt: number;
+}
+
+/** What a leg needs to know about its invitation. */
+export interface InvitationFacts {
+  readonly id: string;
+  /** The callee's device has asked to accept. */
+  readonly accepting: boolean;
+  /** Undefined until the invitation has ended. */
+  readonly accepted: boolean | undefined;
+  /** The device that a caller has confirmed. */
+  readonly confirmed: string;
+}
+
+export const newLeg = (legId: number, caller: boolean, peer: string, callWaiting: boolean): Leg => ({
+  legId,
+  caller,
+  peer,
+  callWaiting,
+  id: "",
+  peerDevice: "",
+  streams: new Map(),
+  unsupported: false,
+  busy: false,
+  answeredAt: 0,
+  endedAt: 0,
+  waitUntil: 0,
+  settled: false,
+  changed: false,
+  graceMs: 0,
+  awayAt: 0,
+  lostAt: 0,
+});
+
+export const sideOf = (leg: Leg): string => (leg.caller ? "SIDE_CALLER" : "SIDE_CALLEE");
+
+/** The time from the answer until the given time, or until the end. */
+export const talkMs = (leg: Leg, now: number): number =>
+  leg.end ? leg.end.talkMs || 0 : leg.answeredAt && Math.max(Math.round(now - leg.answeredAt), 0);
+
+/** The stream of the one device of the other side, once a view has listed that device. */
+export const peerStream = (leg: Leg): Stream | undefined => leg.streams.get(leg.peerDevice);
+
+const ownEnd = (leg: Leg, reason: string, until: number, text?: string): LegEnd => ({
+  reason: `CALL_END_REASON_${reason}`,
+  by: sideOf(leg),
+  text: text || undefined,
+  talkMs: talkMs(leg, until) || undefined,
+});
+
+function setEnd(leg: Leg, end: LegEnd, now: number) {
+  leg.end = end;
+  leg.endedAt = now;
+  leg.changed = true;
+  leg.settled = leg.settled || !leg.graceMs; // no node knows the leg
+  if (leg.settled) leg.waitUntil = 0;
+}
+
+/** Ends the leg, or keeps the end until the invitation has ended. The first end wins. */
+function endAfterInvitation(leg: Leg, end: LegEnd, now: number) {
+  if (!leg.answeredAt) leg.earlyEnd = leg.earlyEnd || end;
+  else if (!leg.end) setEnd(leg, end, now);
+}
+
+function setBusy(leg: Leg) {
+  if (leg.busy || leg.callWaiting) return;
+  leg.busy = leg.changed = true;
+}
+
+/** Applies the state of the invitation. */
+export function followInvitation(leg: Leg, invitation: InvitationFacts, now: number): void {
+  if (leg.answeredAt || leg.end) return;
+  if (leg.id !== invitation.id) {
+    leg.id = invitation.id;
+    leg.changed = true;
+  }
+  if (invitation.accepting || invitation.accepted) setBusy(leg);
+  if (invitation.accepted) {
+    leg.answeredAt = now;
+    leg.changed = true;
+    if (leg.caller) leg.peerDevice = invitation.confirmed;
+    leg.streams.forEach((_, device) => device === leg.peerDevice || leg.streams.delete(device));
+    if (leg.waitUntil) leg.waitUntil = now + hangUpWaitMs;
+    if (leg.earlyEnd) setEnd(leg, leg.earlyEnd, now);
+  } else if (invitation.accepted === false) {
+    leg.waitUntil = 0;
+    setEnd(leg, ownEnd(leg, "NOT_ACCEPTED", now), now);
+  }
+}
+
+/** The app hangs up. If the invitation has not ended, the caller of this function also cancels or refuses it. */
+export function hangUp(leg: Leg, text: string, now: number): void {
+  if (leg.end || leg.earlyEnd) return;
+  leg.waitUntil = now + hangUpWaitMs;
+  endAfterInvitation(leg, ownEnd(leg, "HUNG_UP", now, text), now);
+}
+
+/** Applies a view from the node. */
+export function applyView(leg: Leg, view: LegView, now: number): void {
+  if (view.legId !== leg.legId || leg.settled) return;
+  leg.unsupported = !!view.unsupported;
+  leg.streams.forEach((stream) => setConnected(stream, false));
+  for (const { legId = 0, device = "", connected = false } of view.peers || []) {
+    if (!leg.caller) leg.peerDevice = leg.peerDevice || device;
+    if (leg.peerDevice && device !== leg.peerDevice) continue;
+    // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
+    const known = leg.streams.get(device);
+    const stream = known && known.legId === legId ? known : newStream(legId);
+    if (known || leg.streams.size < maxStreams) leg.streams.set(device, stream);
+    setConnected(stream, connected);
+  }
+  if (!view.end) return;
+  if (leg.end && leg.waitUntil) leg.end = { ...leg.end, talkMs: view.end.talkMs }; // both sides get the same time
+  leg.waitUntil = 0;
+  leg.settled = !!view.settled;
+  endAfterInvitation(leg, view.end, now);
+}
+
+/**
+ * Records that the leg cannot be sent, because the connection is lost or its node does not support calls. sleptMs is
+ * how long the device has slept, with its clock paused, since this function last ran.
+ */
+export function markAway(leg: Leg, since: number, sleptMs: number): void {
+  if (!leg.graceMs) return;
+  if (!leg.awayAt) {
+    leg.awayAt = since;
+    leg.lostAt = since + 2 * leg.graceMs;
+  }
+  leg.lostAt = Math.max(leg.lostAt - sleptMs, 1);
+}
+
+/**
+ * Ends the leg because the session has ended. The invitations have already ended, and the node tells the other side.
+ */
+export function endSession(leg: Leg, now: number): void {
+  leg.settled = true;
+  leg.waitUntil = 0;
+  if (!leg.end) setEnd(leg, ownEnd(leg, "LOGGED_OUT", leg.awayAt || now), now);
+}
+
+/** Applies the time limits that have passed. Returns the next deadline. */
+export function advance(leg: Leg, now: number): number {
+  if (!leg.end) {
+    if (!leg.answeredAt || !leg.lostAt) return 0;
+    if (now < leg.lostAt) return leg.lostAt;
+    setEnd(leg, ownEnd(leg, "LOST", leg.awayAt), now);
+  }
+  if (now >= leg.waitUntil) leg.waitUntil = 0;
+  if (now >= leg.endedAt + lingerMs) leg.settled = true;
+  return leg.waitUntil || (leg.settled ? 0 : leg.endedAt + lingerMs);
+}
+
+/** Returns the frame that must be sent now, if any. graceMs is the call grace of the connected node. */
+export function takeFrame(leg: Leg, graceMs: number, now: number): LegFrame | undefined {
+  if (!leg.changed || !leg.id || leg.settled) return undefined;
+  leg.changed = false;
+  leg.graceMs = graceMs;
+  leg.awayAt = leg.lostAt = 0;
+  return {
+    invitationId: leg.id,
+    legId: leg.legId,
+    side: sideOf(leg),
+    peer: leg.peer,
+    peerDevice: leg.peerDevice || undefined,
+    peerSeen: !!peerStream(leg) || undefined,
+    answered: !!leg.answeredAt || undefined,
+    busy: leg.busy || undefined,
+    talkMs: talkMs(leg, now) || undefined,
+    end: leg.end,
+  };
+}
+
+/** Returns the end if it may be shown to the app. */
+export const finalEnd = (leg: Leg): LegEnd | undefined => (leg.waitUntil ? undefined : leg.end);
+
+/** The state of the other side of an answered leg; undefined while it is not known. */
+export function peerStateOf(leg: Leg, nodeKnowsCalls: boolean): PeerState | undefined {
+  const stream = peerStream(leg);
+  if (stream) return stream.connected && nodeKnowsCalls ? "connected" : "reconnecting";
+  return leg.unsupported || !nodeKnowsCalls ? "unsupported" : undefined;
+}

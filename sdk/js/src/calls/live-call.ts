@@ -1,0 +1,360 @@
+/**
+ * One call on this device. It connects the call's invitations, their legs and their streams to the session and to the
+ * application. The rules are in leg.ts and stream.ts.
+ *
+ * @module
+ */
+
+import type { Call, CallEnd, CallEndReason, CallEvents, CallOutcome, CallState, PeerState } from "./call.js";
+import { randomId } from "../invitations/table.js";
+import type { InvitationRecord } from "../invitations/table.js";
+import { repairText } from "../wire/check.js";
+import { emitter } from "../platform/emitter.js";
+import type { CallMessage, LegEnd, LegView } from "../wire/frames.js";
+import type { IncomingInvitation, Invitation } from "../invitations/invitation.js";
+import * as legs from "./leg.js";
+import type { Leg } from "./leg.js";
+import { plain } from "../invitations/machine.js";
+import { hasRoom, measure } from "../wire/message-limits.js";
+import type { Session } from "../session/session.js";
+import * as streams from "../wire/stream.js";
+import type { Message, Stream } from "../wire/stream.js";
+
+export interface CallHost {
+  readonly session: Session;
+  readonly callWaiting: boolean;
+  recordOf(invitation: Invitation): InvitationRecord;
+  /** Routes the frames about the invitation with this id to `call`. Without a call, it removes the route. */
+  route(id: string, call?: LiveCall): void;
+  /** The application's view of the call has changed. */
+  changed(call: LiveCall, before: CallState | undefined): void;
+  /** The call has ended, and none of its legs has to be reported any more. */
+  done(call: LiveCall): void;
+}
+
+export interface LiveCall {
+  readonly call: Call;
+  /** Does the work that is due. */
+  update(): void;
+  /** Changes each leg, and handles the consequences. */
+  apply(change: (leg: Leg) => void): void;
+  receiveView(view: LegView): void;
+  receiveMessage(message: CallMessage): void;
+  /** Whether the call waits for the node to acknowledge a message or a hang-up. */
+  waiting(): boolean;
+  /** Keeps the call from ending with its invitations until the promise resolves, because it may join another call. */
+  holdUntil(decided: Promise<unknown>): void;
+  /** Continues the call with an invitation of the other user instead of its own, and accepts that invitation. */
+  join(invitation: IncomingInvitation): void;
+}
+
+/** An invitation of the call with its leg. */
+interface Branch {
+  readonly invitation: Invitation;
+  readonly record: InvitationRecord;
+  readonly leg: Leg;
+}
+
+/** A message that waits for a listener. */
+interface Received extends Message {
+  readonly from: string;
+  readonly stream: Stream;
+}
+
+const maxEndText = 256;
+
+function deferred<T>() {
+  let resolve!: (value: T) => void;
+  const promise = new Promise<T>((r) => (resolve = r));
+  return { promise, resolve };
+}
+
+/** Returns who has ended an invitation that was not accepted. */
+function endedBy(outcome: CallOutcome, caller: boolean): CallEnd["by"] {
+  if (outcome.outcome === "refused") return caller ? "peer" : "self";
+  if (outcome.outcome !== "canceled") return "server";
+  if (caller) return "self";
+  return ["ANSWERED_ELSEWHERE", "REJECTED_ELSEWHERE"].includes(outcome.reason) ? "server" : "peer";
+}
+
+function publicEnd(leg: Leg, end: LegEnd, outcome: CallOutcome): CallEnd {
+  const reason = plain(end.reason) as CallEndReason;
+  if (outcome.outcome !== "accepted")
+    return { reason, by: endedBy(outcome, leg.caller), text: "response" in outcome ? outcome.response : "", talkMs: 0 };
+  const by = end.by === legs.sideOf(leg) ? "self" : end.by ? "peer" : "server";
+  return { reason, by, text: end.text || "", talkMs: end.talkMs || 0 };
+}
+
+/** Returns a call for one incoming invitation, or for the outgoing ones to a user or a team. Call `update` next. */
+export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveCall {
+  const { session } = host;
+  const { now, wakeAt } = session.clock;
+  const events = emitter<CallEvents>();
+  const answered = deferred<CallOutcome>();
+  const ended = deferred<CallEnd>();
+
+  const newBranch = (invitation: Invitation): Branch => {
+    const record = host.recordOf(invitation);
+    record.stepped = () => update();
+    return { invitation, record, leg: legs.newLeg(randomId(), record.caller, record.peer, host.callWaiting) };
+  };
+
+  /** The branches that decide the outcome. */
+  let branches = first.map(newBranch);
+  /**
+   * The branches whose legs are not forgotten yet. After this call has joined a crossing call, that includes the
+   * branches of its canceled invitations.
+   */
+  const open = new Set(branches);
+  /** The branch of the user who has accepted. Until a user accepts, it is the first branch. */
+  let main = branches[0]!;
+  let invitations = first;
+  const outbox = streams.newOutbox(main.leg.caller);
+  /** The functions that resolve the results of `send`, by the numbers of the messages. */
+  const receipts = new Map<number, (received: boolean) => void>();
+  let inbox: Received[] = [];
+  let holds = 0;
+  let hungUp = false;
+  let state: CallState | undefined;
+  let peerState: PeerState | undefined;
+  let outcome: CallOutcome | undefined;
+  let end: CallEnd | undefined;
+  /** The properties at the last change event. */
+  let shown = "";
+
+  /** The call grace of the connection's node; 0 without a connection, or if the node does not support calls. */
+  const grace = () => session.welcome()?.callGraceMs || 0;
+
+  const sendMessages = (leg: Leg, stream: Stream) => {
+    streams.repeatIfDue(stream, now());
+    for (let message; (message = streams.nextMessage(stream, outbox));) {
+      const pause = session.limits.pace(message);
+      if (pause) {
+        wakeAt(now() + pause);
+        break;
+      }
+      const seq = streams.markSent(stream, now());
+      session.send({ callMessage: { invitationId: leg.id, peerLegId: stream.legId, seq, text: message.text } });
+    }
+    if (stream.repeatAt) wakeAt(stream.repeatAt);
+  };
+
+  const updateLeg = (branch: Branch) => {
+    const { record, leg } = branch;
+    const { confirmed } = record;
+    const id = record.expected ? "" : record.id; // a leg without an id is not sent
+    const accepting = !record.caller && record.shown === "accepting";
+    const accepted = record.outcome && record.outcome.outcome === "accepted";
+    legs.followInvitation(leg, { id, confirmed, accepting, accepted }, now());
+    const next = legs.advance(leg, now());
+    if (next) wakeAt(next);
+    const frame = grace() && legs.takeFrame(leg, grace(), now());
+    if (frame) {
+      host.route(id, live);
+      session.send({ leg: frame });
+    }
+    if (!leg.end || !leg.settled) return;
+    open.delete(branch);
+    host.route(id);
+  };
+
+  const decideOutcome = () => {
+    const taken = branches.find(({ leg }) => leg.answeredAt);
+    main = taken ?? branches.find(({ record }) => record.shown === "accepting") ?? branches[0]!;
+    if (!taken && (holds || branches.some(({ leg }) => !leg.end))) return;
+    const last = branches.reduce((a, b) => (b.leg.endedAt > a.leg.endedAt ? b : a));
+    outcome = (taken ?? last).record.outcome!;
+    if (taken) {
+      if (taken.leg.caller) outbox.keepThrough = streams.lastSeq(outbox);
+      inbox = inbox.filter(({ stream }) => stream === legs.peerStream(taken.leg));
+    }
+    answered.resolve(outcome);
+  };
+
+  /** Resolves the results of `send` up to a number. */
+  const resolveReceipts = (through: number, received: boolean) => {
+    for (const [seq, resolve] of receipts) {
+      if (seq > through) break;
+      receipts.delete(seq);
+      resolve(received);
+    }
+  };
+
+  const currentState = (): CallState => {
+    if (end) return "ended";
+    if (hungUp) return "ending";
+    if (outcome) return "active";
+    const has = (wanted: CallState) => branches.some(({ record }) => record.shown === wanted);
+    return (["accepting", "ringing", "sending"] as const).find(has) ?? (holds ? state! : "ending");
+  };
+
+  /** Tells the application what has changed. */
+  const show = () => {
+    const { leg } = main;
+    if (leg.answeredAt && !leg.end && session.welcome()) {
+      const next = legs.peerStateOf(leg, grace() > 0);
+      if (next && next !== peerState) events.emit("peer", (peerState = next));
+    }
+    const final = outcome && legs.finalEnd(leg);
+    if (final) end = publicEnd(leg, final, outcome!);
+    if (end || peerState === "unsupported") resolveReceipts(Infinity, false);
+    const before = state;
+    state = currentState();
+    const properties = [state, peerState, main.record.id, leg.legId, !outcome, !main.record.content].join();
+    if (properties === shown) return;
+    shown = properties;
+    events.emit("change", state);
+    if (end) {
+      streams.discard(outbox);
+      ended.resolve(end); // after the listeners
+    }
+    host.changed(live, before);
+  };
+
+  const update = () => {
+    open.forEach(updateLeg);
+    if (!outcome) decideOutcome();
+    for (const { leg } of outcome ? [main] : branches)
+      if (grace() && !leg.end) leg.streams.forEach((stream) => sendMessages(leg, stream));
+    if (!end) show();
+    if (end && !open.size) host.done(live);
+    else if (grace() && live.waiting()) session.checkLiveness();
+  };
+
+  /** Calls the listeners in a later microtask. A message leaves the inbox only when there is a listener for it. */
+  const deliver = () => {
+    void Promise.resolve().then(() => {
+      while (inbox.length && events.has("message")) {
+        const { text, from } = inbox.shift()!;
+        events.emitNow("message", text, from);
+      }
+    });
+  };
+
+  const legOf = (id: string | undefined) => Array.from(open).find(({ leg }) => leg.id === id)?.leg;
+
+  const call = {
+    key: main.invitation.key,
+    answered: answered.promise,
+    ended: ended.promise,
+    get id() {
+      return main.invitation.id;
+    },
+    get callUuid() {
+      return main.invitation.callUuid;
+    },
+    get peer() {
+      return main.invitation.peer;
+    },
+    get content() {
+      return main.invitation.content;
+    },
+    get channelId() {
+      return main.invitation.channelId;
+    },
+    get direction() {
+      return main.invitation.direction;
+    },
+    get invitation() {
+      return main.invitation;
+    },
+    get invitations() {
+      return invitations;
+    },
+    get state() {
+      return state;
+    },
+    get peerState() {
+      return peerState;
+    },
+    get outcome() {
+      return outcome;
+    },
+    get end() {
+      return end;
+    },
+    get talkMs() {
+      return legs.talkMs(main.leg, now());
+    },
+    async accept(response?: string) {
+      if (main.invitation.direction === "incoming") await main.invitation.accept(response);
+      return answered.promise;
+    },
+    send(text: string) {
+      const message = session.limits.check(text);
+      if (hungUp || end) return Promise.resolve(false);
+      session.limits.admit(message, streams.backlog(outbox, legs.peerStream(main.leg)));
+      outbox.messages.push(message);
+      const { promise, resolve } = deferred<boolean>();
+      receipts.set(streams.lastSeq(outbox), resolve);
+      update();
+      return promise;
+    },
+    hangUp(given?: string) {
+      if (hungUp || end) return ended.promise;
+      hungUp = true;
+      const text = repairText(given, maxEndText);
+      branches.forEach(({ leg }) => legs.hangUp(leg, text, now()));
+      invitations.forEach((i) => void (i.direction === "outgoing" ? i.cancel() : i.refuse(text)));
+      update();
+      return ended.promise;
+    },
+    on(event: keyof CallEvents, listener: () => void) {
+      if (event === "message") deliver();
+      return events.on(event, listener);
+    },
+  } as Call;
+
+  const live: LiveCall = {
+    call,
+    update,
+    apply(change) {
+      open.forEach(({ leg }) => change(leg));
+      update();
+    },
+    receiveView(view) {
+      const leg = legOf(view.invitationId);
+      if (leg) legs.applyView(leg, view, now());
+      update();
+    },
+    receiveMessage({ invitationId, peerLegId, seq, ack = 0, text = "" }) {
+      const leg = legOf(invitationId);
+      const stream = leg && Array.from(leg.streams.values()).find(({ legId }) => legId === peerLegId);
+      // After the answer, other members of a team may still ring for a moment.
+      if (!stream || (outcome ? leg !== main.leg : leg.end)) return;
+      streams.acknowledge(stream, outbox, ack, now());
+      resolveReceipts(stream.acked, true);
+      if (seq) {
+        const message = { ...measure(text), from: leg.peer, stream };
+        if (!leg.end && hasRoom(inbox, message) && streams.takeIfNext(stream, seq)) {
+          inbox.push(message);
+          deliver();
+        }
+        session.send({ callMessage: { invitationId, peerLegId, ack: stream.received } });
+      }
+      if (ack) update();
+    },
+    waiting() {
+      const { leg } = main;
+      if (!leg.end) return !!legs.peerStream(leg)?.repeatAt;
+      return !!leg.answeredAt && !leg.settled && now() < leg.endedAt + leg.graceMs;
+    },
+    holdUntil(decided) {
+      holds++;
+      void decided.then(() => {
+        holds--;
+        update();
+      });
+    },
+    join(invitation) {
+      if (hungUp || outcome || !main.leg.caller || invitation.state !== "ringing") return;
+      main = newBranch(invitation);
+      branches = [main];
+      open.add(main);
+      invitations = [invitation];
+      outbox.keepThrough = 0;
+      void invitation.accept();
+    },
+  };
+  return live;
+}

@@ -1,0 +1,86 @@
+/**
+ * An invitation that a push has announced, from the push until the node's first view of it (docs/protocol.md). During
+ * that time the signed links of the push replace the connection.
+ *
+ * @module
+ */
+
+import type { InvitationRecord } from "../invitations/table.js";
+import { checkId, invalid } from "../wire/check.js";
+import { State } from "../invitations/machine.js";
+import { reportRinging, requestLink } from "./links.js";
+import type { Push } from "./links.js";
+import type { Session } from "../session/session.js";
+
+/** Times in milliseconds. */
+const enum Time {
+  Poll = 2_000,
+  /** A push rings for at least this long unless its link says otherwise, because the device's clock may be wrong. */
+  MinRing = 5_000,
+  /** The node's default, for a push without an expiry time. */
+  DefaultRing = 30_000,
+  MaxRing = 600_000,
+}
+
+/** Returns how long a push rings. */
+function ringTime({ expires_at = "" }: Push) {
+  const left = Date.parse(expires_at) - Date.now();
+  return isNaN(left) ? Time.DefaultRing : Math.min(Math.max(left, Time.MinRing), Time.MaxRing);
+}
+
+/** Returns the invitation of a push. It creates the invitation unless the client knows the id. */
+export function expectPush(session: Session, push: Push): InvitationRecord {
+  const { kind = "ring", invitation: id = "", caller = "", callee, content, channel_id } = push;
+  if (kind !== "ring" || !/^[\da-v]{26}$/.test(id))
+    throw invalid('expect() needs the data of a push of the kind "ring", with its field "invitation"');
+  checkId("caller", caller);
+  const { invitations } = session;
+  const { now } = session.clock;
+  const known = invitations.find(id);
+  if (known?.caller) throw invalid("this client has sent the invitation of the push");
+  if (known) {
+    if (!known.outcome) session.reconnect();
+    return known;
+  }
+
+  /**
+   * Refuses through the signed link. The call ends after the first attempt. If that attempt fails, it is retried until
+   * the invitation expires.
+   */
+  const decline = async () => {
+    const done = await requestLink("POST", push.decline_url, c.response);
+    invitations.endExpected(c, State.CalleeRefused, "");
+    if (!done && push.decline_url && now() < c.deadline!) setTimeout(() => void decline(), Time.Poll);
+  };
+
+  const c = invitations.expect(id, caller, content, channel_id, () => void decline());
+  c.deadline = now() + ringTime(push);
+  const waits = () => c.expected && !c.ending;
+
+  const check = async () => {
+    const { valid, remaining_ms, reason } = (await reportRinging(push)) ?? {};
+    if (!waits()) return;
+    if (valid && remaining_ms) c.deadline = now() + Math.min(remaining_ms, Time.MaxRing);
+    if (valid !== false) return;
+    const canceled = /^CALLER_(?!OFFLINE)|_ELSEWHERE$/.test(reason ?? "");
+    invitations.endExpected(c, canceled ? State.Canceled : State.Failed, reason || "OUTCOME_FORGOTTEN");
+  };
+
+  const poll = () => {
+    if (!waits()) return;
+    if (callee && session.user() && callee !== session.user()) {
+      // The device has changed hands, and the earlier user could not remove the registration.
+      void requestLink("POST", push.unregister_url);
+      invitations.endExpected(c, State.Failed, "OUTCOME_FORGOTTEN");
+    } else if (now() >= c.deadline!) invitations.endExpected(c, State.Failed, "EXPIRED");
+    else {
+      if (session.state() === "disconnected") session.login().catch(() => undefined); // `connection` reports a failure
+      void check();
+      setTimeout(poll, Math.min(Time.Poll, c.deadline! - now()));
+    }
+  };
+
+  session.reconnect();
+  poll();
+  return c;
+}

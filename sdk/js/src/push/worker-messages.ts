@@ -1,0 +1,20 @@
+/**
+ * The messages between the service worker and its pages. After a click on a notification the worker sends `clicked` to
+ * the page that is open. A page sends `ready` in response, and also when it starts. The worker answers with `push`,
+ * once.
+ *
+ * The worker sends `over` to all pages when it has shown that a call was accepted or declined. It sends `resubscribe`
+ * when the browser has replaced or dropped the subscription.
+ *
+ * @module
+ */
+
+import type { Push } from "./links.js";
+
+export type WorkerMessage =
+  | { readonly ringfleet: "clicked" | "ready" | "resubscribe" }
+  | { readonly ringfleet: "over"; readonly invitation: string }
+  | { readonly ringfleet: "push"; readonly push: Push; readonly accept: boolean };
+
+/** Returns the push that a notification shows; undefined if the notification is not from ringfleet. */
+export const pushOf = ({ data }: Notification): Push | undefined => (data as { ringfleet?: Push } | null)?.ringfleet;

@@ -1,0 +1,947 @@
+// Code generated from api.proto by `go generate ./messages`. DO NOT EDIT.
+
+import type { RequestOptions } from "./request.js";
+
+/** The procedures of the API. Responses leave out fields that are zero or empty. */
+export interface Api {
+  /**
+   * GetInvitation returns a live invitation, or one that ended within the linger time. NOT_FOUND: it does not exist, or
+   * has been forgotten. Scope read.
+   */
+  getInvitation(request: GetInvitationRequest, options?: RequestOptions): Promise<GetInvitationResponse>;
+  /**
+   * SendInvitation sends on behalf of a user, from a device of the server named "api", which confirms an accept as a
+   * client does. Repeating the request with the same key returns the same invitation. Scope call.
+   */
+  sendInvitation(request: SendInvitationRequest, options?: RequestOptions): Promise<SendInvitationResponse>;
+  /**
+   * CancelInvitation withdraws an invitation that SendInvitation sent. With anyDevice it also withdraws one that a
+   * phone sent. FAILED_PRECONDITION with ALREADY_END: it has ended, or the accept is confirmed. Scope call.
+   */
+  cancelInvitation(request: CancelInvitationRequest, options?: RequestOptions): Promise<CancelInvitationResponse>;
+  /**
+   * AcceptInvitation accepts on behalf of the callee, from a device of the server named "api", and returns when the
+   * caller's device has confirmed. FAILED_PRECONDITION with ALREADY_END: it has ended with another outcome. Scope call.
+   */
+  acceptInvitation(request: AcceptInvitationRequest, options?: RequestOptions): Promise<AcceptInvitationResponse>;
+  /**
+   * RefuseInvitation refuses on behalf of the callee, and all devices of the callee stop ringing. FAILED_PRECONDITION
+   * with ALREADY_END: it has ended with another outcome. Scope call.
+   */
+  refuseInvitation(request: RefuseInvitationRequest, options?: RequestOptions): Promise<RefuseInvitationResponse>;
+  /**
+   * SendGroup calls several users, from a device of the server named "api". The first to answer takes the call, and the
+   * others stop ringing. Repeating the request with the same key returns the same call. Scope call.
+   */
+  sendGroup(request: SendGroupRequest, options?: RequestOptions): Promise<SendGroupResponse>;
+  /**
+   * GetGroup returns the state of a group call, as a whole and for each callee, whether a server or a phone started it.
+   * NOT_FOUND: it does not exist, or has been forgotten. Scope read.
+   */
+  getGroup(request: GetGroupRequest, options?: RequestOptions): Promise<GetGroupResponse>;
+  /**
+   * ChangeGroup adds callees to a live call that SendGroup started, or removes callees from it. FAILED_PRECONDITION
+   * with ALREADY_END: it is over, or a callee has taken it. Scope call.
+   */
+  changeGroup(request: ChangeGroupRequest, options?: RequestOptions): Promise<ChangeGroupResponse>;
+  /**
+   * CancelGroup withdraws a call that SendGroup started. FAILED_PRECONDITION with ALREADY_END: it is over, or a callee
+   * has taken it. Scope call.
+   */
+  cancelGroup(request: CancelGroupRequest, options?: RequestOptions): Promise<CancelGroupResponse>;
+  /** ListUserCalls returns the calls that a user's devices are in. Scope read. */
+  listUserCalls(request: ListUserCallsRequest, options?: RequestOptions): Promise<ListUserCallsResponse>;
+  /** HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. Scope call. */
+  hangUp(request: HangUpRequest, options?: RequestOptions): Promise<HangUpResponse>;
+  /** PutRegistration registers a device, as the device's own RegisterPush does. Scope call. */
+  putRegistration(request: PutRegistrationRequest, options?: RequestOptions): Promise<PutRegistrationResponse>;
+  /** ListRegistrations returns a user's registrations. Scope read. */
+  listRegistrations(request: ListRegistrationsRequest, options?: RequestOptions): Promise<ListRegistrationsResponse>;
+  /** DeleteRegistrations removes registrations of a user. It is not an error if there are none. Scope call. */
+  deleteRegistrations(request: DeleteRegistrationsRequest, options?: RequestOptions): Promise<DeleteRegistrationsResponse>;
+  /**
+   * TestPush sends a push of the kind "test" to a user's registrations, without retries, and returns the providers'
+   * answers. It also tries the registrations that are being skipped. Scope call.
+   */
+  testPush(request: TestPushRequest, options?: RequestOptions): Promise<TestPushResponse>;
+  /**
+   * ListPushes returns the latest pushes of all nodes for a user or an invitation, and the reasons why pushes were not
+   * sent. Each node keeps its last 20,000 records in memory. Scope read.
+   */
+  listPushes(request: ListPushesRequest, options?: RequestOptions): Promise<ListPushesResponse>;
+  /**
+   * SetUserBusy turns a user's do-not-disturb on for a time, or off. While it is on, new invitations to the user are
+   * refused at once with the reason CALLEE_BUSY. The user's devices can read and change it, too. GetUser shows it.
+   * UNAVAILABLE: no second node has the change yet; try again. Scope call.
+   */
+  setUserBusy(request: SetUserBusyRequest, options?: RequestOptions): Promise<SetUserBusyResponse>;
+  /**
+   * Explain returns what the cluster knows about the latest calls to a user, or about one call, in sentences for
+   * people. The sentences may change; programs use the other procedures. NOT_FOUND: the call does not exist, or has
+   * been forgotten. Scope read.
+   */
+  explain(request: ExplainRequest, options?: RequestOptions): Promise<ExplainResponse>;
+  /** GetUser returns a user's session and devices. An unknown user has none, which is not an error. Scope read. */
+  getUser(request: GetUserRequest, options?: RequestOptions): Promise<GetUserResponse>;
+  /**
+   * ListUserInvitations returns the live invitations of a user, and the ended invitations that still await a device's
+   * final report, sorted by id. Scope read.
+   */
+  listUserInvitations(request: ListUserInvitationsRequest, options?: RequestOptions): Promise<ListUserInvitationsResponse>;
+  /**
+   * ListUserOutcomes returns a user's invitations that ended within the linger time, the newest first. They come from
+   * the memory of the user's node. Scope read.
+   */
+  listUserOutcomes(request: ListUserOutcomesRequest, options?: RequestOptions): Promise<ListUserOutcomesResponse>;
+  /**
+   * EndSession logs all devices of a user out, and cancels their outgoing invitations that are not confirmed. Scope
+   * admin.
+   */
+  endSession(request: EndSessionRequest, options?: RequestOptions): Promise<EndSessionResponse>;
+  /** EndDevice logs one device of a user out. NOT_FOUND: it is not logged in. Scope admin. */
+  endDevice(request: EndDeviceRequest, options?: RequestOptions): Promise<EndDeviceResponse>;
+  /**
+   * ListHistory returns invitations that have ended within the retention time, the newest first, each with the call
+   * that followed it. FAILED_PRECONDITION: the node keeps no history. UNAVAILABLE: the database is down. Scope read.
+   */
+  listHistory(request: ListHistoryRequest, options?: RequestOptions): Promise<ListHistoryResponse>;
+  /**
+   * EraseUser removes a user's history, push registrations and do-not-disturb. The user's calls are then missing from
+   * the other users' history, too. It logs no device out: call EndSession first. After an error a part may have been
+   * removed; repeat the request. Scope admin.
+   */
+  eraseUser(request: EraseUserRequest, options?: RequestOptions): Promise<EraseUserResponse>;
+  /** GetCluster returns the cluster as the node that answers sees it. Scope read. */
+  getCluster(request: GetClusterRequest, options?: RequestOptions): Promise<GetClusterResponse>;
+  /** GetNode returns the status of one node. NOT_FOUND: it is not in the cluster. Scope read. */
+  getNode(request: GetNodeRequest, options?: RequestOptions): Promise<GetNodeResponse>;
+  /**
+   * DrainNode makes a node move its devices and their calls to other nodes. It returns when the drain has started, and
+   * the node's lifecycle shows the progress. The node stays up, without devices, until its process is stopped or
+   * started again. FAILED_PRECONDITION: there is no other node. Scope admin.
+   */
+  drainNode(request: DrainNodeRequest, options?: RequestOptions): Promise<DrainNodeResponse>;
+}
+
+/** GetInvitationRequest names an invitation. */
+export interface GetInvitationRequest {
+  /** The invitation's id or uuid, but not its callUuid. */
+  invitationId?: string;
+}
+
+/** GetInvitationResponse has the invitation. */
+export interface GetInvitationResponse {
+  invitation?: Invitation;
+}
+
+/** Invitation is an invitation as its node knows it. */
+export interface Invitation {
+  id?: string;
+  caller?: string;
+  /** The device that sent it. */
+  callerDevice?: string;
+  callee?: string;
+  /** The callee's device that answered; empty while none has, and if none did. */
+  calleeDevice?: string;
+  stage?: Stage;
+  /** The state that the caller sees. */
+  localState?: LocalInvitationState;
+  /** With localState FAILURE. */
+  localError?: LocalInvitationError;
+  /** With stage ENDED. */
+  reason?: Reason;
+  /** With stage ENDED. */
+  outcome?: Outcome;
+  /**
+   * The caller's content. Only GetInvitation, SendInvitation and CancelInvitation return it, while the node keeps it.
+   */
+  content?: string;
+  channelId?: string;
+  /** The callee's response. It is returned in the same cases as content. */
+  response?: string;
+  /** The time left until the stage times out; 0 after the end. */
+  remainingMs?: number;
+  /** When it was sent, by the wall clock of the node, in milliseconds since 1970. 0: not known there. */
+  sentTimeMs?: string;
+  /** When it ended, in milliseconds since 1970; 0 before the end. */
+  endedTimeMs?: string;
+  /** The 128 bits of the id in the form of a UUID, without a version and a variant. Prefer callUuid. */
+  uuid?: string;
+  /** With stage OFFERING: the callee has no connected device. */
+  calleeOffline?: boolean;
+  /** The name of the group call, which all its invitations share. */
+  group?: string;
+  /** A UUID of version 4 for CallKit and others (docs/protocol.md). It cannot be passed in place of the id. */
+  callUuid?: string;
+  /** When a device of the callee first rang, in milliseconds since 1970. 0: none did, or that is not known there. */
+  rangTimeMs?: string;
+}
+
+/** SendInvitationRequest says who calls whom. */
+export interface SendInvitationRequest {
+  /** The user on whose behalf the call is made. */
+  caller?: string;
+  /**
+   * 1 to 64 bytes of the characters of a user id, unique for each call. Repeating a key returns the same invitation.
+   */
+  key?: string;
+  callee?: string;
+  /** At most 8,192 bytes. */
+  content?: string;
+  /** At most 64 bytes. */
+  channelId?: string;
+  /** If absent, the node's settings apply. */
+  timers?: Timers;
+  /** The call rings even if the callee is busy (CALLEE_BUSY). */
+  important?: boolean;
+}
+
+/** Timers of one invitation, each 0 (the deployment's value) or 1,000 to 600,000. */
+export interface Timers {
+  noResponseMs?: number;
+  expireMs?: number;
+  acceptWindowMs?: number;
+  graceMs?: number;
+  lingerMs?: number;
+}
+
+/** SendInvitationResponse has the invitation in its current state. */
+export interface SendInvitationResponse {
+  invitation?: Invitation;
+}
+
+/** CancelInvitationRequest names an invitation. */
+export interface CancelInvitationRequest {
+  /** The invitation's id or uuid, but not its callUuid. */
+  invitationId?: string;
+  /**
+   * Cancel the invitation even if one of the caller's devices sent it. Without this field, such a request is FORBIDDEN.
+   */
+  anyDevice?: boolean;
+}
+
+/** CancelInvitationResponse has the invitation in its current state. */
+export interface CancelInvitationResponse {
+  invitation?: Invitation;
+}
+
+/** AcceptInvitationRequest names an invitation. */
+export interface AcceptInvitationRequest {
+  /** The invitation's id or uuid, but not its callUuid. */
+  invitationId?: string;
+  /** For the caller, at most 8,192 bytes. */
+  response?: string;
+}
+
+/** AcceptInvitationResponse has the invitation in its current state. */
+export interface AcceptInvitationResponse {
+  invitation?: Invitation;
+}
+
+/** RefuseInvitationRequest names an invitation. */
+export interface RefuseInvitationRequest {
+  /** The invitation's id or uuid, but not its callUuid. */
+  invitationId?: string;
+  /** For the caller, at most 8,192 bytes. */
+  response?: string;
+}
+
+/** RefuseInvitationResponse has the invitation in its current state. */
+export interface RefuseInvitationResponse {
+  invitation?: Invitation;
+}
+
+/** SendGroupRequest says who calls whom. */
+export interface SendGroupRequest {
+  /** The user on whose behalf the call is made. */
+  caller?: string;
+  /** 1 to 64 bytes of the characters of a user id, unique for each call. Repeating a key returns the same call. */
+  key?: string;
+  /** 1 to 1,000 users. */
+  callees?: string[];
+  /** At most 8,192 bytes. */
+  content?: string;
+  /** At most 64 bytes. */
+  channelId?: string;
+  /** The timers of each invitation. If absent, the node's settings apply. */
+  timers?: Timers;
+  /** Makes the call a conference: every callee may accept, and each invitation has its own outcome. */
+  open?: boolean;
+}
+
+/** SendGroupResponse has the call in its current state. */
+export interface SendGroupResponse {
+  group?: Group;
+  /** Only in the answer to the request that made the call. */
+  notCalled?: NotCalled[];
+}
+
+/** Group is one call to several users. */
+export interface Group {
+  caller?: string;
+  /** The key that it was sent with, or the name that the phone gave it. */
+  key?: string;
+  /**
+   * The state of the whole call. It is ACCEPTED_BY_REMOTE once a callee has accepted. Otherwise, while a callee may
+   * still answer, it is RECEIVED_BY_REMOTE if the call rang for any callee, and SENT_TO_REMOTE if not. After that it is
+   * the outcome of the last invitation to end.
+   */
+  localState?: LocalInvitationState;
+  /** The newest invitation of each callee, sorted by callee. */
+  invitations?: Invitation[];
+}
+
+/** NotCalled is a callee who is not called, and why. */
+export interface NotCalled {
+  callee?: string;
+  error?: InvitationApiCallError;
+  /** The rule that was applied, as in ErrorDetail. */
+  cause?: string;
+}
+
+/** GetGroupRequest names a call to several users. */
+export interface GetGroupRequest {
+  caller?: string;
+  key?: string;
+}
+
+/** GetGroupResponse has the call in its current state. */
+export interface GetGroupResponse {
+  group?: Group;
+}
+
+/** ChangeGroupRequest names a call to several users, and the callees to add and to remove. */
+export interface ChangeGroupRequest {
+  caller?: string;
+  key?: string;
+  /** At most 1,000 users. A user who is already being called is not called again. */
+  add?: string[];
+  /** At most 1,000 users. A user who has answered is not affected. */
+  remove?: string[];
+}
+
+/** ChangeGroupResponse has the call in its current state. */
+export interface ChangeGroupResponse {
+  group?: Group;
+  notCalled?: NotCalled[];
+}
+
+/** CancelGroupRequest names a call to several users. */
+export interface CancelGroupRequest {
+  caller?: string;
+  key?: string;
+}
+
+/** CancelGroupResponse has the call in its current state. */
+export interface CancelGroupResponse {
+  group?: Group;
+}
+
+/** ListUserCallsRequest names a user. */
+export interface ListUserCallsRequest {
+  user?: string;
+}
+
+/** ListUserCallsResponse has the calls, by device. */
+export interface ListUserCallsResponse {
+  calls?: Call[];
+}
+
+/** Call is a call in progress, from one user's side. */
+export interface Call {
+  /** The id of the invitation with which the call began. */
+  invitationId?: string;
+  /** The user's side. */
+  side?: Side;
+  /** The user's device, and whether it is connected. */
+  device?: string;
+  connected?: boolean;
+  /** The other user. */
+  peer?: string;
+  /** Empty if it is not known. */
+  peerDevice?: string;
+  peerConnected?: boolean;
+  /** The other side uses invitations only, so nodes know nothing more about it. */
+  peerUnsupported?: boolean;
+  /** The time since the accept. */
+  talkMs?: number;
+}
+
+/** HangUpRequest names a user, and one of the user's calls. */
+export interface HangUpRequest {
+  /** The caller or the callee. */
+  user?: string;
+  /** The invitation's id or uuid, but not its callUuid. Empty: all calls of the user. */
+  invitationId?: string;
+  /** For the apps of both sides, at most 256 bytes. */
+  text?: string;
+}
+
+/** HangUpResponse has the calls that this request has ended, as they were before. */
+export interface HangUpResponse {
+  calls?: Call[];
+}
+
+/** PutRegistrationRequest has a user, a device, and the fields of ringfleet.client.v1.RegisterPush. */
+export interface PutRegistrationRequest {
+  user?: string;
+  /** The name with which the device logs in. A device that has acknowledged an invitation is not pushed. */
+  device?: string;
+  app?: string;
+  token?: string;
+  fid?: boolean;
+  sandbox?: boolean;
+  p256dh?: string;
+  auth?: string;
+}
+
+/** PutRegistrationResponse has the registration as it is stored. */
+export interface PutRegistrationResponse {
+  registration?: Registration;
+}
+
+/** Registration tells how a device is woken, without the token. */
+export interface Registration {
+  /** 32 hexadecimal digits of a hash of app and token. */
+  id?: string;
+  user?: string;
+  device?: string;
+  app?: string;
+  /** "apns-voip", "apns-alert", "fcm" or "webpush". Empty: the node's settings have no such app. */
+  provider?: string;
+  /** The server that receives the pushes. */
+  host?: string;
+  /** The token belongs to the sandbox of APNs. */
+  sandbox?: boolean;
+  /** When the device last registered, in milliseconds since 1970. */
+  registeredTimeMs?: string;
+  /** The provider's reason for rejecting the token. Empty: there was none since the last success. */
+  error?: string;
+  /** No push is sent before this time, unless the device registers again. 0: there is no such time. */
+  skipUntilTimeMs?: string;
+}
+
+/** ListRegistrationsRequest names a user. */
+export interface ListRegistrationsRequest {
+  user?: string;
+}
+
+/** ListRegistrationsResponse has at most 16 registrations, the newest first. */
+export interface ListRegistrationsResponse {
+  registrations?: Registration[];
+}
+
+/**
+ * DeleteRegistrationsRequest names a user, and at most one of device and registrationId. With neither it selects all
+ * registrations of the user.
+ */
+export interface DeleteRegistrationsRequest {
+  user?: string;
+  device?: string;
+  registrationId?: string;
+}
+
+/** DeleteRegistrationsResponse counts what this request has removed. */
+export interface DeleteRegistrationsResponse {
+  deleted?: number;
+}
+
+/** TestPushRequest names a user. */
+export interface TestPushRequest {
+  user?: string;
+  /** Empty: all registrations of the user. */
+  registrationId?: string;
+}
+
+/** TestPushResponse has one record for each registration. It is empty if the user has none. */
+export interface TestPushResponse {
+  pushes?: PushRecord[];
+}
+
+/** PushRecord is one attempt to send a push, or the reason why there was none. */
+export interface PushRecord {
+  /** When the result was known, in milliseconds since 1970. */
+  timeMs?: string;
+  node?: string;
+  /** "ring", "close" or "test". */
+  kind?: string;
+  /** Both are empty for a test. */
+  invitationId?: string;
+  caller?: string;
+  /** The callee. */
+  user?: string;
+  /** These three are empty if the record is about all registrations of the user. */
+  device?: string;
+  app?: string;
+  registrationId?: string;
+  /** From 1. 0: no request was made. */
+  attempt?: number;
+  result?: PushResult;
+  /** The HTTP status of the provider's response. 0: there was none. */
+  status?: number;
+  /**
+   * One word for programs: the provider's, such as "BadDeviceToken", or with NOT_SENT the node's, such as
+   * "NoRegistration". Empty with ACCEPTED.
+   */
+  reason?: string;
+  /** The result as a sentence for people, which names the setting to check if there is one. */
+  message?: string;
+  /** How long the provider took to answer. */
+  durationMs?: number;
+}
+
+/** ListPushesRequest names a user, an invitation, or both. */
+export interface ListPushesRequest {
+  /** The callee. */
+  user?: string;
+  /** The invitation's id or uuid, but not its callUuid. */
+  invitationId?: string;
+}
+
+/** ListPushesResponse has the latest 200 records at most, the oldest first. */
+export interface ListPushesResponse {
+  pushes?: PushRecord[];
+  /** The nodes that did not answer. Their records are missing. */
+  unreachedNodes?: string[];
+  /** The node that answers has push apps. */
+  enabled?: boolean;
+}
+
+/** SetUserBusyRequest names a user, and says for how long the user wants no calls. */
+export interface SetUserBusyRequest {
+  user?: string;
+  /** From now on. 0: the user takes calls, unless a connected device of the user has said Busy. */
+  remainingMs?: number;
+  /** For the callers, at most 8,192 bytes. */
+  response?: string;
+}
+
+/** SetUserBusyResponse is empty: the change is in effect, and survives the loss of a node. */
+export type SetUserBusyResponse = Record<string, never>;
+
+/** ExplainRequest names a user or an invitation. */
+export interface ExplainRequest {
+  /** The callee. */
+  user?: string;
+  /** The invitation's id or uuid, but not its callUuid. */
+  invitationId?: string;
+}
+
+/** ExplainResponse describes the callee as it is now, and the calls. */
+export interface ExplainResponse {
+  /** Only its field user is set if the user's node did not answer. */
+  user?: User;
+  registrations?: Registration[];
+  /** Whether a call would ring now, and which parts of this response are missing. */
+  findings?: string[];
+  /** At most 10, the newest first. */
+  calls?: CallReport[];
+}
+
+/** User is a user's session. */
+export interface User {
+  user?: string;
+  /** Sorted by name, without the API's device, which sends on behalf of the user. Empty: the user is not logged in. */
+  devices?: Device[];
+  /** Live invitations. */
+  outgoing?: number;
+  incoming?: number;
+  /** The node that has the session. */
+  node?: string;
+  /** The node that sends on behalf of the user at the moment. Absent: none does. */
+  agentNode?: string;
+  /** The user's do-not-disturb, which SetUserBusy or a device has set. Absent: it is off. */
+  doNotDisturb?: BusyState;
+  /**
+   * The devices that have said Busy, by name, including those that are no longer connected. Calls are refused while
+   * there is one, or while doNotDisturb is set.
+   */
+  busyDevices?: BusyState[];
+}
+
+/** Device is a device that is logged in. */
+export interface Device {
+  device?: string;
+  /** False: its connection is lost, and it may come back. */
+  connected?: boolean;
+  /** The node that has its connection, or had it last. */
+  node?: string;
+}
+
+/** BusyState is one reason why calls to a user are refused. */
+export interface BusyState {
+  /** The time left. */
+  remainingMs?: number;
+  /** The response that callers receive. */
+  response?: string;
+  /** The device that has said Busy. Empty for the user's do-not-disturb. */
+  device?: string;
+}
+
+/** CallReport explains one invitation. */
+export interface CallReport {
+  /** Without content and response. */
+  invitation?: Invitation;
+  /** Whether it rang and, if not, why. */
+  summary?: string;
+  /** The oldest first. */
+  steps?: CallStep[];
+}
+
+/** CallStep is something that happened to an invitation. */
+export interface CallStep {
+  /** In milliseconds since 1970, by the clock of the node where it happened. 0: not known. */
+  timeMs?: string;
+  text?: string;
+}
+
+/** GetUserRequest names a user. */
+export interface GetUserRequest {
+  user?: string;
+}
+
+/** GetUserResponse has what is known of the user. */
+export interface GetUserResponse {
+  user?: User;
+}
+
+/** ListUserInvitationsRequest names a user, and a page. */
+export interface ListUserInvitationsRequest {
+  user?: string;
+  /** 1 to 100; 0: 50. */
+  pageSize?: number;
+  /** The nextPageToken of the page before; empty for the first page. */
+  pageToken?: string;
+}
+
+/** ListUserInvitationsResponse is a page. */
+export interface ListUserInvitationsResponse {
+  invitations?: UserInvitation[];
+  /** Empty: this is the last page. */
+  nextPageToken?: string;
+}
+
+/** UserInvitation is an invitation of a user, from the user's side. */
+export interface UserInvitation {
+  side?: Side;
+  /** Without content and response. */
+  invitation?: Invitation;
+}
+
+/** ListUserOutcomesRequest names a user, and a page. */
+export interface ListUserOutcomesRequest {
+  user?: string;
+  /** 1 to 100; 0: 50. */
+  pageSize?: number;
+  /** The nextPageToken of the page before; empty for the first page. */
+  pageToken?: string;
+  /** A device of the user: return only the calls that this device has missed. Empty: all. */
+  missedBy?: string;
+  /**
+   * Only the calls to the user that the user did not accept or decline on any device, and that were not answered by
+   * another user of a group.
+   */
+  unanswered?: boolean;
+}
+
+/** ListUserOutcomesResponse is a page. */
+export interface ListUserOutcomesResponse {
+  outcomes?: UserInvitation[];
+  /** Empty: this is the last page. */
+  nextPageToken?: string;
+}
+
+/** EndSessionRequest names a user. */
+export interface EndSessionRequest {
+  user?: string;
+}
+
+/** EndSessionResponse tells what was ended. */
+export interface EndSessionResponse {
+  /** The devices that were logged in, by name. */
+  devices?: string[];
+}
+
+/** EndDeviceRequest names a device of a user. */
+export interface EndDeviceRequest {
+  user?: string;
+  device?: string;
+}
+
+/** EndDeviceResponse is empty. The device is logged out. */
+export type EndDeviceResponse = Record<string, never>;
+
+/** ListHistoryRequest selects records, and a page of them. */
+export interface ListHistoryRequest {
+  /** The caller or the callee. Empty: all users. */
+  user?: string;
+  /** 1 to 100; 0: 50. */
+  pageSize?: number;
+  /** The nextPageToken of the page before; empty for the first page. */
+  pageToken?: string;
+  /** Only invitations that ended at or after this time, in milliseconds since 1970. 0: no limit. */
+  sinceTimeMs?: string;
+  /** Only invitations that ended before this time. 0: no limit. */
+  untilTimeMs?: string;
+  /** Only the calls in which the user has this side. */
+  side?: Side;
+  /** Only the records in which unanswered is set. With a user, only calls to that user. */
+  unanswered?: boolean;
+}
+
+/** ListHistoryResponse is a page. */
+export interface ListHistoryResponse {
+  records?: HistoryRecord[];
+  /** Empty: this is the last page. */
+  nextPageToken?: string;
+}
+
+/** HistoryRecord is an invitation that has ended. */
+export interface HistoryRecord {
+  /** The side of the request's user; unspecified without a user. */
+  side?: Side;
+  /** Without content and response. */
+  invitation?: Invitation;
+  /** The callee missed the call: no device accepted or declined it, and no other user of a group took it. */
+  unanswered?: boolean;
+  /** How long it rang. 0: it did not ring, or the time was lost with a node. */
+  ringMs?: number;
+  /** Absent until the call has ended, and if neither app uses calls. */
+  call?: EndedCall;
+}
+
+/** EndedCall is the call that followed an accept. */
+export interface EndedCall {
+  /** The time from the accept to the end. */
+  talkMs?: number;
+  reason?: CallEndReason;
+  /** The side that hung up, logged out or was lost. Unspecified: the back end has hung up. */
+  endedBy?: Side;
+  /** In milliseconds since 1970. */
+  endedTimeMs?: string;
+}
+
+/** EraseUserRequest names a user. */
+export interface EraseUserRequest {
+  user?: string;
+}
+
+/** EraseUserResponse counts what this request has removed. */
+export interface EraseUserResponse {
+  records?: number;
+  registrations?: number;
+  /** No request returns the user's data any more, but the nodes are still deleting some of it from the disk. */
+  unfinished?: boolean;
+}
+
+/** GetClusterRequest is empty. */
+export type GetClusterRequest = Record<string, never>;
+
+/** GetClusterResponse has the cluster. */
+export interface GetClusterResponse {
+  cluster?: Cluster;
+}
+
+/** Cluster is the cluster as one node sees it. */
+export interface Cluster {
+  name?: string;
+  /** The node whose view this is. */
+  node?: string;
+  /** Grows with each change that this node saw; the epochs of two nodes cannot be compared. */
+  epoch?: string;
+  /** By name. */
+  members?: Member[];
+}
+
+/** Member is a node of the cluster. */
+export interface Member {
+  name?: string;
+  /** New with each start of the process. */
+  boot?: string;
+  lifecycle?: Lifecycle;
+  /** Where other nodes, clients and the gossip reach it. */
+  peerAddress?: string;
+  clientAddress?: string;
+  gossipAddress?: string;
+  build?: string;
+  /** How many of the 4,096 shards it owns. */
+  shards?: number;
+}
+
+/** GetNodeRequest names a node. */
+export interface GetNodeRequest {
+  node?: string;
+}
+
+/** GetNodeResponse has the node. */
+export interface GetNodeResponse {
+  node?: Node;
+}
+
+/** Node is the status that a node reports. */
+export interface Node {
+  name?: string;
+  ready?: boolean;
+  /** Why it is not ready. */
+  reason?: string;
+  sessions?: number;
+  /**
+   * The number of invitations in each stage: OFFERING, RINGING, ACCEPTING, CONFIRMED, and ENDED for those that linger.
+   */
+  invitations?: Record<string, number>;
+  /** The shards that the node serves, and the shards that are moving to it. */
+  shardsHeld?: number;
+  shardsAwaited?: number;
+  /** Calls in progress whose caller is on this node, and calls whose callee is on this node. */
+  callers?: number;
+  callees?: number;
+}
+
+/** DrainNodeRequest names a node. */
+export interface DrainNodeRequest {
+  node?: string;
+}
+
+/** DrainNodeResponse is empty. The drain has started. */
+export type DrainNodeResponse = Record<string, never>;
+
+/** ErrorDetail is in the details of every error. */
+export interface ErrorDetail {
+  /** The contract's code, where there is one; else OK. */
+  code?: InvitationApiCallError;
+  /** The same request may succeed later. A retried send must use the same key. */
+  retryable?: boolean;
+  /** When to try again, if known. */
+  retryAfterMs?: number;
+  /**
+   * The rule that was applied, if the code alone does not identify it, such as "SEND_RATE". docs/codes.md has the list,
+   * which grows.
+   */
+  cause?: string;
+}
+
+/** Stage is where an invitation is, as its node sees it. */
+export type Stage =
+  | "STAGE_UNSPECIFIED"
+  /** Sent; no device of the callee has acknowledged. */
+  | "STAGE_OFFERING"
+  /** Acknowledged. */
+  | "STAGE_RINGING"
+  /** A device of the callee has accepted; the caller's device is asked to confirm. */
+  | "STAGE_ACCEPTING"
+  /** The caller's device has confirmed. The node sends the commit to the callee's device, and waits for its report. */
+  | "STAGE_CONFIRMED"
+  | "STAGE_ENDED";
+
+/** LocalInvitationState is the caller's view of an invitation. */
+export type LocalInvitationState =
+  | "LOCAL_INVITATION_STATE_IDLE_UNSPECIFIED"
+  | "LOCAL_INVITATION_STATE_SENT_TO_REMOTE"
+  | "LOCAL_INVITATION_STATE_RECEIVED_BY_REMOTE"
+  | "LOCAL_INVITATION_STATE_ACCEPTED_BY_REMOTE"
+  | "LOCAL_INVITATION_STATE_REFUSED_BY_REMOTE"
+  | "LOCAL_INVITATION_STATE_CANCELED"
+  | "LOCAL_INVITATION_STATE_FAILURE";
+
+/** LocalInvitationError is the code of a caller's FAILURE. */
+export type LocalInvitationError =
+  | "LOCAL_INVITATION_ERROR_OK_UNSPECIFIED"
+  | "LOCAL_INVITATION_ERROR_REMOTE_OFFLINE"
+  | "LOCAL_INVITATION_ERROR_REMOTE_NO_RESPONSE"
+  | "LOCAL_INVITATION_ERROR_EXPIRE"
+  | "LOCAL_INVITATION_ERROR_NOT_LOGGED_IN";
+
+/** Reason is the finer explanation of an outcome, in addition to state and code. */
+export type Reason =
+  | "REASON_UNSPECIFIED"
+  | "REASON_CALLER_CANCELED"
+  | "REASON_CALLER_LOGGED_OUT"
+  | "REASON_CALLER_GONE"
+  | "REASON_CALLEE_OFFLINE"
+  | "REASON_NO_RESPONSE"
+  | "REASON_EXPIRED"
+  | "REASON_CALLER_OFFLINE"
+  | "REASON_ACCEPT_NOT_CONFIRMED"
+  | "REASON_CALLEE_LOST"
+  | "REASON_ANSWERED_ELSEWHERE"
+  | "REASON_REJECTED_ELSEWHERE"
+  | "REASON_OUTCOME_FORGOTTEN"
+  | "REASON_CALLEE_BUSY";
+
+/** Outcome is how an invitation ended. */
+export type Outcome =
+  | "OUTCOME_UNSPECIFIED"
+  | "OUTCOME_ACCEPTED"
+  | "OUTCOME_REFUSED"
+  | "OUTCOME_CANCELED"
+  /** Not acknowledged in time. */
+  | "OUTCOME_UNDELIVERED"
+  /** Acknowledged, then neither canceled nor answered in time. */
+  | "OUTCOME_EXPIRED"
+  /** Accepted, but not confirmed in time by the caller's device. */
+  | "OUTCOME_UNCONFIRMED"
+  /** Confirmed, but the callee's device did not reconnect in time. */
+  | "OUTCOME_CALLEE_LOST"
+  /** The server no longer knows. */
+  | "OUTCOME_FORGOTTEN";
+
+/** InvitationApiCallError answers a request that breaks a rule. Such a request changed nothing. */
+export type InvitationApiCallError =
+  | "INVITATION_API_CALL_ERROR_OK_UNSPECIFIED"
+  | "INVITATION_API_CALL_ERROR_INVALID_ARGUMENT"
+  | "INVITATION_API_CALL_ERROR_NOT_STARTED"
+  | "INVITATION_API_CALL_ERROR_ALREADY_END"
+  | "INVITATION_API_CALL_ERROR_ALREADY_ACCEPT"
+  | "INVITATION_API_CALL_ERROR_ALREADY_SENT"
+  | "INVITATION_API_CALL_ERROR_LIMIT_EXCEEDED"
+  | "INVITATION_API_CALL_ERROR_NOT_FOUND"
+  | "INVITATION_API_CALL_ERROR_FORBIDDEN"
+  | "INVITATION_API_CALL_ERROR_UNAVAILABLE";
+
+/** Side tells the two views of an invitation apart. */
+export type Side =
+  | "SIDE_UNSPECIFIED"
+  | "SIDE_CALLER"
+  | "SIDE_CALLEE";
+
+/** PushResult is the result of a push. */
+export type PushResult =
+  | "PUSH_RESULT_UNSPECIFIED"
+  /** The provider has accepted it. It may still never reach the device. */
+  | "PUSH_RESULT_ACCEPTED"
+  /** The token is no longer valid, and the registration is removed. */
+  | "PUSH_RESULT_TOKEN_DEAD"
+  /** The token or a setting is wrong. The registration stays, and is skipped for an hour. */
+  | "PUSH_RESULT_TOKEN_REJECTED"
+  /** The provider rejects the app's settings. */
+  | "PUSH_RESULT_MISCONFIGURED"
+  /** The provider was not reached, or asks to wait. The push is retried while it is still useful. */
+  | "PUSH_RESULT_RETRY"
+  /** The provider has rejected this push only. */
+  | "PUSH_RESULT_DROPPED"
+  /** The node has made no request, or no further one. */
+  | "PUSH_RESULT_NOT_SENT";
+
+/** CallEndReason is why a call has ended. */
+export type CallEndReason =
+  | "CALL_END_REASON_UNSPECIFIED"
+  /** A device, or the back end, has hung up. */
+  | "CALL_END_REASON_HUNG_UP"
+  /** The login of a device has ended. */
+  | "CALL_END_REASON_LOGGED_OUT"
+  /** A device was not connected for the call grace, or its app was started again. */
+  | "CALL_END_REASON_LOST"
+  /** The invitation has ended without being accepted. */
+  | "CALL_END_REASON_NOT_ACCEPTED"
+  /** The device has too many legs. */
+  | "CALL_END_REASON_LIMIT_EXCEEDED";
+
+/** Lifecycle is the state that a member announces. */
+export type Lifecycle =
+  | "LIFECYCLE_UNSPECIFIED"
+  /** It has joined, and owns no shards yet. */
+  | "LIFECYCLE_JOINING"
+  /** It owns shards. */
+  | "LIFECYCLE_SERVING"
+  /** It is handing over its shards, or has done so. */
+  | "LIFECYCLE_DRAINING";

@@ -1,0 +1,72 @@
+/** The tokens with which clients log in. */
+
+import { checkId, invalid } from "../wire/check.js";
+import { fromBase64, toBase64Url, utf8 } from "./bytes.js";
+
+/** The key that signs a token, and the token's claims. Give either `privateKey` or `secret`. */
+export interface TokenOptions {
+  /** An Ed25519, P-256 or RSA key in PEM (PKCS #8). The nodes have its public key in `--token-public-keys-file`. */
+  privateKey?: string;
+  /** The text of the nodes' `--token-secret-file`, which has at least 32 bytes. */
+  secret?: string;
+  /** The time for which the token is valid. The default is one hour. */
+  expireMs?: number;
+  /** The nodes' `--token-audience`. The default is "ringfleet". */
+  audience?: string;
+  /** The nodes' `--token-issuer`, if they have one. */
+  issuer?: string;
+  /** The id of the key, for nodes that fetch their keys from `--token-jwks-url`. */
+  keyId?: string;
+}
+
+/** The parameters of Web Crypto for each algorithm of a JWT. They serve both to import a key and to sign. */
+const algorithms = {
+  HS256: { name: "HMAC", hash: "SHA-256" },
+  EdDSA: { name: "Ed25519" },
+  ES256: { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" },
+  RS256: { name: "RSASSA-PKCS1-v1_5", hash: "SHA-256" },
+};
+
+interface Signer {
+  alg: keyof typeof algorithms;
+  key: CryptoKey;
+}
+
+/** Returns a JWT with which `user` can log in. Call it only after your own login has identified the user. */
+export async function signToken(user: string, options: TokenOptions): Promise<string> {
+  const { expireMs = 3_600_000, audience = "ringfleet", issuer, keyId } = options;
+  checkId("user", user);
+  if (!Number.isFinite(expireMs) || expireMs < 1000) throw invalid("expireMs must be a number of at least 1000");
+  const { alg, key } = await signerOf(options);
+  const claims = { sub: user, aud: audience, iss: issuer, exp: Math.floor((Date.now() + expireMs) / 1000) };
+  const text = [{ alg, typ: "JWT", kid: keyId }, claims]
+    .map((part) => toBase64Url(utf8(JSON.stringify(part))))
+    .join(".");
+  const signature = await crypto.subtle.sign(algorithms[alg], key, utf8(text));
+  return `${text}.${toBase64Url(new Uint8Array(signature))}`;
+}
+
+function signerOf({ privateKey, secret }: TokenOptions): Promise<Signer> {
+  if (typeof privateKey === "string" && secret === undefined) return importPrivateKey(privateKey);
+  if (typeof secret === "string" && privateKey === undefined) return importSecret(secret);
+  throw invalid("give either privateKey or secret, as a string");
+}
+
+async function importSecret(secret: string): Promise<Signer> {
+  if (secret.includes("-----BEGIN")) throw invalid("secret is a PEM key: pass a private key as privateKey");
+  const bytes = utf8(secret.trim());
+  if (bytes.length < 32) throw invalid("secret must have at least 32 bytes");
+  return { alg: "HS256", key: await crypto.subtle.importKey("raw", bytes, algorithms.HS256, false, ["sign"]) };
+}
+
+async function importPrivateKey(pem: string): Promise<Signer> {
+  const encoded = /-----BEGIN PRIVATE KEY-----([^-]+)-----END/.exec(pem)?.[1];
+  const bytes = encoded && fromBase64(encoded);
+  if (!bytes) throw invalid('privateKey must be a PEM block "PRIVATE KEY": convert other forms with `openssl pkey`');
+  // Web Crypto imports a key only if it is given the key's algorithm.
+  for (const alg of ["EdDSA", "ES256", "RS256"] as const) {
+    const key = await crypto.subtle.importKey("pkcs8", bytes, algorithms[alg], false, ["sign"]).catch(() => undefined);
+    if (key) return { alg, key };
+  }
+  throw invalid("privateKey must be an Ed25519, P-256 or RSA key");
+}

@@ -1,0 +1,88 @@
+/** Verifies the requests that nodes sign as Standard Webhooks. */
+
+import { invalid } from "../wire/check.js";
+import { fromBase64, utf8 } from "./bytes.js";
+import type { WebhookEvent } from "./events.js";
+
+/** The body of a request as it was received. The signature does not match JSON that was parsed and encoded again. */
+export type RawBody = string | Uint8Array | ArrayBuffer;
+
+/** The headers of a request: fetch's `Headers`, or the plain object that Node.js uses. */
+export type RequestHeaders = { get(name: string): string | null } | Record<string, string | string[] | undefined>;
+
+/** The largest difference between the time of a request and this machine's clock. It limits replays. */
+const toleranceSeconds = 300;
+
+/** A node sends one signature for each of its secrets. The limit bounds the work that a stranger can cause. */
+const maxSignatures = 16;
+
+/**
+ * Returns the events of a webhook request, or undefined if its signature is wrong or more than 5 minutes old. Answer
+ * such a request with 401. `secret` is the text of `--webhook-secret-file`, and may have one secret on each line.
+ */
+export async function verifyWebhook(
+  body: RawBody,
+  headers: RequestHeaders,
+  secret: string,
+): Promise<WebhookEvent[] | undefined> {
+  const events = (await verify(body, headers, secret)) as WebhookEvent | WebhookEvent[] | undefined;
+  return events && [events].flat();
+}
+
+/** Like `verifyWebhook`, for the question that nodes post to `--may-invite-url`. */
+export async function verifyMayInvite(
+  body: RawBody,
+  headers: RequestHeaders,
+  secret: string,
+): Promise<{ caller: string; callee: string } | undefined> {
+  return (await verify(body, headers, secret)) as { caller: string; callee: string } | undefined;
+}
+
+/** Returns the parsed body if one of the secrets has signed it. */
+async function verify(body: RawBody, headers: RequestHeaders, secret: string): Promise<unknown> {
+  const secrets = parseSecrets(secret);
+  const timestamp = header(headers, "webhook-timestamp");
+  if (!/^\d+$/.test(timestamp) || Math.abs(Date.now() / 1000 - Number(timestamp)) > toleranceSeconds) return undefined;
+
+  const content = bytesOf(body);
+  const prefix = utf8(`${header(headers, "webhook-id")}.${timestamp}.`);
+  const signed = new Uint8Array(prefix.length + content.length);
+  signed.set(prefix);
+  signed.set(content, prefix.length);
+
+  const signatures = header(headers, "webhook-signature")
+    .split(" ", maxSignatures)
+    .map((signature) => (signature.startsWith("v1,") ? fromBase64(signature.slice(3)) : undefined));
+  for (const bytes of secrets) {
+    const key = await crypto.subtle.importKey("raw", bytes, { name: "HMAC", hash: "SHA-256" }, false, ["verify"]);
+    for (const signature of signatures) {
+      if (signature && (await crypto.subtle.verify("HMAC", key, signature, signed)))
+        return JSON.parse(new TextDecoder().decode(content));
+    }
+  }
+  return undefined;
+}
+
+function parseSecrets(text: unknown) {
+  const words = typeof text === "string" ? text.replace(/#.*/g, "").trim().split(/\s+/) : [""];
+  return words.map((word) => {
+    const bytes = word.startsWith("whsec_") ? fromBase64(word.slice("whsec_".length)) : undefined;
+    if (!bytes || bytes.length < 24) throw invalid('secret must be "whsec_" and at least 24 bytes in base64');
+    return bytes;
+  });
+}
+
+function bytesOf(body: unknown): Uint8Array {
+  if (typeof body === "string") return utf8(body);
+  if (ArrayBuffer.isView(body)) return new Uint8Array(body.buffer, body.byteOffset, body.byteLength);
+  if (body instanceof ArrayBuffer) return new Uint8Array(body);
+  throw invalid("body must be the raw text or bytes of the request: read it before a JSON parser does");
+}
+
+function header(headers: RequestHeaders, name: string): string {
+  const value =
+    typeof headers.get === "function"
+      ? headers.get(name)
+      : Object.entries(headers as Record<string, string | string[]>).find(([key]) => key.toLowerCase() === name)?.[1];
+  return [value ?? ""].flat().join(" ");
+}

@@ -1,0 +1,663 @@
+/**
+ * The session of one device: its connections, reconnecting, its token, and the table of its invitations.
+ *
+ * @module
+ */
+
+import { newBusyState, turnedAwayOf } from "./availability.js";
+import type { TurnedAway } from "./availability.js";
+import { jsonBytes, newInvitationTable } from "../invitations/table.js";
+import type { InvitationRecord } from "../invitations/table.js";
+import { invalid } from "../wire/check.js";
+import { newClock } from "../platform/clock.js";
+import { attach } from "./attach.js";
+import { emitter } from "../platform/emitter.js";
+import { cannotOpen, End, endName, isEndCode, unreachable } from "../wire/endings.js";
+import type { ClientFrame, Login, Presence, ServerFrame, TokenState, Welcome } from "../wire/frames.js";
+import { newLiveness } from "./liveness.js";
+import { newMessageLimits } from "../wire/message-limits.js";
+import { RingfleetError } from "../wire/outcome.js";
+import { watchPage } from "../platform/page-events.js";
+import { newQueries, timeout } from "./queries.js";
+import type { Socket, SocketConstructor } from "../platform/socket.js";
+
+export type ConnectionState = "disconnected" | "connecting" | "connected" | "reconnecting";
+
+export type Frame = ClientFrame | ServerFrame;
+
+export interface SessionHost {
+  readonly urls: readonly string[];
+  user: string;
+  readonly device: string;
+  /** Undefined for the global one. */
+  readonly WebSocket: SocketConstructor | undefined;
+  /** Returns the token for a login, undefined for none. */
+  token(): string | undefined | Promise<string | undefined>;
+  /** A node has rejected the token of a reconnect. Returns whether {@link SessionHost.token} may have a better one. */
+  refused(error: RingfleetError): boolean;
+  /**
+   * Called when the token expires soon; it should call {@link Session.renew}. By default the session gets a new token
+   * and renews it by itself.
+   */
+  expiring?: (() => void) | undefined;
+  /** Called with every frame, without tokens. */
+  observe(direction: "sent" | "received", frame: Frame): void;
+  listening(): boolean;
+  changed(call: InvitationRecord): void;
+  /** The connection has changed. If there was a fault, the error describes it. */
+  connection(state: ConnectionState, error?: RingfleetError): void;
+}
+
+/** A part of a client that has its own frames in addition to invitations, such as calls. */
+export interface Extension {
+  /** Whether it waits for the node. Then a silent connection is noticed within seconds. */
+  active(): boolean;
+  /** Called with each frame that the session does not handle itself. */
+  receive(frame: ServerFrame): void;
+  /** Called after each Welcome. A tick follows. */
+  welcomed(welcome: Welcome): void;
+  /**
+   * Called, perhaps repeatedly, while there is no connection. It was lost at `since`. sleptMs is how long the device
+   * has slept, with its clock paused, since this method last ran.
+   */
+  disconnected?(since: number, sleptMs: number): void;
+  /** Does the work that is due, and asks the clock for a tick when the remaining work will be due. */
+  tick(): void;
+  /** The login and all its invitations have ended. */
+  ended(error: RingfleetError): void;
+}
+
+/** Times in milliseconds. */
+const enum Time {
+  Second = 1_000,
+  /** The default of the node's linger. */
+  Linger = 300_000,
+  RenewAgain = 2_000,
+  Attempt = 10_000,
+  /** An attempt that is older than this is replaced when the application asks for a reconnect. */
+  StaleAttempt = 1_000,
+  Logout = 10_000,
+  Presence = 10_000,
+  /** If a connection does not open within this time, the client opens another connection in parallel. */
+  OpenAnother = 2_000,
+  FirstBackoff = 250,
+  MaxBackoff = 10_000,
+  /** A connection that lasted this long resets the backoff. */
+  Stable = 10_000,
+  /** How long after it was abandoned an attempt may still reach the node, and replace a newer connection. */
+  LateAttempt = 60_000,
+}
+
+/** The session ends when this many tokens in a row are rejected. */
+const maxRefusals = 8;
+
+const defaultMaxFrame = 131_072;
+/** The maximum size of a Login without its token and its reports. */
+const loginBytes = 2_048;
+
+interface Waiter<T> {
+  resolve(value: T): void;
+  reject(error: RingfleetError): void;
+}
+
+/** What the events `close` and `error` of a WebSocket may have. */
+interface SocketEnd {
+  code?: number;
+  reason?: string;
+  message?: string;
+}
+
+const parse = (text: string): ServerFrame => {
+  try {
+    return Object(JSON.parse(text)) as ServerFrame;
+  } catch {
+    return {}; // not a ringfleet node: the Login times out
+  }
+};
+
+/** Returns a frame for observers. A push token is a secret, because whoever has it can take over the registration. */
+const withoutPushToken = (frame: ClientFrame): ClientFrame => {
+  const { registerPush, unregisterPush } = frame;
+  if (registerPush) return { registerPush: { ...registerPush, token: "", auth: undefined } };
+  return unregisterPush ? { unregisterPush: { ...unregisterPush, token: undefined } } : frame;
+};
+
+export type Session = ReturnType<typeof newSession>;
+
+export function newSession(host: SessionHost) {
+  let state: ConnectionState = "disconnected";
+  /** The open connection. The Login was sent on it. */
+  let socket: Socket | undefined;
+  /** The sockets of the current attempt while none has opened, and the function that adds one. */
+  let opening: Socket[] = [];
+  let openAnother: (() => void) | undefined;
+  /** The number of the current connection. Events of earlier connections are ignored. */
+  let attempts = 0;
+  /** The Welcome that came on this connection. */
+  let welcome: Welcome | undefined;
+  /** The Welcome that came last in this session. */
+  let lastWelcome: Welcome | undefined;
+  let urlIndex = Math.floor(Math.random() * host.urls.length);
+
+  let login: Waiter<void> | undefined;
+  let loggedIn = Promise.resolve();
+  let logout: (() => void) | undefined;
+  let loggingOut = loggedIn;
+  let logoutSent = false;
+  let renewal: ((state: TokenState) => void) | undefined;
+  let unwatchPage: (() => void) | undefined;
+  /** The user has left the page. No connection is opened until the browser shows it again. */
+  let pageLeft = false;
+  /** Whether the next Login resumes the session of lastWelcome. */
+  let resumable = false;
+  /** The wall clock has jumped, and the probe that distinguishes sleep from a clock change is still unanswered. */
+  let maybeSlept = false;
+  /** The milliseconds of possible sleep that the extensions have not been told of. */
+  let slept = 0;
+  const extensions: Extension[] = [];
+
+  let failures = 0;
+  /** Tokens that were rejected since the last Welcome. */
+  let refusals = 0;
+  /** Logins that were sent since the last Welcome. */
+  let missedWelcomes = 0;
+  // Times on the clock of now(); 0: never.
+  let welcomedAt = 0;
+  let openAnotherAt = 0;
+  let gaveUpAt = 0;
+  let retryAt = 0;
+  let renewAt = 0;
+  let attemptUntil = 0;
+  let logoutUntil = 0;
+  let forgetAt = 0;
+
+  const clock = newClock(() => {
+    tick();
+  });
+  const { now, wakeAt, due: isDue } = clock;
+
+  const sendNow = (frame: ClientFrame, secret?: ClientFrame) => {
+    host.observe("sent", frame);
+    if (socket) socket.send(JSON.stringify(secret || frame));
+  };
+
+  const send = (frame: ClientFrame) => {
+    if (welcome) sendNow(withoutPushToken(frame), frame);
+    return !!welcome;
+  };
+
+  const events = emitter<{ turnedAway: [TurnedAway] }>();
+
+  const invitations = newInvitationTable({
+    ...clock,
+    send,
+    checkSleep: () => checkSleep(),
+    listening: () => !logout && !maybeSlept && host.listening(),
+    changed(call) {
+      host.changed(call);
+      sendLogout();
+      checkLiveness();
+    },
+  });
+
+  /** Asks for a tick, which checks whether the client is now waiting for the node. */
+  const checkLiveness = () => {
+    if (state !== "disconnected" && !liveness.active()) wakeAt(now());
+  };
+
+  const queries = newQueries(clock, send, () => tick());
+
+  const busy = newBusyState(() => welcome, send);
+
+  const active = () => invitations.active() || queries.active() || !!logout || extensions.some((e) => e.active());
+
+  const liveness = newLiveness(clock, {
+    active,
+    send,
+    silent(probed) {
+      connectionLost(0, timeout());
+      if (probed) reconnect();
+    },
+    alive() {
+      if (!maybeSlept) return;
+      maybeSlept = false;
+      slept = 0;
+      invitations.ignoreSleep();
+      invitations.showKept();
+    },
+  });
+
+  const setState = (next: ConnectionState, error?: RingfleetError) => {
+    if (state !== next) host.connection((state = next), error);
+  };
+
+  /** Closes the connection. */
+  const closeConnection = () => {
+    const old = socket ? [socket] : opening;
+    if (socket && !welcome) gaveUpAt = now();
+    attempts++;
+    socket = welcome = undefined;
+    opening = [];
+    attemptUntil = openAnotherAt = renewAt = 0;
+    maybeSlept = false;
+    liveness.closed();
+    if (renewal) renewal({}); // the next Login brings the new token
+    renewal = undefined;
+    old.forEach((s) => {
+      s.close();
+    });
+  };
+
+  const newToken = () => Promise.resolve().then(() => host.token());
+
+  const webSocket = () => host.WebSocket || (globalThis as { WebSocket?: SocketConstructor }).WebSocket;
+
+  /**
+   * Makes one attempt to connect. A machine that has vanished does not answer at all, so the attempt opens further
+   * sockets: to the other URLs, and for an active client to the same URLs again, because a load balancer may choose
+   * another node. The earlier sockets stay open, because the network may only be slow. The client logs in on the socket
+   * that opens first.
+   */
+  const connect = () => {
+    const attempt = ++attempts;
+    let tried = 0;
+    const ifCurrent =
+      <T>(f: (event: T) => void) =>
+      (event: T) => {
+        if (attempt === attempts) f(event);
+      };
+    const open = (token: string | undefined) => {
+      const url = host.urls[urlIndex++ % host.urls.length]!;
+      const [nextIndex, began] = [urlIndex, now()];
+      let s: Socket;
+      try {
+        s = new (webSocket()!)(url, "ringfleet.v1.json");
+      } catch (error) {
+        connectionLost(0, cannotOpen(url, error));
+        return;
+      }
+      attach(s, session);
+      opening.push(s);
+      if (++tried < host.urls.length || active()) openAnotherAt = wakeAt(began + Time.OpenAnother);
+      s.onopen = ifCurrent(() => {
+        if (socket) return;
+        socket = s;
+        urlIndex = nextIndex;
+        liveness.opened(now() - began);
+        openAnotherAt = 0;
+        opening.splice(0).forEach((other) => {
+          if (other !== s) other.close();
+        });
+        const frame = loginFrame(token);
+        sendNow({ login: frame }, { login: { ...frame, token } });
+      });
+      s.onmessage = ifCurrent((event: { data: string }) => {
+        if (socket === s) receive(parse(event.data));
+      });
+      const closed = ifCurrent(({ code = 0, reason = "", message }: SocketEnd = {}) => {
+        opening = opening.filter((other) => other !== s);
+        if (socket ? socket !== s : opening.length) return;
+        if (isEndCode(code))
+          connectionLost(code, new RingfleetError(endName(code), `the node ended the connection: ${reason}`));
+        else connectionLost(0, unreachable(url, socket === s, message));
+      });
+      s.onclose = closed;
+      s.onerror = (event?: SocketEnd) => {
+        if (socket !== s) closed(event); // the WebSocket of Node.js 22 fires no close event after a failed connect
+      };
+    };
+    const fail = ifCurrent((error: unknown) => {
+      connectionLost(0, new RingfleetError("TOKEN", `no token: ${String(error)}`));
+    });
+    attemptUntil = wakeAt(now() + Time.Attempt);
+    newToken()
+      .then(
+        ifCurrent((token) => {
+          openAnother = () => {
+            open(token);
+          };
+          openAnother();
+        }),
+      )
+      .catch(fail);
+  };
+
+  /**
+   * Returns the Login without its token. From the first Welcome on it names the user, so that no token can change that.
+   */
+  const loginFrame = (token = ""): Login => {
+    checkSleep();
+    const setting = busy.forLogin();
+    const frame = { minVersion: 1, maxVersion: 1, user: user() || undefined, device: host.device, heartbeat: true };
+    const first = setting ? { ...frame, busy: setting } : frame;
+    if (!lastWelcome || !resumable) return first;
+    const room =
+      (lastWelcome.maxFrameBytes || defaultMaxFrame) - token.length - (setting ? jsonBytes(setting) : 0) - loginBytes;
+    const { stamp } = lastWelcome;
+    return {
+      ...first,
+      resume: true,
+      stamp,
+      missedWelcomes: missedWelcomes++ || undefined,
+      ...invitations.words(lingerTime(), room),
+    };
+  };
+
+  const user = () => lastWelcome?.user || host.user;
+
+  const lingerTime = () => (lastWelcome && lastWelcome.timers && lastWelcome.timers.lingerMs) || Time.Linger;
+
+  /** A connection, or an attempt to open one, has ended. */
+  const connectionLost = (code: End | 0, error: RingfleetError) => {
+    const before = welcome;
+    const after = (code !== End.Replaced && error.retryAfterMs) || 0; // with REPLACED the time is meant for another program
+    closeConnection();
+    countSleep();
+    const byNode = isEndCode(code);
+    const lateAttempt = before && gaveUpAt > 0 && now() < gaveUpAt + Time.LateAttempt;
+    const over =
+      byNode && (code >= End.Final || (code === End.Replaced && !lateAttempt)) && !triesAnotherToken(code, error);
+    const left = before && logoutSent && !invitations.undecided() && !invitations.unsettled();
+    if (over || left || (login && !byNode)) {
+      endSession(code, error);
+      return;
+    }
+    logoutSent = false; // send it again
+    if (before) {
+      forgetAt = wakeAt(now() + lingerTime());
+      if (now() >= welcomedAt + Time.Stable) failures = 0;
+    }
+    const backoff = Math.min(Time.FirstBackoff * 2 ** failures++, Time.MaxBackoff);
+    const elsewhere = code === End.Shutdown && after;
+    const [fixed, spread] = elsewhere ? [0, after] : [after, backoff];
+    retryAt = wakeAt(now() + fixed + Math.random() * spread);
+    // Usually another node accepts the client at once; if not, the next error is reported.
+    if (!login && !(before && elsewhere)) setState("reconnecting", error);
+  };
+
+  /** Whether the session continues after this disconnect, because the application's next token may be valid. */
+  const triesAnotherToken = (code: End | 0, error: RingfleetError) =>
+    code === End.Unauthorized &&
+    error.cause !== "TOKEN_OTHER_USER" &&
+    !login &&
+    !logout &&
+    ++refusals < maxRefusals &&
+    host.refused(error);
+
+  /** Ends the session for good. */
+  const endSession = (code: End | 0, error: RingfleetError) => {
+    const [entering, leaving] = [login, logout];
+    closeConnection();
+    lastWelcome = login = logout = undefined;
+    logoutSent = pageLeft = false;
+    retryAt = logoutUntil = forgetAt = failures = refusals = 0;
+    unwatchPage?.();
+    busy.clear();
+    invitations.endAll(
+      leaving || code === End.RemoteLogin || code === End.LoggedOut ? "CALLER_LOGGED_OUT" : "CALLER_GONE",
+    );
+    queries.failAll(error);
+    extensions.forEach((e) => e.ended(error));
+    clock.stop();
+    setState("disconnected", leaving ? undefined : error);
+    if (entering) entering.reject(error);
+    if (leaving) leaving();
+  };
+
+  const finishLogout = () => {
+    endSession(End.LoggedOut, new RingfleetError("LOGGED_OUT", "logout() was called"));
+  };
+
+  /** Sends the Logout, once the outcome of every confirmed accept is known. */
+  const sendLogout = () => {
+    if (logout && !logoutSent && !invitations.undecided()) logoutSent = send({ logout: {} });
+  };
+
+  const receiveWelcome = (w: Welcome) => {
+    if (lastWelcome?.user && w.user && w.user !== lastWelcome.user) {
+      const text = `the token is for ${JSON.stringify(w.user)}, but this session is for ${JSON.stringify(lastWelcome.user)}`;
+      endSession(End.Unauthorized, new RingfleetError("UNAUTHORIZED", text, undefined, "TOKEN_OTHER_USER"));
+      return;
+    }
+    const first = !welcome;
+    lastWelcome = w;
+    resumable = true;
+    missedWelcomes = refusals = 0;
+    if (first) {
+      welcome = w;
+      welcomedAt = now();
+      attemptUntil = forgetAt = 0;
+      liveness.welcomed(w);
+      queries.welcomed();
+      busy.flush();
+      setState("connected");
+      if (login) login.resolve();
+      login = undefined;
+    }
+    invitations.welcomed(first, !!w.tell);
+    extensions.forEach((e) => e.welcomed(w));
+    if (w.tell) logoutSent = false;
+    sendLogout();
+    tick();
+  };
+
+  /** Sends a new token, and returns the node's answer. */
+  const renew = (token: string) => {
+    sendNow({ renew: { token: "" } }, { renew: { token } });
+    return new Promise<TokenState>((resolve) => {
+      renewal = resolve;
+    });
+  };
+
+  const fetchAndRenew = () => {
+    const attempt = attempts;
+    void newToken()
+      .then((token) => (token && attempt === attempts ? renew(token) : {}))
+      .catch(() => ({ retryAfterMs: Time.RenewAgain }))
+      .then(({ retryAfterMs }: TokenState) => {
+        if (retryAfterMs && attempt === attempts) renewAt = wakeAt(now() + retryAfterMs);
+      });
+  };
+
+  const receive = (frame: ServerFrame) => {
+    const { ending, token } = frame;
+    const answer = frame.presence ?? frame.missed ?? frame.history ?? frame.doNotDisturb ?? frame.pushAnswer;
+    const turnedAway = frame.remote && turnedAwayOf(frame.remote);
+    host.observe("received", frame);
+    checkSleep();
+    if (!ending) liveness.heard(frame); // an Ending may have waited in a buffer, so it is no sign of life
+    if (turnedAway) events.emit("turnedAway", turnedAway);
+    if (frame.welcome) receiveWelcome(frame.welcome);
+    else if (ending) {
+      const { code = 0, message = "", retryAfterMs, cause } = ending;
+      connectionLost(code, new RingfleetError(endName(code), message, retryAfterMs, cause));
+    } else if (token) {
+      const renewed = renewal;
+      renewal = undefined;
+      if (renewed) renewed(token);
+      else (host.expiring || fetchAndRenew)();
+    } else if (answer) queries.receive(answer);
+    else {
+      invitations.receive(frame);
+      extensions.forEach((e) => e.receive(frame));
+    }
+    liveness.check();
+  };
+
+  const markSleep = (ms: number) => {
+    slept += ms;
+    invitations.markSleep(ms);
+  };
+
+  /** Counts the time that the device has slept as time without a connection. */
+  const countSleep = () => {
+    markSleep(clock.gap());
+    invitations.disconnected(liveness.heardAt(), lingerTime());
+    const since = Math.min(now(), liveness.noticedBy(lastWelcome)); // earlier if the program was suspended
+    extensions.forEach((e) => e.disconnected?.(since, slept));
+    slept = 0;
+  };
+
+  /**
+   * Looks for a jump of the wall clock. If the connection still works, any sleep was too short to matter
+   * (docs/protocol.md).
+   */
+  const checkSleep = () => {
+    const gap = clock.gap();
+    if (!gap) return;
+    markSleep(gap);
+    if (welcome) {
+      maybeSlept = true;
+      liveness.probe();
+    } else {
+      countSleep();
+      if (retryAt) retryAt = wakeAt(now());
+    }
+  };
+
+  const tick = () => {
+    checkSleep();
+    if (invitations.live.size) wakeAt(now() + Time.Second); // to notice sleep
+    if (isDue(attemptUntil)) connectionLost(0, timeout());
+    if (isDue(openAnotherAt)) {
+      openAnotherAt = 0;
+      openAnother!();
+    }
+    if (isDue(retryAt)) {
+      retryAt = 0;
+      connect();
+    }
+    if (isDue(renewAt)) {
+      renewAt = 0;
+      fetchAndRenew();
+    }
+    if (isDue(forgetAt)) {
+      forgetAt = 0;
+      invitations.endAll();
+    }
+    if (isDue(logoutUntil)) {
+      if (invitations.undecided()) logoutUntil = wakeAt(now() + Time.Second);
+      else finishLogout();
+    }
+    liveness.check();
+    queries.tick(welcome);
+    invitations.tick(!!welcome);
+    extensions.forEach((e) => e.tick());
+  };
+
+  /** Makes sure that there is a working connection, without the usual waits. */
+  const reconnect = () => {
+    if (state === "disconnected" || login || pageLeft) return;
+    checkSleep();
+    if (welcome) {
+      if (!liveness.probing()) liveness.probe();
+    } else if (retryAt || now() > attemptUntil - Time.Attempt + Time.StaleAttempt) {
+      closeConnection();
+      retryAt = failures = 0;
+      connect();
+    }
+  };
+
+  /** Logs out, because the next page may log in as the same user, and because this one must stop ringing others. */
+  const leavePage = () => {
+    if (!invitations.undecided()) send({ logout: {} });
+    if (logout) {
+      finishLogout();
+      return;
+    }
+    closeConnection();
+    pageLeft = true;
+    resumable = false;
+    retryAt = forgetAt = 0;
+    invitations.endAll("CALLER_LOGGED_OUT");
+    const error = new RingfleetError("HIDDEN", "the page was left");
+    extensions.forEach((e) => e.ended(error));
+    if (!login) setState("reconnecting", error);
+  };
+
+  const returnToPage = () => {
+    if (!pageLeft) return;
+    pageLeft = false;
+    connect();
+  };
+
+  const newLogin = () => {
+    if (!webSocket())
+      return Promise.reject(invalid("no global WebSocket: set the option WebSocket, for example to the class from ws"));
+    setState("connecting");
+    unwatchPage = watchPage({ resumed: reconnect, left: leavePage, returned: returnToPage });
+    loggedIn = new Promise((resolve, reject) => {
+      login = { resolve, reject };
+      connect();
+    });
+    return loggedIn;
+  };
+
+  const enterSession = (): Promise<void> => {
+    if (logout) return loggingOut.then(enterSession);
+    if (state === "disconnected") return newLogin();
+    reconnect();
+    return loggedIn;
+  };
+
+  const session = {
+    invitations,
+    queries,
+    busy,
+    events,
+    reconnect,
+    clock,
+    send,
+    checkLiveness,
+    limits: newMessageLimits(now, () => lastWelcome?.maxMessageBytes),
+
+    extend(extension: Extension) {
+      extensions.push(extension);
+    },
+
+    /** The Welcome of the connection; undefined while there is none. */
+    welcome: () => welcome,
+
+    state: () => state,
+
+    /** The user of the last login, as the node knows it. */
+    user,
+
+    pushApps: () => lastWelcome?.pushApps ?? [],
+
+    timers: () => (lastWelcome && lastWelcome.timers) || {},
+
+    /** Whether invitations can be sent. */
+    open: () => (state === "connected" || state === "reconnecting") && !logout,
+
+    login: enterSession,
+
+    logout(): Promise<void> {
+      // A pushed call must not log in again.
+      if (state === "disconnected") invitations.endAll("CALLER_LOGGED_OUT");
+      if (state === "disconnected" || logout) return loggingOut;
+      loggingOut = new Promise((resolve) => {
+        logout = resolve;
+      });
+      if (login) finishLogout();
+      else {
+        logoutUntil = wakeAt(now() + Time.Logout);
+        sendLogout();
+        wakeAt(now());
+      }
+      return loggingOut;
+    },
+
+    /** Sends a new token, if the current one expires. */
+    renew: (token: string) => (welcome && welcome.tokenRemainingMs ? renew(token) : Promise.resolve<TokenState>({})),
+
+    online: (users: readonly string[]) =>
+      queries.ask<Presence>({
+        frame: (requestId) => ({ queryPresence: { requestId, users } }),
+        unsupported: ({ maxPresenceUsers }) => !maxPresenceUsers && "this node cannot tell who is online",
+        timeoutMs: Time.Presence,
+        patient: false,
+      }),
+  };
+  return session;
+}

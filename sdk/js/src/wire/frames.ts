@@ -1,0 +1,286 @@
+/**
+ * The frames of the client protocol (docs/protocol.md) in protobuf's JSON mapping, with the fields that this client
+ * uses. An absent field has its default value.
+ *
+ * @module
+ */
+
+/** An app of the nodes' push settings. */
+export interface PushApp {
+  readonly name: string;
+  readonly provider: "apns-voip" | "apns-alert" | "fcm" | "webpush";
+  /** For Web Push: the public key to subscribe with, in base64. */
+  readonly vapidKey?: string;
+}
+
+/** How the nodes can wake this device. */
+export interface PushRegistration {
+  /** The name of a {@link PushApp}. */
+  readonly app: string;
+  /** The device token of APNs in hexadecimal, the token of FCM, or the endpoint of Web Push. */
+  readonly token: string;
+  /** For APNs: the token belongs to the sandbox, because the app is a debug build. */
+  readonly sandbox?: boolean;
+  /** For FCM: the token is a Firebase installation id. */
+  readonly fid?: boolean;
+  /** For Web Push: the keys of the subscription, in base64 or base64url. */
+  readonly p256dh?: string;
+  readonly auth?: string;
+}
+
+/** The server's state of one invitation, as it comes in `local` and `remote` frames and in answers. */
+export interface View {
+  invitationId?: string;
+  /** A name of {@link localStates} or {@link remoteStates}, with the prefix of its enumeration. */
+  state?: string;
+  code?: string;
+  reason?: string;
+  callee?: string;
+  caller?: string;
+  content?: string;
+  channelId?: string;
+  response?: string;
+  confirmDevice?: string;
+  verdict?: boolean;
+  settled?: boolean;
+  remainingMs?: number;
+  calleeOffline?: boolean;
+}
+
+/** A `word`: a device's report on an invitation. Exactly one field besides the id is set. */
+export interface Report {
+  invitationId: string;
+  seen?: { accepting?: { response?: string }; remainingMs?: number };
+  confirmed?: { calleeDevice: string };
+  localDone?: { state: string };
+  remoteDone?: { state: string };
+  sent?: { remainingMs?: number };
+}
+
+export interface Timers {
+  noResponseMs?: number;
+  expireMs?: number;
+  acceptWindowMs?: number;
+  graceMs?: number;
+  lingerMs?: number;
+}
+
+/** The body of a request. Which fields it has depends on the kind of the request. */
+export interface Request {
+  requestId: string;
+  invitationId?: string;
+  response?: string;
+  key?: string;
+  callee?: string;
+  content?: string;
+  channelId?: string;
+  timers?: Timers;
+  group?: string;
+  answeredElsewhere?: boolean;
+  resumed?: { state?: string; remainingMs?: number; confirmedDevice?: string };
+}
+
+export type RequestKind = "send" | "cancel" | "accept" | "refuse" | "query";
+
+export interface Answer {
+  requestId?: string;
+  error?: string;
+  invitationId?: string;
+  retryAfterMs?: number;
+  local?: View;
+  remote?: View;
+  cause?: string;
+  message?: string;
+}
+
+export interface Welcome {
+  user?: string;
+  stamp?: string;
+  maxFrameBytes?: number;
+  pingIntervalMs?: number;
+  timers?: Timers;
+  tell?: boolean;
+  tokenRemainingMs?: number;
+  maxPresenceUsers?: number;
+  heartbeat?: boolean;
+  busy?: boolean;
+  doNotDisturb?: boolean;
+  maxMissedCalls?: number;
+  history?: boolean;
+  callGraceMs?: number;
+  maxMessageBytes?: number;
+  pushApps?: PushApp[];
+}
+
+export interface TokenState {
+  remainingMs?: number;
+  refused?: string;
+  retryAfterMs?: number;
+  cause?: string;
+}
+
+export interface Ending {
+  code?: number;
+  retryAfterMs?: number;
+  message?: string;
+  cause?: string;
+}
+
+/** The fields that are common to the answers to all requests that concern no invitation. */
+export interface QueryAnswer {
+  requestId?: string;
+  error?: string;
+  retryAfterMs?: number;
+  message?: string;
+}
+
+export interface Presence extends QueryAnswer {
+  online?: string[];
+  offline?: string[];
+  unknown?: string[];
+}
+
+export interface HistoryAnswer extends QueryAnswer {
+  calls?: {
+    invitationId: string;
+    side: string;
+    peer: string;
+    channelId?: string;
+    group?: string;
+    accepted?: boolean;
+    missed?: boolean;
+    reason?: string;
+    endedTimeMs?: string;
+    talkMs?: number;
+  }[];
+  nextPageToken?: string;
+}
+
+export interface MissedAnswer extends QueryAnswer {
+  calls?: { invitationId: string; caller: string; channelId?: string; reason?: string; endedTimeMs?: string }[];
+}
+
+export interface BusyFrame {
+  remainingMs: number;
+  response: string;
+}
+
+export interface DoNotDisturbState extends QueryAnswer, Partial<BusyFrame> {}
+
+/** The message CallEnd. Without `by` the back end has hung up. */
+export interface LegEnd {
+  reason?: string;
+  by?: string;
+  text?: string;
+  talkMs?: number;
+}
+
+/** The message Leg: this device's part in a call (docs/protocol-calls.md). */
+export interface LegFrame {
+  invitationId: string;
+  legId: number;
+  side: string;
+  peer: string;
+  peerDevice?: string;
+  peerSeen?: boolean;
+  answered?: boolean;
+  busy?: boolean;
+  talkMs?: number;
+  end?: LegEnd;
+}
+
+export interface LegView {
+  invitationId?: string;
+  legId?: number;
+  peers?: { legId?: number; device?: string; connected?: boolean }[];
+  unsupported?: boolean;
+  end?: LegEnd;
+  settled?: boolean;
+}
+
+export interface CallMessage {
+  invitationId?: string;
+  peerLegId?: number;
+  seq?: number;
+  ack?: number;
+  text?: string;
+}
+
+export interface PeerMessage {
+  peer?: string;
+  stream?: number;
+  seq?: number;
+  text?: string;
+}
+
+export interface PeerReceipt extends Omit<PeerMessage, "text"> {
+  offline?: boolean;
+}
+
+export interface MessageError {
+  invitationId?: string;
+  stream?: number;
+  seq?: number;
+  error?: string;
+  retryAfterMs?: number;
+  cause?: string;
+  message?: string;
+}
+
+/** A frame from the node. Exactly one field is set. A field that this client does not know is ignored. */
+export interface ServerFrame {
+  welcome?: Welcome;
+  answer?: Answer;
+  local?: View;
+  remote?: View;
+  ending?: Ending;
+  pong?: { number?: string };
+  retell?: { invitationId?: string; side?: string };
+  token?: TokenState;
+  presence?: Presence;
+  heartbeat?: object;
+  missed?: MissedAnswer;
+  history?: HistoryAnswer;
+  doNotDisturb?: DoNotDisturbState;
+  leg?: LegView;
+  callMessage?: CallMessage;
+  peerMessage?: PeerMessage;
+  peerReceipt?: PeerReceipt;
+  messageError?: MessageError;
+  pushAnswer?: QueryAnswer;
+}
+
+export interface Login {
+  minVersion: number;
+  maxVersion: number;
+  user?: string;
+  device: string;
+  token?: string;
+  resume?: boolean;
+  stamp?: string;
+  words?: Report[];
+  moreWords?: boolean;
+  missedWelcomes?: number;
+  heartbeat: boolean;
+  busy?: BusyFrame;
+}
+
+/** A frame from the device. Exactly one field is set. */
+export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
+  login?: Login;
+  word?: Report;
+  logout?: object;
+  ping?: { number: number };
+  renew?: { token: string };
+  queryPresence?: { requestId: string; users: readonly string[] };
+  queryHistory?: { requestId: string; pageToken?: string };
+  queryMissed?: { requestId: string; byUser?: boolean };
+  busy?: BusyFrame;
+  doNotDisturb?: { requestId: string; set?: BusyFrame };
+  leg?: LegFrame;
+  callMessage?: CallMessage;
+  peerMessage?: PeerMessage;
+  peerReceipt?: PeerReceipt;
+  registerPush?: PushRegistration & { requestId: string };
+  unregisterPush?: { requestId: string; app?: string; token?: string };
+}
