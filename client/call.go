@@ -33,6 +33,7 @@ type Call struct {
 
 	shownPeer  PeerState // the last one that was passed to onPeer
 	peerQueued bool      // an event peerChanged is queued
+	audioOnly  bool      // this side has dialled without video
 	wasEngaged bool
 	hungUp     bool
 	ended      bool
@@ -43,6 +44,7 @@ type CallOptions struct {
 	Content   string            // see [LocalInvitation.SetContent]
 	ChannelID string            // see [LocalInvitation.SetChannelID]
 	Timers    invitation.Timers // see [LocalInvitation.SetTimers]
+	Video     bool              // see [LocalInvitation.SetVideo]
 }
 
 // CallState is the state of a [Call].
@@ -129,6 +131,18 @@ func (call *Call) ID() invitation.ID {
 // Peer returns the other user. In a call to a team that is the first member until one has accepted.
 func (call *Call) Peer() invitation.User {
 	return read(call, func() invitation.User { return call.main.inv.peer })
+}
+
+// PeerProfile returns the name and the picture of [Call.Peer], as far as they are known. A caller learns them when a
+// connected device of the callee rings.
+func (call *Call) PeerProfile() invitation.Profile {
+	return read(call, func() invitation.Profile { return call.main.inv.peerProfile.OrZero() })
+}
+
+// Video reports whether this is a video call. A call that this side has dialled without video never becomes one, even
+// if it merges with a video call of the other user.
+func (call *Call) Video() bool {
+	return read(call, func() bool { return call.main.inv.video && !call.audioOnly })
 }
 
 // Content returns the text that the caller has set.

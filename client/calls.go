@@ -29,7 +29,7 @@ func (c *Client) Call(ctx context.Context, callee invitation.User, options CallO
 		return call, err
 	}
 	l := c.NewLocalInvitation(callee)
-	l.content, l.channelID = options.Content, options.ChannelID
+	l.content, l.channelID, l.video = options.Content, options.ChannelID, options.Video
 	if options.Timers != (invitation.Timers{}) {
 		l.timers = new(options.Timers)
 	}
@@ -48,7 +48,7 @@ func (c *Client) Call(ctx context.Context, callee invitation.User, options CallO
 // of [GroupInvitation.Send]; otherwise an invitation that the node has rejected is IDLE in [Call.Invitations].
 func (c *Client) CallTeam(ctx context.Context, callees []invitation.User, options CallOptions) (*Call, error) {
 	g := c.NewGroupInvitation(callees...)
-	g.content, g.channelID, g.timers = options.Content, options.ChannelID, options.Timers
+	g.content, g.channelID, g.timers, g.video = options.Content, options.ChannelID, options.Timers, options.Video
 	if len(g.members) == 0 {
 		return nil, g.Send(ctx)
 	}

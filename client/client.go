@@ -48,12 +48,15 @@ type Options struct {
 	OnCall    func(*Call)
 	OnMessage func(Message)
 	// CallWaiting lets others ring while the user is in a [Call], and lets the device have several calls. Without it, the
-	// user is busy from the accept until the end of the call, and the accept also refuses any other invitations that are
-	// ringing.
+	// user is busy from the accept until the end of the call, and the accept of one call ends the device's other calls.
 	CallWaiting bool
 
 	// HTTPClient requests the links of a push; see [Client.Expect]. The default is [http.DefaultClient].
 	HTTPClient *http.Client
+
+	// Profile is the name and the picture that the other side of a call sees. It has an effect only on a node in
+	// development mode or in the same program. Other nodes take the profile from the token.
+	Profile invitation.Profile
 }
 
 var defaults = Options{}.withDefaults()
@@ -61,7 +64,7 @@ var defaults = Options{}.withDefaults()
 // shared returns the options with defaults. Clients with default options share one value, to save memory.
 func (o Options) shared() *Options {
 	if o.Observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 &&
-		o.MaxBackoff == 0 && !o.CallWaiting && o.HTTPClient == nil {
+		o.MaxBackoff == 0 && !o.CallWaiting && o.HTTPClient == nil && o.Profile == (invitation.Profile{}) {
 		return &defaults
 	}
 	return new(o.withDefaults())
@@ -73,6 +76,7 @@ func (o Options) withDefaults() Options {
 	o.Linger = positive(o.Linger, invitation.DefaultTimers.Linger)
 	o.DialTimeout = positive(o.DialTimeout, 10*time.Second)
 	o.MaxBackoff = positive(o.MaxBackoff, 10*time.Second)
+	o.Profile = o.Profile.Clean()
 	return o
 }
 

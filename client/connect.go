@@ -246,7 +246,7 @@ func (conn *connection) awaitWelcome(ctx context.Context, link Link) {
 
 // newLogin returns the login for a new connection.
 func (c *Client) newLogin() invitation.Login {
-	login := invitation.Login{User: c.user, Device: c.device}
+	login := invitation.Login{User: c.user, Device: c.device, Profile: c.options.Profile}
 	login.Words, login.MoreWords = c.loginReports()
 	if b := c.readLazy().busy; b != nil {
 		login.Busy, b.sent = c.remainingBusy(), b.sent || !b.explicitZero

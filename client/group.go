@@ -31,6 +31,8 @@ type GroupInvitation struct {
 
 	content, channelID string
 	timers             invitation.Timers
+	profile            *invitation.Profile
+	video              bool
 }
 
 // NewGroupInvitation returns a call to several users that is not sent yet. Duplicates and the client's own user are
@@ -73,6 +75,16 @@ func (g *GroupInvitation) SetChannelID(channel string) error {
 // SetTimers sets time limits, which hold for each callee, as [LocalInvitation.SetTimers] does.
 func (g *GroupInvitation) SetTimers(t invitation.Timers) error {
 	return g.set(func() { g.timers = t })
+}
+
+// SetVideo tells all callees that this is a video call.
+func (g *GroupInvitation) SetVideo() error {
+	return g.set(func() { g.video = true })
+}
+
+// SetProfile sets the caller's name and picture, as [LocalInvitation.SetProfile] does.
+func (g *GroupInvitation) SetProfile(p invitation.Profile) error {
+	return g.set(func() { g.profile = p.Clean().OrNil() })
 }
 
 // SetKey names the group, for a program that may have to send the same call again after a restart, as
@@ -242,6 +254,7 @@ func (g *GroupInvitation) send(ctx context.Context, members []*LocalInvitation) 
 // prepare gives an invitation the terms of the group, and a key that is derived from the group, callee and round.
 func (g *GroupInvitation) prepare(l *LocalInvitation) {
 	l.content, l.channelID, l.timers = g.content, g.channelID, &g.timers
+	l.video, l.profile = g.video, g.profile
 	l.key, l.keySet = invitation.NewID(l.peer, invitation.Device(strconv.Itoa(int(l.round))), g.name).String(), true
 }
 

@@ -25,6 +25,7 @@ type LocalInvitation struct {
 	important bool
 	overdue   bool // the client has slept for longer than the time for a response (sleep.go)
 
+	profile         *invitation.Profile // see SetProfile
 	onCalleeOffline func(offline bool)
 }
 
@@ -70,6 +71,17 @@ func (l *LocalInvitation) SetKey(key string) error {
 // ALREADY_SENT and changes nothing.
 func (l *LocalInvitation) SetImportant() error {
 	return l.set(func() { l.important = true })
+}
+
+// SetVideo tells the callee that this is a video call. After Send it returns ALREADY_SENT and changes nothing.
+func (l *LocalInvitation) SetVideo() error {
+	return l.set(func() { l.video = true })
+}
+
+// SetProfile sets the caller's name and picture for this invitation. Like [LocalInvitation.SetImportant], it has an
+// effect only for clients in the node's process. After Send it returns ALREADY_SENT and changes nothing.
+func (l *LocalInvitation) SetProfile(p invitation.Profile) error {
+	return l.set(func() { l.profile = p.Clean().OrNil() })
 }
 
 func (l *LocalInvitation) set(do func()) error {
@@ -175,10 +187,10 @@ func (l *LocalInvitation) beginSend() (*waiter, error) {
 func (l *LocalInvitation) newSend() invitation.Call {
 	call := invitation.Call{
 		Request: invitation.Send, Key: l.key, Callee: l.peer, Content: l.content, ChannelID: l.channelID, Timers: l.limits(),
-		Important: l.important,
+		Important: l.important, Video: l.video, Profile: l.profile.OrZero(),
 	}
 	if l.group != nil {
-		call.Group = l.group.name
+		call.Group, call.Conference = l.group.name, l.group.open
 	}
 	return call
 }
@@ -360,6 +372,21 @@ func (inv *common) ChannelID() string {
 	inv.c.mu.Lock()
 	defer inv.c.mu.Unlock()
 	return inv.channelID
+}
+
+// PeerProfile returns the other user's name and picture, as far as they are known. A caller learns them when a
+// connected device of the callee rings.
+func (inv *common) PeerProfile() invitation.Profile {
+	inv.c.mu.Lock()
+	defer inv.c.mu.Unlock()
+	return inv.peerProfile.OrZero()
+}
+
+// Video reports whether the caller wants a video call.
+func (inv *common) Video() bool {
+	inv.c.mu.Lock()
+	defer inv.c.mu.Unlock()
+	return inv.video
 }
 
 // Remaining returns the time until the current state times out; 0 if it is not known.

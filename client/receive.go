@@ -92,6 +92,9 @@ func (c *Client) receiveNotice(n *invitation.Notice) {
 // applyNotice steps inv's machine, and updates what depends on its state.
 func (c *Client) applyNotice(inv *common, n *invitation.Notice) {
 	inv.awaitsNotice = false
+	if n.PeerProfile != (invitation.Profile{}) && n.PeerProfile != inv.peerProfile.OrZero() {
+		inv.peerProfile = new(n.PeerProfile)
+	}
 	out := inv.machine().Notice(n)
 	if n.Settled && inv.machine().Settled() {
 		out.Word = invitation.Word{} // the node waits for no report

@@ -11,11 +11,14 @@ import (
 // [Client.OnRemoteInvitation]. All methods are safe for concurrent use, and may be called from callbacks.
 type RemoteInvitation struct {
 	common
-	machine  device.Remote
-	withheld bool // not passed to OnRemoteInvitation's function yet, because it crosses a call or came during one
-	shown    bool // it was passed to that function
-	replied  bool // Accept or Refuse was called
-	response string
+	machine    device.Remote
+	withheld   bool // not passed to OnRemoteInvitation's function yet, because it crosses a call or came during one
+	shown      bool // it was passed to that function
+	replied    bool // Accept or Refuse was called
+	separate   bool // see [invitation.Notice]
+	interrupts bool // see [invitation.Notice]
+	busy       bool // the client has refused it because the user is in a call
+	response   string
 
 	expectation *expectation // nil unless only a push has announced it; see expect.go
 }
@@ -23,7 +26,8 @@ type RemoteInvitation struct {
 func newRemote(c *Client, n *invitation.Notice) *RemoteInvitation {
 	r := &RemoteInvitation{common: common{
 		c: c, side: invitation.Callee, peer: n.Peer, content: n.Content, channelID: n.ChannelID,
-	}}
+		peerProfile: n.PeerProfile.OrNil(), video: n.Video,
+	}, separate: n.Separate, interrupts: n.Interrupts}
 	r.remote = r
 	return r
 }
@@ -96,6 +100,12 @@ func (r *RemoteInvitation) reply(ctx context.Context, request invitation.Request
 	return err
 }
 
+// refuseAsBusy refuses an invitation that only rings, because the user is in a call.
+func (r *RemoteInvitation) refuseAsBusy() {
+	r.busy = true
+	_, _ = r.beginReply(invitation.Refuse, "") // it only rings, so this cannot fail
+}
+
 // beginReply sends the request to accept or to refuse.
 func (r *RemoteInvitation) beginReply(request invitation.Request, response string) (*pending, error) {
 	ask := r.machine.Accept
@@ -113,7 +123,7 @@ func (r *RemoteInvitation) beginReply(request invitation.Request, response strin
 		r.deadline = 0 // the answer has the accept's deadline
 	}
 	p := &pending{inv: &r.common}
-	p.call = invitation.Call{Request: request, ID: r.machine.ID(), Response: response}
+	p.call = invitation.Call{Request: request, ID: r.machine.ID(), Response: response, Busy: r.busy}
 	r.c.startRequest(p)
 	r.c.followInvitation(&r.common)
 	return p, nil

@@ -20,6 +20,8 @@ type Saved struct {
 	Important          bool // only for a single invitation
 	Open               bool // only for a group
 	Invitations        []SavedInvitation
+	Video              bool
+	Profile            invitation.Profile
 }
 
 // SavedInvitation is the state of one invitation of a [Saved] call.
@@ -53,6 +55,7 @@ func (l *LocalInvitation) Save() Saved {
 	defer l.c.mu.Unlock()
 	s := Saved{
 		Stamp: l.c.stamp, Key: l.key, Content: l.content, ChannelID: l.channelID, Timers: l.limits(), Important: l.important,
+		Video: l.video, Profile: l.profile.OrZero(),
 	}
 	s.add(l)
 	return s
@@ -62,7 +65,10 @@ func (l *LocalInvitation) Save() Saved {
 func (g *GroupInvitation) Save() Saved {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
-	s := Saved{Stamp: g.c.stamp, Key: g.name, Content: g.content, ChannelID: g.channelID, Timers: g.timers, Open: g.open}
+	s := Saved{
+		Stamp: g.c.stamp, Key: g.name, Content: g.content, ChannelID: g.channelID, Timers: g.timers, Open: g.open,
+		Video: g.video, Profile: g.profile.OrZero(),
+	}
 	for _, l := range g.members {
 		s.add(l)
 	}
@@ -104,6 +110,7 @@ func (c *Client) RestoreLocal(s *Saved) (*LocalInvitation, error) {
 	l := c.NewLocalInvitation(s.Invitations[0].Callee)
 	l.key, l.keySet, l.content, l.channelID, l.timers, l.important =
 		s.Key, true, s.Content, s.ChannelID, new(s.Timers), s.Important
+	l.video, l.profile = s.Video, s.Profile.OrNil()
 	l.restore(&s.Invitations[0])
 	return l, nil
 }
@@ -117,7 +124,7 @@ func (c *Client) RestoreGroup(s *Saved) (*GroupInvitation, error) {
 	}
 	g := c.NewGroupInvitation()
 	g.name, g.content, g.channelID, g.timers, g.open, g.sent = s.Key, s.Content, s.ChannelID, s.Timers, s.Open, true
-	g.keySet = true
+	g.keySet, g.video, g.profile = true, s.Video, s.Profile.OrNil()
 	for i := range s.Invitations {
 		saved := &s.Invitations[i]
 		l := g.invite(saved.Callee)

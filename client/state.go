@@ -27,12 +27,13 @@ type common struct {
 	remote *RemoteInvitation // set once: the invitation, if this device received it
 	peer   invitation.User   // set once
 
-	content   string
-	channelID string
-	branch    *branch // nil: it does not belong to a Call
-	on        func(Event)
-	done      chan struct{} // made by Done; closed at the end
-	deadline  time.Duration // when the current state times out, on the client's clock; 0: unknown
+	content     string
+	channelID   string
+	peerProfile *invitation.Profile // nil: unknown
+	branch      *branch             // nil: it does not belong to a Call
+	on          func(Event)
+	done        chan struct{} // made by Done; closed at the end
+	deadline    time.Duration // when the current state times out, on the client's clock; 0: unknown
 
 	list            *list // the list that has it
 	next, prev      *common
@@ -54,6 +55,7 @@ type common struct {
 	offline         bool                // LocalInvitation: the callee has no connected device, by the last notice
 	offlineQueued   bool                // a calleeOffline event is queued
 	offlineReported bool                // the value of the last calleeOffline event
+	video           bool
 }
 
 func (inv *common) machine() machine {

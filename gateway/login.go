@@ -51,7 +51,7 @@ func (c *conn) login(l *wire.Login) {
 	c.finish(r.ending, "")
 }
 
-// authenticate checks a login. On success it sets user, device and token.
+// authenticate checks a login. On success it sets user, device and token, and replaces the claimed profile in l.
 func (c *conn) authenticate(l *wire.Login) *rejection {
 	if _, err := wire.Negotiate(l.MinVersion, l.MaxVersion); err != nil {
 		return reject(invitation.EndBadVersion, "")
@@ -66,7 +66,7 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 		return overloaded(wait, cause)
 	}
 	r := *c.authRequest
-	r.User = l.User
+	r.User, r.Profile = l.User, l.Profile
 	if l.Token != "" {
 		r.Token = l.Token
 	}
@@ -92,7 +92,7 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 	if wait := c.g.admission.countUserLogin(c.g.now(), who.User); wait > 0 {
 		return overloaded(wait, invitation.UserLoginRate)
 	}
-	c.user, c.device = who.User, l.Device
+	c.user, c.device, l.Profile = who.User, l.Device, who.Profile
 	if !who.Expires.IsZero() {
 		c.mu.Lock()
 		defer c.mu.Unlock()

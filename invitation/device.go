@@ -27,6 +27,9 @@ type Login struct {
 
 	// Age is how long the login was delayed on nodes and between them, as far as they can measure it.
 	Age time.Duration
+
+	// Profile is the user's name and picture. For a login over the network the node's authenticator decides them.
+	Profile Profile
 }
 
 // Busy is sent for a user who wants no calls for a while. New invitations to the user are refused at once. The zero

@@ -69,16 +69,20 @@ type Call struct {
 	ID        ID     // the invitation; set for all requests except send
 	Response  string // accept, refuse
 	Elsewhere bool   // cancel: another callee of the group has answered; see Group
+	Busy      bool   // refuse: the device refuses by itself, because its user is in a call
 
 	// For send:
-	Key       string // chosen by the device; the same key names the same invitation
-	Group     string // the same for all invitations of one call to several users; "": none
-	Callee    User
-	Content   string
-	ChannelID string
-	Timers    Timers   // zero fields: the deployment's
-	Important bool     // rings even if the callee is busy; only a back end may set it
-	Resumed   *Resumed // set if the device repeats the send; nil: first send
+	Key        string // chosen by the device; the same key names the same invitation
+	Group      string // the same for all invitations of one call to several users; "": none
+	Callee     User
+	Content    string
+	ChannelID  string
+	Timers     Timers // zero fields: the deployment's
+	Important  bool   // rings even if the callee is busy; only a back end may set it
+	Video      bool
+	Conference bool     // all callees of the group may join
+	Profile    Profile  // replaces the profile of the login; only a back end may set it
+	Resumed    *Resumed // set if the device repeats the send; nil: first send
 }
 
 // About returns the id of the call's invitation. For a send, the id is derived from the user, the device and the key.

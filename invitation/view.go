@@ -68,6 +68,8 @@ type View struct {
 
 	// CalleeOffline is set in stage Offering while no device of the callee is connected.
 	CalleeOffline bool
+	// CalleeProfile is known once a connected device of the callee rings.
+	CalleeProfile Profile
 }
 
 // Local returns the state, code and reason of the caller's side: the table in docs/spec.md §5.
@@ -148,8 +150,12 @@ type Notice struct {
 	Settled   bool   // both sides have acknowledged the outcome; the device may forget its report
 
 	CalleeOffline bool // caller, SENT_TO_REMOTE: no device of the callee is connected
+	Video         bool // callee: the caller wants a video call
+	Separate      bool // callee: see [Terms.Separate]
+	Interrupts    bool // callee: the invitation rings even during a call
 
-	Remaining time.Duration
+	Remaining   time.Duration
+	PeerProfile Profile // the zero value: unknown
 }
 
 // Notice returns the notice for the caller's device, or for a device of the callee. Every notice about an invitation
@@ -162,7 +168,7 @@ func (v *View) Notice(side Side, device Device, now Time) Notice {
 	if side == Caller {
 		state, code, reason := v.Local()
 		n.Peer, n.Local, n.Code, n.Reason = v.Terms.Callee, state, uint8(code), reason
-		n.Verdict, n.CalleeOffline = v.Verdict, v.CalleeOffline
+		n.Verdict, n.CalleeOffline, n.PeerProfile = v.Verdict, v.CalleeOffline, v.CalleeProfile
 		if v.Stage == Accepting {
 			n.Confirm = v.Chosen
 		}
@@ -174,6 +180,8 @@ func (v *View) Notice(side Side, device Device, now Time) Notice {
 	}
 	n.Peer, n.Remote, n.Code, n.Reason = v.Terms.Caller, state, uint8(code), reason
 	n.Content, n.ChannelID = v.Terms.Content, v.Terms.ChannelID
+	n.PeerProfile, n.Video = v.Terms.Profile, v.Terms.Video
+	n.Separate, n.Interrupts = v.Terms.Separate(), v.Terms.Important
 	if device != v.Chosen {
 		n.Response = ""
 	}

@@ -48,4 +48,12 @@ type Payload struct {
 	Reason string `json:"reason,omitempty"`
 	// Missed is set in a close if none of the user's devices has accepted or refused, so the app shows a missed call.
 	Missed bool `json:"missed,omitempty,string"`
+
+	// CallerName and CallerPicture are the caller's [invitation.Profile].
+	CallerName    string `json:"caller_name,omitempty"`
+	CallerPicture string `json:"caller_picture,omitempty"`
+	// Video, Separate and Interrupts are as in [invitation.Notice]. A close has only Video.
+	Video      bool `json:"video,omitempty,string"`
+	Separate   bool `json:"separate,omitempty,string"`
+	Interrupts bool `json:"interrupts,omitempty,string"`
 }

@@ -47,7 +47,12 @@ func (j *JWT) identity(claims jwt.MapClaims, now time.Time) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	return Identity{User: user, Expires: expires.Add(j.config.Leeway)}, nil
+	who := Identity{User: user, Expires: expires.Add(j.config.Leeway)}
+	if j.config.Profiles { // a claim that is not a string is ignored
+		who.Profile.Name, _ = claims["name"].(string)
+		who.Profile.Picture, _ = claims["picture"].(string)
+	}
+	return who, nil
 }
 
 // dateOf returns the time in a claim; zero without that claim.

@@ -17,17 +17,17 @@ import (
 // It does not detect a proxy on this machine that sets no header.
 type Development struct{}
 
-// Authenticate returns the claimed user.
+// Authenticate returns the claimed user and profile.
 func (Development) Authenticate(_ context.Context, r Request) (Identity, error) {
 	if !r.Address.IsValid() {
-		return Identity{User: r.User}, nil // a pipe of this process
+		return Identity{User: r.User, Profile: r.Profile}, nil // a pipe of this process
 	}
 	if r.Forwarded || !r.Address.Unmap().IsLoopback() || r.Host != "" && !isLoopback(hostOf(r.Host)) {
 		return Identity{}, fmt.Errorf("%w: %w", ErrNotLocal, &invitation.Refusal{
 			Cause: invitation.NotLocal, Message: notLocal(r),
 		})
 	}
-	return Identity{User: r.User}, nil
+	return Identity{User: r.User, Profile: r.Profile}, nil
 }
 
 // notLocal returns the message for a rejected connection, with what to do instead.

@@ -46,12 +46,16 @@ type Request struct {
 	Forwarded bool
 	// Host is the Host header of the HTTP request; "" without a request.
 	Host string
+	// Profile is the name and the picture that the login claims. Only [Development] believes them.
+	Profile invitation.Profile
 }
 
 // Identity is the authenticated user of a connection.
 type Identity struct {
 	User    invitation.User
 	Expires time.Time // when the connection is closed with EndUnauthorized; zero: never
+	// Profile is shown to the other side of each call of the connection, after [invitation.Profile.Clean].
+	Profile invitation.Profile
 }
 
 // The errors that reject a login. The more specific errors wrap ErrBadToken; ErrNoExpiry and ErrSubject wrap ErrClaims.

@@ -35,6 +35,8 @@ type JWTConfig struct {
 	UserClaim string
 	// Leeway is applied to exp and nbf. The default value is DefaultLeeway.
 	Leeway time.Duration
+	// Profiles shows the claims name and picture to the other side of each call.
+	Profiles bool
 }
 
 // JWT authenticates with JSON Web Tokens (RFC 7519). A token must be signed by one of the keys, and must have an exp;

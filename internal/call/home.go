@@ -242,6 +242,20 @@ func (h *Home) finish(s *Step) {
 	}
 	h.inbox.expire(s.Now)
 	s.Home.SetCalls(s.Step, len(h.legs) > 0, h.counts.Accepting > 0, h.busyUntil)
+	s.Home.AllowCallBack(s.Step, h.separatedPeer())
+}
+
+// separatedPeer returns the other user of the only call that makes the user busy, if a device of that call is
+// disconnected. Otherwise it returns "".
+func (h *Home) separatedPeer() invitation.User {
+	if h.counts.Busy != 1 || h.counts.Accepting > 0 {
+		return ""
+	}
+	l := h.legs[slices.IndexFunc(h.legs, func(l *leg) bool { return l.counted.Busy > 0 })]
+	if l.awayAt != 0 || slices.ContainsFunc(l.peers, func(p peer) bool { return p.shown == shownAway }) {
+		return l.peerUser
+	}
+	return ""
 }
 
 func (h *Home) renewBusyAt() Time {

@@ -286,6 +286,7 @@ func localNotice(m *clientpb.LocalView) (*invitation.Notice, error) {
 		Remaining: duration(m.GetRemainingMs()),
 
 		CalleeOffline: m.GetCalleeOffline(),
+		PeerProfile:   invitation.Profile{Name: m.GetCalleeName(), Picture: m.GetCalleePicture()},
 	}, nil
 }
 
@@ -313,6 +314,11 @@ func remoteNotice(m *clientpb.RemoteView) (*invitation.Notice, error) {
 		Reason:    reason,
 		Settled:   m.GetSettled(),
 		Remaining: duration(m.GetRemainingMs()),
+
+		PeerProfile: invitation.Profile{Name: m.GetCallerName(), Picture: m.GetCallerPicture()},
+		Video:       m.GetVideo(),
+		Separate:    m.GetSeparate(),
+		Interrupts:  m.GetInterrupts(),
 	}, nil
 }
 

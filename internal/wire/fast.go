@@ -116,11 +116,13 @@ func answerIsUTF8(m *clientpb.Answer) bool {
 }
 
 func localIsUTF8(m *clientpb.LocalView) bool {
-	return allUTF8(m.GetInvitationId(), m.GetCallee(), m.GetResponse(), m.GetConfirmDevice())
+	return allUTF8(m.GetInvitationId(), m.GetCallee(), m.GetResponse(), m.GetConfirmDevice()) &&
+		allUTF8(m.GetCalleeName(), m.GetCalleePicture())
 }
 
 func remoteIsUTF8(m *clientpb.RemoteView) bool {
-	return allUTF8(m.GetInvitationId(), m.GetCaller(), m.GetContent(), m.GetChannelId(), m.GetResponse())
+	return allUTF8(m.GetInvitationId(), m.GetCaller(), m.GetContent(), m.GetChannelId(), m.GetResponse()) &&
+		allUTF8(m.GetCallerName(), m.GetCallerPicture())
 }
 
 func allUTF8(texts ...string) bool {

@@ -84,6 +84,7 @@ func (s *scratch) setLocal(n *invitation.Notice, now time.Time) {
 	m.Code = clientpb.LocalInvitationError(n.Code)
 	m.Reason = clientpb.Reason(n.Reason)
 	m.Callee = string(n.Peer)
+	m.CalleeName, m.CalleePicture = n.PeerProfile.Name, n.PeerProfile.Picture
 	m.Response = n.Response
 	m.ConfirmDevice = string(n.Confirm)
 	m.Verdict = n.Verdict
@@ -100,6 +101,8 @@ func (s *scratch) setRemote(n *invitation.Notice, now time.Time) {
 	m.Code = clientpb.RemoteInvitationError(n.Code)
 	m.Reason = clientpb.Reason(n.Reason)
 	m.Caller = string(n.Peer)
+	m.CallerName, m.CallerPicture = n.PeerProfile.Name, n.PeerProfile.Picture
+	m.Video, m.Separate, m.Interrupts = n.Video, n.Separate, n.Interrupts
 	m.Content = n.Content
 	m.ChannelId = n.ChannelID
 	m.Response = n.Response

@@ -43,7 +43,7 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 	case *clientpb.ClientFrame_Refuse:
 		return callFrame(&invitation.Call{
 			Request: invitation.Refuse, RequestID: m.Refuse.GetRequestId(), ID: callID(m.Refuse.GetInvitationId()),
-			Response: m.Refuse.GetResponse(),
+			Response: m.Refuse.GetResponse(), Busy: m.Refuse.GetBusy(),
 		})
 	case *clientpb.ClientFrame_Query:
 		return callFrame(&invitation.Call{
@@ -110,15 +110,17 @@ func acceptCall(m *clientpb.Accept) *invitation.Call {
 
 func sendCall(m *clientpb.Send) *invitation.Call {
 	return &invitation.Call{
-		Request:   invitation.Send,
-		RequestID: m.GetRequestId(),
-		Key:       m.GetKey(),
-		Group:     m.GetGroup(),
-		Callee:    invitation.User(m.GetCallee()),
-		Content:   m.GetContent(),
-		ChannelID: m.GetChannelId(),
-		Timers:    parseTimers(m.GetTimers()),
-		Resumed:   parseResumed(m.GetResumed()),
+		Request:    invitation.Send,
+		RequestID:  m.GetRequestId(),
+		Key:        m.GetKey(),
+		Group:      m.GetGroup(),
+		Callee:     invitation.User(m.GetCallee()),
+		Content:    m.GetContent(),
+		ChannelID:  m.GetChannelId(),
+		Timers:     parseTimers(m.GetTimers()),
+		Resumed:    parseResumed(m.GetResumed()),
+		Video:      m.GetVideo(),
+		Conference: m.GetConference(),
 	}
 }
 
@@ -166,6 +168,7 @@ func loginFrame(m *clientpb.Login) (ClientFrame, error) {
 
 			MoreWords:      m.GetMoreWords(),
 			MissedWelcomes: m.GetMissedWelcomes(),
+			Profile:        invitation.Profile{Name: m.GetName(), Picture: m.GetPicture()},
 		},
 		Token:      m.GetToken(),
 		MinVersion: m.GetMinVersion(),
@@ -318,6 +321,8 @@ func loginMessage(l *Login) (*clientpb.Login, error) {
 
 		MoreWords:      l.MoreWords,
 		MissedWelcomes: l.MissedWelcomes,
+		Name:           l.Profile.Name,
+		Picture:        l.Profile.Picture,
 	}
 	if l.Busy != (invitation.Busy{}) {
 		m.Busy = busyMessage(&l.Busy)
@@ -336,14 +341,16 @@ func setCall(m *clientpb.ClientFrame, c *invitation.Call) error {
 	switch c.Request {
 	case invitation.Send:
 		m.Frame = &clientpb.ClientFrame_Send{Send: &clientpb.Send{
-			RequestId: c.RequestID,
-			Key:       c.Key,
-			Group:     c.Group,
-			Callee:    string(c.Callee),
-			Content:   c.Content,
-			ChannelId: c.ChannelID,
-			Timers:    requestTimers(c.Timers),
-			Resumed:   resumedMessage(c.Resumed),
+			RequestId:  c.RequestID,
+			Key:        c.Key,
+			Group:      c.Group,
+			Callee:     string(c.Callee),
+			Content:    c.Content,
+			ChannelId:  c.ChannelID,
+			Timers:     requestTimers(c.Timers),
+			Resumed:    resumedMessage(c.Resumed),
+			Video:      c.Video,
+			Conference: c.Conference,
 		}}
 	case invitation.Cancel:
 		m.Frame = &clientpb.ClientFrame_Cancel{Cancel: &clientpb.Cancel{
@@ -355,7 +362,7 @@ func setCall(m *clientpb.ClientFrame, c *invitation.Call) error {
 		}}
 	case invitation.Refuse:
 		m.Frame = &clientpb.ClientFrame_Refuse{Refuse: &clientpb.Refuse{
-			RequestId: c.RequestID, InvitationId: c.ID.String(), Response: c.Response,
+			RequestId: c.RequestID, InvitationId: c.ID.String(), Response: c.Response, Busy: c.Busy,
 		}}
 	case invitation.Query:
 		m.Frame = &clientpb.ClientFrame_Query{Query: &clientpb.Query{

@@ -7,8 +7,8 @@
 //
 //	writer                  facts
 //	caller's device         Invite, Cancel, Confirmed, CallerEnd
-//	each recipient device   Seen, Reply, Response, End
-//	its home                Place, Skipped, Full, HomeReason
+//	each recipient device   Seen, Reply, Busy, Response, End
+//	its home                Place, Skipped, Full, HomeReason, Profile
 //	the invitation          Decision
 //	first to see the stage  Deadlines
 //

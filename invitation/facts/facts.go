@@ -33,6 +33,7 @@ type Recipient struct {
 	Response string                 // sent with Reply
 	Seen     bool                   // the device has shown the invitation
 	Reply    invitation.Request     // Accept or Refuse; NoRequest: none yet
+	Busy     bool                   // with Refuse: the device has refused because its user is in a call
 	End      invitation.RemoteState // the terminal state that the device has reported; RemoteIdle: none yet
 
 	Skipped bool // the device's home did not show the invitation to it, and will not
@@ -43,6 +44,8 @@ type Recipient struct {
 	// invitation actor has decided. Because of that, this field must never hold a value that the device itself has
 	// reported.
 	HomeReason invitation.Reason
+
+	Profile *invitation.Profile // of the device's login, set with Seen; nil: none. Immutable
 }
 
 // Decision is the part of the outcome that no device reports. Only the invitation actor writes it. While nodes cannot
@@ -73,6 +76,18 @@ func (f *Facts) Find(name invitation.Device) *Recipient {
 		}
 	}
 	return nil
+}
+
+// CalleeProfile returns the profile of the device that has answered. If that device has none, it returns the profile
+// of another device.
+func (f *Facts) CalleeProfile(answerer invitation.Device) invitation.Profile {
+	var found *invitation.Profile
+	for i := range f.Recipients {
+		if r := &f.Recipients[i]; r.Profile != nil && (found == nil || r.Name == answerer) {
+			found = r.Profile
+		}
+	}
+	return found.OrZero()
 }
 
 // Set replaces the facts about a device.

@@ -57,7 +57,17 @@ func (r Recipient) merge(o Recipient) Recipient {
 	}
 	r.Seen, r.End = r.Seen || o.Seen, acceptedOr(r.End, acceptedOr(o.End, lowest(r.End, o.End)))
 	r.Reply, r.Response = lowest(r.Reply, o.Reply), lowest(r.Response, o.Response)
+	r.Busy, r.Profile = r.Busy || o.Busy, higherProfile(r.Profile, o.Profile)
 	return r
+}
+
+// higherProfile chooses between two profiles of a login, which differ if it has reconnected with another token. It
+// returns a if they are equal, so that the merge reports no change.
+func higherProfile(a, b *invitation.Profile) *invitation.Profile {
+	if a == nil || b != nil && cmp.Or(cmp.Compare(b.Name, a.Name), cmp.Compare(b.Picture, a.Picture)) > 0 {
+		return b
+	}
+	return a
 }
 
 // acceptedOr returns `first` if that is "accepted". Otherwise it returns `other`.

@@ -54,6 +54,8 @@ type Register struct {
 type Busy struct {
 	Until    Time
 	Response string // sent to the callers
+	// Except is the user whose calls still ring: the other side of a call in which a device is disconnected.
+	Except invitation.User
 }
 
 // OrNil returns nil for the zero value, else a copy. Few users are busy, so the directory keeps a pointer.
@@ -65,9 +67,13 @@ func (b Busy) OrNil() *Busy {
 }
 
 // Refuses reports whether the invitation is refused. That is the case while the user is busy, unless a device has
-// already shown the invitation or it is important. b may be nil.
+// already shown the invitation, it is important, or its caller is b.Except. b may be nil.
 func (b *Busy) Refuses(now Time, f *Facts) bool {
-	return b != nil && now < b.Until && !f.Invite.Important && f.State().Stage == invitation.Offering
+	if b == nil || b.Until <= now {
+		return false
+	}
+	callsBack := b.Except != "" && b.Except == f.Invite.Caller
+	return !f.Invite.Important && !callsBack && f.State().Stage == invitation.Offering
 }
 
 // Registered is a message from the directory to a home about its device.

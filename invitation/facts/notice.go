@@ -16,6 +16,7 @@ func (f *Facts) Notice(s State, side invitation.Side, d invitation.Device, now T
 	v := s.View()
 	v.Terms = f.Invite
 	v.Verdict = s.Final
+	v.CalleeProfile = f.CalleeProfile(s.Answerer)
 	if r := f.Find(s.Answerer); r != nil {
 		v.Response = r.Response
 	}

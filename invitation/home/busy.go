@@ -37,6 +37,13 @@ func (h *Home) setBusy(now Time, b facts.Busy) {
 	}
 }
 
+// noteCallBack notes whether a new invitation comes from the user who may call back.
+func (c *incoming) noteCallBack() {
+	if from := c.home.readLazy().calls.callBackFrom; from != "" && from == c.facts.Invite.Caller && c.unseen() {
+		c.callsBack = true
+	}
+}
+
 // refuseIfBusy refuses an invitation that was in flight when the user became busy.
 func (c *incoming) refuseIfBusy(now Time) {
 	r, b := c.recipient(), c.home.currentBusy(now)

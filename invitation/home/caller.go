@@ -1,6 +1,7 @@
 package home
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -20,12 +21,11 @@ func (v *Invitation) report(w *invitation.Word) {
 	}
 }
 
-// request handles a request of the device's user. The argument senders is not nil if the request is a send that the
-// home has not counted toward the send rate.
-func (v *Invitation) request(s *Step, call *invitation.Call, senders *Senders) {
-	switch call.Request {
+// request handles a request of the device's user.
+func (v *Invitation) request(s *Step, m *ToInvitation) {
+	switch call := m.FromDevice.Call; call.Request {
 	case invitation.Send:
-		v.requestSend(s, call, senders)
+		v.requestSend(s, m)
 	case invitation.Cancel:
 		v.requestCancel(s, call)
 	case invitation.Query:
@@ -40,13 +40,14 @@ func (v *Invitation) request(s *Step, call *invitation.Call, senders *Senders) {
 }
 
 // requestSend handles the first send, or a repetition, which must have the same terms. show answers it.
-func (v *Invitation) requestSend(s *Step, call *invitation.Call, senders *Senders) {
+func (v *Invitation) requestSend(s *Step, m *ToInvitation) {
+	call := m.FromDevice.Call
 	terms := invitation.Terms{Callee: call.Callee, Content: call.Content, ChannelID: call.ChannelID}
 	switch {
 	case v.facts.Invite == nil:
-		v.send(s.Now, call)
-		if senders != nil {
-			v.writeClaims().senders = senders
+		v.send(s.Now, call, cmp.Or(call.Profile.Clean(), m.profile.OrZero()))
+		if m.senders != nil {
+			v.writeClaims().senders = m.senders
 		}
 	case !terms.Repeats(v.facts.Invite):
 		answerNow(s, v.caller.Conn, call, invitation.Answer{Error: invitation.AlreadySent})
@@ -79,18 +80,21 @@ func (v *Invitation) answerWithNotice(s *Step, call *invitation.Call, err invita
 }
 
 // send initializes the invitation from the device's send.
-func (v *Invitation) send(now Time, call *invitation.Call) {
+func (v *Invitation) send(now Time, call *invitation.Call, profile invitation.Profile) {
 	f := &v.facts
 	f.Invite = &invitation.Terms{
-		ID:        v.id,
-		Caller:    v.caller.Device.User,
-		Device:    v.caller.Device.Name,
-		Callee:    call.Callee,
-		Content:   call.Content,
-		ChannelID: call.ChannelID,
-		Timers:    call.Timers.Or(v.config.Timers),
-		Group:     call.Group,
-		Important: call.Important,
+		ID:         v.id,
+		Caller:     v.caller.Device.User,
+		Device:     v.caller.Device.Name,
+		Callee:     call.Callee,
+		Content:    call.Content,
+		ChannelID:  call.ChannelID,
+		Timers:     call.Timers.Or(v.config.Timers),
+		Group:      call.Group,
+		Important:  call.Important,
+		Video:      call.Video,
+		Conference: call.Conference,
+		Profile:    profile,
 	}
 	f.Deadlines[invitation.Offering] = now.Add(f.Invite.Timers.NoResponse)
 	v.begun = now

@@ -75,9 +75,10 @@ func (h *Home) AllowRecovery(now Time, burst int) bool {
 
 // calls is what a home knows about the calls of its device.
 type calls struct {
-	any       bool
-	accepting bool
-	busyUntil Time // 0: no call makes the user busy
+	any          bool
+	accepting    bool
+	busyUntil    Time            // 0: no call makes the user busy
+	callBackFrom invitation.User // see [Home.AllowCallBack]
 }
 
 // SetCalls tells the home whether the device has calls, and until when these calls make its user busy. A busyUntil of 0
@@ -88,7 +89,11 @@ type calls struct {
 // invitations, but does not tell the directory. The reason is that the caller's node may not know yet that the accepted
 // invitation rings. It would repeat its offer, and the directory would refuse it.
 func (h *Home) SetCalls(s *Step, hasCalls, accepting bool, busyUntil Time) {
-	before, now := h.readLazy().calls, calls{hasCalls, accepting, busyUntil}
+	before := h.readLazy().calls
+	now := calls{hasCalls, accepting, busyUntil, before.callBackFrom}
+	if busyUntil == 0 {
+		now.callBackFrom = ""
+	}
 	if now == before {
 		return
 	}
@@ -98,6 +103,20 @@ func (h *Home) SetCalls(s *Step, hasCalls, accepting bool, busyUntil Time) {
 	}
 	h.finish(s)
 }
+
+// AllowCallBack lets invitations from peer ring although a call makes the user busy. peer is the other side of that
+// call while one of its devices is disconnected, because the app may have crashed and forgotten the call. Otherwise it
+// is "".
+func (h *Home) AllowCallBack(s *Step, peer invitation.User) {
+	if peer != h.readLazy().calls.callBackFrom {
+		h.writeLazy().calls.callBackFrom = peer
+		h.registration.start(s.Now)
+		h.finish(s)
+	}
+}
+
+// inCall reports whether an answered call makes the user busy.
+func (h *Home) inCall() bool { return h.readLazy().calls.busyUntil != 0 }
 
 func (h *Home) hasCalls() bool { return h.readLazy().calls.any }
 
@@ -110,5 +129,5 @@ func (h *Home) currentBusy(now Time) facts.Busy {
 	case now < l.busy.Until:
 		return facts.Busy{Until: l.calls.busyUntil, Response: l.busy.Response}
 	}
-	return facts.Busy{Until: l.calls.busyUntil}
+	return facts.Busy{Until: l.calls.busyUntil, Except: l.calls.callBackFrom}
 }

@@ -134,7 +134,7 @@ func (v *Invitation) refused(has func(facts.Recipient) bool) (facts.Decision, bo
 	}
 	r := &v.facts.Recipients[i]
 	d := facts.Decision{Answerer: r.Name, Outcome: invitation.Refused}
-	if r.HomeReason == invitation.CalleeBusy {
+	if r.HomeReason == invitation.CalleeBusy || r.Busy {
 		d.Reason = invitation.CalleeBusy
 	}
 	return d, true

@@ -35,6 +35,7 @@ type digest struct {
 	settled       bool
 	calleeOffline bool
 	hasResponse   bool // the text changes only together with the state or with confirm
+	hasProfile    bool
 	confirm       invitation.Device
 }
 
@@ -49,6 +50,7 @@ func digestOf(n *invitation.Notice) digest {
 		settled:       n.Settled,
 		calleeOffline: n.CalleeOffline,
 		hasResponse:   n.Response != "",
+		hasProfile:    n.PeerProfile != invitation.Profile{},
 		confirm:       n.Confirm,
 	}
 }

@@ -16,6 +16,7 @@ type Home struct {
 	config  *session.Config // shared and immutable, without zero fields
 	senders *Senders        // shared by the homes of the node
 	device  facts.Device
+	profile *invitation.Profile // of the last connection; nil: none
 
 	conn uint64 // the last connection, even if it has ended
 	// place is the device's location: this node, and an epoch that grows with each login and connection. All nodes use the
@@ -103,6 +104,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 	newLogin := h.place.Login() != before
 
 	h.conn = conn
+	h.profile = login.Profile.Clean().OrNil()
 	h.since = s.Now
 	h.connectedAt = opened
 	h.logout = 0

@@ -34,6 +34,7 @@ type incoming struct {
 	// the copy closes before that, it reports the outcome to the back end itself; see reportAccepted.
 	acceptKnown bool
 	callOpened  bool // see [Home.OpenCall]
+	callsBack   bool // the caller is the other side of the device's call; see [Home.AllowCallBack]
 	unreported  bool // the device may have the invitation, and was asked for its report; see checkReported
 
 	// offeredAt is the send time of the newest offer that may ring the device. Facts alone never start a device ringing,
@@ -78,7 +79,9 @@ func (c *incoming) remoteState() invitation.RemoteState {
 
 // notice returns the current state for the device. c.facts.Invite must be set.
 func (c *incoming) notice(now Time) invitation.Notice {
-	return c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
+	n := c.facts.Notice(c.state, invitation.Callee, c.home.device.Name, now)
+	n.Interrupts = n.Interrupts || c.callsBack
+	return n
 }
 
 // reconnect resets the copy for a new connection. The device reports its state, because the home may have missed the
@@ -159,6 +162,7 @@ func (c *incoming) update(s *Step, in *facts.Message) {
 		c.completeFacts(s.Now)
 		c.deriveState()
 		c.checkReported(s)
+		c.noteCallBack()
 		c.refuseIfBusy(s.Now)
 		c.expire(s)
 		c.show(s)
@@ -176,11 +180,14 @@ func (c *incoming) update(s *Step, in *facts.Message) {
 // awaitsInvite reports whether only the device has reported the invitation, and the caller's side has not sent it yet.
 func (c *incoming) awaitsInvite() bool { return c.facts.Invite == nil && !c.closed }
 
-// completeFacts adds the facts that the home itself knows: the device's location, and the deadlines of the stages that
-// the device has begun.
+// completeFacts adds the facts that the home itself knows: the device's location and profile, and the deadlines of the
+// stages that the device has begun.
 func (c *incoming) completeFacts(now Time) {
 	f, r := &c.facts, c.recipient()
 	r.Place = c.home.place
+	if r.Seen && r.Profile == nil {
+		r.Profile = c.home.profile
+	}
 	f.Set(r)
 	t := &f.Invite.Timers
 	limitDeadline(&f.Deadlines[invitation.Ringing], r.Seen, now.Add(t.Expire))

@@ -33,6 +33,7 @@ func (c *incoming) view() invitation.View {
 	v.Version = 1
 	v.Terms = c.facts.Invite
 	v.Response = c.facts.Recipient(c.state.Answerer).Response
+	v.CalleeProfile = c.facts.CalleeProfile(c.state.Answerer)
 	v.Settled = c.settled
 	return v
 }

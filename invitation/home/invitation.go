@@ -126,7 +126,7 @@ func (v *Invitation) FromHome(s *Step, m *ToInvitation) {
 	if up := m.FromDevice; up != nil && up.Word != nil {
 		v.report(up.Word)
 	} else if up != nil {
-		v.request(s, up.Call, m.senders)
+		v.request(s, m)
 	}
 	v.update(s, nil)
 }

@@ -64,6 +64,8 @@ func (c *incoming) requestReply(s *Step, call *invitation.Call) {
 		r.Seen = true
 		r.Reply = call.Request
 		r.Response = call.Response
+		// Older clients refuse a call back by themselves, without saying that they are busy.
+		r.Busy = call.Request == invitation.Refuse && (call.Busy || c.callsBack && c.home.inCall())
 		c.facts.Set(r)
 		c.exchange.firstID = call.RequestID
 		c.exchange.addPending(call)

@@ -192,7 +192,7 @@ func (h *Home) forward(s *Step, id invitation.ID, up *invitation.Up, counted boo
 	if counted {
 		h.outgoing[i].callee = up.Call.Callee
 	}
-	m := &ToInvitation{ID: id, Create: !known, FromDevice: up}
+	m := &ToInvitation{ID: id, Create: !known, FromDevice: up, profile: h.profile}
 	if !counted && !h.agent() { // a node itself resumes the calls of the API, so they were counted before
 		m.senders = h.senders
 	}

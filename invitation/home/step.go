@@ -111,7 +111,8 @@ type ToInvitation struct {
 	// invitation has ended.
 	Left bool
 
-	senders *Senders // set with a send that the home has not counted for the send rate
+	profile *invitation.Profile // of the login, with FromDevice
+	senders *Senders            // set with a send that the home has not counted for the send rate
 }
 
 // ToHome is a message from an invitation to its caller's home.

@@ -100,6 +100,7 @@ func (v *Invitation) Summary() Summary {
 		CallerOffline: v.facts.Caller.Lost,
 	}
 	sum.View.Version = 1
+	sum.View.CalleeProfile = v.facts.CalleeProfile(s.Answerer)
 	sum.View.Settled = v.settled
 	sum.View.CalleeOffline = s.Stage == invitation.Offering && sum.CalleeOffline
 	if s.Answerer != "" {

@@ -1301,8 +1301,12 @@ type Login struct {
 	MoreWords bool `protobuf:"varint,11,opt,name=more_words,json=moreWords,proto3" json:"more_words,omitempty"`
 	// On resume: how many Logins the device has sent with this stamp before, without receiving a Welcome.
 	MissedWelcomes uint32 `protobuf:"varint,12,opt,name=missed_welcomes,json=missedWelcomes,proto3" json:"missed_welcomes,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The name and the picture's URL that the other side of a call sees. Only a node in development mode uses them.
+	// Other nodes take them from the token.
+	Name          string `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
+	Picture       string `protobuf:"bytes,14,opt,name=picture,proto3" json:"picture,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Login) Reset() {
@@ -1417,6 +1421,20 @@ func (x *Login) GetMissedWelcomes() uint32 {
 		return x.MissedWelcomes
 	}
 	return 0
+}
+
+func (x *Login) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Login) GetPicture() string {
+	if x != nil {
+		return x.Picture
+	}
+	return ""
 }
 
 // Busy says that the device's user wants no calls for a while, on any device. New invitations are refused at once, with
@@ -1667,7 +1685,9 @@ type Welcome struct {
 	// UnregisterPush.
 	PushApps []*PushApp `protobuf:"bytes,20,rep,name=push_apps,json=pushApps,proto3" json:"push_apps,omitempty"`
 	// The node stores a history of calls, and knows QueryHistory.
-	History       bool `protobuf:"varint,21,opt,name=history,proto3" json:"history,omitempty"`
+	History bool `protobuf:"varint,21,opt,name=history,proto3" json:"history,omitempty"`
+	// The node knows mark_seen_ms in QueryMissed.
+	MissedSeen    bool `protobuf:"varint,22,opt,name=missed_seen,json=missedSeen,proto3" json:"missed_seen,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1838,6 +1858,13 @@ func (x *Welcome) GetPushApps() []*PushApp {
 func (x *Welcome) GetHistory() bool {
 	if x != nil {
 		return x.History
+	}
+	return false
+}
+
+func (x *Welcome) GetMissedSeen() bool {
+	if x != nil {
+		return x.MissedSeen
 	}
 	return false
 }
@@ -2117,7 +2144,9 @@ type QueryMissed struct {
 	RequestId uint64 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Only the calls that the person did not answer. It leaves out calls that any device of the user, or the API for the
 	// user, accepted or declined, and calls that were canceled with answered_elsewhere. Older nodes ignore it.
-	ByUser        bool `protobuf:"varint,2,opt,name=by_user,json=byUser,proto3" json:"by_user,omitempty"`
+	ByUser bool `protobuf:"varint,2,opt,name=by_user,json=byUser,proto3" json:"by_user,omitempty"`
+	// If not 0, the node first marks the calls that ended up to this ended_time_ms as seen, for all devices of the user.
+	MarkSeenMs    uint64 `protobuf:"varint,3,opt,name=mark_seen_ms,json=markSeenMs,proto3" json:"mark_seen_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2164,6 +2193,13 @@ func (x *QueryMissed) GetByUser() bool {
 		return x.ByUser
 	}
 	return false
+}
+
+func (x *QueryMissed) GetMarkSeenMs() uint64 {
+	if x != nil {
+		return x.MarkSeenMs
+	}
+	return 0
 }
 
 // Missed answers a QueryMissed.
@@ -2248,7 +2284,13 @@ type MissedCall struct {
 	// Why, as in a RemoteView: CALLER_CANCELED, NO_RESPONSE, CALLEE_BUSY, ANSWERED_ELSEWHERE and so on.
 	Reason Reason `protobuf:"varint,4,opt,name=reason,proto3,enum=ringfleet.client.v1.Reason" json:"reason,omitempty"`
 	// When it ended, by the wall clock of a node, in milliseconds since 1970.
-	EndedTimeMs   uint64 `protobuf:"varint,5,opt,name=ended_time_ms,json=endedTimeMs,proto3" json:"ended_time_ms,omitempty"`
+	EndedTimeMs uint64 `protobuf:"varint,5,opt,name=ended_time_ms,json=endedTimeMs,proto3" json:"ended_time_ms,omitempty"`
+	// As in RemoteView.
+	CallerName    string `protobuf:"bytes,6,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
+	CallerPicture string `protobuf:"bytes,7,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
+	Video         bool   `protobuf:"varint,8,opt,name=video,proto3" json:"video,omitempty"`
+	// A device of the user has marked the call as seen.
+	Seen          bool `protobuf:"varint,9,opt,name=seen,proto3" json:"seen,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2316,6 +2358,34 @@ func (x *MissedCall) GetEndedTimeMs() uint64 {
 		return x.EndedTimeMs
 	}
 	return 0
+}
+
+func (x *MissedCall) GetCallerName() string {
+	if x != nil {
+		return x.CallerName
+	}
+	return ""
+}
+
+func (x *MissedCall) GetCallerPicture() string {
+	if x != nil {
+		return x.CallerPicture
+	}
+	return ""
+}
+
+func (x *MissedCall) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *MissedCall) GetSeen() bool {
+	if x != nil {
+		return x.Seen
+	}
+	return false
 }
 
 // QueryHistory asks for the calls from and to the user, on all devices. It is answered by a History with the same
@@ -2475,7 +2545,12 @@ type PastCall struct {
 	// When the invitation ended, by the wall clock of a node, in milliseconds since 1970.
 	EndedTimeMs uint64 `protobuf:"varint,9,opt,name=ended_time_ms,json=endedTimeMs,proto3" json:"ended_time_ms,omitempty"`
 	// The talk time. 0 until the call has ended, and if neither app uses calls.
-	TalkMs        uint32 `protobuf:"varint,10,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	TalkMs uint32 `protobuf:"varint,10,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	// The other user's name and picture at the time of the call, if they are known.
+	PeerName    string `protobuf:"bytes,11,opt,name=peer_name,json=peerName,proto3" json:"peer_name,omitempty"`
+	PeerPicture string `protobuf:"bytes,12,opt,name=peer_picture,json=peerPicture,proto3" json:"peer_picture,omitempty"`
+	// As in Send.
+	Video         bool `protobuf:"varint,13,opt,name=video,proto3" json:"video,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2578,6 +2653,27 @@ func (x *PastCall) GetTalkMs() uint32 {
 		return x.TalkMs
 	}
 	return 0
+}
+
+func (x *PastCall) GetPeerName() string {
+	if x != nil {
+		return x.PeerName
+	}
+	return ""
+}
+
+func (x *PastCall) GetPeerPicture() string {
+	if x != nil {
+		return x.PeerPicture
+	}
+	return ""
+}
+
+func (x *PastCall) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
 }
 
 // Heartbeat shows a client that asked for it in its Login that the node is there. It is not answered.
@@ -2769,7 +2865,11 @@ type Send struct {
 	Resumed *Resumed `protobuf:"bytes,7,opt,name=resumed,proto3" json:"resumed,omitempty"`
 	// The name of a group call. The Sends of the group share this name, each has its own key, and together they count as
 	// one send towards the rate limit. The name has 1 to 64 bytes, as in key. Empty: one user is called.
-	Group         string `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`
+	Group string `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`
+	// The caller wants a video call.
+	Video bool `protobuf:"varint,9,opt,name=video,proto3" json:"video,omitempty"`
+	// All callees of the group may join.
+	Conference    bool `protobuf:"varint,10,opt,name=conference,proto3" json:"conference,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2858,6 +2958,20 @@ func (x *Send) GetGroup() string {
 		return x.Group
 	}
 	return ""
+}
+
+func (x *Send) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *Send) GetConference() bool {
+	if x != nil {
+		return x.Conference
+	}
+	return false
 }
 
 // Resumed is the state of an invitation, as its sending device knows it.
@@ -3056,7 +3170,9 @@ type Refuse struct {
 	RequestId    uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	InvitationId string                 `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
 	// At most 8,192 bytes.
-	Response      string `protobuf:"bytes,3,opt,name=response,proto3" json:"response,omitempty"`
+	Response string `protobuf:"bytes,3,opt,name=response,proto3" json:"response,omitempty"`
+	// The device refuses by itself, because its user is in a call. The reason is then CALLEE_BUSY, and the call is missed.
+	Busy          bool `protobuf:"varint,4,opt,name=busy,proto3" json:"busy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3110,6 +3226,13 @@ func (x *Refuse) GetResponse() string {
 		return x.Response
 	}
 	return ""
+}
+
+func (x *Refuse) GetBusy() bool {
+	if x != nil {
+		return x.Busy
+	}
+	return false
 }
 
 // Query asks for the state of an invitation of this user.
@@ -3858,6 +3981,9 @@ type LocalView struct {
 	// With SENT_TO_REMOTE: the callee has no connected device. The invitation is kept, and offered to a device that
 	// connects in time; another view follows when one does.
 	CalleeOffline bool `protobuf:"varint,12,opt,name=callee_offline,json=calleeOffline,proto3" json:"callee_offline,omitempty"`
+	// As in RemoteView. They are known once a connected device of the callee rings.
+	CalleeName    string `protobuf:"bytes,13,opt,name=callee_name,json=calleeName,proto3" json:"callee_name,omitempty"`
+	CalleePicture string `protobuf:"bytes,14,opt,name=callee_picture,json=calleePicture,proto3" json:"callee_picture,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3976,6 +4102,20 @@ func (x *LocalView) GetCalleeOffline() bool {
 	return false
 }
 
+func (x *LocalView) GetCalleeName() string {
+	if x != nil {
+		return x.CalleeName
+	}
+	return ""
+}
+
+func (x *LocalView) GetCalleePicture() string {
+	if x != nil {
+		return x.CalleePicture
+	}
+	return ""
+}
+
 // RemoteView is the state of an invitation, for one device of the callee. It is not a command, and may arrive any
 // number of times.
 type RemoteView struct {
@@ -3995,7 +4135,16 @@ type RemoteView struct {
 	// The time left until the current state times out; 0 after the end.
 	RemainingMs uint32 `protobuf:"varint,10,opt,name=remaining_ms,json=remainingMs,proto3" json:"remaining_ms,omitempty"`
 	// The node's wall clock, in milliseconds since 1970. For display only.
-	ServerTimeMs  uint64 `protobuf:"varint,11,opt,name=server_time_ms,json=serverTimeMs,proto3" json:"server_time_ms,omitempty"`
+	ServerTimeMs uint64 `protobuf:"varint,11,opt,name=server_time_ms,json=serverTimeMs,proto3" json:"server_time_ms,omitempty"`
+	// The caller's name, at most 128 bytes, and the URL of a picture, at most 512 bytes. Empty: unknown.
+	CallerName    string `protobuf:"bytes,12,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
+	CallerPicture string `protobuf:"bytes,13,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
+	// As in Send.
+	Video bool `protobuf:"varint,14,opt,name=video,proto3" json:"video,omitempty"`
+	// It is a conference or a call of the back end, so the device never merges it with its own call to the caller.
+	Separate bool `protobuf:"varint,15,opt,name=separate,proto3" json:"separate,omitempty"`
+	// It rings even during a call, because it is important, or because the other side of that call is calling back.
+	Interrupts    bool `protobuf:"varint,16,opt,name=interrupts,proto3" json:"interrupts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4105,6 +4254,41 @@ func (x *RemoteView) GetServerTimeMs() uint64 {
 		return x.ServerTimeMs
 	}
 	return 0
+}
+
+func (x *RemoteView) GetCallerName() string {
+	if x != nil {
+		return x.CallerName
+	}
+	return ""
+}
+
+func (x *RemoteView) GetCallerPicture() string {
+	if x != nil {
+		return x.CallerPicture
+	}
+	return ""
+}
+
+func (x *RemoteView) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *RemoteView) GetSeparate() bool {
+	if x != nil {
+		return x.Separate
+	}
+	return false
+}
+
+func (x *RemoteView) GetInterrupts() bool {
+	if x != nil {
+		return x.Interrupts
+	}
+	return false
 }
 
 // Ending is the last frame of a connection; the WebSocket close frame follows with the same code.
@@ -5222,7 +5406,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\vpush_answer\x18\x12 \x01(\v2\x1f.ringfleet.client.v1.PushAnswerH\x00R\n" +
 	"pushAnswer\x128\n" +
 	"\ahistory\x18\x13 \x01(\v2\x1c.ringfleet.client.v1.HistoryH\x00R\ahistoryB\a\n" +
-	"\x05frame\"\xff\x02\n" +
+	"\x05frame\"\xad\x03\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
 	"minVersion\x12\x1f\n" +
@@ -5239,7 +5423,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	" \x01(\v2\x19.ringfleet.client.v1.BusyR\x04busy\x12\x1d\n" +
 	"\n" +
 	"more_words\x18\v \x01(\bR\tmoreWords\x12'\n" +
-	"\x0fmissed_welcomes\x18\f \x01(\rR\x0emissedWelcomes\"E\n" +
+	"\x0fmissed_welcomes\x18\f \x01(\rR\x0emissedWelcomes\x12\x12\n" +
+	"\x04name\x18\r \x01(\tR\x04name\x12\x18\n" +
+	"\apicture\x18\x0e \x01(\tR\apicture\"E\n" +
 	"\x04Busy\x12!\n" +
 	"\fremaining_ms\x18\x01 \x01(\rR\vremainingMs\x12\x1a\n" +
 	"\bresponse\x18\x02 \x01(\tR\bresponse\"Z\n" +
@@ -5253,7 +5439,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xcd\x05\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xee\x05\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -5275,7 +5461,9 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\rcall_grace_ms\x18\x12 \x01(\rR\vcallGraceMs\x12*\n" +
 	"\x11max_message_bytes\x18\x13 \x01(\rR\x0fmaxMessageBytes\x129\n" +
 	"\tpush_apps\x18\x14 \x03(\v2\x1c.ringfleet.client.v1.PushAppR\bpushApps\x12\x18\n" +
-	"\ahistory\x18\x15 \x01(\bR\ahistory\"\x1d\n" +
+	"\ahistory\x18\x15 \x01(\bR\ahistory\x12\x1f\n" +
+	"\vmissed_seen\x18\x16 \x01(\bR\n" +
+	"missedSeen\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -5295,17 +5483,19 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x16\n" +
 	"\x06online\x18\x04 \x03(\tR\x06online\x12\x18\n" +
 	"\aoffline\x18\x05 \x03(\tR\aoffline\x12\x18\n" +
-	"\aunknown\x18\x06 \x03(\tR\aunknown\"E\n" +
+	"\aunknown\x18\x06 \x03(\tR\aunknown\"g\n" +
 	"\vQueryMissed\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x17\n" +
-	"\aby_user\x18\x02 \x01(\bR\x06byUser\"\xc7\x01\n" +
+	"\aby_user\x18\x02 \x01(\bR\x06byUser\x12 \n" +
+	"\fmark_seen_ms\x18\x03 \x01(\x04R\n" +
+	"markSeenMs\"\xc7\x01\n" +
 	"\x06Missed\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x125\n" +
-	"\x05calls\x18\x04 \x03(\v2\x1f.ringfleet.client.v1.MissedCallR\x05calls\"\xc1\x01\n" +
+	"\x05calls\x18\x04 \x03(\v2\x1f.ringfleet.client.v1.MissedCallR\x05calls\"\xb3\x02\n" +
 	"\n" +
 	"MissedCall\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x16\n" +
@@ -5313,7 +5503,12 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x03 \x01(\tR\tchannelId\x123\n" +
 	"\x06reason\x18\x04 \x01(\x0e2\x1b.ringfleet.client.v1.ReasonR\x06reason\x12\"\n" +
-	"\rended_time_ms\x18\x05 \x01(\x04R\vendedTimeMs\"L\n" +
+	"\rended_time_ms\x18\x05 \x01(\x04R\vendedTimeMs\x12\x1f\n" +
+	"\vcaller_name\x18\x06 \x01(\tR\n" +
+	"callerName\x12%\n" +
+	"\x0ecaller_picture\x18\a \x01(\tR\rcallerPicture\x12\x14\n" +
+	"\x05video\x18\b \x01(\bR\x05video\x12\x12\n" +
+	"\x04seen\x18\t \x01(\bR\x04seen\"L\n" +
 	"\fQueryHistory\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x1d\n" +
@@ -5325,7 +5520,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x123\n" +
 	"\x05calls\x18\x04 \x03(\v2\x1d.ringfleet.client.v1.PastCallR\x05calls\x12&\n" +
-	"\x0fnext_page_token\x18\x05 \x01(\tR\rnextPageToken\"\xcd\x02\n" +
+	"\x0fnext_page_token\x18\x05 \x01(\tR\rnextPageToken\"\xa3\x03\n" +
 	"\bPastCall\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x12\n" +
@@ -5338,7 +5533,10 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x06reason\x18\b \x01(\x0e2\x1b.ringfleet.client.v1.ReasonR\x06reason\x12\"\n" +
 	"\rended_time_ms\x18\t \x01(\x04R\vendedTimeMs\x12\x17\n" +
 	"\atalk_ms\x18\n" +
-	" \x01(\rR\x06talkMs\"\v\n" +
+	" \x01(\rR\x06talkMs\x12\x1b\n" +
+	"\tpeer_name\x18\v \x01(\tR\bpeerName\x12!\n" +
+	"\fpeer_picture\x18\f \x01(\tR\vpeerPicture\x12\x14\n" +
+	"\x05video\x18\r \x01(\bR\x05video\"\v\n" +
 	"\tHeartbeat\"\\\n" +
 	"\x06Retell\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
@@ -5348,7 +5546,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\texpire_ms\x18\x02 \x01(\rR\bexpireMs\x12(\n" +
 	"\x10accept_window_ms\x18\x03 \x01(\rR\x0eacceptWindowMs\x12\x19\n" +
 	"\bgrace_ms\x18\x04 \x01(\rR\agraceMs\x12\x1b\n" +
-	"\tlinger_ms\x18\x05 \x01(\rR\blingerMs\"\x8b\x02\n" +
+	"\tlinger_ms\x18\x05 \x01(\rR\blingerMs\"\xc1\x02\n" +
 	"\x04Send\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12\x10\n" +
@@ -5359,7 +5557,12 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"channel_id\x18\x05 \x01(\tR\tchannelId\x123\n" +
 	"\x06timers\x18\x06 \x01(\v2\x1b.ringfleet.client.v1.TimersR\x06timers\x126\n" +
 	"\aresumed\x18\a \x01(\v2\x1c.ringfleet.client.v1.ResumedR\aresumed\x12\x14\n" +
-	"\x05group\x18\b \x01(\tR\x05group\"\x98\x01\n" +
+	"\x05group\x18\b \x01(\tR\x05group\x12\x14\n" +
+	"\x05video\x18\t \x01(\bR\x05video\x12\x1e\n" +
+	"\n" +
+	"conference\x18\n" +
+	" \x01(\bR\n" +
+	"conference\"\x98\x01\n" +
 	"\aResumed\x12?\n" +
 	"\x05state\x18\x01 \x01(\x0e2).ringfleet.client.v1.LocalInvitationStateR\x05state\x12!\n" +
 	"\fremaining_ms\x18\x02 \x01(\rR\vremainingMs\x12)\n" +
@@ -5373,12 +5576,13 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\x12\x1a\n" +
-	"\bresponse\x18\x03 \x01(\tR\bresponse\"h\n" +
+	"\bresponse\x18\x03 \x01(\tR\bresponse\"|\n" +
 	"\x06Refuse\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\x12\x1a\n" +
-	"\bresponse\x18\x03 \x01(\tR\bresponse\"K\n" +
+	"\bresponse\x18\x03 \x01(\tR\bresponse\x12\x12\n" +
+	"\x04busy\x18\x04 \x01(\bR\x04busy\"K\n" +
 	"\x05Query\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12#\n" +
@@ -5421,7 +5625,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05local\x18\x05 \x01(\v2\x1e.ringfleet.client.v1.LocalViewR\x05local\x127\n" +
 	"\x06remote\x18\x06 \x01(\v2\x1f.ringfleet.client.v1.RemoteViewR\x06remote\x12\x14\n" +
 	"\x05cause\x18\a \x01(\tR\x05cause\x12\x18\n" +
-	"\amessage\x18\b \x01(\tR\amessage\"\xe4\x03\n" +
+	"\amessage\x18\b \x01(\tR\amessage\"\xac\x04\n" +
 	"\tLocalView\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12?\n" +
 	"\x05state\x18\x02 \x01(\x0e2).ringfleet.client.v1.LocalInvitationStateR\x05state\x12=\n" +
@@ -5435,7 +5639,10 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\fremaining_ms\x18\n" +
 	" \x01(\rR\vremainingMs\x12$\n" +
 	"\x0eserver_time_ms\x18\v \x01(\x04R\fserverTimeMs\x12%\n" +
-	"\x0ecallee_offline\x18\f \x01(\bR\rcalleeOffline\"\xb8\x03\n" +
+	"\x0ecallee_offline\x18\f \x01(\bR\rcalleeOffline\x12\x1f\n" +
+	"\vcallee_name\x18\r \x01(\tR\n" +
+	"calleeName\x12%\n" +
+	"\x0ecallee_picture\x18\x0e \x01(\tR\rcalleePicture\"\xd2\x04\n" +
 	"\n" +
 	"RemoteView\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12@\n" +
@@ -5450,7 +5657,15 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\asettled\x18\t \x01(\bR\asettled\x12!\n" +
 	"\fremaining_ms\x18\n" +
 	" \x01(\rR\vremainingMs\x12$\n" +
-	"\x0eserver_time_ms\x18\v \x01(\x04R\fserverTimeMs\"r\n" +
+	"\x0eserver_time_ms\x18\v \x01(\x04R\fserverTimeMs\x12\x1f\n" +
+	"\vcaller_name\x18\f \x01(\tR\n" +
+	"callerName\x12%\n" +
+	"\x0ecaller_picture\x18\r \x01(\tR\rcallerPicture\x12\x14\n" +
+	"\x05video\x18\x0e \x01(\bR\x05video\x12\x1a\n" +
+	"\bseparate\x18\x0f \x01(\bR\bseparate\x12\x1e\n" +
+	"\n" +
+	"interrupts\x18\x10 \x01(\bR\n" +
+	"interrupts\"r\n" +
 	"\x06Ending\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\x12\x18\n" +

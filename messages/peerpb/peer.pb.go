@@ -1043,7 +1043,12 @@ type Terms struct {
 	// The caller's name for the group that the invitation belongs to.
 	Group string `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`
 	// From the back end: it rings although the callee is busy.
-	Important     bool `protobuf:"varint,9,opt,name=important,proto3" json:"important,omitempty"`
+	Important bool `protobuf:"varint,9,opt,name=important,proto3" json:"important,omitempty"`
+	// The caller's profile.
+	CallerName    string `protobuf:"bytes,10,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
+	CallerPicture string `protobuf:"bytes,11,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
+	Video         bool   `protobuf:"varint,12,opt,name=video,proto3" json:"video,omitempty"`
+	Conference    bool   `protobuf:"varint,13,opt,name=conference,proto3" json:"conference,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1137,6 +1142,34 @@ func (x *Terms) GetGroup() string {
 func (x *Terms) GetImportant() bool {
 	if x != nil {
 		return x.Important
+	}
+	return false
+}
+
+func (x *Terms) GetCallerName() string {
+	if x != nil {
+		return x.CallerName
+	}
+	return ""
+}
+
+func (x *Terms) GetCallerPicture() string {
+	if x != nil {
+		return x.CallerPicture
+	}
+	return ""
+}
+
+func (x *Terms) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *Terms) GetConference() bool {
+	if x != nil {
+		return x.Conference
 	}
 	return false
 }
@@ -4339,7 +4372,9 @@ type Register struct {
 	// The login that the location had before its epoch was increased. 0: the epoch was not increased.
 	RaisedFrom uint64 `protobuf:"varint,8,opt,name=raised_from,json=raisedFrom,proto3" json:"raised_from,omitempty"`
 	// The device has said that its user takes calls: the Busy of each other device ends when that device is disconnected.
-	ReleaseBusy   bool `protobuf:"varint,9,opt,name=release_busy,json=releaseBusy,proto3" json:"release_busy,omitempty"`
+	ReleaseBusy bool `protobuf:"varint,9,opt,name=release_busy,json=releaseBusy,proto3" json:"release_busy,omitempty"`
+	// With busy_us: the user whose calls still ring.
+	BusyExcept    string `protobuf:"bytes,10,opt,name=busy_except,json=busyExcept,proto3" json:"busy_except,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4435,6 +4470,13 @@ func (x *Register) GetReleaseBusy() bool {
 		return x.ReleaseBusy
 	}
 	return false
+}
+
+func (x *Register) GetBusyExcept() string {
+	if x != nil {
+		return x.BusyExcept
+	}
+	return ""
 }
 
 // Registered is what the directory sends to a home.
@@ -4785,7 +4827,12 @@ type Recipient struct {
 	Skipped  bool        `protobuf:"varint,7,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	Full     bool        `protobuf:"varint,8,opt,name=full,proto3" json:"full,omitempty"`
 	// facts.Recipient.HomeReason, by number: why the home has ended the invitation, for example CALLEE_BUSY.
-	Expired       uint32 `protobuf:"varint,9,opt,name=expired,proto3" json:"expired,omitempty"`
+	Expired uint32 `protobuf:"varint,9,opt,name=expired,proto3" json:"expired,omitempty"`
+	// The device has refused because its user is in a call.
+	Busy bool `protobuf:"varint,10,opt,name=busy,proto3" json:"busy,omitempty"`
+	// The profile of the device's login.
+	UserName      string `protobuf:"bytes,11,opt,name=user_name,json=userName,proto3" json:"user_name,omitempty"`
+	UserPicture   string `protobuf:"bytes,12,opt,name=user_picture,json=userPicture,proto3" json:"user_picture,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4881,6 +4928,27 @@ func (x *Recipient) GetExpired() uint32 {
 		return x.Expired
 	}
 	return 0
+}
+
+func (x *Recipient) GetBusy() bool {
+	if x != nil {
+		return x.Busy
+	}
+	return false
+}
+
+func (x *Recipient) GetUserName() string {
+	if x != nil {
+		return x.UserName
+	}
+	return ""
+}
+
+func (x *Recipient) GetUserPicture() string {
+	if x != nil {
+		return x.UserPicture
+	}
+	return ""
 }
 
 // Decision is the part of the outcome that no device reports.
@@ -5650,7 +5718,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\texpire_us\x18\x02 \x01(\x03R\bexpireUs\x12(\n" +
 	"\x10accept_window_us\x18\x03 \x01(\x03R\x0eacceptWindowUs\x12\x19\n" +
 	"\bgrace_us\x18\x04 \x01(\x03R\agraceUs\x12\x1b\n" +
-	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\xa1\x02\n" +
+	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\x9f\x03\n" +
 	"\x05Terms\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12#\n" +
@@ -5661,7 +5729,15 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"channel_id\x18\x06 \x01(\tR\tchannelId\x121\n" +
 	"\x06timers\x18\a \x01(\v2\x19.ringfleet.peer.v1.TimersR\x06timers\x12\x14\n" +
 	"\x05group\x18\b \x01(\tR\x05group\x12\x1c\n" +
-	"\timportant\x18\t \x01(\bR\timportant\"L\n" +
+	"\timportant\x18\t \x01(\bR\timportant\x12\x1f\n" +
+	"\vcaller_name\x18\n" +
+	" \x01(\tR\n" +
+	"callerName\x12%\n" +
+	"\x0ecaller_picture\x18\v \x01(\tR\rcallerPicture\x12\x14\n" +
+	"\x05video\x18\f \x01(\bR\x05video\x12\x1e\n" +
+	"\n" +
+	"conference\x18\r \x01(\bR\n" +
+	"conference\"L\n" +
 	"\bOutcomes\x12@\n" +
 	"\boutcomes\x18\x01 \x03(\v2$.ringfleet.peer.v1.RememberedOutcomeR\boutcomes\"\x0f\n" +
 	"\rOutcomesHeard\"E\n" +
@@ -5920,7 +5996,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12-\n" +
 	"\x04node\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.MemberR\x04node\x12\x12\n" +
 	"\x04lost\x18\x03 \x01(\bR\x04lost\x12\x14\n" +
-	"\x05empty\x18\x04 \x01(\bR\x05empty\"\xec\x02\n" +
+	"\x05empty\x18\x04 \x01(\bR\x05empty\"\x8d\x03\n" +
 	"\bRegister\x12.\n" +
 	"\x05place\x18\x01 \x01(\v2\x18.ringfleet.peer.v1.PlaceR\x05place\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\x04R\x05round\x12&\n" +
@@ -5931,7 +6007,10 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\rbusy_response\x18\a \x01(\fR\fbusyResponse\x12\x1f\n" +
 	"\vraised_from\x18\b \x01(\x04R\n" +
 	"raisedFrom\x12!\n" +
-	"\frelease_busy\x18\t \x01(\bR\vreleaseBusyB\x0f\n" +
+	"\frelease_busy\x18\t \x01(\bR\vreleaseBusy\x12\x1f\n" +
+	"\vbusy_except\x18\n" +
+	" \x01(\tR\n" +
+	"busyExceptB\x0f\n" +
 	"\r_connected_usB\v\n" +
 	"\t_login_usB\n" +
 	"\n" +
@@ -5978,7 +6057,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	" \x01(\x03H\x02R\vacceptingUs\x88\x01\x01B\x0e\n" +
 	"\f_offering_usB\r\n" +
 	"\v_ringing_usB\x0f\n" +
-	"\r_accepting_us\"\xab\x02\n" +
+	"\r_accepting_us\"\xff\x02\n" +
 	"\tRecipient\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12.\n" +
 	"\x05place\x18\x02 \x01(\v2\x18.ringfleet.peer.v1.PlaceR\x05place\x12\x12\n" +
@@ -5988,7 +6067,11 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x03end\x18\x06 \x01(\x0e2\x1e.ringfleet.peer.v1.RemoteStateR\x03end\x12\x18\n" +
 	"\askipped\x18\a \x01(\bR\askipped\x12\x12\n" +
 	"\x04full\x18\b \x01(\bR\x04full\x12\x18\n" +
-	"\aexpired\x18\t \x01(\rR\aexpired\"\xa5\x01\n" +
+	"\aexpired\x18\t \x01(\rR\aexpired\x12\x12\n" +
+	"\x04busy\x18\n" +
+	" \x01(\bR\x04busy\x12\x1b\n" +
+	"\tuser_name\x18\v \x01(\tR\buserName\x12!\n" +
+	"\fuser_picture\x18\f \x01(\tR\vuserPicture\"\xa5\x01\n" +
 	"\bDecision\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x1a\n" +
 	"\banswerer\x18\x02 \x01(\tR\banswerer\x124\n" +

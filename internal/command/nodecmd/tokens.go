@@ -31,8 +31,9 @@ type tokenSettings struct {
 
 	logger *slog.Logger
 
-	keys *filereload.Source[[]auth.Key] // from files, or nil
-	set  *auth.JWKS                     // may be nil
+	keys     *filereload.Source[[]auth.Key] // from files, or nil
+	set      *auth.JWKS                     // may be nil
+	profiles bool
 }
 
 func (s *tokenSettings) register(f *flag.FlagSet) {
@@ -50,6 +51,8 @@ func (s *tokenSettings) register(f *flag.FlagSet) {
 		"time for which the keys of token-jwks-url stay valid while it is unreachable; 0: the default")
 	f.StringVar(&s.issuer, "token-issuer", "", "the iss that tokens must have; default: any")
 	f.StringVar(&s.audience, "token-audience", "", "the aud that tokens must have; default: any")
+	f.BoolVar(&s.profiles, "token-profiles", false,
+		"show the claims name and picture of tokens to the other side of each call, and put them into pushes and the history")
 	f.StringVar(&s.claim, "token-user-claim", "sub",
 		"the claim of tokens that has the user id: text of printable ASCII, 255 bytes at most, or a whole number")
 }
@@ -71,7 +74,7 @@ func (s *settings) resolveAuth() error {
 		return errors.New("auth jwt needs token-public-keys-file, token-secret-file or token-jwks-url")
 	}
 	t.logger = s.node.Logger
-	config := auth.JWTConfig{Issuer: t.issuer, Audience: t.audience, UserClaim: t.claim}
+	config := auth.JWTConfig{Issuer: t.issuer, Audience: t.audience, UserClaim: t.claim, Profiles: t.profiles}
 	var files []string
 	for _, name := range []string{t.secret, t.publicKeys} {
 		if name != "" {

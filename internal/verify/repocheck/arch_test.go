@@ -43,7 +43,7 @@ var rules = []rule{
 		in: []string{"./invitation/...", "./cluster/placement", "./cluster/directory"},
 		only: []string{
 			"./invitation/...", "cmp", "crypto/sha256", "encoding/...", "errors", "fmt", "iter", "maps", "math/bits",
-			"slices", "sort", "strconv", "strings", "time", "unicode/utf8", "unique",
+			"slices", "sort", "strconv", "strings", "time", "unicode", "unicode/utf8", "unique",
 		},
 		reason: "the core is pure: the explorer and the simulator can drive the very code that runs in production only " +
 			"while it has no clock, goroutine, lock, socket, actor or generated type",

@@ -373,6 +373,14 @@ func (e *encoder) writeLogin(m *clientpb.Login) {
 		e.name(`"missedWelcomes":`)
 		e.uint32(v)
 	}
+	if v := m.GetName(); v != "" {
+		e.name(`"name":`)
+		e.string(v)
+	}
+	if v := m.GetPicture(); v != "" {
+		e.name(`"picture":`)
+		e.string(v)
+	}
 	e.end('}')
 }
 
@@ -418,6 +426,12 @@ func (d *decoder) readLogin(m *clientpb.Login) *clientpb.Login {
 		case "missedWelcomes", "missed_welcomes":
 			d.once(&seen, 11)
 			m.MissedWelcomes = d.uint32()
+		case "name":
+			d.once(&seen, 12)
+			m.Name = d.string()
+		case "picture":
+			d.once(&seen, 13)
+			m.Picture = d.string()
 		default:
 			d.fail()
 		}
@@ -622,6 +636,10 @@ func (e *encoder) writeWelcome(m *clientpb.Welcome) {
 		e.name(`"history":`)
 		e.bool(v)
 	}
+	if v := m.GetMissedSeen(); v {
+		e.name(`"missedSeen":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -691,6 +709,9 @@ func (d *decoder) readWelcome(m *clientpb.Welcome) *clientpb.Welcome {
 		case "history":
 			d.once(&seen, 19)
 			m.History = d.bool()
+		case "missedSeen", "missed_seen":
+			d.once(&seen, 20)
+			m.MissedSeen = d.bool()
 		default:
 			d.fail()
 		}
@@ -887,6 +908,10 @@ func (e *encoder) writeQueryMissed(m *clientpb.QueryMissed) {
 		e.name(`"byUser":`)
 		e.bool(v)
 	}
+	if v := m.GetMarkSeenMs(); v != 0 {
+		e.name(`"markSeenMs":`)
+		e.uint64(v)
+	}
 	e.end('}')
 }
 
@@ -900,6 +925,9 @@ func (d *decoder) readQueryMissed(m *clientpb.QueryMissed) *clientpb.QueryMissed
 		case "byUser", "by_user":
 			d.once(&seen, 1)
 			m.ByUser = d.bool()
+		case "markSeenMs", "mark_seen_ms":
+			d.once(&seen, 2)
+			m.MarkSeenMs = d.uint64()
 		default:
 			d.fail()
 		}
@@ -979,6 +1007,22 @@ func (e *encoder) writeMissedCall(m *clientpb.MissedCall) {
 		e.name(`"endedTimeMs":`)
 		e.uint64(v)
 	}
+	if v := m.GetCallerName(); v != "" {
+		e.name(`"callerName":`)
+		e.string(v)
+	}
+	if v := m.GetCallerPicture(); v != "" {
+		e.name(`"callerPicture":`)
+		e.string(v)
+	}
+	if v := m.GetVideo(); v {
+		e.name(`"video":`)
+		e.bool(v)
+	}
+	if v := m.GetSeen(); v {
+		e.name(`"seen":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -1001,6 +1045,18 @@ func (d *decoder) readMissedCall(m *clientpb.MissedCall) *clientpb.MissedCall {
 		case "endedTimeMs", "ended_time_ms":
 			d.once(&seen, 4)
 			m.EndedTimeMs = d.uint64()
+		case "callerName", "caller_name":
+			d.once(&seen, 5)
+			m.CallerName = d.string()
+		case "callerPicture", "caller_picture":
+			d.once(&seen, 6)
+			m.CallerPicture = d.string()
+		case "video":
+			d.once(&seen, 7)
+			m.Video = d.bool()
+		case "seen":
+			d.once(&seen, 8)
+			m.Seen = d.bool()
 		default:
 			d.fail()
 		}
@@ -1137,6 +1193,18 @@ func (e *encoder) writePastCall(m *clientpb.PastCall) {
 		e.name(`"talkMs":`)
 		e.uint32(v)
 	}
+	if v := m.GetPeerName(); v != "" {
+		e.name(`"peerName":`)
+		e.string(v)
+	}
+	if v := m.GetPeerPicture(); v != "" {
+		e.name(`"peerPicture":`)
+		e.string(v)
+	}
+	if v := m.GetVideo(); v {
+		e.name(`"video":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -1174,6 +1242,15 @@ func (d *decoder) readPastCall(m *clientpb.PastCall) *clientpb.PastCall {
 		case "talkMs", "talk_ms":
 			d.once(&seen, 9)
 			m.TalkMs = d.uint32()
+		case "peerName", "peer_name":
+			d.once(&seen, 10)
+			m.PeerName = d.string()
+		case "peerPicture", "peer_picture":
+			d.once(&seen, 11)
+			m.PeerPicture = d.string()
+		case "video":
+			d.once(&seen, 12)
+			m.Video = d.bool()
 		default:
 			d.fail()
 		}
@@ -1311,6 +1388,14 @@ func (e *encoder) writeSend(m *clientpb.Send) {
 		e.name(`"group":`)
 		e.string(v)
 	}
+	if v := m.GetVideo(); v {
+		e.name(`"video":`)
+		e.bool(v)
+	}
+	if v := m.GetConference(); v {
+		e.name(`"conference":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -1342,6 +1427,12 @@ func (d *decoder) readSend(m *clientpb.Send) *clientpb.Send {
 		case "group":
 			d.once(&seen, 7)
 			m.Group = d.string()
+		case "video":
+			d.once(&seen, 8)
+			m.Video = d.bool()
+		case "conference":
+			d.once(&seen, 9)
+			m.Conference = d.bool()
 		default:
 			d.fail()
 		}
@@ -1474,6 +1565,10 @@ func (e *encoder) writeRefuse(m *clientpb.Refuse) {
 		e.name(`"response":`)
 		e.string(v)
 	}
+	if v := m.GetBusy(); v {
+		e.name(`"busy":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -1490,6 +1585,9 @@ func (d *decoder) readRefuse(m *clientpb.Refuse) *clientpb.Refuse {
 		case "response":
 			d.once(&seen, 2)
 			m.Response = d.string()
+		case "busy":
+			d.once(&seen, 3)
+			m.Busy = d.bool()
 		default:
 			d.fail()
 		}
@@ -1913,6 +2011,14 @@ func (e *encoder) writeLocalView(m *clientpb.LocalView) {
 		e.name(`"calleeOffline":`)
 		e.bool(v)
 	}
+	if v := m.GetCalleeName(); v != "" {
+		e.name(`"calleeName":`)
+		e.string(v)
+	}
+	if v := m.GetCalleePicture(); v != "" {
+		e.name(`"calleePicture":`)
+		e.string(v)
+	}
 	e.end('}')
 }
 
@@ -1956,6 +2062,12 @@ func (d *decoder) readLocalView(m *clientpb.LocalView) *clientpb.LocalView {
 		case "calleeOffline", "callee_offline":
 			d.once(&seen, 11)
 			m.CalleeOffline = d.bool()
+		case "calleeName", "callee_name":
+			d.once(&seen, 12)
+			m.CalleeName = d.string()
+		case "calleePicture", "callee_picture":
+			d.once(&seen, 13)
+			m.CalleePicture = d.string()
 		default:
 			d.fail()
 		}
@@ -2009,6 +2121,26 @@ func (e *encoder) writeRemoteView(m *clientpb.RemoteView) {
 		e.name(`"serverTimeMs":`)
 		e.uint64(v)
 	}
+	if v := m.GetCallerName(); v != "" {
+		e.name(`"callerName":`)
+		e.string(v)
+	}
+	if v := m.GetCallerPicture(); v != "" {
+		e.name(`"callerPicture":`)
+		e.string(v)
+	}
+	if v := m.GetVideo(); v {
+		e.name(`"video":`)
+		e.bool(v)
+	}
+	if v := m.GetSeparate(); v {
+		e.name(`"separate":`)
+		e.bool(v)
+	}
+	if v := m.GetInterrupts(); v {
+		e.name(`"interrupts":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -2049,6 +2181,21 @@ func (d *decoder) readRemoteView(m *clientpb.RemoteView) *clientpb.RemoteView {
 		case "serverTimeMs", "server_time_ms":
 			d.once(&seen, 10)
 			m.ServerTimeMs = d.uint64()
+		case "callerName", "caller_name":
+			d.once(&seen, 11)
+			m.CallerName = d.string()
+		case "callerPicture", "caller_picture":
+			d.once(&seen, 12)
+			m.CallerPicture = d.string()
+		case "video":
+			d.once(&seen, 13)
+			m.Video = d.bool()
+		case "separate":
+			d.once(&seen, 14)
+			m.Separate = d.bool()
+		case "interrupts":
+			d.once(&seen, 15)
+			m.Interrupts = d.bool()
 		default:
 			d.fail()
 		}

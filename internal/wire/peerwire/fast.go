@@ -72,7 +72,7 @@ func homeIsUTF8(p *peerpb.HomeMessage) bool {
 	}
 	switch m := p.GetMessage().(type) {
 	case *peerpb.HomeMessage_Register:
-		return allUTF8(m.Register.GetPlace().GetNode().GetName())
+		return allUTF8(m.Register.GetPlace().GetNode().GetName(), m.Register.GetBusyExcept())
 	case *peerpb.HomeMessage_Registered:
 		return allUTF8(m.Registered.GetPlace().GetNode().GetName())
 	case *peerpb.HomeMessage_Sync:
@@ -87,12 +87,13 @@ func addressIsUTF8(a *peerpb.HomeAddress) bool {
 
 func factsAreUTF8(f *peerpb.Facts) bool {
 	for _, r := range f.GetRecipients() {
-		if !allUTF8(r.GetName(), r.GetPlace().GetNode().GetName()) {
+		if !allUTF8(r.GetName(), r.GetPlace().GetNode().GetName(), r.GetUserName(), r.GetUserPicture()) {
 			return false
 		}
 	}
 	if t := f.GetInvite(); t != nil &&
-		!allUTF8(t.GetCaller(), t.GetCallerDevice(), t.GetCallee(), t.GetContent(), t.GetChannelId(), t.GetGroup()) {
+		!allUTF8(t.GetCaller(), t.GetCallerDevice(), t.GetCallee(), t.GetContent(), t.GetChannelId(), t.GetGroup(),
+			t.GetCallerName(), t.GetCallerPicture()) {
 		return false
 	}
 	return allUTF8(f.GetCaller().GetNode().GetName(), f.GetConfirmed(), f.GetDecision().GetAnswerer())

@@ -18,7 +18,8 @@ func (s *scratch) homeMessage(m *facts.Message, now invitation.Time) (*peerpb.Ho
 		p.Message = &peerpb.HomeMessage_Register{Register: &peerpb.Register{
 			Place: s.place.set(r.Place), Round: r.Round, ConnectedUs: remaining(r.ConnectedAt, now),
 			LoginUs: remaining(r.LoginAt, now), FindCallers: r.FindCallers, BusyUs: remaining(r.Busy.Until, now),
-			BusyResponse: []byte(r.Busy.Response), RaisedFrom: r.RaisedFrom, ReleaseBusy: r.ReleaseBusy,
+			BusyResponse: []byte(r.Busy.Response), BusyExcept: string(r.Busy.Except),
+			RaisedFrom: r.RaisedFrom, ReleaseBusy: r.ReleaseBusy,
 		}}
 	case m.Registered != nil:
 		r := m.Registered
@@ -105,10 +106,11 @@ func (s *scratch) factsMessage(f *facts.Facts, now invitation.Time) *peerpb.Fact
 }
 
 func (s *recipientScratch) set(r *facts.Recipient) *peerpb.Recipient {
+	profile := r.Profile.OrZero()
 	s.recipient = peerpb.Recipient{
 		Name: string(r.Name), Place: s.place.set(r.Place), Seen: r.Seen, Reply: peerpb.Request(r.Reply),
 		Response: []byte(r.Response), End: peerpb.RemoteState(r.End), Skipped: r.Skipped, Full: r.Full,
-		Expired: uint32(r.HomeReason),
+		Expired: uint32(r.HomeReason), Busy: r.Busy, UserName: profile.Name, UserPicture: profile.Picture,
 	}
 	return &s.recipient
 }
@@ -159,7 +161,9 @@ func register(p *peerpb.Register, now invitation.Time) *facts.Register {
 	return &facts.Register{
 		Place: place(p.GetPlace()), Round: p.GetRound(), ConnectedAt: deadline(p.ConnectedUs, now),
 		LoginAt: deadline(p.LoginUs, now), FindCallers: p.GetFindCallers(),
-		Busy:       facts.Busy{Until: deadline(p.BusyUs, now), Response: string(p.GetBusyResponse())},
+		Busy: facts.Busy{
+			Until: deadline(p.BusyUs, now), Response: string(p.GetBusyResponse()), Except: invitation.User(p.GetBusyExcept()),
+		},
 		RaisedFrom: p.GetRaisedFrom(), ReleaseBusy: p.GetReleaseBusy(),
 	}
 }
@@ -226,7 +230,8 @@ func factsOf(p *peerpb.Facts, f *facts.Facts, now invitation.Time) error {
 func recipient(p *peerpb.Recipient) (facts.Recipient, error) {
 	r := facts.Recipient{
 		Name: invitation.Device(p.GetName()), Place: place(p.GetPlace()), Seen: p.GetSeen(),
-		Response: string(p.GetResponse()), Skipped: p.GetSkipped(), Full: p.GetFull(),
+		Response: string(p.GetResponse()), Skipped: p.GetSkipped(), Full: p.GetFull(), Busy: p.GetBusy(),
+		Profile: invitation.Profile{Name: p.GetUserName(), Picture: p.GetUserPicture()}.OrNil(),
 	}
 	var errs [3]error
 	r.Reply, errs[0] = enum[invitation.Request](p.GetReply(), invitation.Requests, "request")
