@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -45,26 +43,13 @@ func (c *Client) DoNotDisturb(ctx context.Context) (invitation.Busy, error) {
 }
 
 func (c *Client) doNotDisturb(ctx context.Context, set *invitation.Busy) (invitation.Busy, error) {
-	return queryUntilAvailable(ctx, c, func(link Link) (invitation.Busy, error) {
-		asked, ok := link.(DoNotDisturbLink)
-		if !ok {
-			return invitation.Busy{}, fmt.Errorf("client: do-not-disturb by a %T: %w", link, errors.ErrUnsupported)
-		}
-		return asked.DoNotDisturb(ctx, set)
+	return queryUntilAvailable(ctx, c, func(link DoNotDisturbLink) (invitation.Busy, error) {
+		return link.DoNotDisturb(ctx, set)
 	})
 }
 
 // DoNotDisturb implements [DoNotDisturbLink].
 func (l *socket) DoNotDisturb(ctx context.Context, set *invitation.Busy) (invitation.Busy, error) {
-	answer, err := l.query(ctx, l.supportsDND.Load(), func(id uint64) wire.ClientFrame {
-		return wire.ClientFrame{DoNotDisturb: &wire.DoNotDisturb{RequestID: id, Set: set}}
-	})
-	if err != nil {
-		return invitation.Busy{}, err
-	}
-	found := answer.DoNotDisturb
-	if found == nil {
-		return invitation.Busy{}, errWrongAnswer
-	}
-	return found.State, callError(found.Error, found.RetryAfter, nil)
+	answer, err := requestSocket[wire.DoNotDisturbState](ctx, l, wire.DoNotDisturb{Set: set})
+	return answer.State, err
 }

@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -25,26 +23,13 @@ type HistoryLink interface {
 // malformed token. While the node's database is down, and while the client has no connection, RecentCalls waits until
 // ctx is done. LIMIT_EXCEEDED, for queries that come too often, is a [RetryError].
 func (c *Client) RecentCalls(ctx context.Context, token string) (invitation.HistoryPage, error) {
-	return queryUntilAvailable(ctx, c, func(link Link) (invitation.HistoryPage, error) {
-		asked, ok := link.(HistoryLink)
-		if !ok {
-			return invitation.HistoryPage{}, fmt.Errorf("client: history by a %T: %w", link, errors.ErrUnsupported)
-		}
-		return asked.History(ctx, token)
+	return queryUntilAvailable(ctx, c, func(link HistoryLink) (invitation.HistoryPage, error) {
+		return link.History(ctx, token)
 	})
 }
 
 // History implements [HistoryLink].
 func (l *socket) History(ctx context.Context, token string) (invitation.HistoryPage, error) {
-	answer, err := l.query(ctx, l.hasHistory.Load(), func(id uint64) wire.ClientFrame {
-		return wire.ClientFrame{History: &wire.HistoryQuery{RequestID: id, Token: token}}
-	})
-	if err != nil {
-		return invitation.HistoryPage{}, err
-	}
-	found := answer.History
-	if found == nil {
-		return invitation.HistoryPage{}, errWrongAnswer
-	}
-	return found.Page, callError(found.Error, found.RetryAfter, nil)
+	answer, err := requestSocket[wire.History](ctx, l, wire.HistoryQuery{Token: token})
+	return answer.Page, err
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gobwas/ws"
 
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -90,7 +91,7 @@ func TestSilentNode(t *testing.T) {
 		"a send":  func(ctx context.Context, _ *pingedNode, c *Client) { _ = c.NewLocalInvitation("bob").Send(ctx) },
 		"a query": func(ctx context.Context, _ *pingedNode, c *Client) { _, _ = c.Query(ctx, invitation.ID{2}) },
 		"a presence query": func(ctx context.Context, _ *pingedNode, c *Client) {
-			c.conn.socket.maxPresence.Store(1)
+			c.conn.socket.info.Store(&wire.Info{MaxPresence: 1})
 			_, _ = c.Presence(ctx, "bob")
 		},
 		"a logout": func(ctx context.Context, _ *pingedNode, c *Client) { _ = c.Logout(ctx) },

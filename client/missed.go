@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -69,43 +68,14 @@ func missedBy(ctx context.Context, link Link) ([]invitation.MissedCall, error) {
 	return asked.Missed(ctx)
 }
 
-// queryUntilAvailable is queryNode, but also repeats the query after UNAVAILABLE.
-func queryUntilAvailable[T any](ctx context.Context, c *Client, query func(Link) (T, error)) (none T, err error) {
-	for {
-		found, err := queryNode(ctx, c, query)
-		if !errors.Is(err, invitation.Unavailable) {
-			return found, err
-		}
-		after := time.Second
-		if retry, ok := errors.AsType[*RetryError](err); ok {
-			after = retry.After
-		}
-		if wait(ctx, after) != nil {
-			return none, fmt.Errorf("client: stopped waiting for the answer to a query: %w: %w", err, context.Cause(ctx))
-		}
-	}
-}
-
 // Missed implements [MissedLink].
 func (l *socket) Missed(ctx context.Context) ([]invitation.MissedCall, error) {
-	return l.missed(ctx, false)
+	answer, err := requestSocket[wire.Missed](ctx, l, wire.MissedQuery{})
+	return answer.Calls, err
 }
 
 // Unanswered implements [UnansweredLink].
 func (l *socket) Unanswered(ctx context.Context) ([]invitation.MissedCall, error) {
-	return l.missed(ctx, true)
-}
-
-func (l *socket) missed(ctx context.Context, byUser bool) ([]invitation.MissedCall, error) {
-	answer, err := l.query(ctx, l.supportsMissed.Load(), func(id uint64) wire.ClientFrame {
-		return wire.ClientFrame{Missed: id, ByUser: byUser}
-	})
-	if err != nil {
-		return nil, err
-	}
-	found := answer.Missed
-	if found == nil {
-		return nil, errWrongAnswer
-	}
-	return found.Calls, callError(found.Error, found.RetryAfter, nil)
+	answer, err := requestSocket[wire.Missed](ctx, l, wire.MissedQuery{ByUser: true})
+	return answer.Calls, err
 }

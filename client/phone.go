@@ -73,7 +73,7 @@ func (p *phone) welcome(conn *connection) {
 	p.input(func(d *side.Device, s *side.Step) {
 		maxMessage := 0
 		if conn.socket != nil {
-			maxMessage = int(conn.socket.maxMessage.Load())
+			maxMessage = int(conn.socket.nodeInfo().MaxMessage)
 		}
 		d.Welcome(s, time.Duration(conn.callGrace)*time.Second, maxMessage)
 	})

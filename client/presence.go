@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
@@ -40,12 +39,8 @@ func (c *Client) Presence(
 		return nil, fmt.Errorf("client: presence of %d users: want 1 to %d valid ids: %w",
 			len(users), invitation.MaxPresenceUsers, invitation.InvalidArgument)
 	}
-	return queryNode(ctx, c, func(link Link) (map[invitation.User]invitation.Presence, error) {
-		asked, ok := link.(PresenceLink)
-		if !ok {
-			return nil, fmt.Errorf("client: presence by a %T: %w", link, errors.ErrUnsupported)
-		}
-		return asked.Presence(ctx, users)
+	return queryNode(ctx, c, func(link PresenceLink) (map[invitation.User]invitation.Presence, error) {
+		return link.Presence(ctx, users)
 	})
 }
 
@@ -53,20 +48,11 @@ func (c *Client) Presence(
 func (l *socket) Presence(
 	ctx context.Context, users []invitation.User,
 ) (map[invitation.User]invitation.Presence, error) {
-	limit := int(l.maxPresence.Load())
+	limit := int(l.nodeInfo().MaxPresence)
 	if len(users) > limit && limit > 0 {
 		return nil, fmt.Errorf("client: presence of %d users: the node accepts %d: %w", len(users), limit,
 			invitation.InvalidArgument)
 	}
-	answer, err := l.query(ctx, limit > 0, func(id uint64) wire.ClientFrame {
-		return wire.ClientFrame{Presence: &wire.PresenceQuery{RequestID: id, Users: users}}
-	})
-	if err != nil {
-		return nil, err
-	}
-	found := answer.Presence
-	if found == nil {
-		return nil, errWrongAnswer
-	}
-	return found.Users, callError(found.Error, found.RetryAfter, nil)
+	answer, err := requestSocket[wire.Presence](ctx, l, wire.PresenceQuery{Users: users})
+	return answer.Users, err
 }

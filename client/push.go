@@ -2,11 +2,8 @@ package client
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
-	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )
 
@@ -38,41 +35,20 @@ func (c *Client) UnregisterPush(ctx context.Context, app, token string) error {
 }
 
 func (c *Client) requestPush(ctx context.Context, request func(PushLink) error) error {
-	_, err := queryUntilAvailable(ctx, c, func(link Link) (none struct{}, err error) {
-		asked, ok := link.(PushLink)
-		if !ok {
-			return none, fmt.Errorf("client: a push registration by a %T: %w", link, errors.ErrUnsupported)
-		}
-		return none, request(asked)
-	})
+	_, err := queryUntilAvailable(ctx, c, func(link PushLink) (struct{}, error) { return struct{}{}, request(link) })
 	return err
 }
 
 // RegisterPush implements [PushLink].
 func (l *socket) RegisterPush(ctx context.Context, r push.Registration) error {
-	return l.requestPush(ctx, wire.PushRequest{
+	_, err := requestSocket[wire.PushAnswer](ctx, l, wire.PushRequest{
 		App: r.App, Token: r.Token, FID: r.FID, Sandbox: r.Sandbox, P256DH: r.P256DH, Auth: r.Auth,
 	})
+	return err
 }
 
 // UnregisterPush implements [PushLink].
 func (l *socket) UnregisterPush(ctx context.Context, app, token string) error {
-	return l.requestPush(ctx, wire.PushRequest{Unregister: true, App: app, Token: token})
-}
-
-func (l *socket) requestPush(ctx context.Context, request wire.PushRequest) error {
-	frame, err := l.query(ctx, l.supportsPush.Load(), func(id uint64) wire.ClientFrame {
-		request.RequestID = id
-		return wire.ClientFrame{Push: &request}
-	})
-	answer := frame.Push
-	switch {
-	case err != nil:
-		return err
-	case answer == nil:
-		return errWrongAnswer
-	case answer.Message != "":
-		return callError(answer.Error, answer.RetryAfter, &invitation.Refusal{Message: answer.Message})
-	}
-	return callError(answer.Error, answer.RetryAfter, nil)
+	_, err := requestSocket[wire.PushAnswer](ctx, l, wire.PushRequest{Unregister: true, App: app, Token: token})
+	return err
 }

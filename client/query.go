@@ -4,14 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// queryNode runs query, and repeats it on the next connection when one is lost, until ctx is done.
-func queryNode[T any](ctx context.Context, c *Client, query func(Link) (T, error)) (none T, err error) {
+// queryNode runs query, and repeats it on the next connection when one is lost, until ctx is done. The error is
+// [errors.ErrUnsupported] if the link is not an L.
+func queryNode[L Link, T any](ctx context.Context, c *Client, query func(L) (T, error)) (none T, err error) {
 	c.mu.Lock()
 	c.writeLazy().queries++
 	c.mu.Unlock()
@@ -26,7 +28,11 @@ func queryNode[T any](ctx context.Context, c *Client, query func(Link) (T, error
 		if err != nil {
 			return none, err
 		}
-		found, err := query(link)
+		asked, ok := link.(L)
+		if !ok {
+			return none, fmt.Errorf("client: a %T is no %v: %w", link, reflect.TypeFor[L](), errors.ErrUnsupported)
+		}
+		found, err := query(asked)
 		var code invitation.CallError
 		switch {
 		case err == nil, errors.As(err, &code), errors.Is(err, errors.ErrUnsupported):
@@ -34,6 +40,25 @@ func queryNode[T any](ctx context.Context, c *Client, query func(Link) (T, error
 		}
 		if wait(ctx, firstBackoff) != nil { // the client may not have noticed the loss yet
 			return none, fmt.Errorf("client: stopped waiting for the answer to a query: %w", context.Cause(ctx))
+		}
+	}
+}
+
+// queryUntilAvailable is queryNode, but also repeats the query after UNAVAILABLE.
+func queryUntilAvailable[L Link, T any](
+	ctx context.Context, c *Client, query func(L) (T, error),
+) (none T, err error) {
+	for {
+		found, err := queryNode(ctx, c, query)
+		if !errors.Is(err, invitation.Unavailable) {
+			return found, err
+		}
+		after := time.Second
+		if retry, ok := errors.AsType[*RetryError](err); ok {
+			after = retry.After
+		}
+		if wait(ctx, after) != nil {
+			return none, fmt.Errorf("client: stopped waiting for the answer to a query: %w: %w", err, context.Cause(ctx))
 		}
 	}
 }
@@ -64,7 +89,7 @@ func (c *Client) awaitLink(ctx context.Context) (Link, error) {
 // queries has the queries of one connection that wait for their answers.
 type queries struct {
 	last    uint64
-	waiting map[uint64]chan wire.ServerFrame // each buffered for one frame; closed when the connection is lost
+	waiting map[uint64]chan *wire.Reply // each buffered for one frame; closed when the connection is lost
 	lost    bool
 }
 
@@ -76,25 +101,36 @@ var (
 // queryInterval is how often an unanswered query is repeated on its connection.
 const queryInterval = 3 * time.Second
 
-// query sends a query and returns the frame that answers it. supported is whether the node answers such queries.
-func (l *socket) query(
-	ctx context.Context, supported bool, frame func(id uint64) wire.ClientFrame,
-) (wire.ServerFrame, error) {
+// requestSocket sends a request, and returns the body of its reply, which has the type A.
+func requestSocket[A wire.ReplyBody](ctx context.Context, l *socket, body wire.RequestBody) (none A, err error) {
+	reply, err := l.query(ctx, body)
+	if err != nil {
+		return none, err
+	}
+	answer, ok := reply.Body.(A)
+	if !ok {
+		return none, errWrongAnswer
+	}
+	return answer, callError(reply.Error, reply.RetryAfter, reply.Refusal())
+}
+
+// query sends a request until its reply arrives.
+func (l *socket) query(ctx context.Context, body wire.RequestBody) (*wire.Reply, error) {
 	l.mu.Lock()
 	q := &l.queries
-	if q.lost || !supported {
+	if q.lost || !body.Announced(l.nodeInfo()) {
 		lost := q.lost
 		l.mu.Unlock()
 		if lost {
-			return wire.ServerFrame{}, errQueryLost
+			return nil, errQueryLost
 		}
-		return wire.ServerFrame{}, fmt.Errorf("client: the node does not answer such queries: %w", errors.ErrUnsupported)
+		return nil, fmt.Errorf("client: the node does not answer such queries: %w", errors.ErrUnsupported)
 	}
 	if q.waiting == nil {
-		q.waiting = map[uint64]chan wire.ServerFrame{}
+		q.waiting = map[uint64]chan *wire.Reply{}
 	}
 	q.last++
-	id, answer := q.last, make(chan wire.ServerFrame, 1)
+	id, answer := q.last, make(chan *wire.Reply, 1)
 	q.waiting[id] = answer
 	l.mu.Unlock()
 	defer func() {
@@ -103,29 +139,29 @@ func (l *socket) query(
 		delete(l.queries.waiting, id)
 	}()
 	for {
-		if err := l.sendFrame(frame(id)); err != nil {
-			return wire.ServerFrame{}, err
+		if err := l.sendFrame(wire.ClientFrame{Request: &wire.Request{ID: id, Body: body}}); err != nil {
+			return nil, err
 		}
 		select {
-		case f, ok := <-answer:
+		case reply, ok := <-answer:
 			if !ok {
-				return f, errQueryLost
+				return nil, errQueryLost
 			}
-			return f, nil
+			return reply, nil
 		case <-ctx.Done():
-			return wire.ServerFrame{}, context.Cause(ctx)
+			return nil, context.Cause(ctx)
 		case <-time.After(queryInterval):
 		}
 	}
 }
 
 // receiveQueryAnswer passes the node's answer to the query that waits for it.
-func (l *socket) receiveQueryAnswer(id uint64, f wire.ServerFrame) {
+func (l *socket) receiveQueryAnswer(reply *wire.Reply) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if answer := l.queries.waiting[id]; answer != nil {
-		delete(l.queries.waiting, id)
-		answer <- f
+	if answer := l.queries.waiting[reply.ID]; answer != nil {
+		delete(l.queries.waiting, reply.ID)
+		answer <- reply
 	}
 }
 

@@ -47,13 +47,7 @@ type socket struct {
 	deadline  time.Time // the read deadline that is set
 	renewal   renewal
 
-	supportsBusy   atomic.Bool   // the node knows SetBusy
-	supportsMissed atomic.Bool   // the node answers queries for missed calls
-	hasHistory     atomic.Bool   // the node answers queries for history
-	supportsDND    atomic.Bool   // the node knows the request DoNotDisturb
-	supportsPush   atomic.Bool   // the node has push apps
-	maxPresence    atomic.Uint32 // users per presence query; 0: the node answers none
-	maxMessage     atomic.Uint32 // the node's limit for the text of a message
+	info atomic.Pointer[wire.Info] // nil before the Welcome
 
 	mu          sync.Mutex
 	out         []byte // frames to be written
@@ -83,7 +77,7 @@ func newSocket(carrier *WebSocket, conn net.Conn, early *bufio.Reader, receiver 
 
 // Say implements [Link].
 func (l *socket) Say(up invitation.Up) error {
-	if up.Busy != nil && !l.supportsBusy.Load() {
+	if up.Busy != nil && !l.nodeInfo().Busy {
 		return nil
 	}
 	return l.sendFrame(wire.ClientFrame{Up: up})
@@ -306,29 +300,23 @@ func (l *socket) received(message []byte) error {
 		return &EndError{End: invitation.EndUnauthorized, Refusal: invitation.TokenOtherUser.Refusal()}
 	case frame.Token != nil:
 		l.receiveTokenState(*frame.Token)
-	case frame.Presence != nil:
-		l.receiveQueryAnswer(frame.Presence.RequestID, frame)
-	case frame.Missed != nil:
-		l.receiveQueryAnswer(frame.Missed.RequestID, frame)
-	case frame.History != nil:
-		l.receiveQueryAnswer(frame.History.RequestID, frame)
-	case frame.DoNotDisturb != nil:
-		l.receiveQueryAnswer(frame.DoNotDisturb.RequestID, frame)
-	case frame.Push != nil:
-		l.receiveQueryAnswer(frame.Push.RequestID, frame)
+	case frame.Reply != nil:
+		l.receiveQueryAnswer(frame.Reply)
 	case frame.Heartbeat: // not requested by this client
 	case frame.Down.Welcome != nil:
-		l.maxPresence.Store(frame.Info.MaxPresence)
-		l.maxMessage.Store(frame.Info.MaxMessage)
-		l.supportsMissed.Store(frame.Info.MaxMissed > 0)
-		l.supportsBusy.Store(frame.Info.Busy)
-		l.hasHistory.Store(frame.Info.History)
-		l.supportsDND.Store(frame.Info.DoNotDisturb)
-		l.supportsPush.Store(len(frame.Info.PushApps) > 0)
+		l.info.Store(frame.Info)
 		l.carrier.maxSent.Store(int64(frame.Info.MaxFrame))
 		l.receiver.Receive(frame.Down)
 	case frame.Pong == nil:
 		l.receiver.Receive(frame.Down)
 	}
 	return nil
+}
+
+// nodeInfo returns what the node has announced in its Welcome. The caller must not change it.
+func (l *socket) nodeInfo() *wire.Info {
+	if info := l.info.Load(); info != nil {
+		return info
+	}
+	return new(wire.Info)
 }

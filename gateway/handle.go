@@ -114,17 +114,9 @@ func (c *conn) handleMessage(data []byte, now invitation.Time) func() {
 		c.renew(*f.Renew)
 	case f.Renew != nil:
 		c.badFrame("a new token before the login")
-	case f.Presence != nil && c.loggedIn:
-		c.queryPresence(f.Presence, over)
-	case f.Missed != 0 && c.loggedIn:
-		c.queryMissed(f.Missed, f.ByUser, over)
-	case f.History != nil && c.loggedIn:
-		c.queryHistory(f.History, over)
-	case f.DoNotDisturb != nil && c.loggedIn:
-		c.doNotDisturb(f.DoNotDisturb, over)
-	case f.Push != nil && c.loggedIn:
-		c.push(f.Push, over)
-	case f.Presence != nil, f.Missed != 0, f.History != nil, f.DoNotDisturb != nil, f.Push != nil:
+	case f.Request != nil && c.loggedIn:
+		c.request(f.Request, over, false)
+	case f.Request != nil:
 		c.badFrame("a query before the login")
 	case c.loggedIn:
 		return c.handleUp(f.Up, over)

@@ -99,26 +99,19 @@ func (c *conn) endLarge(now invitation.Time) {
 	case c.ended():
 	case !ok:
 		c.fail(invitation.EndFrameTooLarge, "")
-	case f.Presence != nil:
-		c.queryPresence(f.Presence, l.over)
-	case f.Missed != 0:
-		c.queryMissed(f.Missed, f.ByUser, l.over)
-	case f.History != nil:
-		c.send(wire.ServerFrame{History: &wire.History{RequestID: f.History.RequestID, Error: invitation.InvalidArgument}})
-	case f.DoNotDisturb != nil:
-		answer := wire.DoNotDisturbState{RequestID: f.DoNotDisturb.RequestID, Error: invitation.InvalidArgument}
-		c.send(wire.ServerFrame{DoNotDisturb: &answer})
-	case f.Push != nil:
-		c.send(wire.ServerFrame{Push: &wire.PushAnswer{
-			RequestID: f.Push.RequestID, Error: invitation.InvalidArgument,
-			Message: fmt.Sprintf("the frame has more than %d bytes", c.g.config.MaxFrame),
-		}})
+	case f.Request != nil:
+		c.request(f.Request, l.over, true)
 	case l.over > 0:
 		c.answer(f.Up.Call, invitation.Answer{Error: invitation.LimitExceeded, RetryAfter: l.over})
 	default:
 		c.g.timing.begin(c.id, f.Up.Call.RequestID, now)
 		c.answer(f.Up.Call, invitation.Answer{Error: invitation.InvalidArgument, Refusal: &invitation.Refusal{
-			Message: fmt.Sprintf("the frame has more than %d bytes", c.g.config.MaxFrame),
+			Message: c.g.tooLarge(),
 		}})
 	}
+}
+
+// tooLarge tells a device why its large message is invalid.
+func (g *Gateway) tooLarge() string {
+	return fmt.Sprintf("the frame has more than %d bytes", g.config.MaxFrame)
 }

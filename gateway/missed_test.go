@@ -13,14 +13,14 @@ import (
 )
 
 // missed sends a query, and returns the answer.
-func (c *client) missed(id uint64) *wire.Missed {
+func (c *client) missed(id uint64) missedReply {
 	c.t.Helper()
-	c.send(wire.ClientFrame{Missed: id})
-	m := c.receive().Missed
-	if m == nil || m.RequestID != id {
+	c.send(wire.ClientFrame{Request: &wire.Request{ID: id, Body: wire.MissedQuery{}}})
+	m := c.receive().Reply
+	if m == nil || m.ID != id {
 		c.t.Fatalf("got %+v, want the missed calls of query %d", m, id)
 	}
-	return m
+	return missedReply{m, m.Body.(wire.Missed)}
 }
 
 // TestMissedIsBounded: the answer has at most 100 of the device's own calls, and the query shares its rate limit
@@ -83,7 +83,12 @@ func TestMissedIsBounded(t *testing.T) {
 func TestMissedBeforeTheLogin(t *testing.T) {
 	bubble(t, nil, func(w *world) {
 		c := w.connect(wire.Binary)
-		c.send(wire.ClientFrame{Missed: 1})
+		c.send(wire.ClientFrame{Request: &wire.Request{ID: 1, Body: wire.MissedQuery{}}})
 		c.checkEnd(invitation.EndBadFrame)
 	})
+}
+
+type missedReply struct {
+	*wire.Reply
+	wire.Missed
 }

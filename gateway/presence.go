@@ -4,17 +4,11 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"runtime/debug"
 	"sync"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
-)
-
-const (
-	presenceTimeout = time.Second // for a query's lookup; after it the remaining users are PresenceUnknown
-	maxQueries      = 256         // concurrent queries of all connections, for presence and missed calls
 )
 
 // Limits for the calls of MayInvite that precede the lookup.
@@ -28,23 +22,6 @@ const (
 	maxPresenceHooks = 128
 )
 
-// queryPresence answers a presence query, in its own goroutine. over is the time by which the frame exceeds the rate
-// limit.
-func (c *conn) queryPresence(q *wire.PresenceQuery, over time.Duration) {
-	answer := wire.Presence{RequestID: q.RequestID}
-	if over <= 0 {
-		over = c.g.admission.countQuery(c.g.now(), c.user)
-	}
-	if answer.Error, answer.RetryAfter = c.g.beginPresence(q.Users, over); answer.Error != invitation.OK {
-		c.send(wire.ServerFrame{Presence: &answer})
-		return
-	}
-	go func() {
-		answer.Users = c.g.presence(context.Background(), c.user, q.Users)
-		c.send(wire.ServerFrame{Presence: &answer})
-	}()
-}
-
 // Presence returns which users are online. Users that the connection's user may not invite are missing. It takes about
 // a second at most, and up to 5 s more if Config.MayInvite is slow. A user without an answer in that time is
 // [invitation.PresenceUnknown].
@@ -55,58 +32,22 @@ func (c *conn) queryPresence(q *wire.PresenceQuery, over time.Duration) {
 func (l *Local) Presence(
 	ctx context.Context, users []invitation.User,
 ) (map[invitation.User]invitation.Presence, error) {
-	if err := l.err(); err != nil {
-		return nil, err
-	}
-	over := time.Duration(0)
-	if rate := l.g.config.LocalRate; rate > 0 {
-		over = l.countCall(rate)
-	}
-	if code, _ := l.g.beginPresence(users, over); code != invitation.OK {
-		return nil, code
-	}
-	return l.g.presence(ctx, l.user, users), nil
-}
-
-// beginPresence returns the code of the answer if a query is rejected, and when to retry. After OK the caller must call
-// presence.
-func (g *Gateway) beginPresence(users []invitation.User, over time.Duration) (invitation.CallError, time.Duration) {
-	if !invitation.ValidPresenceQuery(users) {
-		return invitation.InvalidArgument, 0
-	}
-	return g.beginQuery(g.config.Presence != nil, over)
-}
-
-// beginQuery returns the code of the answer if a query is rejected, and when to retry. After OK the caller must
-// decrement g.queries. enabled is whether the gateway has a hook for this kind of query.
-func (g *Gateway) beginQuery(enabled bool, over time.Duration) (invitation.CallError, time.Duration) {
-	switch {
-	case over > 0:
-		return invitation.LimitExceeded, over
-	case !enabled || g.shed.rejects(g.now()):
-		return invitation.Unavailable, g.config.RetryAfter
-	case g.queries.Add(1) > maxQueries:
-		g.queries.Add(-1)
-		return invitation.Unavailable, g.config.RetryAfter
-	}
-	return invitation.OK, 0
+	answer, err := requestLocal[wire.Presence](ctx, l, wire.PresenceQuery{Users: users})
+	return answer.Users, err
 }
 
 // presence returns the presence of those users that user may invite. It takes at most hooksTimeout plus
-// presenceTimeout, if the hooks honor their context.
-func (g *Gateway) presence(
-	ctx context.Context, user invitation.User, users []invitation.User,
-) map[invitation.User]invitation.Presence {
-	defer g.queries.Add(-1)
+// queryTimeout, if the hooks honor their context.
+func (g *Gateway) presence(ctx context.Context, user invitation.User, users []invitation.User) wire.Presence {
 	answer := make(map[invitation.User]invitation.Presence, len(users))
 	for _, u := range users {
 		answer[u] = invitation.PresenceUnknown
 	}
 	ask := g.invitable(ctx, user, answer)
 	if len(ask) == 0 {
-		return answer
+		return wire.Presence{Users: answer}
 	}
-	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	g.recoverHooks(func() {
 		for u, presence := range g.config.Presence(ctx, ask) {
@@ -115,7 +56,7 @@ func (g *Gateway) presence(
 			}
 		}
 	})
-	return answer
+	return wire.Presence{Users: answer}
 }
 
 // invitable returns the users that user may invite, and deletes the other users from answer. Users for which MayInvite
@@ -199,20 +140,4 @@ func (g *Gateway) maySee(ctx context.Context, user, other invitation.User) (resu
 		}
 	})
 	return result
-}
-
-// recoverHooks calls f, which calls hooks, and logs their panics.
-func (g *Gateway) recoverHooks(f func()) { g.contain("panic while answering a query", f) }
-
-// contain calls f, and reports whether it returned. If f panics, contain counts that and logs it with the message.
-func (g *Gateway) contain(message string, f func()) (returned bool) {
-	defer func() {
-		if fault := recover(); fault != nil {
-			g.stats.panics.Add(1)
-			g.sampledLog.Log(slog.LevelError, "panic", message, slog.Any("panic", fault),
-				slog.String("stack", string(debug.Stack())))
-		}
-	}()
-	f()
-	return true
 }

@@ -36,18 +36,20 @@ func known(p presences) func(*gateway.Config) {
 }
 
 func presenceQuery(id uint64, users ...invitation.User) wire.ClientFrame {
-	return wire.ClientFrame{Presence: &wire.PresenceQuery{RequestID: id, Users: users}}
+	return wire.ClientFrame{Request: &wire.Request{
+		ID: id, Body: wire.PresenceQuery{Users: users},
+	}}
 }
 
 // presence sends a query, and returns the answer.
-func (c *client) presence(id uint64, users ...invitation.User) *wire.Presence {
+func (c *client) presence(id uint64, users ...invitation.User) presenceReply {
 	c.t.Helper()
 	c.send(presenceQuery(id, users...))
-	p := c.receive().Presence
-	if p == nil || p.RequestID != id {
+	p := c.receive().Reply
+	if p == nil || p.ID != id {
 		c.t.Fatalf("got %+v, want the presence of query %d", p, id)
 	}
-	return p
+	return presenceReply{p, p.Body.(wire.Presence)}
 }
 
 // TestPresence queries in both encodings users that are online, offline, unknown, and named twice.
@@ -370,4 +372,9 @@ func TestHeartbeatOfALostClient(t *testing.T) {
 		}
 		checkElapsed(t, start, time.Minute)
 	})
+}
+
+type presenceReply struct {
+	*wire.Reply
+	wire.Presence
 }

@@ -1,59 +1,48 @@
 package wire
 
 import (
-	"math"
-	"time"
-
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
 // DoNotDisturb reads or sets the do-not-disturb of the device's user.
 type DoNotDisturb struct {
-	RequestID uint64           // not 0; chosen by the device
-	Set       *invitation.Busy // nil: the request only reads. The response is unchecked
+	Set *invitation.Busy // nil: the request only reads
 }
 
 // DoNotDisturbState answers a [DoNotDisturb].
 type DoNotDisturbState struct {
-	RequestID  uint64
-	Error      invitation.CallError
-	RetryAfter time.Duration   // with LimitExceeded and Unavailable: when to ask again
-	State      invitation.Busy // after the request
+	State invitation.Busy // after the request
+}
+
+// Announced implements [RequestBody].
+func (DoNotDisturb) Announced(info *Info) bool { return info.DoNotDisturb }
+
+func (q DoNotDisturb) encode(id uint64) *clientpb.ClientFrame {
+	m := &clientpb.DoNotDisturb{RequestId: id}
+	if q.Set != nil {
+		m.Set = busyMessage(q.Set)
+	}
+	return &clientpb.ClientFrame{Frame: &clientpb.ClientFrame_DoNotDisturb{DoNotDisturb: m}}
 }
 
 func doNotDisturbFrame(m *clientpb.DoNotDisturb) (ClientFrame, error) {
-	if m.GetRequestId() == 0 {
-		return ClientFrame{}, badFrame("do-not-disturb without a request id")
-	}
-	r := &DoNotDisturb{RequestID: m.GetRequestId()}
+	var q DoNotDisturb
 	if m.GetSet() != nil {
-		r.Set = new(parseBusy(m.GetSet()))
+		q.Set = new(parseBusy(m.GetSet()))
 	}
-	return ClientFrame{DoNotDisturb: r}, nil
+	return requestFrame("do-not-disturb", m.GetRequestId(), q)
 }
 
-func doNotDisturbMessage(r *DoNotDisturb) *clientpb.DoNotDisturb {
-	m := &clientpb.DoNotDisturb{RequestId: r.RequestID}
-	if r.Set != nil {
-		m.Set = busyMessage(r.Set)
-	}
-	return m
-}
-
-func doNotDisturbStateMessage(a *DoNotDisturbState) *clientpb.DoNotDisturbState {
-	return &clientpb.DoNotDisturbState{
-		RequestId: a.RequestID, Error: clientpb.InvitationApiCallError(a.Error), RetryAfterMs: milliseconds(a.RetryAfter),
+func (a DoNotDisturbState) encode(r *Reply) *clientpb.ServerFrame {
+	m := &clientpb.DoNotDisturbState{
+		RequestId: r.ID, Error: r.code(), RetryAfterMs: milliseconds(r.RetryAfter),
 		RemainingMs: milliseconds(a.State.For), Response: a.State.Response,
 	}
+	return &clientpb.ServerFrame{Frame: &clientpb.ServerFrame_DoNotDisturb{DoNotDisturb: m}}
 }
 
 func doNotDisturbStateFrame(m *clientpb.DoNotDisturbState) (ServerFrame, error) {
-	if code := m.GetError(); code < 0 || code > math.MaxUint8 {
-		return ServerFrame{}, badFrame("do-not-disturb with error %d", code)
-	}
-	return ServerFrame{DoNotDisturb: &DoNotDisturbState{
-		RequestID: m.GetRequestId(), Error: invitation.CallError(m.GetError()), RetryAfter: duration(m.GetRetryAfterMs()),
-		State: invitation.Busy{For: duration(m.GetRemainingMs()), Response: m.GetResponse()},
-	}}, nil
+	state := invitation.Busy{For: duration(m.GetRemainingMs()), Response: m.GetResponse()}
+	return replyFrame("do-not-disturb", m, DoNotDisturbState{State: state})
 }

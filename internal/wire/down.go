@@ -39,16 +39,8 @@ func EncodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 			RemainingMs: milliseconds(f.Token.Remaining), Refused: f.Token.Refused,
 			RetryAfterMs: milliseconds(f.Token.RetryAfter), Cause: string(f.Token.Cause),
 		}}
-	case f.Presence != nil:
-		s.frame.Frame = &clientpb.ServerFrame_Presence{Presence: presenceMessage(f.Presence)}
-	case f.Missed != nil:
-		s.frame.Frame = &clientpb.ServerFrame_Missed{Missed: missedMessage(f.Missed)}
-	case f.History != nil:
-		s.frame.Frame = &clientpb.ServerFrame_History{History: historyMessage(f.History)}
-	case f.DoNotDisturb != nil:
-		s.frame.Frame = &clientpb.ServerFrame_DoNotDisturb{DoNotDisturb: doNotDisturbStateMessage(f.DoNotDisturb)}
-	case f.Push != nil:
-		s.frame.Frame = &clientpb.ServerFrame_PushAnswer{PushAnswer: pushAnswerMessage(f.Push)}
+	case f.Reply != nil:
+		s.frame.Frame = f.Reply.Body.encode(f.Reply).GetFrame()
 	case f.Heartbeat:
 		s.frame.Frame = &clientpb.ServerFrame_Heartbeat{Heartbeat: &clientpb.Heartbeat{}}
 	default:
@@ -172,7 +164,7 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 	case *clientpb.ServerFrame_DoNotDisturb:
 		return doNotDisturbStateFrame(m.DoNotDisturb)
 	case *clientpb.ServerFrame_PushAnswer:
-		return pushAnswerFrame(m.PushAnswer)
+		return replyFrame("push answer", m.PushAnswer, PushAnswer{})
 	case *clientpb.ServerFrame_Leg, *clientpb.ServerFrame_CallMessage, *clientpb.ServerFrame_PeerMessage,
 		*clientpb.ServerFrame_PeerReceipt, *clientpb.ServerFrame_MessageError:
 		return talkDown(&f)

@@ -13,24 +13,8 @@ type ClientFrame struct {
 	Up    invitation.Up
 	Ping  *uint64 // to be answered with a pong of the same number
 	Renew *string // a new token for the connection
-	// Presence queries which users are online.
-	Presence *PresenceQuery
-	// Missed queries the device's missed calls: it is the request id, which is not 0.
-	Missed uint64
-	// ByUser is set with Missed to query only the calls that the user did not answer on any device.
-	ByUser bool
-	// History queries the user's stored history.
-	History *HistoryQuery
-	// DoNotDisturb reads or sets the user's do-not-disturb.
-	DoNotDisturb *DoNotDisturb
-	// Push adds or removes a push registration.
-	Push *PushRequest
-}
 
-// PresenceQuery queries which users are online.
-type PresenceQuery struct {
-	RequestID uint64            // not 0; chosen by the device
-	Users     []invitation.User // unchecked; see [invitation.ValidPresenceQuery]
+	Request *Request
 }
 
 // Login is the first frame of a connection: a login, and the data that the gateway needs to authenticate it.
@@ -54,21 +38,8 @@ type ServerFrame struct {
 
 	Pong      *uint64
 	Token     *TokenState
-	Presence  *Presence
-	Missed    *Missed
-	History   *History
+	Reply     *Reply
 	Heartbeat bool
-
-	DoNotDisturb *DoNotDisturbState
-	Push         *PushAnswer
-}
-
-// Presence answers a [PresenceQuery]. Users that the asking user may not invite are missing.
-type Presence struct {
-	RequestID  uint64
-	Error      invitation.CallError
-	RetryAfter time.Duration // with LimitExceeded and Unavailable: when to ask again
-	Users      map[invitation.User]invitation.Presence
 }
 
 // TokenState is the remaining time of the connection's token, and also the answer to a new token.

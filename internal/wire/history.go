@@ -2,7 +2,6 @@ package wire
 
 import (
 	"math"
-	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -10,33 +9,29 @@ import (
 
 // HistoryQuery asks for a page of the user's history.
 type HistoryQuery struct {
-	RequestID uint64 // not 0; chosen by the device
-	Token     string // unchecked; "": the first page
+	Token string // "": the first page
 }
 
 // History answers a [HistoryQuery].
 type History struct {
-	RequestID  uint64
-	Error      invitation.CallError
-	RetryAfter time.Duration // with LimitExceeded and Unavailable: when to ask again
-	Page       invitation.HistoryPage
+	Page invitation.HistoryPage
+}
+
+// Announced implements [RequestBody].
+func (HistoryQuery) Announced(info *Info) bool { return info.History }
+
+func (q HistoryQuery) encode(id uint64) *clientpb.ClientFrame {
+	m := &clientpb.QueryHistory{RequestId: id, PageToken: q.Token}
+	return &clientpb.ClientFrame{Frame: &clientpb.ClientFrame_QueryHistory{QueryHistory: m}}
 }
 
 func historyQueryFrame(m *clientpb.QueryHistory) (ClientFrame, error) {
-	if m.GetRequestId() == 0 {
-		return ClientFrame{}, badFrame("query for history without a request id")
-	}
-	return ClientFrame{History: &HistoryQuery{RequestID: m.GetRequestId(), Token: m.GetPageToken()}}, nil
+	return requestFrame("query for history", m.GetRequestId(), HistoryQuery{Token: m.GetPageToken()})
 }
 
-func historyQueryMessage(q *HistoryQuery) *clientpb.QueryHistory {
-	return &clientpb.QueryHistory{RequestId: q.RequestID, PageToken: q.Token}
-}
-
-func historyMessage(a *History) *clientpb.History {
+func (a History) encode(r *Reply) *clientpb.ServerFrame {
 	m := &clientpb.History{
-		RequestId: a.RequestID, Error: clientpb.InvitationApiCallError(a.Error), RetryAfterMs: milliseconds(a.RetryAfter),
-		NextPageToken: a.Page.Next,
+		RequestId: r.ID, Error: r.code(), RetryAfterMs: milliseconds(r.RetryAfter), NextPageToken: a.Page.Next,
 	}
 	for _, c := range a.Page.Calls {
 		m.Calls = append(m.Calls, &clientpb.PastCall{
@@ -45,17 +40,11 @@ func historyMessage(a *History) *clientpb.History {
 			EndedTimeMs: unixMilliseconds(c.Ended), TalkMs: milliseconds(c.Talk),
 		})
 	}
-	return m
+	return &clientpb.ServerFrame{Frame: &clientpb.ServerFrame_History{History: m}}
 }
 
 func historyFrame(m *clientpb.History) (ServerFrame, error) {
-	if code := m.GetError(); code < 0 || code > math.MaxUint8 {
-		return ServerFrame{}, badFrame("history with error %d", code)
-	}
-	a := &History{
-		RequestID: m.GetRequestId(), Error: invitation.CallError(m.GetError()), RetryAfter: duration(m.GetRetryAfterMs()),
-		Page: invitation.HistoryPage{Next: m.GetNextPageToken()},
-	}
+	a := History{Page: invitation.HistoryPage{Next: m.GetNextPageToken()}}
 	for _, c := range m.GetCalls() {
 		id, err := invitation.ParseID(c.GetInvitationId())
 		hasSide := c.GetSide() == clientpb.Side_SIDE_CALLER || c.GetSide() == clientpb.Side_SIDE_CALLEE
@@ -68,5 +57,5 @@ func historyFrame(m *clientpb.History) (ServerFrame, error) {
 			Ended: wallClock(c.GetEndedTimeMs()), Talk: duration(c.GetTalkMs()),
 		})
 	}
-	return ServerFrame{History: a}, nil
+	return replyFrame("history", m, a)
 }

@@ -11,16 +11,18 @@ import (
 // The samples of history; see samples_test.go.
 
 func init() {
-	missed := serverSamples["server_missed"].Missed.Calls[0]
+	missed := serverSamples["server_missed"].Reply.Body.(wire.Missed).Calls[0]
 	maps.Copy(clientSamples, map[string]wire.ClientFrame{
-		"client_query_history": {History: &wire.HistoryQuery{RequestID: number, Token: "AwAAAZ"}},
+		"client_query_history": {Request: &wire.Request{
+			ID: number, Body: wire.HistoryQuery{Token: "AwAAAZ"},
+		}},
 	})
 	maps.Copy(serverSamples, map[string]wire.ServerFrame{
 		"server_welcome_history": {
 			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 7}},
 			Info: &wire.Info{Version: 1, User: "alice", History: true},
 		},
-		"server_history": {History: &wire.History{RequestID: number, Page: invitation.HistoryPage{
+		"server_history": {Reply: &wire.Reply{ID: number, Body: wire.History{Page: invitation.HistoryPage{
 			Next: "AwAAAZ",
 			Calls: []invitation.PastCall{
 				{
@@ -32,9 +34,11 @@ func init() {
 					Ended: missed.Ended,
 				},
 			},
-		}}},
+		}}}},
 		"server_history_unavailable": {
-			History: &wire.History{RequestID: 7, Error: invitation.Unavailable, RetryAfter: time.Second},
+			Reply: &wire.Reply{
+				ID: 7, Error: invitation.Unavailable, RetryAfter: time.Second, Body: wire.History{},
+			},
 		},
 	})
 }

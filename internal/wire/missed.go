@@ -2,47 +2,46 @@ package wire
 
 import (
 	"math"
-	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// Missed answers a query for missed calls.
+// MissedQuery queries the calls that the device has missed.
+type MissedQuery struct {
+	ByUser bool // only the calls that the user did not answer on any device
+}
+
+// Missed answers a [MissedQuery].
 type Missed struct {
-	RequestID  uint64
-	Error      invitation.CallError
-	RetryAfter time.Duration // with LimitExceeded and Unavailable: when to ask again
-	Calls      []invitation.MissedCall
+	Calls []invitation.MissedCall
+}
+
+// Announced implements [RequestBody].
+func (MissedQuery) Announced(info *Info) bool { return info.MaxMissed > 0 }
+
+func (q MissedQuery) encode(id uint64) *clientpb.ClientFrame {
+	m := &clientpb.QueryMissed{RequestId: id, ByUser: q.ByUser}
+	return &clientpb.ClientFrame{Frame: &clientpb.ClientFrame_QueryMissed{QueryMissed: m}}
 }
 
 func missedQueryFrame(m *clientpb.QueryMissed) (ClientFrame, error) {
-	if m.GetRequestId() == 0 {
-		return ClientFrame{}, badFrame("query for missed calls without a request id")
-	}
-	return ClientFrame{Missed: m.GetRequestId(), ByUser: m.GetByUser()}, nil
+	return requestFrame("query for missed calls", m.GetRequestId(), MissedQuery{ByUser: m.GetByUser()})
 }
 
-func missedMessage(a *Missed) *clientpb.Missed {
-	m := &clientpb.Missed{
-		RequestId: a.RequestID, Error: clientpb.InvitationApiCallError(a.Error), RetryAfterMs: milliseconds(a.RetryAfter),
-	}
+func (a Missed) encode(r *Reply) *clientpb.ServerFrame {
+	m := &clientpb.Missed{RequestId: r.ID, Error: r.code(), RetryAfterMs: milliseconds(r.RetryAfter)}
 	for _, c := range a.Calls {
 		m.Calls = append(m.Calls, &clientpb.MissedCall{
 			InvitationId: c.ID.String(), Caller: string(c.Caller), ChannelId: c.ChannelID, Reason: clientpb.Reason(c.Reason),
 			EndedTimeMs: unixMilliseconds(c.Ended),
 		})
 	}
-	return m
+	return &clientpb.ServerFrame{Frame: &clientpb.ServerFrame_Missed{Missed: m}}
 }
 
 func missedFrame(m *clientpb.Missed) (ServerFrame, error) {
-	if code := m.GetError(); code < 0 || code > math.MaxUint8 {
-		return ServerFrame{}, badFrame("missed calls with error %d", code)
-	}
-	a := &Missed{
-		RequestID: m.GetRequestId(), Error: invitation.CallError(m.GetError()), RetryAfter: duration(m.GetRetryAfterMs()),
-	}
+	var a Missed
 	for _, c := range m.GetCalls() {
 		id, err := invitation.ParseID(c.GetInvitationId())
 		if err != nil || c.GetReason() < 0 || c.GetReason() > math.MaxUint8 {
@@ -53,5 +52,5 @@ func missedFrame(m *clientpb.Missed) (ServerFrame, error) {
 			Reason: invitation.Reason(c.GetReason()), Ended: wallClock(c.GetEndedTimeMs()),
 		})
 	}
-	return ServerFrame{Missed: a}, nil
+	return replyFrame("missed calls", m, a)
 }

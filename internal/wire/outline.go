@@ -111,6 +111,5 @@ func (o *Outline) Frame() (ClientFrame, bool) {
 		frame = o.binary()
 	}
 	f, err := DecodeUp(o.codec, frame)
-	query := f.Presence != nil || f.Missed != 0 || f.History != nil || f.DoNotDisturb != nil || f.Push != nil
-	return f, !o.lost && err == nil && (f.Up.Call != nil || query)
+	return f, !o.lost && err == nil && (f.Up.Call != nil || f.Request != nil)
 }

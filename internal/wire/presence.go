@@ -1,27 +1,39 @@
 package wire
 
 import (
-	"math"
 	"slices"
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-func presenceQueryFrame(m *clientpb.QueryPresence) (ClientFrame, error) {
-	if m.GetRequestId() == 0 {
-		return ClientFrame{}, badFrame("presence query without a request id")
-	}
-	names := m.GetUsers()
-	names = names[:min(len(names), invitation.MaxPresenceUsers+1)] // one name too many is enough to reject the query
-	return ClientFrame{Presence: &PresenceQuery{RequestID: m.GetRequestId(), Users: users(names)}}, nil
+// PresenceQuery queries which users are online.
+type PresenceQuery struct {
+	Users []invitation.User // see [invitation.ValidPresenceQuery]
 }
 
-func presenceMessage(p *Presence) *clientpb.Presence {
-	m := &clientpb.Presence{
-		RequestId: p.RequestID, Error: clientpb.InvitationApiCallError(p.Error), RetryAfterMs: milliseconds(p.RetryAfter),
-	}
-	for user, presence := range p.Users {
+// Presence answers a [PresenceQuery]. Users that the asking user may not invite are missing.
+type Presence struct {
+	Users map[invitation.User]invitation.Presence
+}
+
+// Announced implements [RequestBody].
+func (PresenceQuery) Announced(info *Info) bool { return info.MaxPresence > 0 }
+
+func (q PresenceQuery) encode(id uint64) *clientpb.ClientFrame {
+	m := &clientpb.QueryPresence{RequestId: id, Users: names(q.Users)}
+	return &clientpb.ClientFrame{Frame: &clientpb.ClientFrame_QueryPresence{QueryPresence: m}}
+}
+
+func presenceQueryFrame(m *clientpb.QueryPresence) (ClientFrame, error) {
+	names := m.GetUsers()
+	names = names[:min(len(names), invitation.MaxPresenceUsers+1)] // one name too many is enough to reject the query
+	return requestFrame("presence query", m.GetRequestId(), PresenceQuery{Users: users(names)})
+}
+
+func (a Presence) encode(r *Reply) *clientpb.ServerFrame {
+	m := &clientpb.Presence{RequestId: r.ID, Error: r.code(), RetryAfterMs: milliseconds(r.RetryAfter)}
+	for user, presence := range a.Users {
 		switch presence {
 		case invitation.PresenceOnline:
 			m.Online = append(m.Online, string(user))
@@ -34,17 +46,11 @@ func presenceMessage(p *Presence) *clientpb.Presence {
 	slices.Sort(m.Online)
 	slices.Sort(m.Offline)
 	slices.Sort(m.Unknown)
-	return m
+	return &clientpb.ServerFrame{Frame: &clientpb.ServerFrame_Presence{Presence: m}}
 }
 
 func presenceFrame(m *clientpb.Presence) (ServerFrame, error) {
-	if code := m.GetError(); code < 0 || code > math.MaxUint8 {
-		return ServerFrame{}, badFrame("presence with error %d", code)
-	}
-	p := &Presence{
-		RequestID: m.GetRequestId(), Error: invitation.CallError(m.GetError()), RetryAfter: duration(m.GetRetryAfterMs()),
-		Users: map[invitation.User]invitation.Presence{},
-	}
+	p := Presence{Users: map[invitation.User]invitation.Presence{}}
 	for _, list := range []struct {
 		users    []string
 		presence invitation.Presence
@@ -57,7 +63,7 @@ func presenceFrame(m *clientpb.Presence) (ServerFrame, error) {
 			p.Users[invitation.User(user)] = list.presence
 		}
 	}
-	return ServerFrame{Presence: p}, nil
+	return replyFrame("presence", m, p)
 }
 
 // users returns nil for none.

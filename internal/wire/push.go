@@ -1,17 +1,12 @@
 package wire
 
 import (
-	"math"
-	"time"
-
-	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
 
-// PushRequest is a RegisterPush or an UnregisterPush. Its values are unchecked.
+// PushRequest is a RegisterPush or an UnregisterPush.
 type PushRequest struct {
-	RequestID  uint64 // not 0; chosen by the device
-	Unregister bool   // the request has only App and Token, and both may be empty
+	Unregister bool // the request has only App and Token, and both may be empty
 	App, Token string
 
 	FID, Sandbox bool
@@ -19,12 +14,7 @@ type PushRequest struct {
 }
 
 // PushAnswer answers a [PushRequest].
-type PushAnswer struct {
-	RequestID  uint64
-	Error      invitation.CallError
-	RetryAfter time.Duration // with LimitExceeded and Unavailable: when to ask again
-	Message    string        // with InvalidArgument: what is wrong, for people
-}
+type PushAnswer struct{}
 
 // PushApp is an app that a device may register for.
 type PushApp struct {
@@ -33,52 +23,37 @@ type PushApp struct {
 	VAPIDKey []byte // the public key, for Web Push
 }
 
-func registerPushFrame(m *clientpb.RegisterPush) (ClientFrame, error) {
-	if m.GetRequestId() == 0 {
-		return ClientFrame{}, badFrame("register-push without a request id")
+// Announced implements [RequestBody].
+func (PushRequest) Announced(info *Info) bool { return len(info.PushApps) > 0 }
+
+func (q PushRequest) encode(id uint64) *clientpb.ClientFrame {
+	if q.Unregister {
+		m := &clientpb.UnregisterPush{RequestId: id, App: q.App, Token: q.Token}
+		return &clientpb.ClientFrame{Frame: &clientpb.ClientFrame_UnregisterPush{UnregisterPush: m}}
 	}
-	return ClientFrame{Push: &PushRequest{
-		RequestID: m.GetRequestId(), App: m.GetApp(), Token: m.GetToken(), FID: m.GetFid(), Sandbox: m.GetSandbox(),
+	m := &clientpb.RegisterPush{
+		RequestId: id, App: q.App, Token: q.Token, Fid: q.FID, Sandbox: q.Sandbox, P256Dh: q.P256DH, Auth: q.Auth,
+	}
+	return &clientpb.ClientFrame{Frame: &clientpb.ClientFrame_RegisterPush{RegisterPush: m}}
+}
+
+func registerPushFrame(m *clientpb.RegisterPush) (ClientFrame, error) {
+	return requestFrame("register-push", m.GetRequestId(), PushRequest{
+		App: m.GetApp(), Token: m.GetToken(), FID: m.GetFid(), Sandbox: m.GetSandbox(),
 		P256DH: nilIfEmpty(m.GetP256Dh()), Auth: nilIfEmpty(m.GetAuth()),
-	}}, nil
+	})
 }
 
 func unregisterPushFrame(m *clientpb.UnregisterPush) (ClientFrame, error) {
-	if m.GetRequestId() == 0 {
-		return ClientFrame{}, badFrame("unregister-push without a request id")
-	}
-	return ClientFrame{Push: &PushRequest{
-		RequestID: m.GetRequestId(), Unregister: true, App: m.GetApp(), Token: m.GetToken(),
-	}}, nil
+	q := PushRequest{Unregister: true, App: m.GetApp(), Token: m.GetToken()}
+	return requestFrame("unregister-push", m.GetRequestId(), q)
 }
 
-func setPushRequest(m *clientpb.ClientFrame, r *PushRequest) {
-	if r.Unregister {
-		m.Frame = &clientpb.ClientFrame_UnregisterPush{UnregisterPush: &clientpb.UnregisterPush{
-			RequestId: r.RequestID, App: r.App, Token: r.Token,
-		}}
-		return
+func (PushAnswer) encode(r *Reply) *clientpb.ServerFrame {
+	m := &clientpb.PushAnswer{
+		RequestId: r.ID, Error: r.code(), RetryAfterMs: milliseconds(r.RetryAfter), Message: r.Message,
 	}
-	m.Frame = &clientpb.ClientFrame_RegisterPush{RegisterPush: &clientpb.RegisterPush{
-		RequestId: r.RequestID, App: r.App, Token: r.Token, Fid: r.FID, Sandbox: r.Sandbox, P256Dh: r.P256DH, Auth: r.Auth,
-	}}
-}
-
-func pushAnswerMessage(a *PushAnswer) *clientpb.PushAnswer {
-	return &clientpb.PushAnswer{
-		RequestId: a.RequestID, Error: clientpb.InvitationApiCallError(a.Error), RetryAfterMs: milliseconds(a.RetryAfter),
-		Message: a.Message,
-	}
-}
-
-func pushAnswerFrame(m *clientpb.PushAnswer) (ServerFrame, error) {
-	if code := m.GetError(); code < 0 || code > math.MaxUint8 {
-		return ServerFrame{}, badFrame("push answer with error %d", code)
-	}
-	return ServerFrame{Push: &PushAnswer{
-		RequestID: m.GetRequestId(), Error: invitation.CallError(m.GetError()), RetryAfter: duration(m.GetRetryAfterMs()),
-		Message: m.GetMessage(),
-	}}, nil
+	return &clientpb.ServerFrame{Frame: &clientpb.ServerFrame_PushAnswer{PushAnswer: m}}
 }
 
 func pushAppMessages(apps []PushApp) (out []*clientpb.PushApp) {

@@ -14,13 +14,21 @@ import (
 func init() {
 	point := append([]byte{4}, bytes.Repeat([]byte{0xfb}, 64)...)
 	maps.Copy(clientSamples, map[string]wire.ClientFrame{
-		"client_register_push_apns": {Push: &wire.PushRequest{RequestID: number, App: "ios", Token: "0a1b", Sandbox: true}},
-		"client_register_push_fid":  {Push: &wire.PushRequest{RequestID: 7, App: "android", Token: "c2Ftc", FID: true}},
-		"client_register_push_web": {Push: &wire.PushRequest{
-			RequestID: 7, App: "web", Token: "https://push.example/a", P256DH: point, Auth: []byte("0123456789abcdef"),
+		"client_register_push_apns": {Request: &wire.Request{
+			ID: number, Body: wire.PushRequest{App: "ios", Token: "0a1b", Sandbox: true},
 		}},
-		"client_unregister_push":       {Push: &wire.PushRequest{RequestID: number, Unregister: true}},
-		"client_unregister_push_token": {Push: &wire.PushRequest{RequestID: 7, Unregister: true, App: "ios", Token: "0a1b"}},
+		"client_register_push_fid": {Request: &wire.Request{
+			ID: 7, Body: wire.PushRequest{App: "android", Token: "c2Ftc", FID: true},
+		}},
+		"client_register_push_web": {Request: &wire.Request{ID: 7, Body: wire.PushRequest{
+			App: "web", Token: "https://push.example/a", P256DH: point, Auth: []byte("0123456789abcdef"),
+		}}},
+		"client_unregister_push": {Request: &wire.Request{
+			ID: number, Body: wire.PushRequest{Unregister: true},
+		}},
+		"client_unregister_push_token": {Request: &wire.Request{
+			ID: 7, Body: wire.PushRequest{Unregister: true, App: "ios", Token: "0a1b"},
+		}},
 	})
 	maps.Copy(serverSamples, map[string]wire.ServerFrame{
 		"server_welcome_push": {
@@ -29,12 +37,14 @@ func init() {
 				{Name: "ios", Provider: "apns-voip"}, {Name: "web", Provider: "webpush", VAPIDKey: point},
 			}},
 		},
-		"server_push_answer": {Push: &wire.PushAnswer{RequestID: number}},
-		"server_push_answer_invalid": {Push: &wire.PushAnswer{
-			RequestID: 7, Error: invitation.InvalidArgument, Message: "there is no such app",
+		"server_push_answer": {Reply: &wire.Reply{
+			ID: number, Body: wire.PushAnswer{},
 		}},
-		"server_push_answer_unavailable": {Push: &wire.PushAnswer{
-			RequestID: 7, Error: invitation.Unavailable, RetryAfter: time.Second,
+		"server_push_answer_invalid": {Reply: &wire.Reply{
+			ID: 7, Error: invitation.InvalidArgument, Message: "there is no such app", Body: wire.PushAnswer{},
+		}},
+		"server_push_answer_unavailable": {Reply: &wire.Reply{
+			ID: 7, Error: invitation.Unavailable, RetryAfter: time.Second, Body: wire.PushAnswer{},
 		}},
 	})
 }

@@ -305,7 +305,9 @@ func TestOutline(t *testing.T) {
 		},
 		"presence": {
 			wire.Binary,
-			binary(wire.ClientFrame{Presence: &wire.PresenceQuery{RequestID: id, Users: make([]invitation.User, 1_000)}}),
+			binary(wire.ClientFrame{Request: &wire.Request{
+				ID: id, Body: wire.PresenceQuery{Users: make([]invitation.User, 1_000)},
+			}}),
 			"presence", false,
 		},
 		"word":                 {wire.Binary, binary(word), "", true},
@@ -349,8 +351,8 @@ func TestOutline(t *testing.T) {
 				}
 				found, number := "", uint64(id)
 				switch f, ok := o.Frame(); {
-				case ok && f.Presence != nil:
-					found, number = "presence", f.Presence.RequestID
+				case ok && f.Request != nil:
+					found, number = "presence", f.Request.ID
 				case ok:
 					found, number = f.Up.Call.Request.String(), f.Up.Call.RequestID
 				}

@@ -140,15 +140,23 @@ var clientSamples = map[string]wire.ClientFrame{
 	"client_busy": {
 		Up: invitation.Up{Busy: &invitation.Busy{For: 59_999 * time.Millisecond, Response: "later"}},
 	},
-	"client_busy_no_more":   {Up: invitation.Up{Busy: &invitation.Busy{}}},
-	"client_query_presence": {Presence: &wire.PresenceQuery{RequestID: number, Users: []invitation.User{"bob", "carol"}}},
-	"client_query_missed":   {Missed: number},
+	"client_busy_no_more": {Up: invitation.Up{Busy: &invitation.Busy{}}},
+	"client_query_presence": {Request: &wire.Request{
+		ID: number, Body: wire.PresenceQuery{Users: []invitation.User{"bob", "carol"}},
+	}},
+	"client_query_missed": {Request: &wire.Request{ID: number, Body: wire.MissedQuery{}}},
 
-	"client_query_missed_by_user": {Missed: number, ByUser: true},
-	"client_do_not_disturb_read":  {DoNotDisturb: &wire.DoNotDisturb{RequestID: number}},
-	"client_do_not_disturb_end":   {DoNotDisturb: &wire.DoNotDisturb{RequestID: 7, Set: &invitation.Busy{}}},
+	"client_query_missed_by_user": {Request: &wire.Request{ID: number, Body: wire.MissedQuery{ByUser: true}}},
+	"client_do_not_disturb_read": {Request: &wire.Request{
+		ID: number, Body: wire.DoNotDisturb{},
+	}},
+	"client_do_not_disturb_end": {Request: &wire.Request{
+		ID: 7, Body: wire.DoNotDisturb{Set: &invitation.Busy{}},
+	}},
 	"client_do_not_disturb_set": {
-		DoNotDisturb: &wire.DoNotDisturb{RequestID: 7, Set: &invitation.Busy{For: time.Hour, Response: "会议"}},
+		Request: &wire.Request{
+			ID: 7, Body: wire.DoNotDisturb{Set: &invitation.Busy{For: time.Hour, Response: "会议"}},
+		},
 	},
 }
 
@@ -186,33 +194,40 @@ var serverSamples = map[string]wire.ServerFrame{
 		Info: &wire.Info{Version: 1, User: "alice", MaxMissed: 100},
 		Time: sampleTime,
 	},
-	"server_missed": {Missed: &wire.Missed{RequestID: number, Calls: []invitation.MissedCall{
+	"server_missed": {Reply: &wire.Reply{ID: number, Body: wire.Missed{Calls: []invitation.MissedCall{
 		{ID: sampleID, Caller: "bob", ChannelID: "room", Reason: invitation.CallerCanceled, Ended: sampleTime},
 		{ID: sampleID, Caller: "carol", Reason: invitation.CalleeBusy},
-	}}},
+	}}}},
 	"server_welcome_do_not_disturb": {
 		Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 7}},
 		Info: &wire.Info{Version: 1, User: "alice", DoNotDisturb: true},
 	},
 	"server_do_not_disturb": {
-		DoNotDisturb: &wire.DoNotDisturbState{RequestID: number, State: invitation.Busy{For: time.Hour, Response: "会议"}},
+		Reply: &wire.Reply{
+			ID: number, Body: wire.DoNotDisturbState{State: invitation.Busy{For: time.Hour, Response: "会议"}},
+		},
 	},
 	"server_do_not_disturb_refused": {
-		DoNotDisturb: &wire.DoNotDisturbState{RequestID: 7, Error: invitation.Unavailable, RetryAfter: time.Second},
+		Reply: &wire.Reply{
+			ID: 7, Error: invitation.Unavailable, RetryAfter: time.Second, Body: wire.DoNotDisturbState{},
+		},
 	},
-	"server_missed_refused": {Missed: &wire.Missed{RequestID: 7, Error: invitation.Unavailable, RetryAfter: time.Second}},
+	"server_missed_refused": {Reply: &wire.Reply{
+		ID: 7, Error: invitation.Unavailable, RetryAfter: time.Second, Body: wire.Missed{},
+	}},
 	"server_remote_busy": noticeSample(invitation.Notice{
 		ID: sampleID, Side: invitation.Callee, Peer: "alice", Remote: invitation.RemoteRefused, Reason: invitation.CalleeBusy,
 		Settled: true,
 	}),
 	"server_heartbeat": {Heartbeat: true},
-	"server_presence": {Presence: &wire.Presence{RequestID: number, Users: map[invitation.User]invitation.Presence{
+	"server_presence": {Reply: &wire.Reply{ID: number, Body: wire.Presence{Users: map[invitation.User]invitation.Presence{
 		"bob": invitation.PresenceOnline, "alice": invitation.PresenceOnline, "carol": invitation.PresenceOffline,
 		"dave": invitation.PresenceUnknown,
-	}}},
-	"server_presence_refused": {Presence: &wire.Presence{
-		RequestID: 7, Error: invitation.LimitExceeded, RetryAfter: 400 * time.Millisecond,
-		Users: map[invitation.User]invitation.Presence{},
+	}}}},
+	"server_presence_refused": {Reply: &wire.Reply{
+		ID: 7, Error: invitation.LimitExceeded, RetryAfter: 400 * time.Millisecond, Body: wire.Presence{
+			Users: map[invitation.User]invitation.Presence{},
+		},
 	}},
 	"server_token": {Token: &wire.TokenState{Remaining: time.Minute}},
 	"server_token_refused": {

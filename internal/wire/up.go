@@ -283,18 +283,8 @@ func EncodeUp(buf []byte, codec Codec, f ClientFrame) ([]byte, error) {
 		m.Frame = &clientpb.ClientFrame_Ping{Ping: &clientpb.Ping{Number: *f.Ping}}
 	case f.Renew != nil:
 		m.Frame = &clientpb.ClientFrame_Renew{Renew: &clientpb.Renew{Token: *f.Renew}}
-	case f.Presence != nil:
-		m.Frame = &clientpb.ClientFrame_QueryPresence{QueryPresence: &clientpb.QueryPresence{
-			RequestId: f.Presence.RequestID, Users: names(f.Presence.Users),
-		}}
-	case f.Missed != 0:
-		m.Frame = &clientpb.ClientFrame_QueryMissed{QueryMissed: &clientpb.QueryMissed{RequestId: f.Missed, ByUser: f.ByUser}}
-	case f.History != nil:
-		m.Frame = &clientpb.ClientFrame_QueryHistory{QueryHistory: historyQueryMessage(f.History)}
-	case f.DoNotDisturb != nil:
-		m.Frame = &clientpb.ClientFrame_DoNotDisturb{DoNotDisturb: doNotDisturbMessage(f.DoNotDisturb)}
-	case f.Push != nil:
-		setPushRequest(&m, f.Push)
+	case f.Request != nil:
+		m.Frame = f.Request.Body.encode(f.Request.ID).GetFrame()
 	default:
 		return buf, errors.New("wire: encode an empty client frame")
 	}

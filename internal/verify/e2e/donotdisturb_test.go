@@ -16,9 +16,9 @@ import (
 )
 
 // doNotDisturb returns the next answer to a DoNotDisturb.
-func (d *device) doNotDisturb() wire.DoNotDisturbState {
+func (d *device) doNotDisturb() wire.Reply {
 	d.w.t.Helper()
-	return *d.until("a DoNotDisturbState", func(f wire.ServerFrame) bool { return f.DoNotDisturb != nil }).DoNotDisturb
+	return *d.until("a DoNotDisturbState", func(f wire.ServerFrame) bool { return f.Reply != nil }).Reply
 }
 
 // TestDoNotDisturbInJSON: the node accepts the requests in the form that docs/protocol.md shows. A bad value is
@@ -28,22 +28,23 @@ func TestDoNotDisturbInJSON(t *testing.T) {
 		bob := w.connect(wire.JSON)
 		bob.login(invitation.Login{User: "bob", Device: "tab"})
 		withResponse := func(text string) string { return `,"set":{"remainingMs":1000,"response":"` + text + `"}` }
-		on, invalid := wire.DoNotDisturbState{State: invitation.Busy{For: time.Second, Response: "later"}},
-			invitation.InvalidArgument
+		on := wire.Reply{Body: wire.DoNotDisturbState{State: invitation.Busy{For: time.Second, Response: "later"}}}
+		off := wire.Reply{Body: wire.DoNotDisturbState{}}
+		invalid := wire.Reply{Error: invitation.InvalidArgument, Body: off.Body}
 		for i, step := range []struct {
 			fields string
-			want   wire.DoNotDisturbState
+			want   wire.Reply
 		}{
-			{fields: ""},
+			{"", off},
 			{withResponse("later"), on},
-			{withResponse(`\ud83d`), wire.DoNotDisturbState{Error: invalid}},
-			{withResponse(strings.Repeat("x", invitation.MaxResponse+1)), wire.DoNotDisturbState{Error: invalid}},
-			{withResponse(strings.Repeat("x", 200_000)), wire.DoNotDisturbState{Error: invalid}}, // more than a frame
+			{withResponse(`\ud83d`), invalid},
+			{withResponse(strings.Repeat("x", invitation.MaxResponse+1)), invalid},
+			{withResponse(strings.Repeat("x", 200_000)), invalid}, // more than a frame
 			{"", on},
-			{fields: `,"set":{}`},
-			{fields: ""},
+			{`,"set":{}`, off},
+			{"", off},
 		} {
-			step.want.RequestID = uint64(i + 1)
+			step.want.ID = uint64(i + 1)
 			bob.payload(fmt.Appendf(nil, `{"doNotDisturb":{"requestId":"%d"%s}}`, i+1, step.fields))
 			if got := bob.doNotDisturb(); got != step.want {
 				w.t.Errorf("got %+v, want %+v", got, step.want)
@@ -75,7 +76,9 @@ func TestDoNotDisturbInOrder(t *testing.T) {
 		bob, sent := w.online("bob", "tab"), []string{"slow", "full", "lost"}
 		for i, response := range sent {
 			set := &invitation.Busy{For: time.Duration(3-i) * 100 * time.Millisecond, Response: response}
-			bob.say(wire.ClientFrame{DoNotDisturb: &wire.DoNotDisturb{RequestID: uint64(i + 1), Set: set}})
+			bob.say(wire.ClientFrame{Request: &wire.Request{
+				ID: uint64(i + 1), Body: wire.DoNotDisturb{Set: set},
+			}})
 		}
 		for _, want := range []invitation.CallError{invitation.OK, invitation.LimitExceeded, invitation.Unavailable} {
 			if a := bob.doNotDisturb(); a.Error != want || (a.RetryAfter > 0) == (want == invitation.OK) {

@@ -58,12 +58,12 @@ func TestPushRegistrationInJSON(t *testing.T) {
 				store.Fail(errors.New("connection refused"))
 			}
 			bob.payload(fmt.Appendf(nil, `{%q:{"requestId":"%d",%s}}`, step.frame, i+1, step.fields))
-			got := bob.until("a PushAnswer", func(f wire.ServerFrame) bool { return f.Push != nil }).Push
+			got := bob.until("a PushAnswer", func(f wire.ServerFrame) bool { return f.Reply != nil }).Reply
 			store.Fail(nil)
 			rows, _ := store.Registrations(w.t.Context(), "bob")
 			explained := (got.Message != "") == (got.Error == invalid) &&
 				(got.RetryAfter > 0) == (got.Error == invitation.Unavailable)
-			if got.RequestID != uint64(i+1) || got.Error != step.want || !explained || len(rows) != step.rows {
+			if got.ID != uint64(i+1) || got.Error != step.want || !explained || len(rows) != step.rows {
 				w.t.Errorf("step %d: %+v and %d registrations, want %v and %d", i+1, got, len(rows), step.want, step.rows)
 			}
 		}

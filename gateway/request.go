@@ -1,0 +1,220 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
+	"sync"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+const (
+	maxQueries = 256 // concurrent requests of all connections
+	// queryTimeout bounds the hook of a request that only reads.
+	queryTimeout = time.Second
+	// changeTimeout bounds a request that may change something, including its wait for earlier requests. It is longer than
+	// queryTimeout, because a change travels to the user's owner and from there to a second node.
+	changeTimeout = 3 * time.Second
+)
+
+const defaultPresenceRate = 2
+
+// queryRate returns how many queries per second a user may send, according to Config.PresenceRate.
+func queryRate(presence int) int {
+	if presence < 0 {
+		return defaultPresenceRate
+	}
+	return presence
+}
+
+// A task is a request that the gateway answers without the device's home.
+type task struct {
+	name    string         // for errors
+	empty   wire.ReplyBody // the body of a reply with an error
+	enabled bool           // the gateway has the hook
+	invalid bool           // the arguments are malformed
+	// ordered means that the request waits for the earlier ordered requests of its WebSocket.
+	ordered bool
+	// anySize means that a frame above Config.MaxFrame is handled by its outline. Otherwise such a frame is invalid.
+	anySize bool
+	timeout time.Duration
+	// run calls the hook. The caller fills in the reply's id, and the defaults of its body and of RetryAfter.
+	run func(context.Context) wire.Reply
+}
+
+// task is the table of all requests.
+func (g *Gateway) task(user invitation.User, device invitation.Device, body wire.RequestBody) task {
+	switch q := body.(type) {
+	case wire.PresenceQuery:
+		return task{
+			name: "presence", empty: wire.Presence{}, enabled: g.config.Presence != nil,
+			invalid: !invitation.ValidPresenceQuery(q.Users), anySize: true, timeout: hooksTimeout + queryTimeout,
+			run: func(ctx context.Context) wire.Reply { return wire.Reply{Body: g.presence(ctx, user, q.Users)} },
+		}
+	case wire.MissedQuery:
+		return task{
+			name: "missed calls", empty: wire.Missed{}, enabled: g.config.Missed != nil, anySize: true, timeout: queryTimeout,
+			run: func(ctx context.Context) wire.Reply { return g.missed(ctx, user, device, q) },
+		}
+	case wire.HistoryQuery:
+		return task{
+			name: "history", empty: wire.History{}, enabled: g.config.History != nil, timeout: queryTimeout,
+			run: func(ctx context.Context) wire.Reply { return g.history(ctx, user, q) },
+		}
+	case wire.DoNotDisturb:
+		return task{
+			name: "do-not-disturb", empty: wire.DoNotDisturbState{}, enabled: g.config.DoNotDisturb != nil,
+			invalid: q.Set != nil && !invitation.ValidText(q.Set.Response, invitation.MaxResponse),
+			ordered: true, timeout: changeTimeout,
+			run: func(ctx context.Context) wire.Reply { return g.doNotDisturb(ctx, user, q) },
+		}
+	case wire.PushRequest:
+		return task{
+			name: "push", empty: wire.PushAnswer{}, enabled: g.config.Push != nil, ordered: true, timeout: changeTimeout,
+			run: func(ctx context.Context) wire.Reply { return g.push(ctx, user, device, q) },
+		}
+	}
+	panic(fmt.Sprintf("gateway: the table of requests lacks %T", body))
+}
+
+// admitTask returns the reply if the task is rejected. Otherwise the caller must call runTask. over is the time by
+// which the request exceeds a rate limit.
+func (g *Gateway) admitTask(t task, over time.Duration) (rejection wire.Reply, admitted bool) {
+	switch {
+	case t.invalid:
+		return wire.Reply{Error: invitation.InvalidArgument}, false
+	case over > 0:
+		return wire.Reply{Error: invitation.LimitExceeded, RetryAfter: over}, false
+	case !t.enabled || g.shed.rejects(g.now()):
+		return wire.Reply{Error: invitation.Unavailable}, false
+	case g.queries.Add(1) > maxQueries:
+		g.queries.Add(-1)
+		return wire.Reply{Error: invitation.Unavailable}, false
+	}
+	return wire.Reply{}, true
+}
+
+// runTask runs an admitted task. An ordered task does not begin after its time has run out.
+func (g *Gateway) runTask(ctx context.Context, t task) wire.Reply {
+	defer g.queries.Add(-1)
+	reply := wire.Reply{Error: invitation.Unavailable}
+	if !t.ordered || ctx.Err() == nil {
+		g.recoverHooks(func() { reply = t.run(ctx) })
+	}
+	return reply
+}
+
+// request answers a request of a WebSocket, in its own goroutine. over is the time by which the frame exceeds the rate
+// limit. large means that r is only the outline of a frame above Config.MaxFrame.
+func (c *conn) request(r *wire.Request, over time.Duration, large bool) {
+	t := c.g.task(c.user, c.device, r.Body)
+	send := func(reply wire.Reply) {
+		reply.ID = r.ID
+		if reply.Error != invitation.OK {
+			reply.Body = t.empty
+		}
+		if reply.Error == invitation.Unavailable {
+			reply.RetryAfter = c.g.config.RetryAfter
+		}
+		c.send(wire.ServerFrame{Reply: &reply})
+	}
+	if large && !t.anySize {
+		send(wire.Reply{Error: invitation.InvalidArgument, Message: c.g.tooLarge()})
+		return
+	}
+	if over <= 0 {
+		over = c.g.admission.countQuery(c.g.now(), c.user)
+	}
+	if rejection, admitted := c.g.admitTask(t, over); !admitted {
+		send(rejection)
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), t.timeout)
+	run := func() {
+		defer cancel()
+		send(c.g.runTask(ctx, t))
+	}
+	if t.ordered {
+		c.g.inOrder.start(c.id, run)
+	} else {
+		go run()
+	}
+}
+
+// requestLocal answers a request of an in-process connection. A is the type of the reply's body.
+func requestLocal[A wire.ReplyBody](ctx context.Context, l *Local, body wire.RequestBody) (answer A, err error) {
+	if err := l.err(); err != nil {
+		return answer, err
+	}
+	t := l.g.task(l.user, l.device, body)
+	// The errors of Local.Presence do not include ErrUnsupported.
+	if _, presence := body.(wire.PresenceQuery); !t.enabled && !presence {
+		return answer, fmt.Errorf("gateway: %s: %w", t.name, errors.ErrUnsupported)
+	}
+	over := time.Duration(0)
+	if rate := l.g.config.LocalRate; rate > 0 {
+		over = l.countCall(rate)
+	}
+	reply, admitted := l.g.admitTask(t, over)
+	if admitted {
+		ctx, cancel := context.WithTimeout(ctx, t.timeout)
+		defer cancel()
+		reply = l.g.runTask(ctx, t)
+	}
+	if refusal := reply.Refusal(); refusal != nil {
+		return answer, fmt.Errorf("%w: %w", reply.Error, refusal)
+	}
+	answer, _ = reply.Body.(A) // a reply with an error has no body
+	return answer, reply.Error.Err()
+}
+
+// requestOrder runs the requests of each connection one after the other, so that a device which sets do-not-disturb and
+// immediately clears it ends up with the later state. maxQueries bounds the requests.
+type requestOrder struct {
+	mu   sync.Mutex
+	last map[uint64]chan struct{} // by connection; closed when its latest request has been answered
+}
+
+// start calls f in a new goroutine, after the earlier functions of the connection have returned.
+func (o *requestOrder) start(conn uint64, f func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.last == nil {
+		o.last = map[uint64]chan struct{}{}
+	}
+	previous, done := o.last[conn], make(chan struct{})
+	o.last[conn] = done
+	go func() {
+		if previous != nil {
+			<-previous
+		}
+		f()
+		close(done)
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		if o.last[conn] == done {
+			delete(o.last, conn)
+		}
+	}()
+}
+
+// recoverHooks calls f, which calls hooks, and logs their panics.
+func (g *Gateway) recoverHooks(f func()) { g.contain("panic while answering a query", f) }
+
+// contain calls f, and reports whether it returned. If f panics, contain counts that and logs it with the message.
+func (g *Gateway) contain(message string, f func()) (returned bool) {
+	defer func() {
+		if fault := recover(); fault != nil {
+			g.stats.panics.Add(1)
+			g.sampledLog.Log(slog.LevelError, "panic", message, slog.Any("panic", fault),
+				slog.String("stack", string(debug.Stack())))
+		}
+	}()
+	f()
+	return true
+}
