@@ -99,6 +99,13 @@ var clientSamples = map[string]wire.ClientFrame{
 	"client_send_group": callSample(invitation.Call{
 		Request: invitation.Send, RequestID: 1, Key: "k", Group: "team", Callee: "bob",
 	}),
+	"client_send_conference": callSample(invitation.Call{
+		Request: invitation.Send, RequestID: 1, Key: "k", Group: "team", Callee: "bob", Video: true, Conference: true,
+	}),
+	"client_refuse_busy": callSample(invitation.Call{Request: invitation.Refuse, RequestID: 4, ID: sampleID, Busy: true}),
+	"client_login_profile": {Login: &wire.Login{
+		Login: invitation.Login{User: "alice", Device: "tab", Profile: zoe}, MinVersion: 1, MaxVersion: 1,
+	}},
 	"client_cancel_elsewhere": callSample(invitation.Call{
 		Request: invitation.Cancel, RequestID: 2, ID: sampleID, Elsewhere: true,
 	}),
@@ -260,6 +267,13 @@ var serverSamples = map[string]wire.ServerFrame{
 		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalReceivedByRemote, Response: "好",
 		Confirm: "tablet", Remaining: 14_999 * time.Millisecond,
 	}),
+	"server_local_profile": noticeSample(invitation.Notice{
+		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalReceivedByRemote, PeerProfile: zoe,
+	}),
+	"server_remote_profile": noticeSample(invitation.Notice{
+		ID: sampleID, Side: invitation.Callee, Peer: "alice", Remote: invitation.RemoteInvitationReceived, PeerProfile: zoe,
+		Video: true, Separate: true, Interrupts: true,
+	}),
 	"server_local_offline": noticeSample(invitation.Notice{
 		ID: sampleID, Side: invitation.Caller, Peer: "bob", Local: invitation.LocalSentToRemote, Remaining: 30 * time.Second,
 		CalleeOffline: true,
@@ -293,3 +307,5 @@ var serverSamples = map[string]wire.ServerFrame{
 	},
 	"server_pong": {Pong: &number},
 }
+
+var zoe = invitation.Profile{Name: "Dr. Zoë Müller", Picture: "https://example.com/zoe.png"}

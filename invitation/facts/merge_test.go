@@ -59,6 +59,18 @@ const phone, pad, desk = invitation.Device("phone"), invitation.Device("pad"), i
 
 var someInvite = &invitation.Terms{Caller: "alice", Device: "a", Callee: "bob", Timers: invitation.DefaultTimers}
 
+var someProfiles = []*invitation.Profile{nil, {Name: "Bob"}, {Name: "Bob", Picture: "https://a.test"}, {Name: "Rob"}}
+
+// Each decoded message has its own copy of a profile. If that counted as news, it would restart the retry timers.
+func TestEqualProfileIsNoNews(t *testing.T) {
+	var a, b Facts
+	a.Set(Recipient{Name: phone, Profile: &invitation.Profile{Name: "Bob"}})
+	b.Set(Recipient{Name: phone, Profile: &invitation.Profile{Name: "Bob"}})
+	if a.Merge(&b) {
+		t.Error("the merge has reported a change")
+	}
+}
+
 func randomPlace(r *rand.Rand) Place {
 	return Place{
 		Number: LoginNumber(r.Uint64N(3)) + r.Uint64N(2), Node: NewMember(pick(r, "n1", "n2"), r.Uint64N(2)),
@@ -85,7 +97,7 @@ func randomFacts(r *rand.Rand) Facts {
 				Name: d, Place: randomPlace(r), Seen: pick(r, true, false), Skipped: pick(r, true, false),
 				Full: pick(r, true, false), Reply: pick(r, invitation.NoRequest, invitation.Accept, invitation.Refuse),
 				Response: pick(r, "", "yes", "no"), End: invitation.RemoteState(r.IntN(3) * 2),
-				HomeReason: invitation.Reason(r.IntN(3)),
+				HomeReason: invitation.Reason(r.IntN(3)), Busy: pick(r, true, false), Profile: pick(r, someProfiles...),
 			})
 		}
 	}

@@ -82,6 +82,21 @@ var homes = map[string]*facts.Message{
 		Place: bobPlace, Round: 4, ConnectedAt: now.Add(-time.Hour), LoginAt: now.Add(-2 * time.Hour),
 		Busy: facts.Busy{Until: now.Add(time.Hour), Response: "会议"},
 	}},
+	"busy_except": {From: bobHome, To: bobEntry, SentAt: now, Register: &facts.Register{
+		Place: bobPlace, Busy: facts.Busy{Until: now.Add(time.Minute), Except: "alice"},
+	}},
+	"profiles": {From: bobHome, To: aliceHome, SentAt: now, Sync: &facts.Sync{
+		ID: sampleID, Side: invitation.Caller, Facts: facts.Facts{
+			Invite: &invitation.Terms{
+				ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", Video: true, Conference: true,
+				Profile: invitation.Profile{Name: "Dr. Zoë Müller", Picture: "https://example.com/zoe.png"},
+			},
+			Recipients: []facts.Recipient{{
+				Name: "phone", Place: bobPlace, Reply: invitation.Refuse, Busy: true,
+				Profile: &invitation.Profile{Name: "Bob", Picture: "https://example.com/bob.png"},
+			}},
+		},
+	}},
 	"important": {
 		From: aliceHome, To: bobEntry, SentAt: now,
 		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Ring: true, Facts: facts.Facts{
