@@ -63,6 +63,11 @@ func (b *branch) accepting() bool {
 	return b.inv.remote != nil && b.inv.remote.machine.State() == invitation.RemoteAcceptSentToLocal
 }
 
+// confirming reports whether this device has confirmed the callee's accept, and waits for the outcome.
+func (b *branch) confirming() bool {
+	return b.inv.local != nil && b.inv.local.machine.Confirmed() != "" && !b.inv.terminal()
+}
+
 // handle handles an event of the branch's leg.
 func (b *branch) handle(e *side.Event) {
 	call := b.call
@@ -90,9 +95,13 @@ func (call *Call) update(changed *branch) {
 	}
 	call.queuePeerEvent()
 	call.wake()
-	if engaged := call.engaged(); engaged != call.wasEngaged {
-		call.wasEngaged = engaged
-		p.engagedChanged(engaged)
+	before := call.wasEngaged
+	call.wasEngaged = call.engaged()
+	switch {
+	case call.wasEngaged && !before:
+		p.entered(call)
+	case before && !call.wasEngaged:
+		p.left()
 	}
 }
 
@@ -142,6 +151,7 @@ func (call *Call) cross(own *branch, other *RemoteInvitation) bool {
 // join accepts the crossing invitation, which replaces the call's outgoing invitations.
 func (call *Call) join() {
 	b := call.crossing
+	call.audioOnly = !call.main.inv.video
 	call.main, call.branches, call.crossing, b.inv.branch = b, []*branch{b}, nil, b
 	_, _ = b.inv.remote.beginReply(invitation.Accept, "") // it only rings, so this cannot fail
 }
@@ -197,7 +207,8 @@ func (call *Call) state() CallState {
 
 // engaged reports whether the user is in this call, or about to be.
 func (call *Call) engaged() bool {
-	return !call.ended && !call.hungUp && (call.decider != nil || call.main.accepting())
+	answered := call.decider != nil || call.main.accepting() || slices.ContainsFunc(call.branches, (*branch).confirming)
+	return answered && !call.ended && !call.hungUp
 }
 
 func (call *Call) peerState() PeerState {

@@ -10,7 +10,7 @@ import (
 )
 
 // This file has the rules for several calls of one client: a repeated call rings once, two calls that cross become one,
-// and a user in a call refuses others.
+// and a user is in one call at a time. docs/calls.md has them as a table.
 
 // refuseAfter is how long an invitation that arrives during a call waits before it is refused. The node refuses
 // invitations to a busy user without offering them, so the arrival of an offer suggests that the call is over. The
@@ -24,7 +24,7 @@ const refuseAfter = 2 * time.Second
 // rings here, Call accepts and returns it. If the two users call each other at the same time, the call of the user
 // whose id sorts first continues, and both get it as the answer to their own call.
 func (c *Client) Call(ctx context.Context, callee invitation.User, options CallOptions) (*Call, error) {
-	call, err := c.lockToCall(ctx, callee)
+	call, err := c.lockToCall(ctx, options.Video, callee)
 	if call != nil || err != nil {
 		return call, err
 	}
@@ -56,7 +56,7 @@ func (c *Client) CallTeam(ctx context.Context, callees []invitation.User, option
 	for i, l := range g.members {
 		users[i], invitations[i] = l.peer, &l.common
 	}
-	call, err := c.lockToCall(ctx, users...)
+	call, err := c.lockToCall(ctx, options.Video, users...)
 	if call != nil || err != nil {
 		return call, err
 	}
@@ -66,7 +66,7 @@ func (c *Client) CallTeam(ctx context.Context, callees []invitation.User, option
 
 // lockToCall returns the call that the client already has with these users, or an error. If there is neither, it
 // returns with the mutex held.
-func (c *Client) lockToCall(ctx context.Context, users ...invitation.User) (*Call, error) {
+func (c *Client) lockToCall(ctx context.Context, video bool, users ...invitation.User) (*Call, error) {
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func (c *Client) lockToCall(ctx context.Context, users ...invitation.User) (*Cal
 		c.unlockAndFlush()
 		return nil, err
 	}
-	call := c.usePhone().callWith(users)
+	call := c.usePhone().callWith(users, video)
 	if call != nil {
 		c.unlockAndFlush()
 	}
@@ -167,23 +167,25 @@ func (p *phone) remove(call *Call) {
 
 // callWith returns the unanswered call to exactly these users, or accepts and returns a call from one of them. It
 // returns nil if there is neither.
-func (p *phone) callWith(users []invitation.User) *Call {
+func (p *phone) callWith(users []invitation.User, video bool) *Call {
 	toOther := func(b *branch) bool { return !slices.Contains(users, b.inv.peer) }
 	for _, call := range p.calls {
 		if call.decider != nil || call.hungUp || slices.ContainsFunc(call.branches, toOther) {
 			continue
 		}
-		if call.main.accepting() || call.main.inv.local != nil && len(call.branches) == len(users) {
+		if call.main.accepting() && !call.main.inv.separate() ||
+			call.main.inv.local != nil && len(call.branches) == len(users) {
 			return call
 		}
 	}
 	for inv := p.c.live.first; inv != nil; inv = inv.next {
-		if inv.remote == nil || !inv.unanswered() || !slices.Contains(users, inv.peer) {
+		if inv.remote == nil || inv.separate() || !inv.unanswered() || !slices.Contains(users, inv.peer) {
 			continue
 		}
 		if inv.branch == nil {
 			p.add(inv)
 		}
+		inv.branch.call.audioOnly = !video
 		_, _ = inv.remote.beginReply(invitation.Accept, "") // it only rings, so this cannot fail
 		return inv.branch.call
 	}
@@ -202,9 +204,9 @@ func (p *phone) arrived(r *RemoteInvitation) {
 	own := p.crossedBy(r)
 	switch {
 	case r.withheld:
-	case p.busy():
+	case p.turnsAway(r):
 		p.hold(r, refuseAfter, true)
-	case own == nil, r.branch != nil: // a call that a push announced does not cross
+	case own == nil, r.separate(), r.branch != nil: // a call that a push announced does not cross
 		p.ring(r)
 	case p.c.user > r.peer && own.call.cross(own, r):
 		r.withheld = true
@@ -253,13 +255,16 @@ func (p *phone) releaseOffers() {
 	for _, o := range held {
 		switch {
 		case !o.r.unanswered():
-		case o.until > p.c.now() && (!o.duringCall || p.busy()):
+		case o.until > p.c.now() && (!o.duringCall || p.turnsAway(o.r)):
 			p.held = append(p.held, o)
 			p.c.armTimer(o.until)
-		case p.busy():
-			_, _ = o.r.beginReply(invitation.Refuse, "")
+		case p.turnsAway(o.r):
+			o.r.refuseAsBusy()
 		case o.duringCall:
 			o.r.withheld = false
+			if o.r.branch != nil { // a push has announced the call
+				eventBatches.add(&p.c.events, Event{Kind: callRings, Remote: o.r})
+			}
 			p.arrived(o.r)
 			p.c.showLate(o.r)
 		default:
@@ -270,21 +275,38 @@ func (p *phone) releaseOffers() {
 	}
 }
 
-// busy reports whether the user is in a call and wants no other.
-func (p *phone) busy() bool { return p.engaged > 0 && !p.c.options.CallWaiting }
+// turnsAway reports whether an invitation must not ring, because the user is in a call and wants no other.
+func (p *phone) turnsAway(r *RemoteInvitation) bool {
+	return p.engaged > 0 && !p.c.options.CallWaiting && !r.interrupts
+}
 
-// engagedChanged handles a call that the user has entered or left.
-func (p *phone) engagedChanged(engaged bool) {
-	if !engaged {
-		if p.engaged--; len(p.held) > 0 {
-			p.c.armTimer(p.c.now()) // for releaseOffers
-		}
+// entered handles a call that the user has entered. Without call waiting it ends the other calls.
+func (p *phone) entered(call *Call) {
+	p.engaged++
+	if p.c.options.CallWaiting {
 		return
 	}
-	p.engaged++
-	for inv := p.c.live.first; inv != nil && p.busy(); inv = inv.next {
-		if inv.remote != nil && inv.unanswered() {
-			_, _ = inv.remote.beginReply(invitation.Refuse, "")
+	for _, other := range slices.Clone(p.calls) {
+		if other != call && (other.main.inv.local != nil || other.engaged()) {
+			other.hangUp("")
 		}
+	}
+	for inv := p.c.live.first; inv != nil; inv = inv.next {
+		if inv.remote != nil && inv.unanswered() && p.turnsAway(inv.remote) {
+			inv.remote.refuseAsBusy()
+		}
+	}
+}
+
+// left handles a call that the user has left.
+func (p *phone) left() {
+	p.engaged--
+	p.reviewHeld()
+}
+
+// reviewHeld makes releaseOffers run soon, because a withheld invitation may ring now.
+func (p *phone) reviewHeld() {
+	if len(p.held) > 0 {
+		p.c.armTimer(p.c.now())
 	}
 }

@@ -149,6 +149,7 @@ type lazyState struct {
 	queries        uint32             // calls of queryNode in progress
 	silences       uint8              // for the next connection: see connection.silences
 	refusals       uint8              // tokens that were rejected since the last Welcome
+	tokenRefused   bool               // see [TokenRefused]
 	sleep          *sleep             // nil: the clocks agree
 	kept           []keptOffer        // offers that cannot be shown yet, the oldest first
 	gaveUpAt       time.Duration      // when an attempt to connect was abandoned; 0: never
@@ -191,7 +192,7 @@ func (c *Client) freeLazy() {
 		r.forgetAt == 0 &&
 		r.unsentReports == nil && r.stale == nil && r.progress == nil && r.closed == nil && r.busy == nil && r.queries == 0 &&
 		r.silences == 0 &&
-		r.refusals == 0 && r.sleep == nil && r.kept == nil &&
+		r.refusals == 0 && !r.tokenRefused && r.sleep == nil && r.kept == nil &&
 		r.fastRetryUntil == 0 && r.auditAt == 0 && r.channel == nil && r.joined == nil && r.phone == nil {
 		c.lazy = nil
 	}

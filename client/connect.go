@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -214,6 +213,7 @@ func (c *Client) connect(ctx context.Context, a *attempt) error {
 	case conn.welcomed:
 		return nil
 	case err != nil:
+		c.noteTokenRefusal(err)
 	case a.err != nil:
 		err = a.err
 	default:
@@ -263,7 +263,7 @@ func (c *Client) newLogin() invitation.Login {
 func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	c.stamp, c.canResume = w.Stamp, true
 	if c.lazy != nil {
-		c.lazy.unwelcomed, c.lazy.refusals = 0, 0
+		c.lazy.unwelcomed, c.lazy.refusals, c.lazy.tokenRefused = 0, 0, false
 	}
 	first := !conn.welcomed
 	switch {
@@ -322,6 +322,7 @@ func (c *Client) loseConnection(conn *connection, err error) {
 		return
 	}
 	c.dropConnection(conn)
+	c.noteTokenRefusal(err)
 	if !conn.welcomed {
 		conn.fail(err)
 		return
@@ -437,36 +438,6 @@ func (c *Client) survivesRefusal(ctx context.Context, a *attempt, err error) boo
 	}
 	c.endSession(err)
 	return false
-}
-
-// backoff returns the wait before the next attempt. A node that shuts down names a period over which its clients spread
-// their reconnects, and the wait is then a random part of that period. Otherwise the wait is the node's retry-after, if
-// any, plus a random part of a limit that doubles with each failure.
-func (c *Client) backoff(end EndError) time.Duration {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	limit := c.options.MaxBackoff
-	r := c.writeLazy()
-	if r.failures < 16 {
-		limit = min(limit, firstBackoff<<r.failures)
-	}
-	r.failures++
-	random := rand.N(limit)
-	if end.End == invitation.EndShutdown && end.RetryAfter > 0 {
-		return rand.N(end.RetryAfter)
-	}
-	return end.RetryAfter + random
-}
-
-func wait(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 var _ Receiver = (*connection)(nil)

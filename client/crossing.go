@@ -19,7 +19,8 @@ const crossingTime = 2 * time.Second
 // is ANSWERED_ELSEWHERE, so it is not listed as a missed call.
 //
 // If own belongs to a [GroupInvitation], the whole group's call is canceled in that way. If a callee has already taken
-// that call, or if the group is open, nothing is canceled, and the other user's call is shown like any other.
+// that call, nothing is canceled, and the other user's call is shown like any other. The same applies if either call
+// is an open group, or if the incoming call comes from a back end.
 //
 // Both sides should call JoinCrossing. If only one does, its client may show the other's call up to 2 s later, and a
 // user may still have to accept a call by hand. joined is called like the other callbacks. A nil function turns joining
@@ -33,19 +34,19 @@ func (c *Client) JoinCrossing(joined func(call *RemoteInvitation, own *LocalInvi
 // findCrossing looks for a call that crosses inv, which has just begun. That is a call with the same peer in the other
 // direction.
 func (c *Client) findCrossing(inv *common) {
-	if c.readLazy().joined == nil || inv.branch != nil {
+	if c.readLazy().joined == nil || inv.branch != nil || inv.separate() {
 		return
 	}
 	joins := c.user > inv.peer
 	for other := c.live.first; other != nil; other = other.next {
-		if other.side == inv.side || other.peer != inv.peer || !other.unanswered() {
+		if other.side == inv.side || other.peer != inv.peer || other.separate() || !other.unanswered() {
 			continue
 		}
 		call, own := inv.remote, other.local
 		if inv.local != nil {
 			call, own = other.remote, inv.local
 		}
-		if own.branch != nil || joins && own.group != nil && own.group.open { // the phone joins the invitations of a Call
+		if own.branch != nil { // the phone joins the invitations of a Call
 			continue
 		}
 		call.withheld = call.withheld || inv.remote != nil
@@ -56,6 +57,14 @@ func (c *Client) findCrossing(inv *common) {
 		}
 		return
 	}
+}
+
+// separate reports whether the invitation never merges with a call that crosses it.
+func (inv *common) separate() bool {
+	if inv.local != nil {
+		return inv.local.group != nil && inv.local.group.open
+	}
+	return inv.remote.neverMerges
 }
 
 // unanswered reports whether an outgoing invitation may still be canceled, or an incoming one only rings.

@@ -32,6 +32,8 @@ const (
 type expectation struct {
 	stopPolling context.CancelFunc
 	refused     bool
+	accepted    chan struct{} // gets a value at the accept, so that poll requests the link at once
+	mayLogIn    bool          // see [Client.LoginFor]
 }
 
 func (inv *common) expected() bool { return inv.remote != nil && inv.remote.expectation != nil }
@@ -39,8 +41,8 @@ func (inv *common) expected() bool { return inv.remote != nil && inv.remote.expe
 // Expect immediately returns the call that a push announces. p is the push's JSON, or the data of the event
 // callee_offline. The call can be accepted and hung up before there is a connection, even before Login.
 //
-//	call, err := c.Expect(p) // show it, then:
-//	err = c.Login(ctx)       // if the push has started the program; a client with a session reconnects by itself
+//	call, err := c.Expect(p)    // show it, then:
+//	err = c.LoginFor(ctx, call) // if the push has started the program; a client with a session reconnects by itself
 //
 // The client tells the caller that it rings, and ends the call if it is already over. An accept is sent when the
 // invitation arrives on the connection. A refusal before that is sent by the push's link, and repeated in the
@@ -67,6 +69,30 @@ func (c *Client) Expect(p push.Payload) (*Call, error) {
 		c.Reconnect()
 	}
 	return call, err
+}
+
+// LoginFor logs in for a call from [Client.Expect], but only if the call is live and wanted. Use it instead of Login
+// in a program that a push has started. With the device policy "single", a login logs out the user's other device,
+// which may have answered this call already.
+//
+// It waits until the push's link says that the call still rings. If the login would log out another device, or the link
+// fails, it waits until the user accepts. The error is [ErrCallEnded] if the call ends first, and otherwise as for
+// [Client.Login]. If the client has a session, LoginFor returns nil.
+func (c *Client) LoginFor(ctx context.Context, call *Call) error {
+	c.mu.Lock()
+	err := call.wait(ctx, func() bool {
+		inv := call.main.inv
+		return c.phase == online || c.phase == away || !inv.expected() || inv.remote.expectation.mayLogIn
+	})
+	hasSession, over := c.phase == online || c.phase == away, call.ended || call.hungUp
+	c.unlockAndFlush()
+	switch {
+	case err != nil || hasSession:
+		return err
+	case over:
+		return ErrCallEnded
+	}
+	return c.Login(ctx)
 }
 
 func (c *Client) expect(id invitation.ID, p *push.Payload) (*Call, error) {
@@ -96,20 +122,23 @@ func (c *Client) expect(id invitation.ID, p *push.Payload) (*Call, error) {
 	offer := &invitation.Notice{
 		ID: id, Side: invitation.Callee, Peer: p.Caller, Content: p.Content, ChannelID: p.ChannelID,
 		Remote: invitation.RemoteInvitationReceived, Remaining: invitation.DefaultTimers.NoResponse,
+		PeerProfile: invitation.Profile{Name: p.CallerName, Picture: p.CallerPicture},
+		Video:       p.Video, Separate: p.Separate, Interrupts: p.Interrupts,
 	}
 	if !p.ExpiresAt.IsZero() {
 		offer.Remaining = min(max(time.Until(p.ExpiresAt), minPushRing), invitation.MaxTimer)
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	r := newRemote(c, offer)
-	r.expectation = &expectation{stopPolling: stop}
+	accepted, noLinks := make(chan struct{}, 1), p.RingingURL == "" && p.ValidURL == ""
+	r.expectation = &expectation{stopPolling: stop, accepted: accepted, mayLogIn: noLinks}
 	c.live.push(&r.common)
 	c.applyNotice(&r.common, offer)
-	if phone.busy() {
+	if phone.turnsAway(r) {
 		phone.hold(r, refuseAfter, true)
 	}
 	go func() {
-		r.poll(ctx, p)
+		r.poll(ctx, p, accepted)
 		r.declineByLink(p.DeclineURL)
 	}()
 	return phone.addRinging(r), nil
@@ -123,6 +152,8 @@ func (r *RemoteInvitation) receiveExpected(n *invitation.Notice) {
 	case n.Remote == invitation.RemoteIdle || n.Remote == invitation.RemoteInvitationReceived:
 		r.stopExpecting()
 		r.content, r.deadline = n.Content, 0
+		r.video, r.neverMerges, r.interrupts = r.video || n.Video, r.neverMerges || n.Separate, r.interrupts || n.Interrupts
+		c.lazy.phone.reviewHeld()
 		c.applyNotice(&r.common, n)
 		c.resendRequests(&r.common)
 	default:
@@ -176,21 +207,28 @@ func (r *RemoteInvitation) resolveRequests() {
 
 // poll reports through the signed link that the call rings. It ends the call when the link's response says that the
 // call is over, or when the time has run out. It returns when ctx is done.
-func (r *RemoteInvitation) poll(ctx context.Context, p *push.Payload) {
+func (r *RemoteInvitation) poll(ctx context.Context, p *push.Payload, accepted <-chan struct{}) {
 	method, link := http.MethodPost, p.RingingURL
 	if link == "" {
 		method, link = http.MethodGet, p.ValidURL
 	}
-	for left := r.applyStatus(nil); ctx.Err() == nil; left = r.applyStatus(nil) {
+	afterAccept := false
+	for left := r.applyStatus(nil, false); ctx.Err() == nil; left = r.applyStatus(nil, false) {
 		request, cancel := context.WithTimeout(ctx, left) // a request that hangs must not prolong the ringing
 		status := r.c.requestLink(request, method, link, "")
 		cancel()
-		_ = wait(ctx, min(r.applyStatus(status), pollInterval))
+		select {
+		case <-time.After(min(r.applyStatus(status, afterAccept), pollInterval)):
+		case <-accepted:
+			afterAccept = true
+		case <-ctx.Done():
+		}
 	}
 }
 
-// applyStatus handles the response of a link, which is nil after a failure. It returns the time that is left.
-func (r *RemoteInvitation) applyStatus(s *linkStatus) time.Duration {
+// applyStatus handles the response of a link, which is nil after a failure. afterAccept is set if the request began
+// after the user had accepted. It returns the time that is left.
+func (r *RemoteInvitation) applyStatus(s *linkStatus, afterAccept bool) time.Duration {
 	c := r.c
 	c.mu.Lock()
 	defer c.unlockAndFlush()
@@ -203,6 +241,10 @@ func (r *RemoteInvitation) applyStatus(s *linkStatus) time.Duration {
 	case r.deadline <= c.now():
 		r.endExpected(invitation.RemoteFailure, invitation.Expired)
 	}
+	if r.expected() && (afterAccept || s != nil) {
+		r.expectation.mayLogIn = afterAccept || !s.LoginDisplaces
+		r.branch.call.wake()
+	}
 	return r.deadline - c.now()
 }
 
@@ -212,6 +254,9 @@ func (r *RemoteInvitation) declineByLink(link string) {
 	c := r.c
 	c.mu.Lock()
 	refused, response := r.expected() && r.expectation.refused, r.response
+	if r.busy {
+		link = busyLink(link)
+	}
 	c.mu.Unlock()
 	for again := refused; again; {
 		status := c.requestLink(context.Background(), http.MethodPost, link, response)
@@ -231,11 +276,24 @@ func (r *RemoteInvitation) declineByLink(link string) {
 	}
 }
 
+// busyLink returns the link that refuses a call with the reason CALLEE_BUSY.
+func busyLink(decline string) string {
+	switch {
+	case decline == "":
+		return ""
+	case strings.Contains(decline, "?"):
+		return decline + "&busy=true"
+	}
+	return decline + "?busy=true"
+}
+
 // linkStatus is the response of a signed link.
 type linkStatus struct {
 	Valid       bool   `json:"valid"`
 	RemainingMs int64  `json:"remaining_ms"`
 	Reason      string `json:"reason"`
+	// LoginDisplaces is set if a new login would log out another device of the user.
+	LoginDisplaces bool `json:"login_displaces"`
 }
 
 // end returns how an invitation that is not valid ends for this device.

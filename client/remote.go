@@ -11,14 +11,14 @@ import (
 // [Client.OnRemoteInvitation]. All methods are safe for concurrent use, and may be called from callbacks.
 type RemoteInvitation struct {
 	common
-	machine    device.Remote
-	withheld   bool // not passed to OnRemoteInvitation's function yet, because it crosses a call or came during one
-	shown      bool // it was passed to that function
-	replied    bool // Accept or Refuse was called
-	separate   bool // see [invitation.Notice]
-	interrupts bool // see [invitation.Notice]
-	busy       bool // the client has refused it because the user is in a call
-	response   string
+	machine     device.Remote
+	withheld    bool // not passed to OnRemoteInvitation's function yet, because it crosses a call or came during one
+	shown       bool // it was passed to that function
+	replied     bool // Accept or Refuse was called
+	neverMerges bool // see [invitation.Terms.Separate]
+	interrupts  bool // it rings even during a call
+	busy        bool // the client has refused it because the user is in a call
+	response    string
 
 	expectation *expectation // nil unless only a push has announced it; see expect.go
 }
@@ -27,7 +27,7 @@ func newRemote(c *Client, n *invitation.Notice) *RemoteInvitation {
 	r := &RemoteInvitation{common: common{
 		c: c, side: invitation.Callee, peer: n.Peer, content: n.Content, channelID: n.ChannelID,
 		peerProfile: n.PeerProfile.OrNil(), video: n.Video,
-	}, separate: n.Separate, interrupts: n.Interrupts}
+	}, neverMerges: n.Separate, interrupts: n.Interrupts}
 	r.remote = r
 	return r
 }
@@ -119,8 +119,12 @@ func (r *RemoteInvitation) beginReply(request invitation.Request, response strin
 		return nil, err
 	}
 	r.response, r.replied = response, true
-	if request == invitation.Accept && !r.expected() {
+	switch {
+	case request != invitation.Accept:
+	case !r.expected():
 		r.deadline = 0 // the answer has the accept's deadline
+	case r.c.phase == idle:
+		r.expectation.accepted <- struct{}{} // it has room, because the machine allows one accept
 	}
 	p := &pending{inv: &r.common}
 	p.call = invitation.Call{Request: request, ID: r.machine.ID(), Response: response, Busy: r.busy}

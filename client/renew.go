@@ -54,13 +54,17 @@ func (l *socket) receiveTokenState(state wire.TokenState) {
 func (l *socket) renew(ctx context.Context, remaining time.Duration, answers <-chan wire.TokenState) {
 	for {
 		pause := max(remaining/8, time.Second)
-		token, err := l.renewal.source(ctx)
+		token, err := l.renewal.source(l.owner.tokenContext(ctx))
 		if err == nil {
 			if l.sendFrame(wire.ClientFrame{Renew: &token}) != nil {
 				return
 			}
 			state, ok := l.awaitTokenAnswer(ctx, answers)
-			if !ok || state.RetryAfter == 0 {
+			if !ok {
+				return
+			}
+			if state.RetryAfter == 0 {
+				l.owner.noteRenewal(state.Refused != "")
 				return
 			}
 			pause = state.RetryAfter

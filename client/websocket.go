@@ -33,6 +33,7 @@ type WebSocket struct {
 	//
 	// If a node rejects the token of a reconnect, the client calls Token again after its usual backoff. The eighth
 	// rejection in a row ends the session. The first rejection ends it if the token is another user's or a [StaticToken].
+	// A function that caches tokens should check [TokenRefused].
 	Token func(ctx context.Context) (string, error)
 	// TokenFor, if set, is called instead of Token, with the user who logs in. It is for a WebSocket that clients of
 	// several users share.
@@ -129,7 +130,7 @@ func (s *WebSocket) Dial(ctx context.Context, login invitation.Login, receiver R
 	if token != nil {
 		conn.setNewToken(true)
 		var err error
-		if frame.Token, err = token(ctx); err != nil {
+		if frame.Token, err = token(conn.tokenContext(ctx)); err != nil {
 			return nil, fmt.Errorf("client: get a token: %w", err)
 		}
 	}

@@ -49,6 +49,14 @@ func (d *Device) Disconnected(s *Step) {
 	}
 }
 
+// GraceLeft returns how much longer the nodes keep the calls of a disconnected device. It is 0 while connected.
+func (d *Device) GraceLeft(now Time) time.Duration {
+	if d.offlineAt == 0 {
+		return 0
+	}
+	return d.offlineAt.Add(d.grace).Sub(now)
+}
+
 // SessionEnded ends and forgets all legs. The host has already ended their invitations. The node tells the other sides.
 func (d *Device) SessionEnded(s *Step) {
 	d.online, d.offlineAt = false, 0
