@@ -196,6 +196,7 @@ func (l line) outcomes(pattern event) {
 var (
 	accepted = event{Outcome: "accepted"}
 	refused  = event{Outcome: "refused"}
+	busy     = event{Outcome: "refused", Reason: "CALLEE_BUSY"}
 	canceled = event{Outcome: "canceled", Reason: "CALLER_CANCELED"}
 )
 

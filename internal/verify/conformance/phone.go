@@ -24,6 +24,7 @@ type setup struct {
 	listen       string
 	user         string // the default is the scene's user with the phone's name
 	device       string // the default is "phone"
+	claimedName  string // the option name, which only nodes in development mode believe
 	messages     bool
 	callWaiting  bool
 	joinCrossing bool
@@ -92,7 +93,7 @@ func (s *scene) create(k *sdk, name string, o setup) *phone {
 	p.process.Route(p.client, p)
 	p.do(command{
 		Do: "create", URLs: urls, User: p.user, Device: p.device, Tokens: s.site.secret != nil, Listen: o.listen,
-		Messages: o.messages, CallWaiting: o.callWaiting, JoinCrossing: o.joinCrossing,
+		Messages: o.messages, CallWaiting: o.callWaiting, JoinCrossing: o.joinCrossing, Name: o.claimedName,
 	})
 	return p
 }

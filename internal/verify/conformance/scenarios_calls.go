@@ -22,7 +22,6 @@ var callScenarios = []scenario{
 	{name: "call/calling-who-rings", play: callingWhoRings},
 	{name: "call/team", play: teamCall},
 	{name: "call/busy", play: busyInCall, both: true},
-	{name: "call/accept-declines-others", play: acceptDeclinesOthers},
 	{name: "call/waiting", play: callWaiting},
 	{name: "crossing/calls", play: crossingCalls, both: true},
 }
@@ -218,15 +217,6 @@ func busyInCall(s *scene) {
 	tested.never(0, event{Event: "incoming", Peer: carol.user})
 	tested.hangUp(other, "")
 	carol.ringsAgain(tested.phone).accept()
-}
-
-func acceptDeclinesOthers(s *scene) {
-	bob := s.login(s.tested, "bob", calls)
-	first := dial(s.login(s.reference, "alice", calls), "a", bob)
-	second := dial(s.login(s.reference, "carol", calls), "c", bob)
-	first.accept()
-	second.outcomes(refused)
-	first.talk()
 }
 
 func callWaiting(s *scene) {

@@ -23,7 +23,7 @@ type siteKind int
 
 const (
 	usual        siteKind = iota // one node with tokens, pushes and history
-	manyDevices                  // one node with the device policy multi
+	manyDevices                  // the same with the device policy multi
 	shortGraces                  // one node without tokens that gives up a lost device after shortGrace
 	ownNode                      // one node that the scenario may kill
 	ownPair                      // a cluster of two that the scenario may kill
@@ -127,14 +127,12 @@ func (s *sites) build(ctx context.Context) error {
 
 func (s *sites) start(ctx context.Context, kind siteKind) (at *site, err error) {
 	at = &site{secret: s.secret}
-	nodes, args := 1, []string{"--auth", "jwt", "--token-secret-file", s.path("secret")}
+	nodes, args := 1, []string{"--auth", "jwt", "--token-secret-file", s.path("secret"), "--token-profiles"}
 	switch kind {
 	case usual:
-		s.mock = pushmock.Start(s)
-		args = append(args, "--store", s.path("store.db"), "--history-retention", "1h",
-			"--push-apps-file", s.mock.AppsFile(), "--links-url", linksURL, "--links-key-file", s.path("links-key"))
+		args = append(args, s.pushAndHistory("single.db")...)
 	case manyDevices:
-		args = append(args, "--device-policy", "multi")
+		args = slices.Concat(args, s.pushAndHistory("multi.db"), []string{"--device-policy", "multi"})
 	case shortGraces:
 		at.secret, args = nil, []string{"--grace", shortGrace.String(), "--call-grace", shortGrace.String()}
 	case ownNode:
@@ -160,6 +158,17 @@ func (s *sites) start(ctx context.Context, kind siteKind) (at *site, err error) 
 		return nil, err
 	}
 	return at, nil
+}
+
+// pushAndHistory returns the settings of a shared node that has the given store. The caller holds s.starting.
+func (s *sites) pushAndHistory(store string) []string {
+	if s.mock == nil {
+		s.mock = pushmock.Start(s)
+	}
+	return []string{
+		"--store", s.path(store), "--history-retention", "1h",
+		"--push-apps-file", s.mock.AppsFile(), "--links-url", linksURL, "--links-key-file", s.path("links-key"),
+	}
 }
 
 func (s *sites) close() {
@@ -198,7 +207,9 @@ func (s *sites) Fatalf(format string, args ...any) { s.Errorf(format, args...) }
 
 // token returns a token for a user that expires after a time. No two tokens are equal.
 func (at *site) token(user string, life time.Duration) string {
-	claims := jwt.MapClaims{"sub": user, "exp": time.Now().Add(life).Unix(), "jti": rand.Text()}
+	claims := jwt.MapClaims{
+		"sub": user, "exp": time.Now().Add(life).Unix(), "jti": rand.Text(), "name": nameOf(user), "picture": pictureOf(user),
+	}
 	token, _ := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(at.secret) // HMAC takes any key
 	return token
 }

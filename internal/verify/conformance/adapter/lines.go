@@ -24,6 +24,8 @@ type Command struct {
 	Messages     bool     `json:"messages,omitempty"`
 	CallWaiting  bool     `json:"callWaiting,omitempty"`
 	JoinCrossing bool     `json:"joinCrossing,omitempty"`
+	Name         string   `json:"name,omitempty"`
+	Picture      string   `json:"picture,omitempty"`
 	Scripted     bool     `json:"scripted,omitempty"`
 
 	// The fields of token, registerPush and unregisterPush.
@@ -39,6 +41,7 @@ type Command struct {
 	Open         bool     `json:"open,omitempty"`
 	Content      string   `json:"content,omitempty"`
 	ChannelID    string   `json:"channelId,omitempty"`
+	Video        bool     `json:"video,omitempty"`
 	ExpireMs     int64    `json:"expireMs,omitempty"`
 	NoResponseMs int64    `json:"noResponseMs,omitempty"`
 
@@ -78,24 +81,28 @@ type Event struct {
 	Next        string           `json:"next,omitempty"`
 
 	// The fields of the events of clients, invitations and calls.
-	Ask       int     `json:"ask,omitempty"`
-	State     string  `json:"state,omitempty"`
-	ID        string  `json:"id,omitempty"`
-	CallUUID  string  `json:"callUuid,omitempty"`
-	Peer      string  `json:"peer,omitempty"`
-	Direction string  `json:"direction,omitempty"`
-	Content   string  `json:"content,omitempty"`
-	ChannelID string  `json:"channelId,omitempty"`
-	Outcome   string  `json:"outcome,omitempty"`
-	Response  string  `json:"response,omitempty"`
-	Reason    string  `json:"reason,omitempty"`
-	Code      string  `json:"code,omitempty"`
-	By        string  `json:"by,omitempty"`
-	From      string  `json:"from,omitempty"`
-	Text      string  `json:"text,omitempty"`
-	TalkMs    float64 `json:"talkMs,omitempty"`
-	Caller    string  `json:"caller,omitempty"`
-	Own       string  `json:"own,omitempty"`
+	Ask         int     `json:"ask,omitempty"`
+	Refused     bool    `json:"refused,omitempty"`
+	State       string  `json:"state,omitempty"`
+	ID          string  `json:"id,omitempty"`
+	CallUUID    string  `json:"callUuid,omitempty"`
+	Peer        string  `json:"peer,omitempty"`
+	PeerName    string  `json:"peerName,omitempty"`
+	PeerPicture string  `json:"peerPicture,omitempty"`
+	Video       bool    `json:"video,omitempty"`
+	Direction   string  `json:"direction,omitempty"`
+	Content     string  `json:"content,omitempty"`
+	ChannelID   string  `json:"channelId,omitempty"`
+	Outcome     string  `json:"outcome,omitempty"`
+	Response    string  `json:"response,omitempty"`
+	Reason      string  `json:"reason,omitempty"`
+	Code        string  `json:"code,omitempty"`
+	By          string  `json:"by,omitempty"`
+	From        string  `json:"from,omitempty"`
+	Text        string  `json:"text,omitempty"`
+	TalkMs      float64 `json:"talkMs,omitempty"`
+	Caller      string  `json:"caller,omitempty"`
+	Own         string  `json:"own,omitempty"`
 
 	// The fields of the events of the fake network.
 	At      float64 `json:"at,omitempty"`
@@ -119,9 +126,15 @@ func (e *Error) Error() string { return e.Code + ": " + e.Message }
 
 // Listed is an entry in the result of missedCalls or recentCalls.
 type Listed struct {
-	ID     string `json:"id"`
-	Caller string `json:"caller,omitempty"`
-	Reason string `json:"reason,omitempty"`
+	ID          string  `json:"id"`
+	Caller      string  `json:"caller,omitempty"`
+	Reason      string  `json:"reason,omitempty"`
+	PeerName    string  `json:"peerName,omitempty"`
+	PeerPicture string  `json:"peerPicture,omitempty"`
+	Video       bool    `json:"video,omitempty"`
+	Seen        bool    `json:"seen,omitempty"`
+	Missed      bool    `json:"missed,omitempty"`
+	TalkMs      float64 `json:"talkMs,omitempty"`
 }
 
 // String returns the command's line.

@@ -138,6 +138,7 @@ type pattern struct {
 }
 
 var eventNames = []string{
+	"token",
 	"connection",
 	"incoming",
 	"state",

@@ -53,7 +53,7 @@ func newApp(h *host, c command) *app {
 	}
 	options := client.Options{
 		User: invitation.User(c.User), Device: invitation.Device(c.Device), CallWaiting: c.CallWaiting,
-		Observer: a.observe,
+		Observer: a.observe, Profile: invitation.Profile{Name: c.Name, Picture: c.Picture},
 	}
 	if h.script != nil {
 		fake := network{h.script, a.name}

@@ -14,7 +14,7 @@ import (
 
 // call runs the command "call", and writes its result.
 func (a *app) call(c command) {
-	options := client.CallOptions{Content: c.Content, ChannelID: c.ChannelID, Timers: timersOf(c)}
+	options := client.CallOptions{Content: c.Content, ChannelID: c.ChannelID, Timers: timersOf(c), Video: c.Video}
 	var returned *client.Call
 	sent := begin(a.ctx, func(ctx context.Context) (err error) {
 		if len(c.Callees) == 1 {
@@ -130,7 +130,10 @@ func (a *app) expect(c command) (string, error) {
 	if a.disconnected() {
 		logouts := a.logouts.Load()
 		begin(a.ctx, func(ctx context.Context) error {
-			for ctx.Err() == nil && a.logouts.Load() == logouts && call.State() != client.CallEnded && a.login(ctx) != nil {
+			for ctx.Err() == nil && a.logouts.Load() == logouts && call.State() != client.CallEnded {
+				if err := a.client.LoginFor(ctx, call); err == nil || errors.Is(err, client.ErrLoggedIn) {
+					break
+				}
 				time.Sleep(loginInterval)
 			}
 			return nil

@@ -17,6 +17,9 @@ func (a *app) invite(c command) error {
 	if err := errors.Join(l.SetContent(c.Content), l.SetChannelID(c.ChannelID), l.SetTimers(timersOf(c))); err != nil {
 		return err
 	}
+	if c.Video {
+		_ = l.SetVideo() // it fails only after Send
+	}
 	sent := begin(a.ctx, l.Send)
 	if err := invalid(sent); err != nil {
 		return err
@@ -29,6 +32,9 @@ func (a *app) invite(c command) error {
 func (a *app) inviteGroup(c command) error {
 	g := a.client.NewGroupInvitation(users(c.Callees)...)
 	err := errors.Join(g.SetContent(c.Content), g.SetChannelID(c.ChannelID), g.SetTimers(timersOf(c)))
+	if c.Video && err == nil {
+		err = g.SetVideo()
+	}
 	if c.Open && err == nil {
 		err = g.SetOpen()
 	}

@@ -12,6 +12,7 @@ import (
 	"os"
 	"sync"
 
+	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/conformance/adapter"
 )
 
@@ -26,7 +27,7 @@ var lacks = []string{
 	"resume",
 	"sleep",                 // it handles sleep, but the wall clock of package synctest cannot jump
 	"user-from-token",       // Options.User is required
-	"login-by-push",         // the program calls Login after Expect
+	"login-by-push",         // the program calls LoginFor after Expect
 	"call-for-every-push",   // Expect returns an error for a push to another user
 	"send-timeout",          // the caller's context limits a Send
 	"turned-away-by-device", // a refusal by the client during a call has the events of any other refusal
@@ -109,14 +110,14 @@ func (h *host) handle(c command) {
 }
 
 // token asks the runner for a client's token.
-func (h *host) token(ctx context.Context, client string) (string, error) {
+func (h *host) token(ctx context.Context, name string) (string, error) {
 	answer := make(chan command, 1)
 	h.mu.Lock()
 	h.asked++
 	ask := h.asked
 	h.asks[ask] = answer
 	h.mu.Unlock()
-	h.emit(event{Event: "token", Client: client, Ask: ask})
+	h.emit(event{Event: "token", Client: name, Ask: ask, Refused: client.TokenRefused(ctx)})
 	select {
 	case c := <-answer:
 		if c.Error != "" {

@@ -67,17 +67,17 @@ func (a *app) conclude(kind, ref string, last event) {
 func incomingRef(id invitation.ID) string { return "in:" + id.String() }
 
 func (a *app) listen(kind string) {
-	incoming := func(id invitation.ID, peer invitation.User, content, channel string) {
-		a.emit(event{
+	incoming := func(of profiled, id invitation.ID, peer invitation.User, content, channel string) {
+		a.emit(withProfile(event{
 			Event: "incoming", Ref: incomingRef(id), ID: id.String(), CallUUID: id.CallUUID(), Peer: string(peer),
 			Content: content, ChannelID: channel,
-		})
+		}, of))
 	}
 	switch kind {
 	case "call":
 		a.client.OnCall(func(call *client.Call) {
 			_, isNew := a.nameCall(call, incomingRef(call.ID()))
-			incoming(call.ID(), call.Peer(), call.Content(), call.ChannelID())
+			incoming(call, call.ID(), call.Peer(), call.Content(), call.ChannelID())
 			if isNew {
 				a.followCall(call, nil)
 			}
@@ -85,7 +85,7 @@ func (a *app) listen(kind string) {
 	case "invitation":
 		a.client.OnRemoteInvitation(func(r *client.RemoteInvitation) {
 			isNew := a.nameRemote(r)
-			incoming(r.ID(), r.Caller(), r.Content(), r.ChannelID())
+			incoming(r, r.ID(), r.Caller(), r.Content(), r.ChannelID())
 			if isNew {
 				go a.followRemote(r)
 			}

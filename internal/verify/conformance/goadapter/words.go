@@ -75,6 +75,18 @@ func idText(id invitation.ID) string {
 	return id.String()
 }
 
+// profiled is an invitation or a call.
+type profiled interface {
+	PeerProfile() invitation.Profile
+	Video() bool
+}
+
+func withProfile(e event, of profiled) event {
+	p := of.PeerProfile()
+	e.PeerName, e.PeerPicture, e.Video = p.Name, p.Picture, of.Video()
+	return e
+}
+
 // localOutcome returns the outcome of an invitation that has ended, or whose Send has failed with err.
 func localOutcome(l *client.LocalInvitation, err error) event {
 	e := event{
@@ -88,7 +100,7 @@ func localOutcome(l *client.LocalInvitation, err error) event {
 		e.Code = l.Code().String()
 	default:
 	}
-	return e
+	return withProfile(e, l)
 }
 
 func remoteOutcome(r *client.RemoteInvitation) event {
@@ -99,7 +111,7 @@ func remoteOutcome(r *client.RemoteInvitation) event {
 	if r.State() == invitation.RemoteFailure {
 		e.Code = r.Code().String()
 	}
-	return e
+	return withProfile(e, r)
 }
 
 func callOutcome(call *client.Call, answer client.Answer) event {
@@ -117,7 +129,7 @@ func callOutcome(call *client.Call, answer client.Answer) event {
 	default:
 		e.Outcome, e.Code = "failed", failureCode(call.Side(), answer.Reason)
 	}
-	return e
+	return withProfile(e, call)
 }
 
 // failureCode returns the code that docs/spec.md §5 has for a reason, because the answer of a call has no code.
