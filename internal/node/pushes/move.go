@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/push/provider"
 	"github.com/ringfleet/ringfleet/internal/replica"
 	"github.com/ringfleet/ringfleet/invitation/home"
 	"github.com/ringfleet/ringfleet/push"
@@ -13,17 +14,21 @@ import (
 // This file moves the pushes of an invitation from node to node. One call at a time owns the [state], and saves each
 // change. Whenever another call may own the state, a call first checks the state at its holders. The first ring of a
 // new invitation needs no check, and neither does the close of an invitation whose caller is connected to its owner.
+//
+// A node that seems lost may be alive and about to send a close. Therefore an owner's check writes a new step, and a
+// holder claims only a state whose step has not changed. If the step reaches the holder first, the holder waits. If the
+// claim is first, the holder answers the owner's check with the claim, and the owner sends nothing.
 
 const (
 	// checkTimeout is how long a check waits for the holders. After that it uses the state that this node has.
 	checkTimeout = time.Second
 	checkPoll    = 25 * time.Millisecond
-	// promptAnswer is the time within which reachable holders usually answer a check.
-	promptAnswer = 2 * checkPoll
 	// rejoinTime is how long a node may need to notice that it is cut off, or to reach the other members again.
 	rejoinTime = 10 * time.Second
 	// orphanDelay is the head start of the first holder when the closes of a lost node are taken over.
 	orphanDelay = 2 * time.Second
+	// ownerTime is how long an owner may need from the start of a check until its provider has answered.
+	ownerTime = rejoinTime + lookupTimeout + provider.RequestTimeout
 )
 
 // These messages tell a call where its invitation is.
@@ -34,6 +39,7 @@ type (
 	orphaned struct {
 		end   *event
 		epoch int64 // of the lost node's state
+		step  int   // of that state
 		first bool  // this node is the first holder
 	}
 )
@@ -48,7 +54,8 @@ type ownership struct {
 	// state from another node. orphan is the epoch of a lost node, from which the call may take it, too.
 	entitled bool
 	orphan   int64
-	yielded  bool // the call has already waited once for the lost node to return
+	// orphanStep is the latest step of the lost node that the call has seen.
+	orphanStep int
 
 	checkAt time.Time // when the holders are asked; zero: no check is in progress
 	asked   bool
@@ -92,7 +99,7 @@ func (c *call) checkEnd(now time.Time) {
 }
 
 func (c *call) onOrphaned(o orphaned, now time.Time) {
-	c.end, c.orphan, c.moved = o.end, o.epoch, true
+	c.end, c.orphan, c.orphanStep, c.moved = o.end, o.epoch, o.step, true
 	c.patientUntil = now.Add(rejoinTime)
 	if !o.first {
 		now = now.Add(orphanDelay)
@@ -125,23 +132,40 @@ func (c *call) check(now time.Time) time.Time {
 	if patient && p.states.Pending(key) {
 		return now.Add(checkPoll)
 	}
-	// A late answer may mean that a partition has just healed. The node that seemed lost then completes its own check at
-	// the same moment and sends the close, so this node waits for that node's next state.
-	if late := now.Sub(c.checkAt) > promptAnswer && !p.states.Pending(key); late && c.orphan != 0 && !c.yielded {
-		c.yielded = true
-		c.beginCheck(now.Add(orphanDelay))
-		return c.checkAt
-	}
 	latest, _ := p.states.Get(key)
+	if c.orphan != 0 && latest.Value.Epoch == c.orphan && len(latest.Value.Targets) > 0 {
+		c.claim(latest, now)
+		return c.check(now)
+	}
 	c.checkAt = time.Time{}
 	c.decide(latest.Value, now)
 	c.entitled, c.orphan = false, 0
 	return time.Time{}
 }
 
-// question returns the latest entry that this node knows.
+// claim takes over the state of a lost node, unless that node has written again. In both cases it begins another check.
+// A claim needs that check because the other holder may claim the state at the same time.
+func (c *call) claim(e replica.Entry[state], now time.Time) {
+	if e.Value.Step != c.orphanStep {
+		c.orphanStep, c.patientUntil = e.Value.Step, now.Add(ownerTime+rejoinTime)
+		c.beginCheck(now.Add(ownerTime))
+		return
+	}
+	e.Value.Epoch, e.Value.Node = c.nextEpoch(e.Value), c.pushes.config.Self
+	if !c.pushes.states.Replace(e) {
+		c.beginCheck(now.Add(checkPoll))
+		return
+	}
+	c.inherit(e.Value, now)
+	c.epoch, c.saved, c.orphan, c.entitled = e.Value.Epoch, e.Value, 0, false
+	c.checkAt, c.asked = now, true // the claim is the question
+}
+
+// question returns the entry that a check writes: the owner's next step, or else the latest entry that this node knows.
 func (c *call) question(key string) replica.Entry[state] {
-	if known, ok := c.pushes.states.Get(key); ok {
+	if c.epoch != 0 && c.saved.Epoch == c.epoch {
+		c.saved.Step++
+	} else if known, ok := c.pushes.states.Get(key); ok {
 		return known
 	}
 	return replica.Entry[state]{Key: key, Value: c.saved, Expires: c.keepUntil()}
@@ -152,13 +176,14 @@ func (c *call) decide(s state, now time.Time) {
 	// Only a guess has created this call, so the invitation has probably ended elsewhere long ago.
 	unfounded := c.until.IsZero() && !c.entitled
 	switch {
+	case s.Ended && s.Epoch == c.epoch && s.Node != c.pushes.config.Self: // both holders have claimed the same epoch
+		c.abandon(moved)
 	case c.epoch != 0 && s.Epoch <= c.epoch:
-	case c.orphan != 0 && s.Epoch == c.orphan && len(s.Targets) > 0:
-		c.takeOver(s, now)
 	case c.orphan != 0, s.Ended, s.Node != "" && !c.entitled, unfounded:
 		c.abandon(moved)
 	default:
-		c.takeOver(s, now)
+		c.inherit(s, now)
+		c.epoch = c.nextEpoch(s)
 	}
 }
 
@@ -170,8 +195,8 @@ func (c *call) abandon(why reason) {
 	c.epoch, c.chosen, c.targets = 0, true, nil
 }
 
-// takeOver makes the call the owner of a state.
-func (c *call) takeOver(s state, now time.Time) {
+// inherit replaces the call's targets by the targets of a state, if the state has any.
+func (c *call) inherit(s state, now time.Time) {
 	if len(s.Targets) > 0 {
 		c.abandon(moved)
 		for _, saved := range s.Targets {
@@ -183,7 +208,11 @@ func (c *call) takeOver(s state, now time.Time) {
 		pairAlerts(c.targets)
 		c.updateTargets(now)
 	}
-	c.epoch = max(s.Epoch+1, c.pushes.config.WallClock().UnixMicro())
+}
+
+// nextEpoch returns the epoch with which the call takes a state over.
+func (c *call) nextEpoch(s state) int64 {
+	return max(s.Epoch+1, c.pushes.config.WallClock().UnixMicro())
 }
 
 // save sends the state to its holders if it has changed. node is "" if the invitation has left this node.

@@ -17,7 +17,7 @@ import (
 // zero value loses against every other state, so a node writes it to ask the holders for the state that they have.
 type state struct {
 	// Epoch identifies the [call] that sends the pushes. A call that takes over chooses a higher epoch. Step counts the
-	// changes within an epoch.
+	// changes and the checks within an epoch.
 	Epoch int64 `json:"epoch"`
 	Step  int   `json:"step"`
 	// Node is the node of that call. It is empty after the invitation has left the node.
@@ -51,9 +51,11 @@ func idOf(key string) (id invitation.ID) {
 
 func stateConfig() replica.Config[state] {
 	return replica.Config[state]{
-		Max:   3 * maxCalls,
-		Order: func(a, b state) int { return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Step, b.Step)) },
-		Size:  func(s state) int { return 100 + 600*len(s.Targets) },
+		Max: 3 * maxCalls,
+		Order: func(a, b state) int { // the node decides between two holders that have claimed the same epoch
+			return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Step, b.Step), cmp.Compare(a.Node, b.Node))
+		},
+		Size: func(s state) int { return 100 + 600*len(s.Targets) },
 	}
 }
 
@@ -94,7 +96,8 @@ func (p *Pushes) Lost(nodes []string) {
 			kind: invitation.EventClose, at: e.Expires.Add(-closeTime), close: s.Close, chosen: s.Chosen,
 			terms: &invitation.Terms{ID: idOf(e.Key), Caller: s.Close.Caller, Callee: s.Close.Callee},
 		}
-		p.tell(push.Close, end.terms, orphaned{end, s.Epoch, slices.Index(p.holders(e.Key), p.config.Self) == 0})
+		first := slices.Index(p.holders(e.Key), p.config.Self) == 0
+		p.tell(push.Close, end.terms, orphaned{end, s.Epoch, s.Step, first})
 	}
 }
 
