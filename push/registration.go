@@ -71,6 +71,10 @@ type Store interface {
 	// PutRegistration stores r in one transaction. It replaces the registration with the same app and token, whichever
 	// user had it, and any other registration of the same user, device and app. Then it removes all but the user's newest
 	// [MaxRegistrations]. The caller sets Registered.
+	//
+	// If the same user had the token under another device name, the device has been renamed. The store should then give
+	// the new name to the device's other registrations, so that an iPhone's two tokens stay a pair. A registration that
+	// already has the new name replaces the renamed registration of the same app.
 	PutRegistration(ctx context.Context, r Registration) error
 	// Registrations returns the user's registrations, the newest first, without those older than [Lifetime].
 	Registrations(ctx context.Context, user invitation.User) ([]Registration, error)

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"math"
 	"strings"
 	"time"
@@ -24,6 +25,9 @@ func (s *Store) PutRegistration(ctx context.Context, r push.Registration) error 
 		if err := s.config.Dialect.acquire(ctx, tx, userLock(r.User)); err != nil {
 			return err
 		}
+		if err := renameDevice(ctx, tx, r); err != nil {
+			return err
+		}
 		_, err := tx.ExecContext(ctx, `INSERT INTO ringfleet_registrations (id, `+registrationColumns+`)
 			VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)
 			ON CONFLICT (id) DO UPDATE SET user_id = $2, device = $3, fid = $6, sandbox = $7, p256dh = $8, auth = $9,
@@ -41,6 +45,27 @@ func (s *Store) PutRegistration(ctx context.Context, r push.Registration) error 
 			user, id, string(r.Device), r.App, push.MaxRegistrations-1)
 		return err
 	})
+}
+
+// renameDevice moves the registrations of a device to r.Device, if the user has r's token under another device name.
+func renameDevice(ctx context.Context, tx *sql.Tx, r push.Registration) error {
+	user, device, former := string(r.User), string(r.Device), ""
+	err := tx.QueryRowContext(ctx, `SELECT device FROM ringfleet_registrations
+		WHERE id = $1 AND user_id = $2 AND device <> $3`, r.ID(), user, device).Scan(&former)
+	if errors.Is(err, sql.ErrNoRows) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	_, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_registrations WHERE user_id = $1 AND device = $2 AND app IN (
+		SELECT app FROM ringfleet_registrations WHERE user_id = $1 AND device = $3)`, user, former, device)
+	if err != nil {
+		return err
+	}
+	_, err = tx.ExecContext(ctx, `UPDATE ringfleet_registrations SET device = $1 WHERE user_id = $2 AND device = $3`,
+		device, user, former)
+	return err
 }
 
 // Registrations implements [push.Store].

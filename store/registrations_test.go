@@ -58,6 +58,34 @@ func testRegistrationMoves(t *testing.T, d database) {
 	same(t, "deleted of all devices", fmt.Sprint(n, " ", tokens(t, s, "alice"), tokens(t, s, "bob")), "1 sold")
 }
 
+func testRenamedDevice(t *testing.T, d database) {
+	s, at := d.open(t), 0
+	put := func(user invitation.User, device invitation.Device, app, token string) string {
+		at++
+		r := registration(user, device, token, at)
+		r.App = app
+		must(t, s.PutRegistration(t.Context(), r))
+		all, err := s.Registrations(t.Context(), user)
+		must(t, err)
+		var list []string
+		for _, row := range all {
+			list = append(list, row.Token+"@"+string(row.Device))
+		}
+		return strings.Join(list, " ")
+	}
+	put("bob", "one", "alert", "his")
+	put("alice", "tablet", "alert", "t")
+	put("alice", "one", "voip", "v")
+	put("alice", "one", "alert", "a")
+	same(t, "one token again", put("alice", "two", "voip", "v"), "v@two a@two t@tablet")
+	same(t, "the same name again", put("alice", "two", "voip", "v"), "v@two a@two t@tablet")
+	put("alice", "three", "alert", "new")
+	same(t, "a new token came first", put("alice", "three", "voip", "v"), "v@three new@three t@tablet")
+	put("bob", "three", "alert", "other")
+	same(t, "another user", put("bob", "four", "voip", "v"), "v@four other@three his@one")
+	same(t, "the earlier user", put("alice", "tablet", "alert", "t"), "t@tablet new@three")
+}
+
 func testRegistrationLimits(t *testing.T, d database) {
 	s, ctx := d.open(t), t.Context()
 	for i := range push.MaxRegistrations + 2 {

@@ -70,6 +70,7 @@ var tests = []struct {
 	run  func(*testing.T, database)
 }{
 	{"RegistrationMoves", testRegistrationMoves},
+	{"RenamedDevice", testRenamedDevice},
 	{"RegistrationLimits", testRegistrationLimits},
 	{"LateResults", testLateResults},
 	{"ConcurrentRegistrations", testConcurrentRegistrations},

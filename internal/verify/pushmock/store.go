@@ -33,6 +33,7 @@ func (s *Store) PutRegistration(_ context.Context, r push.Registration) error {
 	if s.err != nil {
 		return s.err
 	}
+	s.renameDevice(r)
 	s.remove(func(old push.Registration) bool {
 		return old.App == r.App && (old.Token == r.Token || old.User == r.User && old.Device == r.Device)
 	})
@@ -48,6 +49,29 @@ func (s *Store) PutRegistration(_ context.Context, r push.Registration) error {
 		return count > push.MaxRegistrations
 	})
 	return nil
+}
+
+// renameDevice moves the registrations of a device to r.Device, if the user has r's token under another device name.
+func (s *Store) renameDevice(r push.Registration) {
+	former, replaced := r.Device, map[string]bool{}
+	for _, old := range s.rows {
+		switch {
+		case old.User != r.User:
+		case old.Device == r.Device:
+			replaced[old.App] = true
+		case old.App == r.App && old.Token == r.Token:
+			former = old.Device
+		}
+	}
+	if former == r.Device {
+		return
+	}
+	s.remove(func(old push.Registration) bool { return old.User == r.User && old.Device == former && replaced[old.App] })
+	for i, old := range s.rows {
+		if old.User == r.User && old.Device == former {
+			s.rows[i].Device = r.Device
+		}
+	}
 }
 
 // Registrations implements [push.Store].
