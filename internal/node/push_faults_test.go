@@ -106,6 +106,21 @@ func TestThrottledDeviceDelaysNoOther(t *testing.T) {
 	}
 }
 
+func TestGoodPhoneGetsEveryCallAlthoughANewerTokenIsRejected(t *testing.T) {
+	t.Parallel()
+	c := newPushCluster(t, session.Single)
+	good := c.put("phone", pushmock.FCM)
+	c.mock.Script(c.put("newer", pushmock.VoIP), pushmock.Response{Status: 400, Reason: "DeviceTokenNotForTopic"})
+	alice := testnode.Dial(t, c.nodes[0], client.Options{User: "alice"})
+	for call := range 3 {
+		local := c.invite(alice)
+		c.mock.Wait(good, 2*call+1)
+		c.cancel(local)
+		c.mock.Wait(good, 2*call+2)
+		until(t, "the rejection is stored", func() bool { return strings.Contains(c.registrations(), "NotForTopic") })
+	}
+}
+
 func TestNoRingAfterTheCloseOfACallThatHasMoved(t *testing.T) {
 	t.Parallel()
 	c := newPushCluster(t, session.Single)

@@ -240,6 +240,8 @@ func (c *call) onLookup(l lookedUp, now time.Time) {
 		i := slices.IndexFunc(l.rows, func(r push.Registration) bool { return r.App == t.row.App && r.Token == t.row.Token })
 		if i < 0 {
 			c.cancel(t, unregistered)
+			t.failed = true
+			c.fallBack(t, now)
 			continue
 		}
 		t.row = l.rows[i]
@@ -304,19 +306,13 @@ func (c *call) onAttempt(t *target, r result, now time.Time) {
 		c.close(t, now)
 	case canceled || v.Action == provider.Delivered:
 	case retry.IsZero():
-		c.ringAlert(t, now)
+		t.failed = true
+		c.fallBack(t, now)
 	case retry.Before(c.deadline(t.kind)):
 		t.due, t.retry = retry, true
 	default:
 		c.pushes.notSent(c.subject(t), tooLate)
-		c.ringAlert(t, now)
-	}
-}
-
-// ringAlert rings an iPhone with an alert after its VoIP push has failed.
-func (c *call) ringAlert(voip *target, now time.Time) {
-	if t := voip.alert; t != nil && t.canceled == nil && t.attempts == 0 {
-		t.due = now
+		c.fallBack(t, now)
 	}
 }
 

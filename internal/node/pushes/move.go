@@ -202,6 +202,7 @@ func (c *call) inherit(s state, now time.Time) {
 		for _, saved := range s.Targets {
 			if a := c.pushes.apps[saved.Row.App]; a != nil {
 				t := &target{row: saved.Row, app: a, kind: push.Ring, rung: saved.Rung, inherited: saved.Pending}
+				t.standby, t.failed = saved.Standby, saved.Failed
 				c.targets = append(c.targets, t)
 			}
 		}
@@ -226,9 +227,11 @@ func (c *call) save(node string) {
 		running := t.canceled != nil
 		// The alert of an iPhone receives the close for a VoIP push that is still running.
 		awaitsVoIP := slices.ContainsFunc(c.targets, func(v *target) bool { return v.alert == t && v.canceled != nil })
-		pending := running || t.inherited || !t.due.IsZero()
-		if !s.Ended || pending || awaitsVoIP {
-			s.Targets = append(s.Targets, savedTarget{t.row, t.rung || running || t.kind == push.Close, pending})
+		if !s.Ended || t.pending() || awaitsVoIP {
+			s.Targets = append(s.Targets, savedTarget{
+				Row: t.row, Rung: t.rung || running || t.kind == push.Close, Pending: t.pending(),
+				Standby: t.standby, Failed: t.failed,
+			})
 		}
 	}
 	if s.Ended && len(s.Targets) > 0 {

@@ -48,7 +48,7 @@ var explanations = map[reason]string{
 	storeDown:      "The database did not answer. The node asks again each second.",
 	queueFull:      "The node has too many waiting pushes.",
 	unknownApp:     "The node's settings have no such app.",
-	otherDevice:    "Another device has registered later, and the device policy is single.",
+	otherDevice:    "The device policy is single, so a device that has registered later is tried first.",
 	acknowledged:   "The device already shows the call.",
 	skipped:        "The provider has rejected this token within the last hour.",
 	unregistered:   "The registration was removed, or belongs to another user now.",

@@ -35,6 +35,8 @@ type savedTarget struct {
 	Row     push.Registration `json:"row"`
 	Rung    bool              `json:"rung,omitempty"`    // a ring may have reached the device
 	Pending bool              `json:"pending,omitempty"` // a push is waiting or in progress
+	Standby bool              `json:"standby,omitempty"`
+	Failed  bool              `json:"failed,omitempty"`
 }
 
 // stateKey returns the key of an invitation's state. It depends on the callee, because a caller may use the same id for

@@ -27,12 +27,20 @@ type target struct {
 	// inherited is set if the previous node has not completed the ring. This node sends the ring when it has found, too,
 	// that the callee must be woken.
 	inherited bool
+	standby   bool // the target rings only if no device that registered later can be pushed
+	failed    bool // the ring has failed, and is not retried
 }
+
+// pending reports whether a push is waiting or in progress.
+func (t *target) pending() bool { return t.canceled != nil || t.inherited || !t.due.IsZero() }
+
+// mayRing reports whether a push has woken the device, or may still wake it.
+func (t *target) mayRing() bool { return t.pending() || t.rung && !t.failed }
 
 func (t *target) isDue(now time.Time) bool { return !t.due.IsZero() && !t.due.After(now) }
 
 // choose returns the targets among a callee's registrations, which are sorted with the newest first. It marks the
-// targets that must ring as due. skip is called for each registration that is left out.
+// targets that must ring as due. skip is called for each registration that is left out or on standby.
 func (p *Pushes) choose(
 	rows []push.Registration, seen []invitation.Device, now time.Time, skip func(push.Registration, reason),
 ) []*target {
@@ -40,24 +48,47 @@ func (p *Pushes) choose(
 	var newest invitation.Device
 	for _, row := range rows {
 		a := p.apps[row.App]
-		if a != nil && newest == "" {
+		shows, rejected := slices.Contains(seen, row.Device), now.Before(row.SkipUntil)
+		if a != nil && newest == "" && (shows || !rejected) {
 			newest = row.Device
 		}
 		switch {
 		case a == nil:
 			skip(row, unknownApp)
+		case shows:
+			skip(row, acknowledged)
+		case rejected:
+			skip(row, skipped)
 		case !p.config.AllDevices && row.Device != newest:
 			skip(row, otherDevice)
-		case slices.Contains(seen, row.Device):
-			skip(row, acknowledged)
-		case now.Before(row.SkipUntil):
-			skip(row, skipped)
+			targets = append(targets, &target{row: row, app: a, kind: push.Ring, standby: true})
 		default:
 			targets = append(targets, &target{row: row, app: a, kind: push.Ring, due: now})
 		}
 	}
 	pairAlerts(targets)
 	return targets
+}
+
+// fallBack is called when a target's push is given up. After a ring, it tries the alert of the same iPhone, or else the
+// next device on standby. It wakes no second device while one may ring, because one login would end the other.
+func (c *call) fallBack(from *target, now time.Time) {
+	if c.end != nil {
+		return
+	}
+	if t := from.alert; t != nil && t.canceled == nil && t.attempts == 0 {
+		t.due = now
+	}
+	first := slices.IndexFunc(c.targets, func(t *target) bool { return t.standby })
+	if first < 0 || len(c.seen) > 0 || slices.ContainsFunc(c.targets, (*target).mayRing) {
+		return
+	}
+	for _, t := range c.targets {
+		if t.standby && t.row.Device == c.targets[first].row.Device {
+			t.standby, t.due, t.retry = false, now, true // a retry first checks whether the invitation has moved
+		}
+	}
+	pairAlerts(c.targets)
 }
 
 // pairAlerts sets the alert of each VoIP target, and keeps that alert from ringing.
