@@ -66,7 +66,9 @@ func (s *Store) renameDevice(r push.Registration) {
 	if former == r.Device {
 		return
 	}
-	s.remove(func(old push.Registration) bool { return old.User == r.User && old.Device == former && replaced[old.App] })
+	s.remove(func(old push.Registration) bool {
+		return old.User == r.User && old.Device == former && replaced[old.App]
+	})
 	for i, old := range s.rows {
 		if old.User == r.User && old.Device == former {
 			s.rows[i].Device = r.Device
