@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"strconv"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -22,7 +24,9 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 			Caller: string(e.Caller), CallerDevice: string(e.CallerDevice),
 			Callee: string(e.Callee), CalleeDevice: string(e.CalleeDevice),
 			Group: e.Group, ChannelID: e.ChannelID, Content: e.Content, Response: e.Response,
-			Reason: e.Reason.String(),
+			Reason: e.Reason.String(), Video: e.Video, Separate: e.Separate, Interrupts: e.Interrupts, Missed: e.Missed,
+			CallerName: e.CallerProfile.Name, CallerPicture: e.CallerProfile.Picture,
+			CalleeName: e.CalleeProfile.Name, CalleePicture: e.CalleeProfile.Picture,
 		},
 	}
 	d := &m.Data
@@ -33,6 +37,7 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 	case invitation.EventEnded:
 		d.setOutcome(e)
 		d.setDurations(e)
+		d.Missed = outcomes.MissedEvent(e)
 		revision = endedRevision(d)
 	case invitation.EventGroupEnded:
 		d.setOutcome(e)
@@ -99,6 +104,7 @@ func (d *Data) setCallees(result *invitation.GroupResult) {
 		callees[i] = CalleeData{
 			Invitation: c.ID.String(), Callee: string(c.Callee), CalleeDevice: string(c.CalleeDevice),
 			Outcome: c.Outcome.String(), State: c.Local.String(), Code: c.Code.String(), Reason: c.Reason.String(),
+			Missed: c.Missed,
 		}
 	}
 	d.Callees = &callees
@@ -117,13 +123,20 @@ func endedRevision(d *Data) string {
 // groupRevision is endedRevision for a group_ended event. It hashes the fields below as they appear in the body, each
 // with the comma before it.
 func groupRevision(d *Data) string {
+	callees := d.Callees
+	if callees != nil {
+		callees = new(slices.Clone(*callees))
+		for i := range *callees {
+			(*callees)[i].Missed = false // older nodes lack this field
+		}
+	}
 	object := marshal(struct {
 		Outcome string        `json:"outcome,omitempty"`
 		State   string        `json:"state,omitempty"`
 		Code    string        `json:"code,omitempty"`
 		Reason  string        `json:"reason,omitempty"`
 		Callees *[]CalleeData `json:"callees,omitempty"`
-	}{d.Outcome, d.State, d.Code, d.Reason, d.Callees})
+	}{d.Outcome, d.State, d.Code, d.Reason, callees})
 	object[0] = ','
 	return hash(object[:len(object)-1])
 }

@@ -118,7 +118,8 @@ func TestEncodedBytes(t *testing.T) {
 	got := make(recordingSink, 1)
 	s := stream(t, events.Config{Sinks: []events.SinkConfig{{Name: "paper", Sink: got, Batch: 1}}, Content: true})
 	id := invitation.NewID("alice", "phone", "k1")
-	const common = `"callee":"bob","content":"<a&b>\ufffd","outcome":"canceled","state":"CANCELED","code":"OK",`
+	const common = `"callee":"bob","content":"<a&b>\ufffd","missed":"true",` +
+		`"outcome":"canceled","state":"CANCELED","code":"OK",`
 	for _, c := range []struct {
 		kind          invitation.EventKind
 		end, revision string
@@ -127,15 +128,15 @@ func TestEncodedBytes(t *testing.T) {
 		{
 			invitation.EventGroupEnded,
 			common + `"callees":[{"invitation":"` + id.String() +
-				`","callee":"bob","outcome":"canceled","state":"IDLE","code":"OK"}]}}`,
+				`","callee":"bob","outcome":"canceled","state":"IDLE","code":"OK","missed":"true"}]}}`,
 			"2c8807bc",
 		},
 	} {
 		s.Emit(&invitation.Event{
 			Kind: c.kind, ID: id, Caller: "alice", CallerDevice: "phone", Callee: "bob", Content: "<a&b>\xff",
-			Outcome: invitation.Canceled, Local: invitation.LocalCanceled,
+			Outcome: invitation.Canceled, Local: invitation.LocalCanceled, Missed: true,
 			GroupResult: &invitation.GroupResult{
-				Callees: []invitation.CalleeResult{{ID: id, Callee: "bob", Outcome: invitation.Canceled}},
+				Callees: []invitation.CalleeResult{{ID: id, Callee: "bob", Outcome: invitation.Canceled, Missed: true}},
 			},
 		})
 		if e := <-got; !bytes.HasSuffix(e.Body, []byte(c.end)) || e.Revision != c.revision {

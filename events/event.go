@@ -35,6 +35,18 @@ type Data struct {
 	Content      string `json:"content,omitempty"`  // with Config.Content only
 	Response     string `json:"response,omitempty"` // with Config.Content only
 
+	// The names, and the URLs of pictures, as far as they are known. A call_ended event has none.
+	CallerName    string `json:"caller_name,omitempty"`
+	CallerPicture string `json:"caller_picture,omitempty"`
+	CalleeName    string `json:"callee_name,omitempty"`
+	CalleePicture string `json:"callee_picture,omitempty"`
+	// These flags are encoded as strings, like the flags of a push, because apps pass the data of an event to their SDK as
+	// a push. The first three are as in [invitation.Notice]. Missed is set in close, ended and group_ended events.
+	Video      bool `json:"video,omitempty,string"`
+	Separate   bool `json:"separate,omitempty,string"`
+	Interrupts bool `json:"interrupts,omitempty,string"`
+	Missed     bool `json:"missed,omitempty,string"`
+
 	// RemainingMs is the time until the state times out. It is set in sent, callee_offline, ringing and caller_offline
 	// events.
 	RemainingMs int64      `json:"remaining_ms,omitempty"`
@@ -88,6 +100,7 @@ type CalleeData struct {
 	State        string `json:"state,omitempty"`
 	Code         string `json:"code,omitempty"`
 	Reason       string `json:"reason,omitempty"`
+	Missed       bool   `json:"missed,omitempty,string"`
 }
 
 // ID returns the id of an invitation's event. It is the same on all nodes.

@@ -139,4 +139,7 @@ type Validity struct {
 	RemainingMs int64 `json:"remaining_ms"`
 	// Reason is why the invitation no longer rings, as in the event close: CALLER_CANCELED, ANSWERED_ELSEWHERE and so on.
 	Reason string `json:"reason,omitempty"`
+	// LoginDisplaces is set with Valid in the response to a signed link. It means that a new login of the callee may log
+	// out a device that is in use, so a woken app should log in only when its user accepts the call.
+	LoginDisplaces bool `json:"login_displaces,omitempty"`
 }

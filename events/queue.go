@@ -198,6 +198,9 @@ func (q *queue) nextBatch(now time.Time, limit int) (batch []*entry) {
 		e.inFlight = true
 		batch = append(batch, e)
 		size += len(e.event.Content) + len(e.event.Response) + eventBytes
+		for _, p := range [...]invitation.Profile{e.event.CallerProfile, e.event.CalleeProfile} {
+			size += len(p.Name) + len(p.Picture)
+		}
 		if c.single {
 			break
 		}

@@ -46,6 +46,9 @@ type Event struct {
 	Content      string // "" if the deployment omits it from events
 	Response     string // ended; like Content, "" if the deployment omits it
 
+	CallerProfile, CalleeProfile Profile
+	Video, Separate, Interrupts  bool // as in [Notice]
+
 	Remaining time.Duration // sent, ringing, both offline kinds: until that state expires
 
 	// SentOnly is set for a close without an EventCalleeOffline. Only receivers that notify devices on EventSent need such
@@ -69,6 +72,12 @@ type Event struct {
 	Recovered bool
 	// Replied is set for ended if a device had accepted or refused. CalleeDevice is empty if the caller then canceled.
 	Replied bool
+	// Unattended is set for ended; see [View.Unattended].
+	Unattended bool
+	// Missed is set for close and group_ended if the callee has missed the call. For ended it follows from other fields.
+	Missed bool
+	// Decided is set for ended, and is the time of the outcome in the call log, in the same unit as At. 0 stands for At.
+	Decided int64
 
 	// GroupResult is set for group_ended. ID, Callee, Outcome and so on describe the invitation of the callee who answered
 	// the call or, if none did, the invitation that ended last.
@@ -95,4 +104,5 @@ type CalleeResult struct {
 	Local        LocalState
 	Code         LocalError
 	Reason       Reason
+	Missed       bool // the callee has missed the call
 }

@@ -13,12 +13,14 @@ type PastCall struct {
 	ChannelID string
 	Group     string // the same in all invitations of one call to several users; "": none
 	Accepted  bool
-	// Missed means that the user was the callee, that none of the user's devices accepted or declined the call, and that
-	// no other user of a group took it.
+	// Missed means that the user was the callee, and that nobody answered or declined the call for the user.
 	Missed bool
 	Reason Reason        // the caller's reason if it was not accepted; NoReason if the callee declined it
 	Ended  time.Time     // when the invitation had its outcome, by the wall clock of a node
 	Talk   time.Duration // 0 until the call has ended, and if neither app uses calls
+
+	PeerProfile Profile // at the time of the call, as far as it was known
+	Video       bool
 }
 
 // HistoryPage is a part of a user's history.

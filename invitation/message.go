@@ -69,7 +69,7 @@ type Call struct {
 	ID        ID     // the invitation; set for all requests except send
 	Response  string // accept, refuse
 	Elsewhere bool   // cancel: another callee of the group has answered; see Group
-	Busy      bool   // refuse: the device refuses by itself, because its user is in a call
+	Busy      bool   // refuse: the user is in a call; accept by the [Agent]: the call counts as missed
 
 	// For send:
 	Key        string // chosen by the device; the same key names the same invitation

@@ -12,6 +12,10 @@ type MissedCall struct {
 	ChannelID string
 	Reason    Reason    // CallerCanceled, NoResponse, CalleeBusy, AnsweredElsewhere and so on
 	Ended     time.Time // by the wall clock of a node
+
+	CallerProfile Profile
+	Video         bool
+	Seen          bool // a device of the user has marked the call as seen
 }
 
 // AnsweredElsewhere reports whether somebody accepted or declined the call: on another device of the user, or as

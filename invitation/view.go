@@ -70,6 +70,9 @@ type View struct {
 	CalleeOffline bool
 	// CalleeProfile is known once a connected device of the callee rings.
 	CalleeProfile Profile
+	// Unattended means that the call is missed in spite of an accept. Either the API has accepted and said so, or the
+	// device whose accept was confirmed has never joined the call.
+	Unattended bool
 }
 
 // Local returns the state, code and reason of the caller's side: the table in docs/spec.md §5.

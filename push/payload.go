@@ -46,7 +46,7 @@ type Payload struct {
 
 	// Reason is why a close was sent: the name of an [invitation.Reason].
 	Reason string `json:"reason,omitempty"`
-	// Missed is set in a close if none of the user's devices has accepted or refused, so the app shows a missed call.
+	// Missed is set in a close if nobody has answered or declined for the user, so the app shows a missed call.
 	Missed bool `json:"missed,omitempty,string"`
 
 	// CallerName and CallerPicture are the caller's [invitation.Profile].

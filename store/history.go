@@ -226,11 +226,10 @@ func outcomeRow(e *invitation.Event) []any {
 	if !e.Recovered {
 		sent = (e.At - e.Total.Microseconds()) / 1_000
 	}
-	o := outcomes.Outcome{Side: invitation.Callee, CalleeDevice: e.CalleeDevice, Reason: e.Reason, Replied: e.Replied}
 	return []any{
 		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e),
 		string(e.CallerDevice), string(e.CalleeDevice), storable(e.ChannelID), storable(e.Group), int(e.Outcome),
-		int(e.Local), int(e.Code), int(e.Reason), o.Unanswered(), sent, e.Ring.Milliseconds(),
+		int(e.Local), int(e.Code), int(e.Reason), outcomes.MissedEvent(e), sent, e.Ring.Milliseconds(),
 	}
 }
 

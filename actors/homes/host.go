@@ -31,7 +31,7 @@ type Options struct {
 	// System runs the actors. Its owner stops it, and calls [Host.Suspended] after the process was suspended for
 	// [home.MaxPause].
 	System *engine.System // required
-	// WallClock is the source of login numbers. The default is time.Now.
+	// WallClock is the source of login numbers and of Stage.Decided. The default is time.Now.
 	WallClock func() time.Time
 	Observer  Observer // nil: none
 	Events    Events   // nil: none

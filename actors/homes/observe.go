@@ -18,6 +18,7 @@ type reported struct {
 	reached     invitation.Time // when the last reported stage was reached
 	rang        invitation.Time
 	answered    invitation.Time
+	decided     int64 // see Stage.Decided
 	known       bool
 	stage       invitation.Stage
 	sentKinds   uint8              // the sent events, a bit for each kind
@@ -47,6 +48,9 @@ func (a *invitationActor) observe(now invitation.Time) {
 	if w.answered == 0 && s.View.Chosen != "" {
 		w.answered = cmp.Or(s.Accepted, now)
 	}
+	if w.decided == 0 && s.View.Stage == invitation.Ended {
+		w.decided = a.host.options.WallClock().UnixMicro()
+	}
 	if o := a.host.options.Observer; o != nil && (first || s.View.Stage != w.stage) {
 		stage := a.stage(&s, now)
 		if first && !s.First {
@@ -68,7 +72,7 @@ func (a *invitationActor) stage(s *home.Summary, now invitation.Time) Stage {
 	return Stage{
 		View: s.View, Now: now, Sent: w.sent, From: w.stage, Since: w.reached, Rang: w.rang, Answered: w.answered,
 		Recovered: s.Sent == 0, Guessed: s.Guessed, OfflineKnown: w.offlineSent, SentEnded: w.sentEnded,
-		CallerAway: s.CallerOffline,
+		CallerAway: s.CallerOffline, Decided: w.decided,
 	}
 }
 

@@ -18,6 +18,7 @@ type Stage struct {
 
 	Rang       invitation.Time // when a device first showed it; 0: none has
 	Answered   invitation.Time // when it was accepted or refused; 0: it was not
+	Decided    int64           // when it reached Ended on this node, in Unix microseconds; 0: it has not
 	Recovered  bool            // the invitation was recreated after the loss of a node, and its time of sending is unknown
 	Guessed    bool            // another node has reported the true outcome, which this node must not replace
 	CallerAway bool            // the caller's device is not connected to this node

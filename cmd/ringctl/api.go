@@ -57,6 +57,10 @@ type apiOptions struct {
 	content   string
 	channel   string
 	important bool
+	name      string
+	picture   string
+	video     bool
+	missed    bool
 	response  string
 	anyDevice bool
 	timers    [3]time.Duration // no-response, expire, accept-window
@@ -78,7 +82,7 @@ func isAPICommand(args []string) bool {
 }
 
 // booleanFlags are the flags without a value, of all commands.
-var booleanFlags = []string{"json", "help", "h", "version", "open", "important", "any-device"}
+var booleanFlags = []string{"json", "help", "h", "version", "open", "important", "video", "missed", "any-device"}
 
 // parseAPI reads flags and arguments, which may stand in any order.
 func parseAPI(args []string) (*apiOptions, []string, error) {
@@ -96,6 +100,10 @@ func parseAPI(args []string) (*apiOptions, []string, error) {
 	f.StringVar(&o.content, "content", "", "")
 	f.StringVar(&o.channel, "channel", "", "")
 	f.BoolVar(&o.important, "important", false, "")
+	f.StringVar(&o.name, "name", "", "")
+	f.StringVar(&o.picture, "picture", "", "")
+	f.BoolVar(&o.video, "video", false, "")
+	f.BoolVar(&o.missed, "missed", false, "")
 	f.StringVar(&o.response, "response", "", "")
 	f.BoolVar(&o.anyDevice, "any-device", false, "")
 	f.DurationVar(&o.timers[0], "no-response", 0, "")
@@ -346,7 +354,7 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 		return show(c, r, err, func(m *apipb.CancelInvitationResponse) { c.invitation(m.GetInvitation()) })
 	case "accept":
 		r, err := c.answers.AcceptInvitation(ctx, connect.NewRequest(&apipb.AcceptInvitationRequest{
-			InvitationId: words[1], Response: c.options.response,
+			InvitationId: words[1], Response: c.options.response, Missed: c.options.missed,
 		}))
 		return show(c, r, err, func(m *apipb.AcceptInvitationResponse) { c.invitation(m.GetInvitation()) })
 	case "refuse":
@@ -376,14 +384,14 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 func (o *apiOptions) send() *apipb.SendInvitationRequest {
 	return &apipb.SendInvitationRequest{
 		Caller: o.from, Key: o.key, Callee: o.to[0], Content: o.content, ChannelId: o.channel, Timers: o.timersMessage(),
-		Important: o.important,
+		Important: o.important, CallerName: o.name, CallerPicture: o.picture, Video: o.video,
 	}
 }
 
 func (o *apiOptions) sendGroup() *apipb.SendGroupRequest {
 	return &apipb.SendGroupRequest{
 		Caller: o.from, Key: o.key, Callees: o.to, Content: o.content, ChannelId: o.channel, Timers: o.timersMessage(),
-		Open: o.open,
+		Open: o.open, CallerName: o.name, CallerPicture: o.picture, Video: o.video,
 	}
 }
 

@@ -50,7 +50,8 @@ Over the API of a node, for the whole cluster:
                                --any-device, also one that a phone sent
   ringctl cancel group USER KEY
                                cancel a user's call to a team
-  ringctl accept ID            answer for the callee, with --response TEXT; also refuse ID
+  ringctl accept ID            answer for the callee, with --response TEXT; also refuse ID.
+                               With --missed the accepted call counts as missed
   ringctl why USER             why the latest calls to a user did not ring; also why ID
   ringctl push test USER       send a push to each of a user's devices
   ringctl get calls USER       a user's calls in progress
@@ -70,6 +71,7 @@ Flags of these:
   --output FORM   table (default), or json: one line for each answer
 More flags of send:
   --content TEXT, --channel ID
+  --name TEXT, --picture URL, --video    what the callee's screen shows
   --open          all callees of the team may join
   --important     ring even if the callee is busy
   --no-response TIME, --expire TIME, --accept-window TIME

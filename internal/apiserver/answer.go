@@ -17,7 +17,8 @@ type answers struct{ *Server }
 func (s answers) AcceptInvitation(
 	ctx context.Context, r *connect.Request[apipb.AcceptInvitationRequest],
 ) (*connect.Response[apipb.AcceptInvitationResponse], error) {
-	found, err := s.answer(ctx, r.Msg.GetInvitationId(), r.Msg.GetResponse(), true)
+	how := reply{accept: true, missed: r.Msg.GetMissed(), response: r.Msg.GetResponse()}
+	found, err := s.answer(ctx, r.Msg.GetInvitationId(), how)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +29,7 @@ func (s answers) AcceptInvitation(
 func (s answers) RefuseInvitation(
 	ctx context.Context, r *connect.Request[apipb.RefuseInvitationRequest],
 ) (*connect.Response[apipb.RefuseInvitationResponse], error) {
-	found, err := s.answer(ctx, r.Msg.GetInvitationId(), r.Msg.GetResponse(), false)
+	found, err := s.answer(ctx, r.Msg.GetInvitationId(), reply{response: r.Msg.GetResponse()})
 	if err != nil {
 		return nil, err
 	}
@@ -36,16 +37,16 @@ func (s answers) RefuseInvitation(
 }
 
 // answer accepts or refuses an invitation for its callee, and returns the invitation once it has an outcome.
-func (s answers) answer(ctx context.Context, text, response string, accept bool) (*apipb.Invitation, error) {
+func (s answers) answer(ctx context.Context, text string, how reply) (*apipb.Invitation, error) {
 	id, err := parseIDField(text)
 	if err != nil {
 		return nil, err
 	}
-	if why := invitation.TextRefusal(invitation.ResponseText, response); why != nil {
+	if why := invitation.TextRefusal(invitation.ResponseText, how.response); why != nil {
 		return nil, invalid("response: %s", why.Message)
 	}
 	do := func(ctx context.Context, shard invitation.Shard, method string, request proto.Message) (proto.Message, error) {
 		return s.config.Backend.Do(ctx, Target{Shard: shard}, method, request)
 	}
-	return answerAnywhere(ctx, do, id, response, accept)
+	return answerAnywhere(ctx, do, id, how)
 }

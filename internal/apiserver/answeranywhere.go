@@ -12,15 +12,22 @@ import (
 	"github.com/ringfleet/ringfleet/messages/peerpb"
 )
 
+// reply is an answer on behalf of a callee.
+type reply struct {
+	accept   bool
+	missed   bool // the call counts as missed; a refusal then has the reason CALLEE_BUSY
+	response string
+}
+
 // answerAnywhere accepts or refuses an invitation for its callee, and returns the invitation once it has an outcome. do
 // calls a method on the owner of a shard. The error is ALREADY_END if the invitation has a different outcome, or if a
 // device of the callee has accepted it.
 func answerAnywhere(
 	ctx context.Context, do func(context.Context, invitation.Shard, string, proto.Message) (proto.Message, error),
-	id invitation.ID, response string, accept bool,
+	id invitation.ID, how reply,
 ) (*apipb.Invitation, error) {
 	want := apipb.Outcome_OUTCOME_REFUSED
-	if accept {
+	if how.accept {
 		want = apipb.Outcome_OUTCOME_ACCEPTED
 	}
 	for answered := false; ; {
@@ -31,7 +38,7 @@ func answerAnywhere(
 		r, _ := got.(*apipb.GetInvitationResponse)
 		switch found := r.GetInvitation(); {
 		case found.GetStage() == apipb.Stage_STAGE_ENDED &&
-			(found.GetOutcome() != want || accept && found.GetCalleeDevice() != string(invitation.Agent)):
+			(found.GetOutcome() != want || how.accept && found.GetCalleeDevice() != string(invitation.Agent)):
 			return found, apierror.Ended(found)
 		case found.GetStage() == apipb.Stage_STAGE_ENDED:
 			return found, nil
@@ -42,7 +49,8 @@ func answerAnywhere(
 		default:
 			shard := invitation.ShardOf(invitation.User(found.GetCallee()))
 			if _, err := do(ctx, shard, rpc.Answer, &peerpb.AnswerRequest{
-				Caller: found.GetCaller(), Callee: found.GetCallee(), InvitationId: id[:], Accept: accept, Response: response,
+				Caller: found.GetCaller(), Callee: found.GetCallee(), InvitationId: id[:],
+				Accept: how.accept, Missed: how.missed, Response: how.response,
 			}); err != nil {
 				return nil, err
 			}

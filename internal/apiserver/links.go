@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 const (
 	statusTimeout     = 2 * time.Second
 	declineTimeout    = 5 * time.Second
+	devicesTimeout    = 500 * time.Millisecond
 	maxStatusRequests = 1_024 // concurrent requests
 )
 
@@ -43,6 +45,8 @@ type Links struct {
 	WallClock func() time.Time // required
 	// AllowsOrigin reports whether the page that has sent a request may read the response. Required.
 	AllowsOrigin func(*http.Request) bool
+	// SingleDevice means that a login ends the login of the user's other device.
+	SingleDevice bool
 
 	pending atomic.Int32 // status requests in progress
 }
@@ -59,6 +63,11 @@ func (l *Links) Register(mux *http.ServeMux) {
 // InvitationStatus returns the status of an invitation. It retries until ctx is done, so ctx should have a deadline.
 // The error is [ErrStatusUnknown], joined with the error of ctx.
 func (l *Links) InvitationStatus(ctx context.Context, id invitation.ID) (events.Validity, error) {
+	return l.status(ctx, id, false)
+}
+
+// status is [Links.InvitationStatus]. forDevice adds the field LoginDisplaces.
+func (l *Links) status(ctx context.Context, id invitation.ID, forDevice bool) (events.Validity, error) {
 	defer l.pending.Add(-1)
 	if l.pending.Add(1) > maxStatusRequests {
 		return events.Validity{}, ErrStatusUnknown
@@ -68,7 +77,11 @@ func (l *Links) InvitationStatus(ctx context.Context, id invitation.ID) (events.
 		answer, err := l.Do(ctx, id.Shard(), rpc.GetInvitation, request)
 		switch found, _ := answer.(*apipb.GetInvitationResponse); {
 		case err == nil:
-			return validityOf(found.GetInvitation()), nil
+			v := validityOf(found.GetInvitation())
+			if v.Valid && forDevice && l.SingleDevice {
+				v.LoginDisplaces = l.mayBeInUse(ctx, found.GetInvitation().GetCallee())
+			}
+			return v, nil
 		case connect.CodeOf(err) == connect.CodeNotFound:
 			return events.Validity{State: "UNKNOWN"}, nil
 		}
@@ -78,6 +91,24 @@ func (l *Links) InvitationStatus(ctx context.Context, id invitation.ID) (events.
 		case <-time.After(retryInterval): // the nodes are recovering the invitation
 		}
 	}
+}
+
+// mayBeInUse reports whether a device of the user is connected or in a call, or whether that is unknown.
+func (l *Links) mayBeInUse(ctx context.Context, user string) bool {
+	ctx, cancel := context.WithTimeout(ctx, devicesTimeout)
+	defer cancel()
+	shard := invitation.ShardOf(invitation.User(user))
+	answer, err := l.Do(ctx, shard, rpc.GetUser, &apipb.GetUserRequest{User: user})
+	found, _ := answer.(*apipb.GetUserResponse)
+	switch devices := found.GetUser().GetDevices(); {
+	case err != nil, slices.ContainsFunc(devices, (*apipb.Device).GetConnected):
+		return true
+	case len(devices) == 0:
+		return false
+	}
+	answer, err = l.Do(ctx, shard, rpc.ListUserCalls, &apipb.ListUserCallsRequest{User: user})
+	calls, _ := answer.(*apipb.ListUserCallsResponse)
+	return err != nil || len(calls.GetCalls()) > 0
 }
 
 var stateNames = map[apipb.Stage]string{
@@ -103,7 +134,7 @@ func validityOf(found *apipb.Invitation) events.Validity {
 // serveLink answers a signed link with the status.
 func (l *Links) serveLink(w http.ResponseWriter, r *http.Request) {
 	if id, ok := l.checkLink(w, r, l.Signed.Check); ok {
-		l.ServeStatus(w, r, id)
+		l.serveStatus(w, r, id, true)
 	}
 }
 
@@ -123,7 +154,8 @@ func (l *Links) checkLink(
 }
 
 // serveDecline refuses the invitation of a signed link. The request's body is the response for the caller. It answers
-// with the resulting status, because the invitation may have been answered before.
+// with the resulting status, because the invitation may have been answered before. The query parameter
+// busy=true says that the app refuses by itself, because its user is in a call.
 func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost { // link previews must not decline calls
 		w.Header().Set("Allow", http.MethodPost)
@@ -143,7 +175,7 @@ func (l *Links) serveDecline(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), declineTimeout)
 	defer cancel()
-	_, err = answerAnywhere(ctx, l.Do, id, string(response), false)
+	_, err = answerAnywhere(ctx, l.Do, id, reply{response: string(response), missed: r.URL.Query().Get("busy") == "true"})
 	if code := connect.CodeOf(err); err != nil && code != connect.CodeFailedPrecondition && code != connect.CodeNotFound {
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, "the call could not be declined: retry", http.StatusServiceUnavailable)
@@ -166,11 +198,11 @@ func (l *Links) serveRinging(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), statusTimeout)
 	defer cancel()
-	v, err := l.InvitationStatus(ctx, id) // this also waits until the shard's owner knows where the invitation is
+	v, err := l.status(ctx, id, true) // this also waits until the shard's owner knows where the invitation is
 	if err == nil && v.State == stateNames[apipb.Stage_STAGE_OFFERING] {
 		_, err = l.Do(ctx, id.Shard(), rpc.Acknowledge, &apipb.GetInvitationRequest{InvitationId: id.String()})
 		if err == nil || connect.CodeOf(err) == connect.CodeUnimplemented {
-			v, err = l.InvitationStatus(ctx, id)
+			v, err = l.status(ctx, id, true)
 		}
 	}
 	if err != nil {
@@ -183,9 +215,13 @@ func (l *Links) serveRinging(w http.ResponseWriter, r *http.Request) {
 
 // ServeStatus answers a request with the status of an invitation.
 func (l *Links) ServeStatus(w http.ResponseWriter, r *http.Request, id invitation.ID) {
+	l.serveStatus(w, r, id, false)
+}
+
+func (l *Links) serveStatus(w http.ResponseWriter, r *http.Request, id invitation.ID, forDevice bool) {
 	ctx, cancel := context.WithTimeout(r.Context(), statusTimeout)
 	defer cancel()
-	v, err := l.InvitationStatus(ctx, id)
+	v, err := l.status(ctx, id, forDevice)
 	if err != nil {
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

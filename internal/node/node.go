@@ -249,6 +249,7 @@ func (n *Node) connect() {
 	rpc.Handle(n.remote, rpc.DrainNode, n.drainNode)
 	n.links = &apiserver.Links{
 		Do: n.remote.DoAtOwner, Signed: c.Events.Links, WallClock: c.WallClock, AllowsOrigin: n.gateway.AllowsOrigin,
+		SingleDevice: c.Session.Policy != session.Multi,
 	}
 	n.balancer = balancer{
 		gateway: n.gateway, homes: n.homes, peers: n.peers, ready: n.Ready, logger: c.Logger, enabled: c.Balance,

@@ -89,7 +89,7 @@ func (o observer) StageReached(s homes.Stage) {
 	}
 	n.tracer.Ended(s, n.system.Now().Sub(s.Now))
 	if n.outcomes != nil && !s.Guessed {
-		now := n.config.WallClock()
+		now := time.UnixMicro(s.Decided)
 		outcome := outcomes.Of(s.View.Terms.Caller, &s.View, now.Add(-s.Now.Sub(s.Sent)), now)
 		outcome.Replied = s.Answered != 0
 		if s.Rang != 0 {
@@ -104,11 +104,13 @@ func (o observer) StageReached(s homes.Stage) {
 
 // expired records an outcome that may be known only to a callee's home.
 func (n *Node) expired(v *invitation.View) {
+	now := n.config.WallClock()
 	if n.outcomes != nil {
-		n.outcomes.Add(outcomes.Of(v.Terms.Caller, v, time.Time{}, n.config.WallClock()))
+		n.outcomes.Add(outcomes.Of(v.Terms.Caller, v, time.Time{}, now))
 	}
 	if n.events != nil {
 		s := homes.Stage{View: *v, Now: n.homes.Now(), Recovered: true, OfflineKnown: true, CallerAway: true}
+		s.Decided = now.UnixMicro()
 		n.events.Happened(invitation.EventClose, s, true)
 		n.events.Happened(invitation.EventEnded, s, true)
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
@@ -28,6 +29,19 @@ func Terms(r *apipb.SendInvitationRequest) (invitation.Terms, invitation.CallErr
 	}
 	terms.ID = invitation.NewID(terms.Caller, invitation.Agent, r.GetKey())
 	return terms, terms.Check()
+}
+
+// Outcome returns what the call log needs of an invitation that has ended. The id is zero if it is malformed.
+func Outcome(i *apipb.Invitation) *outcomes.Outcome {
+	id, _ := invitation.ParseID(i.GetId())
+	return &outcomes.Outcome{
+		ID: id, Caller: invitation.User(i.GetCaller()), CalleeDevice: invitation.Device(i.GetCalleeDevice()),
+		ChannelID: i.GetChannelId(), Group: i.GetGroup(), Outcome: invitation.Outcome(i.GetOutcome()),
+		Reason: invitation.Reason(i.GetReason()), Ended: int64(i.GetEndedTimeMs()) * 1_000,
+		Unattended: i.GetMissed(), Video: i.GetVideo(),
+		CallerProfile: invitation.Profile{Name: i.GetCallerName(), Picture: i.GetCallerPicture()},
+		CalleeProfile: invitation.Profile{Name: i.GetCalleeName(), Picture: i.GetCalleePicture()},
+	}
 }
 
 // InvitationID parses the invitation_id of a request. The error is an API error.

@@ -78,6 +78,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m.Heartbeat = f.Info.Heartbeat
 	m.Busy = f.Info.Busy
 	m.MaxMissedCalls = f.Info.MaxMissed
+	m.MissedSeen = f.Info.MissedSeen
 	m.History = f.Info.History
 	m.DoNotDisturb = f.Info.DoNotDisturb
 	m.MaxMessageBytes = f.Info.MaxMessage
@@ -193,6 +194,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 			Heartbeat:      m.GetHeartbeat(),
 			Busy:           m.GetBusy(),
 			MaxMissed:      m.GetMaxMissedCalls(),
+			MissedSeen:     m.GetMissedSeen(),
 			History:        m.GetHistory(),
 			DoNotDisturb:   m.GetDoNotDisturb(),
 			MaxMessage:     m.GetMaxMessageBytes(),

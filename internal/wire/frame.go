@@ -71,6 +71,8 @@ type Info struct {
 	Busy bool
 	// MaxMissed is how many missed calls the node reports at once. It is 0 if the node does not answer queries for them.
 	MaxMissed uint32
+	// MissedSeen means that the node knows [MissedQuery.MarkSeen].
+	MissedSeen bool
 	// History means that the node answers a [HistoryQuery].
 	History bool
 	// DoNotDisturb means that the node knows the request [DoNotDisturb].

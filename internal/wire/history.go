@@ -37,7 +37,8 @@ func (a History) encode(r *Reply) *clientpb.ServerFrame {
 		m.Calls = append(m.Calls, &clientpb.PastCall{
 			InvitationId: c.ID.String(), Side: clientpb.Side(c.Side), Peer: string(c.Peer), ChannelId: c.ChannelID,
 			Group: c.Group, Accepted: c.Accepted, Missed: c.Missed, Reason: clientpb.Reason(c.Reason),
-			EndedTimeMs: unixMilliseconds(c.Ended), TalkMs: milliseconds(c.Talk),
+			EndedTimeMs: unixMilliseconds(c.Ended), TalkMs: milliseconds(c.Talk), Video: c.Video,
+			PeerName: c.PeerProfile.Name, PeerPicture: c.PeerProfile.Picture,
 		})
 	}
 	return &clientpb.ServerFrame{Frame: &clientpb.ServerFrame_History{History: m}}
@@ -54,7 +55,8 @@ func historyFrame(m *clientpb.History) (ServerFrame, error) {
 		a.Page.Calls = append(a.Page.Calls, invitation.PastCall{
 			ID: id, Side: invitation.Side(c.GetSide()), Peer: invitation.User(c.GetPeer()), ChannelID: c.GetChannelId(),
 			Group: c.GetGroup(), Accepted: c.GetAccepted(), Missed: c.GetMissed(), Reason: invitation.Reason(c.GetReason()),
-			Ended: wallClock(c.GetEndedTimeMs()), Talk: duration(c.GetTalkMs()),
+			Ended: wallClock(c.GetEndedTimeMs()), Talk: duration(c.GetTalkMs()), Video: c.GetVideo(),
+			PeerProfile: invitation.Profile{Name: c.GetPeerName(), Picture: c.GetPeerPicture()},
 		})
 	}
 	return replyFrame("history", m, a)

@@ -12,7 +12,9 @@ import (
 
 func init() {
 	missed := serverSamples["server_missed"].Reply.Body.(wire.Missed).Calls[0]
+	zoe := invitation.Profile{Name: "Dr. Zoë Müller", Picture: "https://example.com/zoe.png"}
 	maps.Copy(clientSamples, map[string]wire.ClientFrame{
+		"client_query_missed_mark_seen": {Request: &wire.Request{ID: 7, Body: wire.MissedQuery{MarkSeen: missed.Ended}}},
 		"client_query_history": {Request: &wire.Request{
 			ID: number, Body: wire.HistoryQuery{Token: "AwAAAZ"},
 		}},
@@ -22,6 +24,16 @@ func init() {
 			Down: invitation.Down{Welcome: &invitation.Welcome{Stamp: 7}},
 			Info: &wire.Info{Version: 1, User: "alice", History: true},
 		},
+		"server_welcome_missed_seen": {
+			Down: invitation.Down{Welcome: &invitation.Welcome{}},
+			Info: &wire.Info{Version: 1, User: "alice", MissedSeen: true},
+		},
+		"server_missed_profile": {Reply: &wire.Reply{ID: 7, Body: wire.Missed{Calls: []invitation.MissedCall{
+			{ID: missed.ID, Caller: "zoe", CallerProfile: zoe, Video: true, Seen: true},
+		}}}},
+		"server_history_profile": {Reply: &wire.Reply{ID: 7, Body: wire.History{Page: invitation.HistoryPage{
+			Calls: []invitation.PastCall{{ID: missed.ID, Side: invitation.Callee, Peer: "zoe", PeerProfile: zoe, Video: true}},
+		}}}},
 		"server_history": {Reply: &wire.Reply{ID: number, Body: wire.History{Page: invitation.HistoryPage{
 			Next: "AwAAAZ",
 			Calls: []invitation.PastCall{

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"math"
+	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -10,6 +11,8 @@ import (
 // MissedQuery queries the calls that the device has missed.
 type MissedQuery struct {
 	ByUser bool // only the calls that the user did not answer on any device
+	// MarkSeen, unless it is zero, first marks the calls that ended up to this time as seen.
+	MarkSeen time.Time
 }
 
 // Missed answers a [MissedQuery].
@@ -18,15 +21,18 @@ type Missed struct {
 }
 
 // Announced implements [RequestBody].
-func (MissedQuery) Announced(info *Info) bool { return info.MaxMissed > 0 }
+func (q MissedQuery) Announced(info *Info) bool {
+	return info.MaxMissed > 0 && (q.MarkSeen.IsZero() || info.MissedSeen)
+}
 
 func (q MissedQuery) encode(id uint64) *clientpb.ClientFrame {
-	m := &clientpb.QueryMissed{RequestId: id, ByUser: q.ByUser}
+	m := &clientpb.QueryMissed{RequestId: id, ByUser: q.ByUser, MarkSeenMs: unixMilliseconds(q.MarkSeen)}
 	return &clientpb.ClientFrame{Frame: &clientpb.ClientFrame_QueryMissed{QueryMissed: m}}
 }
 
 func missedQueryFrame(m *clientpb.QueryMissed) (ClientFrame, error) {
-	return requestFrame("query for missed calls", m.GetRequestId(), MissedQuery{ByUser: m.GetByUser()})
+	q := MissedQuery{ByUser: m.GetByUser(), MarkSeen: wallClock(m.GetMarkSeenMs())}
+	return requestFrame("query for missed calls", m.GetRequestId(), q)
 }
 
 func (a Missed) encode(r *Reply) *clientpb.ServerFrame {
@@ -34,7 +40,8 @@ func (a Missed) encode(r *Reply) *clientpb.ServerFrame {
 	for _, c := range a.Calls {
 		m.Calls = append(m.Calls, &clientpb.MissedCall{
 			InvitationId: c.ID.String(), Caller: string(c.Caller), ChannelId: c.ChannelID, Reason: clientpb.Reason(c.Reason),
-			EndedTimeMs: unixMilliseconds(c.Ended),
+			EndedTimeMs: unixMilliseconds(c.Ended), Video: c.Video, Seen: c.Seen,
+			CallerName: c.CallerProfile.Name, CallerPicture: c.CallerProfile.Picture,
 		})
 	}
 	return &clientpb.ServerFrame{Frame: &clientpb.ServerFrame_Missed{Missed: m}}
@@ -50,6 +57,8 @@ func missedFrame(m *clientpb.Missed) (ServerFrame, error) {
 		a.Calls = append(a.Calls, invitation.MissedCall{
 			ID: id, Caller: invitation.User(c.GetCaller()), ChannelID: c.GetChannelId(),
 			Reason: invitation.Reason(c.GetReason()), Ended: wallClock(c.GetEndedTimeMs()),
+			CallerProfile: invitation.Profile{Name: c.GetCallerName(), Picture: c.GetCallerPicture()},
+			Video:         c.GetVideo(), Seen: c.GetSeen(),
 		})
 	}
 	return replyFrame("missed calls", m, a)

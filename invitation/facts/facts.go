@@ -33,7 +33,7 @@ type Recipient struct {
 	Response string                 // sent with Reply
 	Seen     bool                   // the device has shown the invitation
 	Reply    invitation.Request     // Accept or Refuse; NoRequest: none yet
-	Busy     bool                   // with Refuse: the device has refused because its user is in a call
+	Busy     bool                   // see [invitation.Call.Busy]
 	End      invitation.RemoteState // the terminal state that the device has reported; RemoteIdle: none yet
 
 	Skipped bool // the device's home did not show the invitation to it, and will not

@@ -66,6 +66,7 @@ func (c *incoming) requestReply(s *Step, call *invitation.Call) {
 		r.Response = call.Response
 		// Older clients refuse a call back by themselves, without saying that they are busy.
 		r.Busy = call.Request == invitation.Refuse && (call.Busy || c.callsBack && c.home.inCall())
+		r.Busy = r.Busy || call.Busy && r.Name == invitation.Agent
 		c.facts.Set(r)
 		c.exchange.firstID = call.RequestID
 		c.exchange.addPending(call)

@@ -82,6 +82,20 @@ func (v *Invitation) acceptedElsewhere() bool {
 	})
 }
 
+// unattended returns [invitation.View.Unattended].
+func (v *Invitation) unattended(s *facts.State) bool {
+	f := &v.facts
+	failed := s.Stage == invitation.Ended && s.Outcome != invitation.Accepted && s.Outcome != invitation.Forgotten
+	if failed && f.Confirmed != "" {
+		return true
+	}
+	if r := f.Find(invitation.Agent); r == nil || !r.Busy || r.Reply != invitation.Accept {
+		return false
+	}
+	canceled := failed && s.Answerer == "" && s.Reason != invitation.AnsweredElsewhere
+	return s.Answerer == invitation.Agent || canceled
+}
+
 // Facts returns what the invitation knows. The result must not be changed, and is valid until the next input.
 func (v *Invitation) Facts() *facts.Facts { return &v.facts }
 
@@ -101,6 +115,7 @@ func (v *Invitation) Summary() Summary {
 	}
 	sum.View.Version = 1
 	sum.View.CalleeProfile = v.facts.CalleeProfile(s.Answerer)
+	sum.View.Unattended = v.unattended(&s)
 	sum.View.Settled = v.settled
 	sum.View.CalleeOffline = s.Stage == invitation.Offering && sum.CalleeOffline
 	if s.Answerer != "" {

@@ -406,7 +406,17 @@ type Invitation struct {
 	// A UUID of version 4 for CallKit and others (docs/protocol.md). It cannot be passed in place of the id.
 	CallUuid string `protobuf:"bytes,20,opt,name=call_uuid,json=callUuid,proto3" json:"call_uuid,omitempty"`
 	// When a device of the callee first rang, in milliseconds since 1970. 0: none did, or that is not known there.
-	RangTimeMs    uint64 `protobuf:"varint,21,opt,name=rang_time_ms,json=rangTimeMs,proto3" json:"rang_time_ms,omitempty"`
+	RangTimeMs uint64 `protobuf:"varint,21,opt,name=rang_time_ms,json=rangTimeMs,proto3" json:"rang_time_ms,omitempty"`
+	// The caller's name and the URL of a picture, if they are known.
+	CallerName    string `protobuf:"bytes,22,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
+	CallerPicture string `protobuf:"bytes,23,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
+	// The same for the callee, once a connected device has rung.
+	CalleeName    string `protobuf:"bytes,24,opt,name=callee_name,json=calleeName,proto3" json:"callee_name,omitempty"`
+	CalleePicture string `protobuf:"bytes,25,opt,name=callee_picture,json=calleePicture,proto3" json:"callee_picture,omitempty"`
+	// The caller wants a video call.
+	Video bool `protobuf:"varint,26,opt,name=video,proto3" json:"video,omitempty"`
+	// With stage ENDED: the callee has missed the call (docs/call-log.md).
+	Missed        bool `protobuf:"varint,27,opt,name=missed,proto3" json:"missed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -588,6 +598,48 @@ func (x *Invitation) GetRangTimeMs() uint64 {
 	return 0
 }
 
+func (x *Invitation) GetCallerName() string {
+	if x != nil {
+		return x.CallerName
+	}
+	return ""
+}
+
+func (x *Invitation) GetCallerPicture() string {
+	if x != nil {
+		return x.CallerPicture
+	}
+	return ""
+}
+
+func (x *Invitation) GetCalleeName() string {
+	if x != nil {
+		return x.CalleeName
+	}
+	return ""
+}
+
+func (x *Invitation) GetCalleePicture() string {
+	if x != nil {
+		return x.CalleePicture
+	}
+	return ""
+}
+
+func (x *Invitation) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *Invitation) GetMissed() bool {
+	if x != nil {
+		return x.Missed
+	}
+	return false
+}
+
 // UserInvitation is an invitation of a user, from the user's side.
 type UserInvitation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -748,7 +800,13 @@ type SendInvitationRequest struct {
 	// If absent, the node's settings apply.
 	Timers *clientpb.Timers `protobuf:"bytes,6,opt,name=timers,proto3" json:"timers,omitempty"`
 	// The call rings even if the callee is busy (CALLEE_BUSY).
-	Important     bool `protobuf:"varint,8,opt,name=important,proto3" json:"important,omitempty"`
+	Important bool `protobuf:"varint,8,opt,name=important,proto3" json:"important,omitempty"`
+	// The name that the callee sees. It is cut to one line of 128 bytes.
+	CallerName string `protobuf:"bytes,9,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
+	// An http or https URL of at most 512 bytes. Any other value is dropped.
+	CallerPicture string `protobuf:"bytes,10,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
+	// Marks the call as a video call.
+	Video         bool `protobuf:"varint,11,opt,name=video,proto3" json:"video,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -828,6 +886,27 @@ func (x *SendInvitationRequest) GetTimers() *clientpb.Timers {
 func (x *SendInvitationRequest) GetImportant() bool {
 	if x != nil {
 		return x.Important
+	}
+	return false
+}
+
+func (x *SendInvitationRequest) GetCallerName() string {
+	if x != nil {
+		return x.CallerName
+	}
+	return ""
+}
+
+func (x *SendInvitationRequest) GetCallerPicture() string {
+	if x != nil {
+		return x.CallerPicture
+	}
+	return ""
+}
+
+func (x *SendInvitationRequest) GetVideo() bool {
+	if x != nil {
+		return x.Video
 	}
 	return false
 }
@@ -983,7 +1062,9 @@ type AcceptInvitationRequest struct {
 	// The invitation's id or uuid, but not its call_uuid.
 	InvitationId string `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
 	// For the caller, at most 8,192 bytes.
-	Response      string `protobuf:"bytes,2,opt,name=response,proto3" json:"response,omitempty"`
+	Response string `protobuf:"bytes,2,opt,name=response,proto3" json:"response,omitempty"`
+	// The call still counts as missed for the callee, for example because voicemail takes it.
+	Missed        bool `protobuf:"varint,3,opt,name=missed,proto3" json:"missed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1030,6 +1111,13 @@ func (x *AcceptInvitationRequest) GetResponse() string {
 		return x.Response
 	}
 	return ""
+}
+
+func (x *AcceptInvitationRequest) GetMissed() bool {
+	if x != nil {
+		return x.Missed
+	}
+	return false
 }
 
 // AcceptInvitationResponse has the invitation in its current state.
@@ -1329,7 +1417,13 @@ type SendGroupRequest struct {
 	// The timers of each invitation. If absent, the node's settings apply.
 	Timers *clientpb.Timers `protobuf:"bytes,6,opt,name=timers,proto3" json:"timers,omitempty"`
 	// Makes the call a conference: every callee may accept, and each invitation has its own outcome.
-	Open          bool `protobuf:"varint,7,opt,name=open,proto3" json:"open,omitempty"`
+	Open bool `protobuf:"varint,7,opt,name=open,proto3" json:"open,omitempty"`
+	// The name that the callee sees. It is cut to one line of 128 bytes.
+	CallerName string `protobuf:"bytes,8,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
+	// An http or https URL of at most 512 bytes. Any other value is dropped.
+	CallerPicture string `protobuf:"bytes,9,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
+	// Marks the call as a video call.
+	Video         bool `protobuf:"varint,10,opt,name=video,proto3" json:"video,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1409,6 +1503,27 @@ func (x *SendGroupRequest) GetTimers() *clientpb.Timers {
 func (x *SendGroupRequest) GetOpen() bool {
 	if x != nil {
 		return x.Open
+	}
+	return false
+}
+
+func (x *SendGroupRequest) GetCallerName() string {
+	if x != nil {
+		return x.CallerName
+	}
+	return ""
+}
+
+func (x *SendGroupRequest) GetCallerPicture() string {
+	if x != nil {
+		return x.CallerPicture
+	}
+	return ""
+}
+
+func (x *SendGroupRequest) GetVideo() bool {
+	if x != nil {
+		return x.Video
 	}
 	return false
 }
@@ -3752,8 +3867,7 @@ type ListUserOutcomesRequest struct {
 	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// A device of the user: return only the calls that this device has missed. Empty: all.
 	MissedBy string `protobuf:"bytes,4,opt,name=missed_by,json=missedBy,proto3" json:"missed_by,omitempty"`
-	// Only the calls to the user that the user did not accept or decline on any device, and that were not answered by
-	// another user of a group.
+	// Only the calls that the user has missed (docs/call-log.md).
 	Unanswered    bool `protobuf:"varint,5,opt,name=unanswered,proto3" json:"unanswered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4220,12 +4334,14 @@ type HistoryRecord struct {
 	Side clientpb.Side `protobuf:"varint,1,opt,name=side,proto3,enum=ringfleet.client.v1.Side" json:"side,omitempty"`
 	// Without content and response.
 	Invitation *Invitation `protobuf:"bytes,2,opt,name=invitation,proto3" json:"invitation,omitempty"`
-	// The callee missed the call: no device accepted or declined it, and no other user of a group took it.
+	// The same as invitation.missed.
 	Unanswered bool `protobuf:"varint,3,opt,name=unanswered,proto3" json:"unanswered,omitempty"`
 	// How long it rang. 0: it did not ring, or the time was lost with a node.
 	RingMs uint32 `protobuf:"varint,4,opt,name=ring_ms,json=ringMs,proto3" json:"ring_ms,omitempty"`
 	// Absent until the call has ended, and if neither app uses calls.
-	Call          *EndedCall `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`
+	Call *EndedCall `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`
+	// The caller gave this call up for a crossing call of the callee, which has its own record.
+	Merged        bool `protobuf:"varint,6,opt,name=merged,proto3" json:"merged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4293,6 +4409,13 @@ func (x *HistoryRecord) GetCall() *EndedCall {
 		return x.Call
 	}
 	return nil
+}
+
+func (x *HistoryRecord) GetMerged() bool {
+	if x != nil {
+		return x.Merged
+	}
+	return false
 }
 
 // EndedCall is the call that followed an accept.
@@ -5108,7 +5231,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x04code\x12\x1c\n" +
 	"\tretryable\x18\x02 \x01(\bR\tretryable\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\x95\x06\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xd3\a\n" +
 	"\n" +
 	"Invitation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -5137,7 +5260,15 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x05group\x18\x13 \x01(\tR\x05group\x12\x1b\n" +
 	"\tcall_uuid\x18\x14 \x01(\tR\bcallUuid\x12 \n" +
 	"\frang_time_ms\x18\x15 \x01(\x04R\n" +
-	"rangTimeMs\"}\n" +
+	"rangTimeMs\x12\x1f\n" +
+	"\vcaller_name\x18\x16 \x01(\tR\n" +
+	"callerName\x12%\n" +
+	"\x0ecaller_picture\x18\x17 \x01(\tR\rcallerPicture\x12\x1f\n" +
+	"\vcallee_name\x18\x18 \x01(\tR\n" +
+	"calleeName\x12%\n" +
+	"\x0ecallee_picture\x18\x19 \x01(\tR\rcalleePicture\x12\x14\n" +
+	"\x05video\x18\x1a \x01(\bR\x05video\x12\x16\n" +
+	"\x06missed\x18\x1b \x01(\bR\x06missed\"}\n" +
 	"\x0eUserInvitation\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +
@@ -5148,7 +5279,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x15GetInvitationResponse\x12<\n" +
 	"\n" +
 	"invitation\x18\x01 \x01(\v2\x1c.ringfleet.api.v1.InvitationR\n" +
-	"invitation\"\xfd\x01\n" +
+	"invitation\"\xdb\x02\n" +
 	"\x15SendInvitationRequest\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -5157,7 +5288,12 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x05 \x01(\tR\tchannelId\x123\n" +
 	"\x06timers\x18\x06 \x01(\v2\x1b.ringfleet.client.v1.TimersR\x06timers\x12\x1c\n" +
-	"\timportant\x18\b \x01(\bR\timportantJ\x04\b\a\x10\bR\x10end_other_device\"V\n" +
+	"\timportant\x18\b \x01(\bR\timportant\x12\x1f\n" +
+	"\vcaller_name\x18\t \x01(\tR\n" +
+	"callerName\x12%\n" +
+	"\x0ecaller_picture\x18\n" +
+	" \x01(\tR\rcallerPicture\x12\x14\n" +
+	"\x05video\x18\v \x01(\bR\x05videoJ\x04\b\a\x10\bR\x10end_other_device\"V\n" +
 	"\x16SendInvitationResponse\x12<\n" +
 	"\n" +
 	"invitation\x18\x01 \x01(\v2\x1c.ringfleet.api.v1.InvitationR\n" +
@@ -5169,10 +5305,11 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\x18CancelInvitationResponse\x12<\n" +
 	"\n" +
 	"invitation\x18\x01 \x01(\v2\x1c.ringfleet.api.v1.InvitationR\n" +
-	"invitation\"Z\n" +
+	"invitation\"r\n" +
 	"\x17AcceptInvitationRequest\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x1a\n" +
-	"\bresponse\x18\x02 \x01(\tR\bresponse\"X\n" +
+	"\bresponse\x18\x02 \x01(\tR\bresponse\x12\x16\n" +
+	"\x06missed\x18\x03 \x01(\bR\x06missed\"X\n" +
 	"\x18AcceptInvitationResponse\x12<\n" +
 	"\n" +
 	"invitation\x18\x01 \x01(\v2\x1c.ringfleet.api.v1.InvitationR\n" +
@@ -5193,7 +5330,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\tNotCalled\x12\x16\n" +
 	"\x06callee\x18\x01 \x01(\tR\x06callee\x12A\n" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12\x14\n" +
-	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xd8\x01\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\"\xb6\x02\n" +
 	"\x10SendGroupRequest\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x18\n" +
@@ -5202,7 +5339,12 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x05 \x01(\tR\tchannelId\x123\n" +
 	"\x06timers\x18\x06 \x01(\v2\x1b.ringfleet.client.v1.TimersR\x06timers\x12\x12\n" +
-	"\x04open\x18\a \x01(\bR\x04open\"~\n" +
+	"\x04open\x18\a \x01(\bR\x04open\x12\x1f\n" +
+	"\vcaller_name\x18\b \x01(\tR\n" +
+	"callerName\x12%\n" +
+	"\x0ecaller_picture\x18\t \x01(\tR\rcallerPicture\x12\x14\n" +
+	"\x05video\x18\n" +
+	" \x01(\bR\x05video\"~\n" +
 	"\x11SendGroupResponse\x12-\n" +
 	"\x05group\x18\x01 \x01(\v2\x17.ringfleet.api.v1.GroupR\x05group\x12:\n" +
 	"\n" +
@@ -5397,7 +5539,7 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"unanswered\"x\n" +
 	"\x13ListHistoryResponse\x129\n" +
 	"\arecords\x18\x01 \x03(\v2\x1f.ringfleet.api.v1.HistoryRecordR\arecords\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xe6\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xfe\x01\n" +
 	"\rHistoryRecord\x12-\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12<\n" +
 	"\n" +
@@ -5407,7 +5549,8 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"unanswered\x18\x03 \x01(\bR\n" +
 	"unanswered\x12\x17\n" +
 	"\aring_ms\x18\x04 \x01(\rR\x06ringMs\x12/\n" +
-	"\x04call\x18\x05 \x01(\v2\x1b.ringfleet.api.v1.EndedCallR\x04call\"\xba\x01\n" +
+	"\x04call\x18\x05 \x01(\v2\x1b.ringfleet.api.v1.EndedCallR\x04call\x12\x16\n" +
+	"\x06merged\x18\x06 \x01(\bR\x06merged\"\xba\x01\n" +
 	"\tEndedCall\x12\x17\n" +
 	"\atalk_ms\x18\x01 \x01(\rR\x06talkMs\x12:\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x124\n" +

@@ -1740,6 +1740,10 @@ type KnownInvitation struct {
 	DeadlineUs    *int64 `protobuf:"varint,9,opt,name=deadline_us,json=deadlineUs,proto3,oneof" json:"deadline_us,omitempty"`
 	SentUs        *int64 `protobuf:"varint,10,opt,name=sent_us,json=sentUs,proto3,oneof" json:"sent_us,omitempty"`
 	ReachedUs     *int64 `protobuf:"varint,11,opt,name=reached_us,json=reachedUs,proto3,oneof" json:"reached_us,omitempty"`
+	CalleeName    string `protobuf:"bytes,12,opt,name=callee_name,json=calleeName,proto3" json:"callee_name,omitempty"`
+	CalleePicture string `protobuf:"bytes,13,opt,name=callee_picture,json=calleePicture,proto3" json:"callee_picture,omitempty"`
+	// The call is missed although it was accepted, by this callee or by another callee of the group.
+	Unattended    bool `protobuf:"varint,14,opt,name=unattended,proto3" json:"unattended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1849,6 +1853,27 @@ func (x *KnownInvitation) GetReachedUs() int64 {
 		return *x.ReachedUs
 	}
 	return 0
+}
+
+func (x *KnownInvitation) GetCalleeName() string {
+	if x != nil {
+		return x.CalleeName
+	}
+	return ""
+}
+
+func (x *KnownInvitation) GetCalleePicture() string {
+	if x != nil {
+		return x.CalleePicture
+	}
+	return ""
+}
+
+func (x *KnownInvitation) GetUnattended() bool {
+	if x != nil {
+		return x.Unattended
+	}
+	return false
 }
 
 // SayForRequest asks a node to act as if one of its devices had logged out, or had canceled an invitation.
@@ -1984,6 +2009,9 @@ type AgentCall struct {
 	GraceUs        int64              `protobuf:"varint,20,opt,name=grace_us,json=graceUs,proto3" json:"grace_us,omitempty"`
 	LingerUs       int64              `protobuf:"varint,21,opt,name=linger_us,json=lingerUs,proto3" json:"linger_us,omitempty"`
 	Invitations    []*AgentInvitation `protobuf:"bytes,22,rep,name=invitations,proto3" json:"invitations,omitempty"`
+	CallerName     string             `protobuf:"bytes,23,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
+	CallerPicture  string             `protobuf:"bytes,24,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
+	Video          bool               `protobuf:"varint,25,opt,name=video,proto3" json:"video,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2172,6 +2200,27 @@ func (x *AgentCall) GetInvitations() []*AgentInvitation {
 	return nil
 }
 
+func (x *AgentCall) GetCallerName() string {
+	if x != nil {
+		return x.CallerName
+	}
+	return ""
+}
+
+func (x *AgentCall) GetCallerPicture() string {
+	if x != nil {
+		return x.CallerPicture
+	}
+	return ""
+}
+
+func (x *AgentCall) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
 // AgentInvitation is one invitation of an AgentCall.
 type AgentInvitation struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -2270,8 +2319,10 @@ type AnswerRequest struct {
 	// 16 bytes.
 	InvitationId []byte `protobuf:"bytes,3,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
 	// False: it is refused.
-	Accept        bool   `protobuf:"varint,4,opt,name=accept,proto3" json:"accept,omitempty"`
-	Response      string `protobuf:"bytes,5,opt,name=response,proto3" json:"response,omitempty"`
+	Accept   bool   `protobuf:"varint,4,opt,name=accept,proto3" json:"accept,omitempty"`
+	Response string `protobuf:"bytes,5,opt,name=response,proto3" json:"response,omitempty"`
+	// The call counts as missed. A refusal then has the reason CALLEE_BUSY.
+	Missed        bool `protobuf:"varint,6,opt,name=missed,proto3" json:"missed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2341,6 +2392,13 @@ func (x *AnswerRequest) GetResponse() string {
 	return ""
 }
 
+func (x *AnswerRequest) GetMissed() bool {
+	if x != nil {
+		return x.Missed
+	}
+	return false
+}
+
 // AnswerResponse answers an AnswerRequest: the answer was taken, and the invitation has ended or is about to.
 type AnswerResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2378,6 +2436,61 @@ func (*AnswerResponse) Descriptor() ([]byte, []int) {
 	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
+// SeenMark says up to when a user has seen the missed calls. As a request it raises the user's mark, and as the
+// response it has the mark after that.
+type SeenMark struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// Wall clock, since 1970.
+	UntilMs       int64 `protobuf:"varint,2,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeenMark) Reset() {
+	*x = SeenMark{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeenMark) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeenMark) ProtoMessage() {}
+
+func (x *SeenMark) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeenMark.ProtoReflect.Descriptor instead.
+func (*SeenMark) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *SeenMark) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *SeenMark) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 // RememberedOutcome is how an invitation ended, for one of its sides.
 type RememberedOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2403,14 +2516,21 @@ type RememberedOutcome struct {
 	// A device of the callee had accepted or refused, even if the caller's cancel then ended the invitation.
 	Replied bool `protobuf:"varint,15,opt,name=replied,proto3" json:"replied,omitempty"`
 	// When a device first rang, in the same form as sent_us. 0: none did, or that is not known.
-	RangUs        int64 `protobuf:"varint,16,opt,name=rang_us,json=rangUs,proto3" json:"rang_us,omitempty"`
+	RangUs        int64  `protobuf:"varint,16,opt,name=rang_us,json=rangUs,proto3" json:"rang_us,omitempty"`
+	CallerName    string `protobuf:"bytes,17,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
+	CallerPicture string `protobuf:"bytes,18,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
+	CalleeName    string `protobuf:"bytes,19,opt,name=callee_name,json=calleeName,proto3" json:"callee_name,omitempty"`
+	CalleePicture string `protobuf:"bytes,20,opt,name=callee_picture,json=calleePicture,proto3" json:"callee_picture,omitempty"`
+	Video         bool   `protobuf:"varint,21,opt,name=video,proto3" json:"video,omitempty"`
+	// The call is missed although it was accepted, by this callee or by another callee of the group.
+	Unattended    bool `protobuf:"varint,22,opt,name=unattended,proto3" json:"unattended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RememberedOutcome) Reset() {
 	*x = RememberedOutcome{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2542,7 @@ func (x *RememberedOutcome) String() string {
 func (*RememberedOutcome) ProtoMessage() {}
 
 func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2555,7 @@ func (x *RememberedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RememberedOutcome.ProtoReflect.Descriptor instead.
 func (*RememberedOutcome) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{23}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RememberedOutcome) GetInvitationId() []byte {
@@ -2550,6 +2670,48 @@ func (x *RememberedOutcome) GetRangUs() int64 {
 	return 0
 }
 
+func (x *RememberedOutcome) GetCallerName() string {
+	if x != nil {
+		return x.CallerName
+	}
+	return ""
+}
+
+func (x *RememberedOutcome) GetCallerPicture() string {
+	if x != nil {
+		return x.CallerPicture
+	}
+	return ""
+}
+
+func (x *RememberedOutcome) GetCalleeName() string {
+	if x != nil {
+		return x.CalleeName
+	}
+	return ""
+}
+
+func (x *RememberedOutcome) GetCalleePicture() string {
+	if x != nil {
+		return x.CalleePicture
+	}
+	return ""
+}
+
+func (x *RememberedOutcome) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *RememberedOutcome) GetUnattended() bool {
+	if x != nil {
+		return x.Unattended
+	}
+	return false
+}
+
 // Events is a message between two nodes about events that await delivery to the back end.
 type Events struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2569,7 +2731,7 @@ type Events struct {
 
 func (x *Events) Reset() {
 	*x = Events{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2581,7 +2743,7 @@ func (x *Events) String() string {
 func (*Events) ProtoMessage() {}
 
 func (x *Events) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2594,7 +2756,7 @@ func (x *Events) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Events.ProtoReflect.Descriptor instead.
 func (*Events) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{24}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Events) GetFrom() string {
@@ -2673,7 +2835,7 @@ type InvitationIds struct {
 
 func (x *InvitationIds) Reset() {
 	*x = InvitationIds{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2685,7 +2847,7 @@ func (x *InvitationIds) String() string {
 func (*InvitationIds) ProtoMessage() {}
 
 func (x *InvitationIds) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2698,7 +2860,7 @@ func (x *InvitationIds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationIds.ProtoReflect.Descriptor instead.
 func (*InvitationIds) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *InvitationIds) GetIds() [][]byte {
@@ -2746,14 +2908,27 @@ type Event struct {
 	CallEnd  *LegEnd `protobuf:"bytes,25,opt,name=call_end,json=callEnd,proto3" json:"call_end,omitempty"`
 	OneSided bool    `protobuf:"varint,26,opt,name=one_sided,json=oneSided,proto3" json:"one_sided,omitempty"`
 	// In an ended event: a device had accepted or refused.
-	Replied       bool `protobuf:"varint,27,opt,name=replied,proto3" json:"replied,omitempty"`
+	Replied       bool   `protobuf:"varint,27,opt,name=replied,proto3" json:"replied,omitempty"`
+	CallerName    string `protobuf:"bytes,28,opt,name=caller_name,json=callerName,proto3" json:"caller_name,omitempty"`
+	CallerPicture string `protobuf:"bytes,29,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
+	CalleeName    string `protobuf:"bytes,30,opt,name=callee_name,json=calleeName,proto3" json:"callee_name,omitempty"`
+	CalleePicture string `protobuf:"bytes,31,opt,name=callee_picture,json=calleePicture,proto3" json:"callee_picture,omitempty"`
+	Video         bool   `protobuf:"varint,32,opt,name=video,proto3" json:"video,omitempty"`
+	Separate      bool   `protobuf:"varint,33,opt,name=separate,proto3" json:"separate,omitempty"`
+	Interrupts    bool   `protobuf:"varint,34,opt,name=interrupts,proto3" json:"interrupts,omitempty"`
+	// The call is missed although it was accepted, by this callee or by another callee of the group.
+	Unattended bool `protobuf:"varint,35,opt,name=unattended,proto3" json:"unattended,omitempty"`
+	// In an ended event: when the outcome was reached, in the same form as at_us.
+	DecidedUs int64 `protobuf:"varint,36,opt,name=decided_us,json=decidedUs,proto3" json:"decided_us,omitempty"`
+	// In a close event: the callee has missed the call.
+	Missed        bool `protobuf:"varint,37,opt,name=missed,proto3" json:"missed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +2940,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +2953,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Event) GetKind() EventKind {
@@ -2970,6 +3145,76 @@ func (x *Event) GetReplied() bool {
 	return false
 }
 
+func (x *Event) GetCallerName() string {
+	if x != nil {
+		return x.CallerName
+	}
+	return ""
+}
+
+func (x *Event) GetCallerPicture() string {
+	if x != nil {
+		return x.CallerPicture
+	}
+	return ""
+}
+
+func (x *Event) GetCalleeName() string {
+	if x != nil {
+		return x.CalleeName
+	}
+	return ""
+}
+
+func (x *Event) GetCalleePicture() string {
+	if x != nil {
+		return x.CalleePicture
+	}
+	return ""
+}
+
+func (x *Event) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *Event) GetSeparate() bool {
+	if x != nil {
+		return x.Separate
+	}
+	return false
+}
+
+func (x *Event) GetInterrupts() bool {
+	if x != nil {
+		return x.Interrupts
+	}
+	return false
+}
+
+func (x *Event) GetUnattended() bool {
+	if x != nil {
+		return x.Unattended
+	}
+	return false
+}
+
+func (x *Event) GetDecidedUs() int64 {
+	if x != nil {
+		return x.DecidedUs
+	}
+	return 0
+}
+
+func (x *Event) GetMissed() bool {
+	if x != nil {
+		return x.Missed
+	}
+	return false
+}
+
 // Replicas carries entries of a replicated table to one of their holders, or acknowledges entries. A node acknowledges
 // the entries of a table that it does not have, and drops them.
 type Replicas struct {
@@ -2987,7 +3232,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3244,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3257,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Replicas) GetFrom() string {
@@ -3061,7 +3306,7 @@ type ReplicaEntry struct {
 
 func (x *ReplicaEntry) Reset() {
 	*x = ReplicaEntry{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3073,7 +3318,7 @@ func (x *ReplicaEntry) String() string {
 func (*ReplicaEntry) ProtoMessage() {}
 
 func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3086,7 +3331,7 @@ func (x *ReplicaEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaEntry.ProtoReflect.Descriptor instead.
 func (*ReplicaEntry) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReplicaEntry) GetKey() []byte {
@@ -3142,7 +3387,7 @@ type ReplicaAck struct {
 
 func (x *ReplicaAck) Reset() {
 	*x = ReplicaAck{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3154,7 +3399,7 @@ func (x *ReplicaAck) String() string {
 func (*ReplicaAck) ProtoMessage() {}
 
 func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3167,7 +3412,7 @@ func (x *ReplicaAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAck.ProtoReflect.Descriptor instead.
 func (*ReplicaAck) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReplicaAck) GetKey() []byte {
@@ -3216,7 +3461,7 @@ type NodeMeta struct {
 
 func (x *NodeMeta) Reset() {
 	*x = NodeMeta{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3228,7 +3473,7 @@ func (x *NodeMeta) String() string {
 func (*NodeMeta) ProtoMessage() {}
 
 func (x *NodeMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3241,7 +3486,7 @@ func (x *NodeMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMeta.ProtoReflect.Descriptor instead.
 func (*NodeMeta) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NodeMeta) GetCluster() string {
@@ -3347,7 +3592,7 @@ type GossipMessage struct {
 
 func (x *GossipMessage) Reset() {
 	*x = GossipMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3359,7 +3604,7 @@ func (x *GossipMessage) String() string {
 func (*GossipMessage) ProtoMessage() {}
 
 func (x *GossipMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3617,7 @@ func (x *GossipMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipMessage.ProtoReflect.Descriptor instead.
 func (*GossipMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GossipMessage) GetMessage() isGossipMessage_Message {
@@ -3477,7 +3722,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3734,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3747,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Ping) GetToName() string {
@@ -3549,7 +3794,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3561,7 +3806,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3574,7 +3819,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Pong) GetFromName() string {
@@ -3617,7 +3862,7 @@ type Connections struct {
 
 func (x *Connections) Reset() {
 	*x = Connections{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3874,7 @@ func (x *Connections) String() string {
 func (*Connections) ProtoMessage() {}
 
 func (x *Connections) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3887,7 @@ func (x *Connections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connections.ProtoReflect.Descriptor instead.
 func (*Connections) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Connections) GetFromName() string {
@@ -3676,7 +3921,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3688,7 +3933,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3701,7 +3946,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Probe) GetNumber() uint64 {
@@ -3750,7 +3995,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3762,7 +4007,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3775,7 +4020,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ProbeAnswer) GetNumber() uint64 {
@@ -3814,7 +4059,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3826,7 +4071,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3839,7 +4084,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Hello) GetCluster() string {
@@ -3924,7 +4169,7 @@ type HelloAnswer struct {
 
 func (x *HelloAnswer) Reset() {
 	*x = HelloAnswer{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3936,7 +4181,7 @@ func (x *HelloAnswer) String() string {
 func (*HelloAnswer) ProtoMessage() {}
 
 func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3949,7 +4194,7 @@ func (x *HelloAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloAnswer.ProtoReflect.Descriptor instead.
 func (*HelloAnswer) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *HelloAnswer) GetRefusal() Refusal {
@@ -4017,7 +4262,7 @@ type HomeMessage struct {
 
 func (x *HomeMessage) Reset() {
 	*x = HomeMessage{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4029,7 +4274,7 @@ func (x *HomeMessage) String() string {
 func (*HomeMessage) ProtoMessage() {}
 
 func (x *HomeMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4042,7 +4287,7 @@ func (x *HomeMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeMessage.ProtoReflect.Descriptor instead.
 func (*HomeMessage) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *HomeMessage) GetFrom() *HomeAddress {
@@ -4140,7 +4385,7 @@ type HomeAddress struct {
 
 func (x *HomeAddress) Reset() {
 	*x = HomeAddress{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4152,7 +4397,7 @@ func (x *HomeAddress) String() string {
 func (*HomeAddress) ProtoMessage() {}
 
 func (x *HomeAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4165,7 +4410,7 @@ func (x *HomeAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeAddress.ProtoReflect.Descriptor instead.
 func (*HomeAddress) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *HomeAddress) GetNode() *Member {
@@ -4193,7 +4438,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4205,7 +4450,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4218,7 +4463,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Member) GetName() string {
@@ -4246,7 +4491,7 @@ type DeviceName struct {
 
 func (x *DeviceName) Reset() {
 	*x = DeviceName{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4258,7 +4503,7 @@ func (x *DeviceName) String() string {
 func (*DeviceName) ProtoMessage() {}
 
 func (x *DeviceName) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4271,7 +4516,7 @@ func (x *DeviceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceName.ProtoReflect.Descriptor instead.
 func (*DeviceName) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DeviceName) GetUser() string {
@@ -4301,7 +4546,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4313,7 +4558,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4326,7 +4571,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Place) GetNumber() uint64 {
@@ -4381,7 +4626,7 @@ type Register struct {
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4393,7 +4638,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4406,7 +4651,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Register) GetPlace() *Place {
@@ -4501,7 +4746,7 @@ type Registered struct {
 
 func (x *Registered) Reset() {
 	*x = Registered{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4513,7 +4758,7 @@ func (x *Registered) String() string {
 func (*Registered) ProtoMessage() {}
 
 func (x *Registered) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4526,7 +4771,7 @@ func (x *Registered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registered.ProtoReflect.Descriptor instead.
 func (*Registered) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Registered) GetNumber() uint64 {
@@ -4610,7 +4855,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4622,7 +4867,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4635,7 +4880,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Sync) GetInvitationId() []byte {
@@ -4716,7 +4961,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4728,7 +4973,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4741,7 +4986,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Facts) GetInvite() *Terms {
@@ -4828,7 +5073,7 @@ type Recipient struct {
 	Full     bool        `protobuf:"varint,8,opt,name=full,proto3" json:"full,omitempty"`
 	// facts.Recipient.HomeReason, by number: why the home has ended the invitation, for example CALLEE_BUSY.
 	Expired uint32 `protobuf:"varint,9,opt,name=expired,proto3" json:"expired,omitempty"`
-	// The device has refused because its user is in a call.
+	// The device has refused because its user is in a call, or the API has accepted a call that counts as missed.
 	Busy bool `protobuf:"varint,10,opt,name=busy,proto3" json:"busy,omitempty"`
 	// The profile of the device's login.
 	UserName      string `protobuf:"bytes,11,opt,name=user_name,json=userName,proto3" json:"user_name,omitempty"`
@@ -4839,7 +5084,7 @@ type Recipient struct {
 
 func (x *Recipient) Reset() {
 	*x = Recipient{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4851,7 +5096,7 @@ func (x *Recipient) String() string {
 func (*Recipient) ProtoMessage() {}
 
 func (x *Recipient) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4864,7 +5109,7 @@ func (x *Recipient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recipient.ProtoReflect.Descriptor instead.
 func (*Recipient) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Recipient) GetName() string {
@@ -4965,7 +5210,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4977,7 +5222,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4990,7 +5235,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Decision) GetNumber() uint64 {
@@ -5050,7 +5295,7 @@ type CallEnvelope struct {
 
 func (x *CallEnvelope) Reset() {
 	*x = CallEnvelope{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5062,7 +5307,7 @@ func (x *CallEnvelope) String() string {
 func (*CallEnvelope) ProtoMessage() {}
 
 func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5075,7 +5320,7 @@ func (x *CallEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEnvelope.ProtoReflect.Descriptor instead.
 func (*CallEnvelope) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CallEnvelope) GetFrom() *HomeAddress {
@@ -5207,7 +5452,7 @@ type LegSync struct {
 
 func (x *LegSync) Reset() {
 	*x = LegSync{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5219,7 +5464,7 @@ func (x *LegSync) String() string {
 func (*LegSync) ProtoMessage() {}
 
 func (x *LegSync) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5232,7 +5477,7 @@ func (x *LegSync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegSync.ProtoReflect.Descriptor instead.
 func (*LegSync) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *LegSync) GetInvitationId() []byte {
@@ -5361,7 +5606,7 @@ type LegEnd struct {
 
 func (x *LegEnd) Reset() {
 	*x = LegEnd{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5373,7 +5618,7 @@ func (x *LegEnd) String() string {
 func (*LegEnd) ProtoMessage() {}
 
 func (x *LegEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5386,7 +5631,7 @@ func (x *LegEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegEnd.ProtoReflect.Descriptor instead.
 func (*LegEnd) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *LegEnd) GetReason() uint32 {
@@ -5432,7 +5677,7 @@ type CallText struct {
 
 func (x *CallText) Reset() {
 	*x = CallText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5444,7 +5689,7 @@ func (x *CallText) String() string {
 func (*CallText) ProtoMessage() {}
 
 func (x *CallText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5457,7 +5702,7 @@ func (x *CallText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallText.ProtoReflect.Descriptor instead.
 func (*CallText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CallText) GetInvitationId() []byte {
@@ -5514,7 +5759,7 @@ type PeerText struct {
 
 func (x *PeerText) Reset() {
 	*x = PeerText{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5526,7 +5771,7 @@ func (x *PeerText) String() string {
 func (*PeerText) ProtoMessage() {}
 
 func (x *PeerText) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5539,7 +5784,7 @@ func (x *PeerText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerText.ProtoReflect.Descriptor instead.
 func (*PeerText) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PeerText) GetStream() uint32 {
@@ -5575,7 +5820,7 @@ type PeerTextReceipt struct {
 
 func (x *PeerTextReceipt) Reset() {
 	*x = PeerTextReceipt{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5587,7 +5832,7 @@ func (x *PeerTextReceipt) String() string {
 func (*PeerTextReceipt) ProtoMessage() {}
 
 func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5600,7 +5845,7 @@ func (x *PeerTextReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTextReceipt.ProtoReflect.Descriptor instead.
 func (*PeerTextReceipt) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PeerTextReceipt) GetStream() uint32 {
@@ -5639,7 +5884,7 @@ type DeviceCallsRequest struct {
 
 func (x *DeviceCallsRequest) Reset() {
 	*x = DeviceCallsRequest{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5651,7 +5896,7 @@ func (x *DeviceCallsRequest) String() string {
 func (*DeviceCallsRequest) ProtoMessage() {}
 
 func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5664,7 +5909,7 @@ func (x *DeviceCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceCallsRequest.ProtoReflect.Descriptor instead.
 func (*DeviceCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DeviceCallsRequest) GetDevice() *DeviceName {
@@ -5766,7 +6011,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04conn\x18\x03 \x01(\x04R\x04conn\x12\x1c\n" +
 	"\tconnected\x18\x04 \x01(\bR\tconnected\x12\x1d\n" +
 	"\n" +
-	"logged_out\x18\x05 \x01(\bR\tloggedOut\"\xcb\x03\n" +
+	"logged_out\x18\x05 \x01(\bR\tloggedOut\"\xb3\x04\n" +
 	"\x0fKnownInvitation\x12.\n" +
 	"\x05terms\x18\x01 \x01(\v2\x18.ringfleet.peer.v1.TermsR\x05terms\x12.\n" +
 	"\x05stage\x18\x02 \x01(\x0e2\x18.ringfleet.peer.v1.StageR\x05stage\x12\x1a\n" +
@@ -5781,7 +6026,13 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\asent_us\x18\n" +
 	" \x01(\x03H\x01R\x06sentUs\x88\x01\x01\x12\"\n" +
 	"\n" +
-	"reached_us\x18\v \x01(\x03H\x02R\treachedUs\x88\x01\x01B\x0e\n" +
+	"reached_us\x18\v \x01(\x03H\x02R\treachedUs\x88\x01\x01\x12\x1f\n" +
+	"\vcallee_name\x18\f \x01(\tR\n" +
+	"calleeName\x12%\n" +
+	"\x0ecallee_picture\x18\r \x01(\tR\rcalleePicture\x12\x1e\n" +
+	"\n" +
+	"unattended\x18\x0e \x01(\bR\n" +
+	"unattendedB\x0e\n" +
 	"\f_deadline_usB\n" +
 	"\n" +
 	"\b_sent_usB\r\n" +
@@ -5790,7 +6041,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12\x12\n" +
 	"\x04conn\x18\x02 \x01(\x04R\x04conn\x12\x1b\n" +
 	"\tcancel_id\x18\x03 \x01(\fR\bcancelId\"\x10\n" +
-	"\x0eSayForResponse\"\x8a\x05\n" +
+	"\x0eSayForResponse\"\xe8\x05\n" +
 	"\tAgentCall\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -5816,21 +6067,29 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x10accept_window_us\x18\x13 \x01(\x03R\x0eacceptWindowUs\x12\x19\n" +
 	"\bgrace_us\x18\x14 \x01(\x03R\agraceUs\x12\x1b\n" +
 	"\tlinger_us\x18\x15 \x01(\x03R\blingerUs\x12D\n" +
-	"\vinvitations\x18\x16 \x03(\v2\".ringfleet.peer.v1.AgentInvitationR\vinvitations\"\xae\x01\n" +
+	"\vinvitations\x18\x16 \x03(\v2\".ringfleet.peer.v1.AgentInvitationR\vinvitations\x12\x1f\n" +
+	"\vcaller_name\x18\x17 \x01(\tR\n" +
+	"callerName\x12%\n" +
+	"\x0ecaller_picture\x18\x18 \x01(\tR\rcallerPicture\x12\x14\n" +
+	"\x05video\x18\x19 \x01(\bR\x05video\"\xae\x01\n" +
 	"\x0fAgentInvitation\x12\x16\n" +
 	"\x06callee\x18\x01 \x01(\tR\x06callee\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\rR\x05round\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\rR\x05state\x12!\n" +
 	"\fremaining_us\x18\x04 \x01(\x03R\vremainingUs\x12\x1c\n" +
 	"\tconfirmed\x18\x05 \x01(\tR\tconfirmed\x12\x16\n" +
-	"\x06cancel\x18\x06 \x01(\rR\x06cancel\"\x98\x01\n" +
+	"\x06cancel\x18\x06 \x01(\rR\x06cancel\"\xb0\x01\n" +
 	"\rAnswerRequest\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x12\x16\n" +
 	"\x06callee\x18\x02 \x01(\tR\x06callee\x12#\n" +
 	"\rinvitation_id\x18\x03 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06accept\x18\x04 \x01(\bR\x06accept\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\x10\n" +
-	"\x0eAnswerResponse\"\xa3\x04\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\x12\x16\n" +
+	"\x06missed\x18\x06 \x01(\bR\x06missed\"\x10\n" +
+	"\x0eAnswerResponse\"9\n" +
+	"\bSeenMark\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x19\n" +
+	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\"\xe9\x05\n" +
 	"\x11RememberedOutcome\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x16\n" +
@@ -5849,7 +6108,17 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\bended_us\x18\r \x01(\x03R\aendedUs\x12\x14\n" +
 	"\x05group\x18\x0e \x01(\tR\x05group\x12\x18\n" +
 	"\areplied\x18\x0f \x01(\bR\areplied\x12\x17\n" +
-	"\arang_us\x18\x10 \x01(\x03R\x06rangUsB\n" +
+	"\arang_us\x18\x10 \x01(\x03R\x06rangUs\x12\x1f\n" +
+	"\vcaller_name\x18\x11 \x01(\tR\n" +
+	"callerName\x12%\n" +
+	"\x0ecaller_picture\x18\x12 \x01(\tR\rcallerPicture\x12\x1f\n" +
+	"\vcallee_name\x18\x13 \x01(\tR\n" +
+	"calleeName\x12%\n" +
+	"\x0ecallee_picture\x18\x14 \x01(\tR\rcalleePicture\x12\x14\n" +
+	"\x05video\x18\x15 \x01(\bR\x05video\x12\x1e\n" +
+	"\n" +
+	"unattended\x18\x16 \x01(\bR\n" +
+	"unattendedB\n" +
 	"\n" +
 	"\b_sent_us\"\xd1\x01\n" +
 	"\x06Events\x12\x12\n" +
@@ -5859,7 +6128,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tdelivered\x18\x03 \x01(\v2 .ringfleet.peer.v1.InvitationIdsH\x00R\tdeliveredB\t\n" +
 	"\amessage\"!\n" +
 	"\rInvitationIds\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xef\x06\n" +
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xa8\t\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -5889,7 +6158,24 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05group\x18\x18 \x01(\tR\x05group\x124\n" +
 	"\bcall_end\x18\x19 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\acallEnd\x12\x1b\n" +
 	"\tone_sided\x18\x1a \x01(\bR\boneSided\x12\x18\n" +
-	"\areplied\x18\x1b \x01(\bR\areplied\"\xa2\x01\n" +
+	"\areplied\x18\x1b \x01(\bR\areplied\x12\x1f\n" +
+	"\vcaller_name\x18\x1c \x01(\tR\n" +
+	"callerName\x12%\n" +
+	"\x0ecaller_picture\x18\x1d \x01(\tR\rcallerPicture\x12\x1f\n" +
+	"\vcallee_name\x18\x1e \x01(\tR\n" +
+	"calleeName\x12%\n" +
+	"\x0ecallee_picture\x18\x1f \x01(\tR\rcalleePicture\x12\x14\n" +
+	"\x05video\x18  \x01(\bR\x05video\x12\x1a\n" +
+	"\bseparate\x18! \x01(\bR\bseparate\x12\x1e\n" +
+	"\n" +
+	"interrupts\x18\" \x01(\bR\n" +
+	"interrupts\x12\x1e\n" +
+	"\n" +
+	"unattended\x18# \x01(\bR\n" +
+	"unattended\x12\x1d\n" +
+	"\n" +
+	"decided_us\x18$ \x01(\x03R\tdecidedUs\x12\x16\n" +
+	"\x06missed\x18% \x01(\bR\x06missed\"\xa2\x01\n" +
 	"\bReplicas\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x14\n" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x129\n" +
@@ -6229,7 +6515,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -6265,107 +6551,108 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*AgentInvitation)(nil),    // 31: ringfleet.peer.v1.AgentInvitation
 	(*AnswerRequest)(nil),      // 32: ringfleet.peer.v1.AnswerRequest
 	(*AnswerResponse)(nil),     // 33: ringfleet.peer.v1.AnswerResponse
-	(*RememberedOutcome)(nil),  // 34: ringfleet.peer.v1.RememberedOutcome
-	(*Events)(nil),             // 35: ringfleet.peer.v1.Events
-	(*InvitationIds)(nil),      // 36: ringfleet.peer.v1.InvitationIds
-	(*Event)(nil),              // 37: ringfleet.peer.v1.Event
-	(*Replicas)(nil),           // 38: ringfleet.peer.v1.Replicas
-	(*ReplicaEntry)(nil),       // 39: ringfleet.peer.v1.ReplicaEntry
-	(*ReplicaAck)(nil),         // 40: ringfleet.peer.v1.ReplicaAck
-	(*NodeMeta)(nil),           // 41: ringfleet.peer.v1.NodeMeta
-	(*GossipMessage)(nil),      // 42: ringfleet.peer.v1.GossipMessage
-	(*Ping)(nil),               // 43: ringfleet.peer.v1.Ping
-	(*Pong)(nil),               // 44: ringfleet.peer.v1.Pong
-	(*Connections)(nil),        // 45: ringfleet.peer.v1.Connections
-	(*Probe)(nil),              // 46: ringfleet.peer.v1.Probe
-	(*ProbeAnswer)(nil),        // 47: ringfleet.peer.v1.ProbeAnswer
-	(*Hello)(nil),              // 48: ringfleet.peer.v1.Hello
-	(*HelloAnswer)(nil),        // 49: ringfleet.peer.v1.HelloAnswer
-	(*HomeMessage)(nil),        // 50: ringfleet.peer.v1.HomeMessage
-	(*HomeAddress)(nil),        // 51: ringfleet.peer.v1.HomeAddress
-	(*Member)(nil),             // 52: ringfleet.peer.v1.Member
-	(*DeviceName)(nil),         // 53: ringfleet.peer.v1.DeviceName
-	(*Place)(nil),              // 54: ringfleet.peer.v1.Place
-	(*Register)(nil),           // 55: ringfleet.peer.v1.Register
-	(*Registered)(nil),         // 56: ringfleet.peer.v1.Registered
-	(*Sync)(nil),               // 57: ringfleet.peer.v1.Sync
-	(*Facts)(nil),              // 58: ringfleet.peer.v1.Facts
-	(*Recipient)(nil),          // 59: ringfleet.peer.v1.Recipient
-	(*Decision)(nil),           // 60: ringfleet.peer.v1.Decision
-	(*CallEnvelope)(nil),       // 61: ringfleet.peer.v1.CallEnvelope
-	(*LegSync)(nil),            // 62: ringfleet.peer.v1.LegSync
-	(*LegEnd)(nil),             // 63: ringfleet.peer.v1.LegEnd
-	(*CallText)(nil),           // 64: ringfleet.peer.v1.CallText
-	(*PeerText)(nil),           // 65: ringfleet.peer.v1.PeerText
-	(*PeerTextReceipt)(nil),    // 66: ringfleet.peer.v1.PeerTextReceipt
-	(*DeviceCallsRequest)(nil), // 67: ringfleet.peer.v1.DeviceCallsRequest
+	(*SeenMark)(nil),           // 34: ringfleet.peer.v1.SeenMark
+	(*RememberedOutcome)(nil),  // 35: ringfleet.peer.v1.RememberedOutcome
+	(*Events)(nil),             // 36: ringfleet.peer.v1.Events
+	(*InvitationIds)(nil),      // 37: ringfleet.peer.v1.InvitationIds
+	(*Event)(nil),              // 38: ringfleet.peer.v1.Event
+	(*Replicas)(nil),           // 39: ringfleet.peer.v1.Replicas
+	(*ReplicaEntry)(nil),       // 40: ringfleet.peer.v1.ReplicaEntry
+	(*ReplicaAck)(nil),         // 41: ringfleet.peer.v1.ReplicaAck
+	(*NodeMeta)(nil),           // 42: ringfleet.peer.v1.NodeMeta
+	(*GossipMessage)(nil),      // 43: ringfleet.peer.v1.GossipMessage
+	(*Ping)(nil),               // 44: ringfleet.peer.v1.Ping
+	(*Pong)(nil),               // 45: ringfleet.peer.v1.Pong
+	(*Connections)(nil),        // 46: ringfleet.peer.v1.Connections
+	(*Probe)(nil),              // 47: ringfleet.peer.v1.Probe
+	(*ProbeAnswer)(nil),        // 48: ringfleet.peer.v1.ProbeAnswer
+	(*Hello)(nil),              // 49: ringfleet.peer.v1.Hello
+	(*HelloAnswer)(nil),        // 50: ringfleet.peer.v1.HelloAnswer
+	(*HomeMessage)(nil),        // 51: ringfleet.peer.v1.HomeMessage
+	(*HomeAddress)(nil),        // 52: ringfleet.peer.v1.HomeAddress
+	(*Member)(nil),             // 53: ringfleet.peer.v1.Member
+	(*DeviceName)(nil),         // 54: ringfleet.peer.v1.DeviceName
+	(*Place)(nil),              // 55: ringfleet.peer.v1.Place
+	(*Register)(nil),           // 56: ringfleet.peer.v1.Register
+	(*Registered)(nil),         // 57: ringfleet.peer.v1.Registered
+	(*Sync)(nil),               // 58: ringfleet.peer.v1.Sync
+	(*Facts)(nil),              // 59: ringfleet.peer.v1.Facts
+	(*Recipient)(nil),          // 60: ringfleet.peer.v1.Recipient
+	(*Decision)(nil),           // 61: ringfleet.peer.v1.Decision
+	(*CallEnvelope)(nil),       // 62: ringfleet.peer.v1.CallEnvelope
+	(*LegSync)(nil),            // 63: ringfleet.peer.v1.LegSync
+	(*LegEnd)(nil),             // 64: ringfleet.peer.v1.LegEnd
+	(*CallText)(nil),           // 65: ringfleet.peer.v1.CallText
+	(*PeerText)(nil),           // 66: ringfleet.peer.v1.PeerText
+	(*PeerTextReceipt)(nil),    // 67: ringfleet.peer.v1.PeerTextReceipt
+	(*DeviceCallsRequest)(nil), // 68: ringfleet.peer.v1.DeviceCallsRequest
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
 	14, // 1: ringfleet.peer.v1.Terms.timers:type_name -> ringfleet.peer.v1.Timers
-	34, // 2: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
-	37, // 3: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
-	53, // 4: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	35, // 2: ringfleet.peer.v1.Outcomes.outcomes:type_name -> ringfleet.peer.v1.RememberedOutcome
+	38, // 3: ringfleet.peer.v1.TakeEventsRequest.events:type_name -> ringfleet.peer.v1.Event
+	54, // 4: ringfleet.peer.v1.HomeLookRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	26, // 5: ringfleet.peer.v1.HomeLookResponse.devices:type_name -> ringfleet.peer.v1.KnownDevice
 	27, // 6: ringfleet.peer.v1.HomeLookResponse.invitations:type_name -> ringfleet.peer.v1.KnownInvitation
 	15, // 7: ringfleet.peer.v1.KnownInvitation.terms:type_name -> ringfleet.peer.v1.Terms
 	4,  // 8: ringfleet.peer.v1.KnownInvitation.stage:type_name -> ringfleet.peer.v1.Stage
 	5,  // 9: ringfleet.peer.v1.KnownInvitation.outcome:type_name -> ringfleet.peer.v1.Outcome
-	53, // 10: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	54, // 10: ringfleet.peer.v1.SayForRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	31, // 11: ringfleet.peer.v1.AgentCall.invitations:type_name -> ringfleet.peer.v1.AgentInvitation
 	6,  // 12: ringfleet.peer.v1.RememberedOutcome.side:type_name -> ringfleet.peer.v1.Side
 	5,  // 13: ringfleet.peer.v1.RememberedOutcome.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,  // 14: ringfleet.peer.v1.RememberedOutcome.local:type_name -> ringfleet.peer.v1.LocalState
-	37, // 15: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
-	36, // 16: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
-	36, // 17: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
+	38, // 15: ringfleet.peer.v1.Events.copy:type_name -> ringfleet.peer.v1.Event
+	37, // 16: ringfleet.peer.v1.Events.held:type_name -> ringfleet.peer.v1.InvitationIds
+	37, // 17: ringfleet.peer.v1.Events.delivered:type_name -> ringfleet.peer.v1.InvitationIds
 	7,  // 18: ringfleet.peer.v1.Event.kind:type_name -> ringfleet.peer.v1.EventKind
 	2,  // 19: ringfleet.peer.v1.Event.remote:type_name -> ringfleet.peer.v1.RemoteState
 	5,  // 20: ringfleet.peer.v1.Event.outcome:type_name -> ringfleet.peer.v1.Outcome
 	1,  // 21: ringfleet.peer.v1.Event.local:type_name -> ringfleet.peer.v1.LocalState
-	63, // 22: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
-	39, // 23: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
-	40, // 24: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
+	64, // 22: ringfleet.peer.v1.Event.call_end:type_name -> ringfleet.peer.v1.LegEnd
+	40, // 23: ringfleet.peer.v1.Replicas.entries:type_name -> ringfleet.peer.v1.ReplicaEntry
+	41, // 24: ringfleet.peer.v1.Replicas.acks:type_name -> ringfleet.peer.v1.ReplicaAck
 	8,  // 25: ringfleet.peer.v1.NodeMeta.lifecycle:type_name -> ringfleet.peer.v1.Lifecycle
-	46, // 26: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
-	47, // 27: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
-	45, // 28: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
-	43, // 29: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
-	44, // 30: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
+	47, // 26: ringfleet.peer.v1.GossipMessage.probe:type_name -> ringfleet.peer.v1.Probe
+	48, // 27: ringfleet.peer.v1.GossipMessage.probe_answer:type_name -> ringfleet.peer.v1.ProbeAnswer
+	46, // 28: ringfleet.peer.v1.GossipMessage.connections:type_name -> ringfleet.peer.v1.Connections
+	44, // 29: ringfleet.peer.v1.GossipMessage.ping:type_name -> ringfleet.peer.v1.Ping
+	45, // 30: ringfleet.peer.v1.GossipMessage.pong:type_name -> ringfleet.peer.v1.Pong
 	9,  // 31: ringfleet.peer.v1.HelloAnswer.refusal:type_name -> ringfleet.peer.v1.Refusal
-	51, // 32: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
-	51, // 33: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
+	52, // 32: ringfleet.peer.v1.HomeMessage.from:type_name -> ringfleet.peer.v1.HomeAddress
+	52, // 33: ringfleet.peer.v1.HomeMessage.to:type_name -> ringfleet.peer.v1.HomeAddress
 	10, // 34: ringfleet.peer.v1.HomeMessage.route:type_name -> ringfleet.peer.v1.HomeRoute
-	55, // 35: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
-	56, // 36: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
-	57, // 37: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
-	52, // 38: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
-	53, // 39: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
-	52, // 40: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
-	54, // 41: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
-	54, // 42: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
+	56, // 35: ringfleet.peer.v1.HomeMessage.register:type_name -> ringfleet.peer.v1.Register
+	57, // 36: ringfleet.peer.v1.HomeMessage.registered:type_name -> ringfleet.peer.v1.Registered
+	58, // 37: ringfleet.peer.v1.HomeMessage.sync:type_name -> ringfleet.peer.v1.Sync
+	53, // 38: ringfleet.peer.v1.HomeAddress.node:type_name -> ringfleet.peer.v1.Member
+	54, // 39: ringfleet.peer.v1.HomeAddress.device:type_name -> ringfleet.peer.v1.DeviceName
+	53, // 40: ringfleet.peer.v1.Place.node:type_name -> ringfleet.peer.v1.Member
+	55, // 41: ringfleet.peer.v1.Register.place:type_name -> ringfleet.peer.v1.Place
+	55, // 42: ringfleet.peer.v1.Registered.place:type_name -> ringfleet.peer.v1.Place
 	6,  // 43: ringfleet.peer.v1.Sync.side:type_name -> ringfleet.peer.v1.Side
-	58, // 44: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
+	59, // 44: ringfleet.peer.v1.Sync.facts:type_name -> ringfleet.peer.v1.Facts
 	15, // 45: ringfleet.peer.v1.Facts.invite:type_name -> ringfleet.peer.v1.Terms
-	54, // 46: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
+	55, // 46: ringfleet.peer.v1.Facts.caller:type_name -> ringfleet.peer.v1.Place
 	1,  // 47: ringfleet.peer.v1.Facts.caller_end:type_name -> ringfleet.peer.v1.LocalState
-	59, // 48: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
-	60, // 49: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
-	54, // 50: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
+	60, // 48: ringfleet.peer.v1.Facts.recipients:type_name -> ringfleet.peer.v1.Recipient
+	61, // 49: ringfleet.peer.v1.Facts.decision:type_name -> ringfleet.peer.v1.Decision
+	55, // 50: ringfleet.peer.v1.Recipient.place:type_name -> ringfleet.peer.v1.Place
 	3,  // 51: ringfleet.peer.v1.Recipient.reply:type_name -> ringfleet.peer.v1.Request
 	2,  // 52: ringfleet.peer.v1.Recipient.end:type_name -> ringfleet.peer.v1.RemoteState
 	5,  // 53: ringfleet.peer.v1.Decision.outcome:type_name -> ringfleet.peer.v1.Outcome
-	51, // 54: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
-	51, // 55: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
+	52, // 54: ringfleet.peer.v1.CallEnvelope.from:type_name -> ringfleet.peer.v1.HomeAddress
+	52, // 55: ringfleet.peer.v1.CallEnvelope.to:type_name -> ringfleet.peer.v1.HomeAddress
 	10, // 56: ringfleet.peer.v1.CallEnvelope.route:type_name -> ringfleet.peer.v1.HomeRoute
-	62, // 57: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
-	64, // 58: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
-	65, // 59: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
-	66, // 60: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
+	63, // 57: ringfleet.peer.v1.CallEnvelope.sync:type_name -> ringfleet.peer.v1.LegSync
+	65, // 58: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
+	66, // 59: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
+	67, // 60: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
 	6,  // 61: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	63, // 62: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	64, // 62: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
 	6,  // 63: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	53, // 64: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	54, // 64: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	65, // [65:65] is the sub-list for method output_type
 	65, // [65:65] is the sub-list for method input_type
 	65, // [65:65] is the sub-list for extension type_name
@@ -6379,41 +6666,41 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		return
 	}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[16].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[23].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[24].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[24].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[25].OneofWrappers = []any{
 		(*Events_Copy)(nil),
 		(*Events_Held)(nil),
 		(*Events_Delivered)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[31].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[32].OneofWrappers = []any{
 		(*GossipMessage_Probe)(nil),
 		(*GossipMessage_ProbeAnswer)(nil),
 		(*GossipMessage_Connections)(nil),
 		(*GossipMessage_Ping)(nil),
 		(*GossipMessage_Pong)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[39].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[40].OneofWrappers = []any{
 		(*HomeMessage_Register)(nil),
 		(*HomeMessage_Registered)(nil),
 		(*HomeMessage_Sync)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[44].OneofWrappers = []any{}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[45].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[47].OneofWrappers = []any{}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[50].OneofWrappers = []any{
+	file_ringfleet_peer_v1_peer_proto_msgTypes[46].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[48].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[51].OneofWrappers = []any{
 		(*CallEnvelope_Sync)(nil),
 		(*CallEnvelope_Text)(nil),
 		(*CallEnvelope_PeerText)(nil),
 		(*CallEnvelope_PeerReceipt)(nil),
 	}
-	file_ringfleet_peer_v1_peer_proto_msgTypes[51].OneofWrappers = []any{}
+	file_ringfleet_peer_v1_peer_proto_msgTypes[52].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   57,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -98,6 +98,10 @@ func (of *agent) answer(id invitation.ID, r *peerpb.AnswerRequest) error {
 	if i == nil {
 		return errNotShown
 	}
+	if r.GetMissed() {
+		of.gate.missed.Store(id, true)
+		defer of.gate.missed.Delete(id)
+	}
 	reply := i.Refuse
 	if r.GetAccept() {
 		reply = i.Accept

@@ -12,6 +12,8 @@ import (
 // state.
 type gate struct {
 	agent *agent
+	// missed has the id of each invitation that the agent is answering, if the call must count as missed.
+	missed sync.Map
 
 	mu   sync.Mutex
 	link client.Link // the latest connection to the node, or nil before the first
@@ -68,6 +70,12 @@ type gatedLink struct {
 
 // Say implements client.Link.
 func (l gatedLink) Say(up invitation.Up) error {
+	if up.Call != nil {
+		if _, missed := l.gate.missed.Load(up.Call.ID); missed {
+			up.Call = new(*up.Call)
+			up.Call.Busy = true
+		}
+	}
 	if c := l.gate.agent.callOf(up); c != nil && c.hold(heldMessage{l.link, up}) {
 		return nil
 	}

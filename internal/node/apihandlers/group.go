@@ -45,6 +45,10 @@ func (h *Handlers) sendGroupHere(ctx context.Context, r *apipb.SendGroupRequest)
 		if r.GetOpen() {
 			_ = g.SetOpen()
 		}
+		if r.GetVideo() {
+			_ = g.SetVideo()
+		}
+		_ = g.SetProfile(invitation.Profile{Name: r.GetCallerName(), Picture: r.GetCallerPicture()})
 		c.group = g
 	})
 	if err != nil {

@@ -85,6 +85,9 @@ func (h *Handlers) live(known *peerwire.KnownInvitation, err error) (*apipb.Invi
 	}
 	if view.Stage == invitation.Ended {
 		found.EndedTimeMs = wallTime(wall, now, known.Reached)
+		if o, ok := h.config.Outcomes.Find(view.Terms.ID); ok && o.Outcome == view.Outcome {
+			found.Missed = o.Missed() // the view lacks an accept that a cancel has overtaken
+		}
 	}
 	return found, nil
 }
@@ -103,6 +106,9 @@ func invitationOf(v *invitation.View, now invitation.Time) *apipb.Invitation {
 		Stage: apipb.Stage(v.Stage) + 1, LocalState: clientpb.LocalInvitationState(state),
 		LocalError: clientpb.LocalInvitationError(code), Reason: clientpb.Reason(reason), Outcome: apipb.Outcome(v.Outcome),
 		ChannelId: v.Terms.ChannelID, CalleeOffline: v.CalleeOffline, Group: v.Terms.Group,
+		CallerName: v.Terms.Profile.Name, CallerPicture: v.Terms.Profile.Picture,
+		CalleeName: v.CalleeProfile.Name, CalleePicture: v.CalleeProfile.Picture,
+		Video: v.Terms.Video, Missed: v.Stage == invitation.Ended && outcomes.MissedView(v),
 	}
 	if v.Stage != invitation.Ended && v.Deadline > now {
 		out.RemainingMs = rpc.DurationMs(v.Deadline.Sub(now))
@@ -117,6 +123,9 @@ func outcomeOf(o *outcomes.Outcome) *apipb.Invitation {
 		LocalState: clientpb.LocalInvitationState(o.Local), LocalError: clientpb.LocalInvitationError(o.Code),
 		Reason: clientpb.Reason(o.Reason), Outcome: apipb.Outcome(o.Outcome), ChannelId: o.ChannelID, Group: o.Group,
 		EndedTimeMs: uint64(max(o.Ended/1_000, 0)), RangTimeMs: uint64(max(o.Rang/1_000, 0)),
+		Video: o.Video, Missed: o.Missed(),
+		CallerName: o.CallerProfile.Name, CallerPicture: o.CallerProfile.Picture,
+		CalleeName: o.CalleeProfile.Name, CalleePicture: o.CalleeProfile.Picture,
 	}
 	if o.Sent != 0 {
 		out.SentTimeMs = uint64(max(o.Sent/1_000, 0))

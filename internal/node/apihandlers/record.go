@@ -53,6 +53,7 @@ func (r *Record) Caller() invitation.User { return r.key.caller }
 // size returns the approximate size of the encoded record in bytes.
 func (r *Record) size() int {
 	n := 64 + len(r.key.caller) + len(r.key.key) + len(r.call.Content) + len(r.call.ChannelID)
+	n += len(r.call.Profile.Name) + len(r.call.Profile.Picture)
 	for i := range r.call.Invitations {
 		n += 16 + len(r.call.Invitations[i].Callee) + len(r.call.Invitations[i].Confirmed)
 	}
@@ -96,6 +97,7 @@ func EncodeRecord(r *Record) ([]byte, error) {
 		Epoch: r.claim.epoch, SinceNs: r.claim.since, Holder: r.claim.holder.Name(), HolderBoot: r.claim.holder.Start(),
 		Released: r.state == released, Ended: r.state == ended, Admitted: r.admitted, LastsUs: r.lasts.Microseconds(),
 		Stamp: call.Stamp, Content: call.Content, ChannelId: call.ChannelID, Important: call.Important, Open: call.Open,
+		Video: call.Video, CallerName: call.Profile.Name, CallerPicture: call.Profile.Picture,
 		NoResponseUs: t.NoResponse.Microseconds(), ExpireUs: t.Expire.Microseconds(),
 		AcceptWindowUs: t.AcceptWindow.Microseconds(), GraceUs: t.Grace.Microseconds(), LingerUs: t.Linger.Microseconds(),
 	}
@@ -135,7 +137,8 @@ func DecodeRecord(data []byte) (*Record, error) {
 	}
 	r.call = client.Saved{
 		Stamp: m.GetStamp(), Key: m.GetKey(), Content: m.GetContent(), ChannelID: m.GetChannelId(),
-		Important: m.GetImportant(), Open: m.GetOpen(),
+		Important: m.GetImportant(), Open: m.GetOpen(), Video: m.GetVideo(),
+		Profile: invitation.Profile{Name: m.GetCallerName(), Picture: m.GetCallerPicture()},
 		Timers: invitation.Timers{
 			NoResponse: span(m.GetNoResponseUs()), Expire: span(m.GetExpireUs()), AcceptWindow: span(m.GetAcceptWindowUs()),
 			Grace: span(m.GetGraceUs()), Linger: span(m.GetLingerUs()),

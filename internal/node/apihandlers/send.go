@@ -110,6 +110,10 @@ func (h *Handlers) sendHere(
 		if r.GetImportant() {
 			_ = l.SetImportant()
 		}
+		if r.GetVideo() {
+			_ = l.SetVideo()
+		}
+		_ = l.SetProfile(invitation.Profile{Name: r.GetCallerName(), Picture: r.GetCallerPicture()})
 		c.local = l
 	})
 	switch {

@@ -11,6 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -99,14 +100,15 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 	e := &invitation.Event{
 		Kind: kind, ID: terms.ID, At: s.config.WallClock().UnixMicro(), Caller: terms.Caller, CallerDevice: terms.Device,
 		Callee: terms.Callee, CalleeDevice: v.Chosen, ChannelID: terms.ChannelID, Group: terms.Group,
-		Recovered: stage.Recovered,
+		Recovered: stage.Recovered, CallerProfile: terms.Profile, CalleeProfile: v.CalleeProfile,
+		Video: terms.Video, Separate: terms.Separate(), Interrupts: terms.Important,
 	}
 	if s.config.Events.Content {
 		e.Content = terms.Content
 	}
 	switch kind {
 	case invitation.EventEnded:
-		e.Outcome, e.Replied = v.Outcome, stage.Answered != 0
+		e.Outcome, e.Replied, e.Unattended, e.Decided = v.Outcome, stage.Answered != 0, v.Unattended, stage.Decided
 		e.Local, e.Code, e.Reason = v.Local()
 		if s.config.Events.Content {
 			e.Response = v.Response
@@ -114,7 +116,7 @@ func (s *Source) Happened(kind invitation.EventKind, stage homes.Stage, final bo
 		e.SetUp, e.Ring, e.Total = durations(stage)
 	case invitation.EventClose:
 		e.Remote, _, e.Reason = v.Remote("")
-		e.SentOnly = !stage.OfflineKnown
+		e.SentOnly, e.Missed = !stage.OfflineKnown, outcomes.MissedView(&v)
 	default:
 		if kind != invitation.EventCallerOffline {
 			e.CalleeDevice = ""

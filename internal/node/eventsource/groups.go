@@ -2,6 +2,7 @@ package eventsource
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -100,6 +101,9 @@ func (s *Source) lookUpGroup(k groupKey, retries int) {
 func (s *Source) groupEvent(g *apipb.Group) *invitation.Event {
 	var decisive *apipb.Invitation
 	result := new(invitation.GroupResult)
+	failed := slices.ContainsFunc(g.GetInvitations(), func(i *apipb.Invitation) bool {
+		return rpc.Outcome(i).FailsTeam()
+	})
 	for _, i := range g.GetInvitations() {
 		id, err := invitation.ParseID(i.GetId())
 		if err != nil || i.GetStage() != apipb.Stage_STAGE_ENDED {
@@ -109,6 +113,7 @@ func (s *Source) groupEvent(g *apipb.Group) *invitation.Event {
 			ID: id, Callee: invitation.User(i.GetCallee()), CalleeDevice: invitation.Device(i.GetCalleeDevice()),
 			Outcome: invitation.Outcome(i.GetOutcome()), Local: invitation.LocalState(i.GetLocalState()),
 			Code: invitation.LocalError(i.GetLocalError()), Reason: invitation.Reason(i.GetReason()),
+			Missed: i.GetMissed() || failed && invitation.Reason(i.GetReason()) == invitation.AnsweredElsewhere,
 		})
 		accepted := func(i *apipb.Invitation) bool { return i.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED }
 		if decisive == nil || !accepted(decisive) && (accepted(i) || i.GetEndedTimeMs() > decisive.GetEndedTimeMs()) {
@@ -118,13 +123,14 @@ func (s *Source) groupEvent(g *apipb.Group) *invitation.Event {
 	if decisive == nil {
 		return nil
 	}
-	id, _ := invitation.ParseID(decisive.GetId()) // was parsed above
+	o := rpc.Outcome(decisive)
 	return &invitation.Event{
-		Kind: invitation.EventGroupEnded, ID: id, At: s.config.WallClock().UnixMicro(),
+		Kind: invitation.EventGroupEnded, ID: o.ID, At: s.config.WallClock().UnixMicro(),
 		Caller: invitation.User(g.GetCaller()), CallerDevice: invitation.Device(decisive.GetCallerDevice()),
 		Callee: invitation.User(decisive.GetCallee()), CalleeDevice: invitation.Device(decisive.GetCalleeDevice()),
 		ChannelID: decisive.GetChannelId(), Group: g.GetKey(), Outcome: invitation.Outcome(decisive.GetOutcome()),
 		Local: invitation.LocalState(decisive.GetLocalState()), Code: invitation.LocalError(decisive.GetLocalError()),
-		Reason: invitation.Reason(decisive.GetReason()), GroupResult: result,
+		Reason: invitation.Reason(decisive.GetReason()), GroupResult: result, Missed: decisive.GetMissed(),
+		Video: o.Video, CallerProfile: o.CallerProfile, CalleeProfile: o.CalleeProfile,
 	}
 }

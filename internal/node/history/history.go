@@ -110,6 +110,9 @@ func (h *History) sendToOlder(node string, entries []entry) {
 
 // remember sends outcomes to an older member, and reports whether it has stored them.
 func (h *History) remember(node string, sides []outcomes.Outcome) bool {
+	for i := range sides { // an older member ignores the profiles, and with them the request might be too large
+		sides[i].CallerProfile, sides[i].CalleeProfile = invitation.Profile{}, invitation.Profile{}
+	}
 	// DoAt has its own timeout.
 	response, _ := h.nodes.DoAt(context.Background(), node, rpc.Remember, peerwire.OutcomesMessage(sides))
 	return response != nil

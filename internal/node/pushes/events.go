@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -75,7 +76,7 @@ func newEvent(kind invitation.EventKind, s *homes.Stage) *event {
 		_, _, why := s.View.Remote("")
 		e.close, e.chosen, e.guessed = newPayload(push.Close, e.terms), s.View.Chosen, s.Guessed || s.Facts.Caller.Lost
 		e.close.Reason = why.String()
-		e.close.Missed = e.chosen == "" && why != invitation.AnsweredElsewhere && why != invitation.RejectedElsewhere
+		e.close.Missed = outcomes.MissedView(&s.View)
 	}
 	return e
 }
@@ -83,7 +84,7 @@ func newEvent(kind invitation.EventKind, s *homes.Stage) *event {
 func newPayload(kind push.Kind, t *invitation.Terms) push.Payload {
 	return push.Payload{
 		Kind: kind, Invitation: t.ID.String(), CallUUID: t.ID.CallUUID(), Caller: t.Caller, Callee: t.Callee,
-		ChannelID: t.ChannelID,
+		ChannelID: t.ChannelID, CallerName: t.Profile.Name, CallerPicture: t.Profile.Picture, Video: t.Video,
 	}
 }
 
@@ -95,7 +96,7 @@ func (p *Pushes) payload(e *event) push.Payload {
 	t := e.terms
 	out := newPayload(push.Ring, t)
 	links, ends := p.config.Links, p.config.WallClock().Add(time.Until(e.expires))
-	out.ExpiresAt = e.expires
+	out.ExpiresAt, out.Separate, out.Interrupts = e.expires, t.Separate(), t.Important
 	out.ValidURL, out.DeclineURL = links.URL(t.ID, ends), links.DeclineURL(t.ID, ends)
 	out.RingingURL = links.RingingURL(t.ID, ends)
 	if p.config.Push.Content {

@@ -2,7 +2,6 @@ package users
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/rpc"
@@ -49,34 +48,9 @@ func (u *Users) missed(
 		if o.GetSide() != clientpb.Side_SIDE_CALLEE {
 			continue // the other node runs an older version
 		}
-		if i := o.GetInvitation(); unanswered && i.GetCalleeDevice() != "" &&
-			i.GetReason() != clientpb.Reason_REASON_CALLEE_BUSY {
-			continue
+		if found := rpc.Outcome(o.GetInvitation()); !found.ID.IsZero() && (!unanswered || found.Missed()) {
+			calls = append(calls, found.MissedCall(device))
 		}
-		call, err := missedCall(device, o.GetInvitation())
-		if err != nil {
-			return nil, err
-		}
-		calls = append(calls, call)
 	}
 	return calls, nil
-}
-
-func missedCall(device invitation.Device, i *apipb.Invitation) (invitation.MissedCall, error) {
-	id, err := invitation.ParseID(i.GetId())
-	if err != nil {
-		return invitation.MissedCall{}, fmt.Errorf("ringfleet: a missed call of another node: %w", err)
-	}
-	v := invitation.View{
-		Stage: invitation.Ended, Outcome: invitation.Outcome(i.GetOutcome()), Reason: invitation.Reason(i.GetReason()),
-		Chosen: invitation.Device(i.GetCalleeDevice()),
-	}
-	reason := v.Reason
-	if reason != invitation.CalleeBusy { // this reason is the same for all devices
-		_, _, reason = v.Remote(device)
-	}
-	return invitation.MissedCall{
-		ID: id, Caller: invitation.User(i.GetCaller()), ChannelID: i.GetChannelId(), Reason: reason,
-		Ended: time.UnixMilli(int64(i.GetEndedTimeMs())),
-	}, nil
 }

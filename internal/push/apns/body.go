@@ -1,6 +1,8 @@
 package apns
 
 import (
+	"cmp"
+
 	"github.com/ringfleet/ringfleet/internal/push/provider"
 	"github.com/ringfleet/ringfleet/push"
 )
@@ -48,7 +50,7 @@ func alertOf(p push.Payload) aps {
 	}
 	a.Category = a.Alert.Key
 	if p.Caller != "" {
-		a.Alert.Args = []string{string(p.Caller)}
+		a.Alert.Args = []string{cmp.Or(p.CallerName, string(p.Caller))}
 	}
 	return a
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/push"
@@ -40,7 +41,7 @@ type Format struct {
 	Encode func(push.Payload) []byte
 }
 
-// Send encodes p and calls send with a context that ends after [SendTimeout]. It omits the content if the message
+// Send encodes p and calls send with a context that ends after [SendTimeout]. It omits optional fields if the message
 // exceeds the limit, or if the provider answers with status 413. It drops a ring that has expired.
 func (f Format) Send(ctx context.Context, p push.Payload, send func(context.Context, Message) Verdict) Verdict {
 	ctx, cancel := context.WithTimeout(ctx, SendTimeout)
@@ -50,18 +51,36 @@ func (f Format) Send(ctx context.Context, p push.Payload, send func(context.Cont
 		return Verdict{Action: Dropped, Reason: "Expired"}
 	}
 	p.ExpiresAt = p.ExpiresAt.UTC().Truncate(time.Millisecond) // some parsers of dates reject more digits
-	for {
-		v := Verdict{Action: Dropped, Reason: "PayloadTooLarge"}
+	v := Verdict{Action: Dropped, Reason: "PayloadTooLarge"}
+	for _, p := range variants(p) {
 		if body := f.Encode(p); len(body) <= f.Limit {
 			if v = send(ctx, Message{p, body, expires}); v.Status != http.StatusRequestEntityTooLarge {
 				return v
 			}
 		}
-		if p.Content == "" {
-			return v
-		}
-		p.Content, p.ContentOmitted = "", true
 	}
+	return v
+}
+
+// variants returns p and its shorter forms, the preferred form first. The content is worth more than the picture, and
+// the name is worth more than the content.
+func variants(p push.Payload) []push.Payload {
+	var all []push.Payload
+	add := func(form push.Payload) {
+		if !slices.Contains(all, form) {
+			all = append(all, form)
+		}
+	}
+	short := p
+	short.Content, short.ContentOmitted = "", p.ContentOmitted || p.Content != ""
+	for _, form := range []push.Payload{p, short} {
+		add(form)
+		form.CallerPicture = ""
+		add(form)
+	}
+	short.CallerPicture, short.CallerName = "", ""
+	add(short)
+	return all
 }
 
 // expiry returns the time after which a push is of no use to the device.

@@ -26,10 +26,14 @@ type Outcome struct {
 	Local        invitation.LocalState
 	Code         invitation.LocalError
 	Reason       invitation.Reason
-	Replied      bool  // a device had accepted or refused; CalleeDevice is empty if the caller then canceled
+	Replied      bool // a device had accepted or refused; CalleeDevice is empty if the caller then canceled
+	Unattended   bool // see [invitation.View.Unattended]; also set for the other callees of such a call
+	Video        bool
 	Sent         int64 // Unix microseconds; 0: not known
 	Rang         int64 // when a device first showed it, in the same unit; 0 if unknown or never
 	Ended        int64 // when the first node stored the outcome, in the same unit
+
+	CallerProfile, CalleeProfile invitation.Profile
 }
 
 // User returns the user of the outcome's side.
@@ -47,25 +51,13 @@ func (o *Outcome) For(side invitation.Side) Outcome {
 	return one
 }
 
-// MissedBy reports whether the outcome belongs to an incoming call which the device has not answered.
-func (o *Outcome) MissedBy(device invitation.Device) bool {
-	return o.Side == invitation.Callee && (o.CalleeDevice != device || o.Reason == invitation.CalleeBusy)
-}
-
-// Unanswered reports whether the user missed this incoming call: no device accepted or declined it, and nobody else
-// took it.
-func (o *Outcome) Unanswered() bool {
-	answered := o.CalleeDevice != "" || o.Replied ||
-		o.Reason == invitation.AnsweredElsewhere || o.Reason == invitation.RejectedElsewhere
-	return o.Side == invitation.Callee && (!answered || o.Reason == invitation.CalleeBusy)
-}
-
 // Of returns the outcome of an invitation for one of its users. A zero sent means that the time is unknown.
 func Of(user invitation.User, v *invitation.View, sent, now time.Time) Outcome {
 	o := Outcome{
 		ID: v.Terms.ID, Side: invitation.Callee, Caller: v.Terms.Caller, CallerDevice: v.Terms.Device, Callee: v.Terms.Callee,
 		CalleeDevice: v.Chosen, ChannelID: v.Terms.ChannelID, Group: v.Terms.Group, Outcome: v.Outcome, Sent: micro(sent),
-		Ended: micro(now),
+		Ended: micro(now), Unattended: v.Unattended, Video: v.Terms.Video,
+		CallerProfile: v.Terms.Profile, CalleeProfile: v.CalleeProfile,
 	}
 	if user == v.Terms.Caller {
 		o.Side = invitation.Caller

@@ -62,7 +62,8 @@ func New(config Config) *Store {
 	s.table = config.NewTable(replica.Config[*Outcome]{
 		Max: config.Max, Interval: batchInterval, Order: order, Added: s.added, Removed: s.removed,
 		Size: func(o *Outcome) int {
-			return outcomeBytes + len(o.Caller) + len(o.Callee) + len(o.ChannelID) + len(o.Group)
+			return outcomeBytes + len(o.Caller) + len(o.Callee) + len(o.ChannelID) + len(o.Group) +
+				len(o.CallerProfile.Name) + len(o.CallerProfile.Picture) + len(o.CalleeProfile.Name) + len(o.CalleeProfile.Picture)
 		},
 	})
 	return s

@@ -138,6 +138,11 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 		OneSided:     e.OneSided,
 		AgeUs:        microseconds(e.Age),
 		Sinks:        e.Sinks,
+
+		CallerName: e.CallerProfile.Name, CallerPicture: e.CallerProfile.Picture,
+		CalleeName: e.CalleeProfile.Name, CalleePicture: e.CalleeProfile.Picture,
+		Video: e.Video, Separate: e.Separate, Interrupts: e.Interrupts,
+		Unattended: e.Unattended, Missed: e.Missed, DecidedUs: e.Decided,
 	}
 }
 
@@ -150,6 +155,10 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Remaining, e.SetUp, e.Ring, e.Total = duration(p.GetRemainingUs()), duration(p.GetSetUpUs()),
 		duration(p.GetRingUs()), duration(p.GetTotalUs())
 	e.Age, e.Replied = duration(p.GetAgeUs()), p.GetReplied()
+	e.CallerProfile = invitation.Profile{Name: p.GetCallerName(), Picture: p.GetCallerPicture()}
+	e.CalleeProfile = invitation.Profile{Name: p.GetCalleeName(), Picture: p.GetCalleePicture()}
+	e.Video, e.Separate, e.Interrupts = p.GetVideo(), p.GetSeparate(), p.GetInterrupts()
+	e.Unattended, e.Missed, e.Decided = p.GetUnattended(), p.GetMissed(), p.GetDecidedUs()
 	var errs [8]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())

@@ -136,7 +136,28 @@ type body struct {
 }
 
 func bodies() map[string]body {
+	zoe := invitation.Profile{Name: "Dr. Zoë Müller", Picture: "https://example.com/zoe.png"}
+	bob := invitation.Profile{Name: "Bob", Picture: "https://example.com/bob.png"}
+	namedOutcomes := []outcomes.Outcome{{
+		ID: otherID, Side: invitation.Caller, Caller: "zoe", Callee: "bob", Outcome: invitation.Accepted, Ended: 1,
+		CallerProfile: zoe, CalleeProfile: bob, Video: true, Unattended: true,
+	}}
+	namedEvents := []*events.Undelivered{{Event: invitation.Event{
+		Kind: invitation.EventEnded, ID: otherID, Caller: "zoe", Callee: "bob", CallerProfile: zoe, CalleeProfile: bob,
+		Video: true, Separate: true, Interrupts: true, Unattended: true, Missed: true, Decided: 7,
+	}}}
+	named := known()
+	named.Invitations[0].View.CalleeProfile, named.Invitations[0].View.Unattended = bob, true
 	return map[string]body{
+		"known_named": {peerwire.KnownMessage(named, now), named, func(m proto.Message) (any, error) {
+			return peerwire.KnownOf(m.(*peerpb.HomeLookResponse), now)
+		}},
+		"outcomes_named": {peerwire.OutcomesMessage(namedOutcomes), namedOutcomes, func(m proto.Message) (any, error) {
+			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		}},
+		"take_events_named": {peerwire.TakeEventsRequest(namedEvents), namedEvents, func(m proto.Message) (any, error) {
+			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
+		}},
 		"known": {peerwire.KnownMessage(known(), now), known(), func(m proto.Message) (any, error) {
 			return peerwire.KnownOf(m.(*peerpb.HomeLookResponse), now)
 		}},

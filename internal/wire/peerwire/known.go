@@ -62,6 +62,7 @@ func KnownMessage(k *Known, now invitation.Time) *peerpb.HomeLookResponse {
 			Terms: termsMessage(v.Terms), Stage: peerpb.Stage(v.Stage), Answerer: string(v.Chosen), Response: v.Response,
 			Outcome: peerpb.Outcome(v.Outcome), Reason: uint32(v.Reason), Settled: v.Settled, CalleeOffline: v.CalleeOffline,
 			DeadlineUs: remaining(v.Deadline, now), SentUs: remaining(o.Sent, now), ReachedUs: remaining(o.Reached, now),
+			Unattended: v.Unattended, CalleeName: v.CalleeProfile.Name, CalleePicture: v.CalleeProfile.Picture,
 		})
 	}
 	return m
@@ -98,7 +99,8 @@ func knownInvitation(p *peerpb.KnownInvitation, now invitation.Time) (KnownInvit
 	o := KnownInvitation{
 		View: invitation.View{
 			Chosen: invitation.Device(p.GetAnswerer()), Response: p.GetResponse(), Settled: p.GetSettled(),
-			CalleeOffline: p.GetCalleeOffline(), Deadline: deadline(p.DeadlineUs, now),
+			CalleeOffline: p.GetCalleeOffline(), Deadline: deadline(p.DeadlineUs, now), Unattended: p.GetUnattended(),
+			CalleeProfile: invitation.Profile{Name: p.GetCalleeName(), Picture: p.GetCalleePicture()},
 		},
 		Sent: deadline(p.SentUs, now), Reached: deadline(p.ReachedUs, now),
 	}

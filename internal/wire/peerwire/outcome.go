@@ -23,6 +23,9 @@ func outcomeMessage(o *outcomes.Outcome) *peerpb.RememberedOutcome {
 		CallerDevice: string(o.CallerDevice), Callee: string(o.Callee), CalleeDevice: string(o.CalleeDevice),
 		ChannelId: o.ChannelID, Outcome: peerpb.Outcome(o.Outcome), Local: peerpb.LocalState(o.Local), Code: uint32(o.Code),
 		Reason: uint32(o.Reason), EndedUs: o.Ended, Group: o.Group, Replied: o.Replied, RangUs: o.Rang,
+		Unattended: o.Unattended, Video: o.Video,
+		CallerName: o.CallerProfile.Name, CallerPicture: o.CallerProfile.Picture,
+		CalleeName: o.CalleeProfile.Name, CalleePicture: o.CalleeProfile.Picture,
 	}
 	if o.Sent != 0 {
 		m.SentUs = new(o.Sent)
@@ -54,7 +57,9 @@ func outcome(p *peerpb.RememberedOutcome) (outcomes.Outcome, error) {
 		Caller: invitation.User(p.GetCaller()), CallerDevice: invitation.Device(p.GetCallerDevice()),
 		Callee: invitation.User(p.GetCallee()), CalleeDevice: invitation.Device(p.GetCalleeDevice()),
 		ChannelID: p.GetChannelId(), Sent: p.GetSentUs(), Ended: p.GetEndedUs(), Group: p.GetGroup(),
-		Replied: p.GetReplied(), Rang: p.GetRangUs(),
+		Replied: p.GetReplied(), Rang: p.GetRangUs(), Unattended: p.GetUnattended(), Video: p.GetVideo(),
+		CallerProfile: invitation.Profile{Name: p.GetCallerName(), Picture: p.GetCallerPicture()},
+		CalleeProfile: invitation.Profile{Name: p.GetCalleeName(), Picture: p.GetCalleePicture()},
 	}
 	var errs [5]error
 	o.ID, errs[0] = parseID(p.GetInvitationId())

@@ -175,6 +175,16 @@ export interface Invitation {
   callUuid?: string;
   /** When a device of the callee first rang, in milliseconds since 1970. 0: none did, or that is not known there. */
   rangTimeMs?: string;
+  /** The caller's name and the URL of a picture, if they are known. */
+  callerName?: string;
+  callerPicture?: string;
+  /** The same for the callee, once a connected device has rung. */
+  calleeName?: string;
+  calleePicture?: string;
+  /** The caller wants a video call. */
+  video?: boolean;
+  /** With stage ENDED: the callee has missed the call (docs/call-log.md). */
+  missed?: boolean;
 }
 
 /** SendInvitationRequest says who calls whom. */
@@ -194,6 +204,12 @@ export interface SendInvitationRequest {
   timers?: Timers;
   /** The call rings even if the callee is busy (CALLEE_BUSY). */
   important?: boolean;
+  /** The name that the callee sees. It is cut to one line of 128 bytes. */
+  callerName?: string;
+  /** An http or https URL of at most 512 bytes. Any other value is dropped. */
+  callerPicture?: string;
+  /** Marks the call as a video call. */
+  video?: boolean;
 }
 
 /** Timers of one invitation, each 0 (the deployment's value) or 1,000 to 600,000. */
@@ -231,6 +247,8 @@ export interface AcceptInvitationRequest {
   invitationId?: string;
   /** For the caller, at most 8,192 bytes. */
   response?: string;
+  /** The call still counts as missed for the callee, for example because voicemail takes it. */
+  missed?: boolean;
 }
 
 /** AcceptInvitationResponse has the invitation in its current state. */
@@ -267,6 +285,12 @@ export interface SendGroupRequest {
   timers?: Timers;
   /** Makes the call a conference: every callee may accept, and each invitation has its own outcome. */
   open?: boolean;
+  /** The name that the callee sees. It is cut to one line of 128 bytes. */
+  callerName?: string;
+  /** An http or https URL of at most 512 bytes. Any other value is dropped. */
+  callerPicture?: string;
+  /** Marks the call as a video call. */
+  video?: boolean;
 }
 
 /** SendGroupResponse has the call in its current state. */
@@ -637,10 +661,7 @@ export interface ListUserOutcomesRequest {
   pageToken?: string;
   /** A device of the user: return only the calls that this device has missed. Empty: all. */
   missedBy?: string;
-  /**
-   * Only the calls to the user that the user did not accept or decline on any device, and that were not answered by
-   * another user of a group.
-   */
+  /** Only the calls that the user has missed (docs/call-log.md). */
   unanswered?: boolean;
 }
 
@@ -702,12 +723,14 @@ export interface HistoryRecord {
   side?: Side;
   /** Without content and response. */
   invitation?: Invitation;
-  /** The callee missed the call: no device accepted or declined it, and no other user of a group took it. */
+  /** The same as invitation.missed. */
   unanswered?: boolean;
   /** How long it rang. 0: it did not ring, or the time was lost with a node. */
   ringMs?: number;
   /** Absent until the call has ended, and if neither app uses calls. */
   call?: EndedCall;
+  /** The caller gave this call up for a crossing call of the callee, which has its own record. */
+  merged?: boolean;
 }
 
 /** EndedCall is the call that followed an accept. */

@@ -1,0 +1,58 @@
+package outcomes
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Missed reports whether nobody has answered or declined the call for its callee. This is the only definition of a
+// missed call: lists, pushes, events and the history all use it. docs/call-log.md has the cases.
+func (o *Outcome) Missed() bool {
+	answered := o.CalleeDevice != "" || o.Replied ||
+		o.Reason == invitation.AnsweredElsewhere || o.Reason == invitation.RejectedElsewhere
+	return !answered || o.Unattended || o.Reason == invitation.CalleeBusy
+}
+
+// MissedView is [Outcome.Missed] for an invitation that has stopped ringing.
+func MissedView(v *invitation.View) bool {
+	o := Outcome{CalleeDevice: v.Chosen, Reason: v.Reason, Unattended: v.Unattended}
+	return o.Missed()
+}
+
+// MissedEvent is [Outcome.Missed] for an event ended, which may come from a node of any version.
+func MissedEvent(e *invitation.Event) bool {
+	o := Outcome{CalleeDevice: e.CalleeDevice, Reason: e.Reason, Replied: e.Replied, Unattended: e.Unattended}
+	return o.Missed()
+}
+
+// Unanswered reports whether the outcome belongs to an incoming call which the user has missed.
+func (o *Outcome) Unanswered() bool { return o.Side == invitation.Callee && o.Missed() }
+
+// MissedBy reports whether the outcome belongs to an incoming call which the device has not answered.
+func (o *Outcome) MissedBy(device invitation.Device) bool {
+	return o.Side == invitation.Callee && (o.CalleeDevice != device || o.Missed())
+}
+
+// FailsTeam reports whether this callee has stopped the ringing of a group, and has missed the call nevertheless. The
+// callees whose invitations were canceled as answered elsewhere have then missed it, too.
+func (o *Outcome) FailsTeam() bool {
+	return o.Group != "" && o.CalleeDevice != "" && o.Reason != invitation.CalleeBusy && o.Missed()
+}
+
+// MissedCall returns the entry in a device's list. A call that the user has missed never has a reason that says
+// "elsewhere", because the SDKs drop such entries.
+func (o *Outcome) MissedCall(device invitation.Device) invitation.MissedCall {
+	c := invitation.MissedCall{
+		ID: o.ID, Caller: o.Caller, ChannelID: o.ChannelID, Reason: o.Reason, Ended: time.UnixMilli(o.Ended / 1_000),
+		CallerProfile: o.CallerProfile, Video: o.Video,
+	}
+	switch {
+	case !o.Missed():
+		v := invitation.View{Stage: invitation.Ended, Outcome: o.Outcome, Reason: o.Reason, Chosen: o.CalleeDevice}
+		_, _, c.Reason = v.Remote(device)
+	case c.Reason == invitation.NoReason, c.AnsweredElsewhere():
+		c.Reason = invitation.Expired
+	}
+	return c
+}
