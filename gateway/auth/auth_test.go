@@ -339,3 +339,30 @@ func TestCheckLoopback(t *testing.T) {
 		}
 	}
 }
+
+func TestProfileOfAToken(t *testing.T) {
+	secret := []byte(strings.Repeat("k", 32))
+	key, err := auth.SecretKey(secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	zoe := invitation.Profile{Name: "Dr. Zoë Müller", Picture: "https://example.com/zoe.png"}
+	for name, test := range map[string]struct {
+		on            bool
+		name, picture any
+		want          invitation.Profile
+	}{
+		"on":          {true, zoe.Name, zoe.Picture, zoe},
+		"off":         {false, zoe.Name, zoe.Picture, invitation.Profile{}},
+		"not strings": {true, 7, map[string]any{"url": zoe.Picture}, invitation.Profile{}},
+	} {
+		claims := with(with(alice(time.Hour), "name", test.name), "picture", test.picture)
+		request := auth.Request{
+			Token: sign(t, jwt.SigningMethodHS256, secret, claims), Profile: invitation.Profile{Name: "Your Bank"},
+		}
+		who, err := newJWT(t, auth.JWTConfig{Keys: []auth.Key{key}, Profiles: test.on}).Authenticate(t.Context(), request)
+		if err != nil || who.Profile != test.want {
+			t.Errorf("%s: got %+v and %v, want %+v", name, who.Profile, err, test.want)
+		}
+	}
+}
