@@ -77,7 +77,7 @@ func (c *conversation) restartBob(t *testing.T, node *ringfleet.Node) *client.Cl
 
 func TestImportantCallRingsDuringACall(t *testing.T) {
 	duringCall(t, func(t *testing.T, c *conversation, third *ringfleet.Node) {
-		send(t, third, &apipb.SendInvitationRequest{Caller: "alarm", Callee: "alice", Important: true})
+		send(t, third, &apipb.SendInvitationRequest{Caller: "alarm", Callee: "alice", Key: "k", Important: true})
 		time.Sleep(3 * time.Second)
 		acceptNewest(t, c.alice)
 		if c.in.State() != client.CallEnded {
@@ -135,7 +135,7 @@ func TestCallOfABackEndDoesNotMergeWithACrossingCall(t *testing.T) {
 	duringCall(t, func(t *testing.T, _ *conversation, third *ringfleet.Node) {
 		zoe := testnode.Dial(t, third, client.Options{User: "zoe", OnCall: func(*client.Call) {}})
 		dialAndWait(t, zoe, "clinic")
-		send(t, third, &apipb.SendInvitationRequest{Caller: "clinic", Callee: "zoe"})
+		send(t, third, &apipb.SendInvitationRequest{Caller: "clinic", Callee: "zoe", Key: "k"})
 		time.Sleep(time.Second)
 		acceptNewest(t, zoe)
 	})
