@@ -27,7 +27,7 @@ class Home extends StatelessWidget {
           for (final call in client.calls)
             ListTile(
               key: ValueKey(call.key),
-              title: Text(call.peer),
+              title: Text(call.peerName.isEmpty ? call.peer : call.peerName),
               subtitle: Text(call.state.name),
               leading: call.direction == CallDirection.incoming && call.state == CallState.ringing
                   ? TextButton(onPressed: call.accept, child: const Text('Answer'))

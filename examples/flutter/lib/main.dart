@@ -34,7 +34,10 @@ Future<void> main() async {
   final coordinator = CallCoordinator(client, PluginCalls());
   await coordinator.start();
 
-  AppLifecycleListener(onPause: client.suspend, onRestart: coordinator.resume);
+  AppLifecycleListener(
+    onPause: client.suspend,
+    onRestart: () => coordinator.resume().then((_) => _logInUnlessPushed(client)),
+  );
   // A VoIP push starts the app in the background.
   if (WidgetsBinding.instance.lifecycleState == AppLifecycleState.paused) client.suspend();
 
@@ -54,9 +57,16 @@ Future<void> main() async {
   }
 
   // A push on the screen may have started the login before there was a listener.
-  client.connection == ConnectionStatus.disconnected ? client.login().ignore() : unawaited(_register(client));
+  if (client.connection != ConnectionStatus.disconnected) unawaited(_register(client));
+  _logInUnlessPushed(client);
   runApp(MaterialApp(home: Home(client)));
   if (Platform.isAndroid) await _askForPermissions();
+}
+
+/// For a pushed call the client logs in by itself, once it knows that this ends no call on another device.
+void _logInUnlessPushed(Client client) {
+  final inBackground = WidgetsBinding.instance.lifecycleState == AppLifecycleState.paused;
+  if (!inBackground && client.calls.isEmpty) client.login().ignore();
 }
 
 /// The names of the apps are in the nodes' push settings.

@@ -48,7 +48,9 @@ final class PluginCalls implements SystemCalls {
 
   static CallKitParams _write(SystemCall call) => CallKitParams(
     id: call.uuid,
-    nameCaller: call.peer,
+    nameCaller: call.displayName,
+    avatar: call.peerPicture.isEmpty ? null : call.peerPicture,
+    type: call.video ? 1 : 0,
     handle: call.peer,
     duration: (call.ringTime ?? const Duration(minutes: 1)).inMilliseconds,
     extra: call.push.map((key, value) => MapEntry('$key', value)),

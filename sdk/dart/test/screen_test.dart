@@ -7,6 +7,7 @@ import 'support/harness.dart';
 import 'support/scripted.dart';
 
 const _otherUuid = '11111111-1111-4111-8111-111111111111';
+const _zoe = {'caller_name': 'Dr. Zoë Müller', 'caller_picture': 'https://a.test/zoe.png', 'video': 'true'};
 const _canceled = {'valid': false, 'reason': 'CALLER_CANCELED'};
 
 /// Bob's phone.
@@ -97,11 +98,38 @@ void _coordinatorTests() {
     expect(phone.system.log, ['incoming alice', 'ended localEnded']);
   });
 
-  _test('coordinator: a call that the system refuses is declined', (phone) async {
+  _test('coordinator: a call that the system refuses is silent here, and then missed', (phone) async {
     phone.system.refuses = true;
     await phone.ring();
-    expect(phone.node.sent('refuse').length, 1);
-    expect(phone.system.log, <String>[]);
+    expect(phone.node.sent('refuse').length, 0);
+    await phone.node.remote('FAILURE', {'reason': 'REASON_EXPIRED'});
+    expect(phone.system.log, ['missed alice']);
+  });
+
+  _test('coordinator: a pushed call and its missed call show the name', (phone) async {
+    await phone.coordinator.start();
+    await phone.coordinator.handlePush(push(_zoe));
+    await phone.settle();
+    final SystemCall(:peerPicture, :video) = phone.system.screen[callUuid]!;
+    expect((peerPicture, video), (_zoe['caller_picture'], true));
+    await phone.node.clock.advance(const Duration(seconds: 30));
+    expect(phone.system.log, ['incoming Dr. Zoë Müller', 'ended unanswered', 'missed Dr. Zoë Müller']);
+  });
+
+  _test('coordinator: the name of the callee appears when it rings', (phone) async {
+    await phone.logIn();
+    phone.client.call('alice');
+    await phone.settle();
+    await phone.node.answerSend('RECEIVED_BY_REMOTE', {'calleeName': 'Dr. Zoë Müller'});
+    expect(phone.system.log, ['outgoing alice', 'updated Dr. Zoë Müller']);
+  });
+
+  _test('coordinator: a call that is refused for another call is missed', (phone) async {
+    await phone.ring();
+    await phone.node.remote('INVITATION_RECEIVED', {'invitationId': '13q2g10vbs2no0l5kf2r32d3uk', 'caller': 'carol'});
+    phone.system.answer(callUuid);
+    await phone.settle();
+    expect(phone.system.log, ['incoming alice', 'incoming carol', 'ended unanswered', 'missed carol']);
   });
 
   _test('coordinator: the end of a call waits for the slow report of its start', (phone) async {
@@ -211,6 +239,18 @@ void _backgroundTests() {
   _test('background: a push rings until it expires if its link fails', (phone) async {
     await phone.background.handlePush(push());
     expect(phone.system.screen[callUuid]?.ringTime, const Duration(seconds: 30));
+  });
+
+  _test('background: a ring and its close show the name', (phone) async {
+    await phone.background.handlePush(push(_zoe));
+    await phone.background.handlePush(push({..._zoe, 'kind': 'close', 'reason': 'EXPIRED', 'missed': 'true'}));
+    expect(phone.system.log, ['incoming Dr. Zoë Müller', 'ended unanswered', 'missed Dr. Zoë Müller']);
+  });
+
+  _test('background: a call that the system refuses is not declined', (phone) async {
+    phone.system.refuses = true;
+    await phone.background.handlePush(push());
+    expect(phone.node.requests, ['POST /ringing']);
   });
 
   _test('background: a stale push shows a missed call', (phone) async {

@@ -88,6 +88,15 @@ abstract interface class Call {
   String get channelId;
   CallDirection get direction;
 
+  /// The name in [peer]'s token, as plain text. Empty if it is unknown. A caller learns it when the call rings.
+  String get peerName;
+
+  /// The URL of [peer]'s picture. Empty if it is unknown.
+  String get peerPicture;
+
+  /// Whether this is a video call.
+  bool get video;
+
   /// The invitation with [peer].
   Invitation get invitation;
 

@@ -1,4 +1,5 @@
 import 'dart:async';
+import 'dart:math';
 
 import 'call.dart';
 import 'calls/limits.dart';
@@ -19,10 +20,13 @@ import 'session/busy.dart';
 import 'session/queries.dart';
 import 'session/renewal.dart';
 import 'session/session.dart';
+import 'session/tokens.dart';
 import 'switchboard.dart';
 import 'wire/checks.dart';
 import 'wire/ids.dart';
 import 'wire/view.dart';
+
+part 'dialing.dart';
 
 /// One device of one user.
 ///
@@ -34,13 +38,17 @@ interface class Client {
   /// The client uses [url] and [moreUrls] in turn.
   ///
   /// [token] returns a token that your server has signed for the user. It is called for each connection, and when a
-  /// token is about to expire, unless you pass [onTokenExpiring] and call [renewToken] yourself. A node in development
-  /// mode needs only [user].
+  /// token is about to expire, unless you pass [onTokenExpiring] and call [renewToken] yourself. If [token] has a
+  /// cache, also pass [freshToken], which is called instead after a node has refused a token.
+  ///
+  /// A node in development mode needs only [user]. It shows [name] and the URL [picture] to the other side of a call.
+  /// Other nodes take both from the token.
   ///
   /// [device] is random by default. Keep it across starts if the app registers for pushes. Two clients must never use
   /// the same device at the same time.
   ///
-  /// With [callWaiting] the user never becomes busy, so other calls ring during a call.
+  /// With [callWaiting] the user never becomes busy, so other calls ring during a call. Without it, the answer of
+  /// one call ends the others.
   Client(
     String url, {
     Iterable<String> moreUrls = const [],
@@ -51,6 +59,9 @@ interface class Client {
     bool callWaiting = false,
     Network? network,
     Clock? clock,
+    FutureOr<String> Function()? freshToken,
+    String name = '',
+    String picture = '',
   }) {
     if (user != null) checkUser('user', user);
     if (device != null) checkDevice(device);
@@ -58,7 +69,8 @@ interface class Client {
       urls: [url, ...moreUrls].map(nodeAddress).toList(),
       user: user ?? '',
       device: device ?? 'dart-${randomKey()}',
-      token: token,
+      tokens: Tokens(token, freshToken),
+      profile: profileFields(name, picture),
       network: network ?? Network.system(),
       clock: clock ?? Clock.system(),
       onStatus: (change) {
@@ -82,6 +94,7 @@ interface class Client {
   late final Renewal _renewal;
   late final _invitations = Invitations(_session);
   late final _queries = Queries(_session);
+  late final _dialing = Dialing._(_board, video: false);
   late final _busy = Busy(_session);
 
   /// The user's id. From the login on, it is the id that the node has confirmed.
@@ -158,10 +171,8 @@ interface class Client {
   /// instead of a new one.
   ///
   /// The options are the same as for [invite].
-  Call call(String callee, {String content = '', String channelId = '', Duration? expire, Duration? noResponse}) {
-    final terms = Terms(content, channelId, expire, noResponse);
-    return _board.phone.call({callee}, () => [_board.invite(callee, terms)]);
-  }
+  Call call(String callee, {String content = '', String channelId = '', Duration? expire, Duration? noResponse}) =>
+      _dialing.call(callee, content: content, channelId: channelId, expire: expire, noResponse: noResponse);
 
   /// Calls several users. The first to accept takes the call, and the others stop ringing.
   Call callTeam(
@@ -170,10 +181,7 @@ interface class Client {
     String channelId = '',
     Duration? expire,
     Duration? noResponse,
-  }) {
-    final (users, terms) = (_board.members(callees), Terms(content, channelId, expire, noResponse));
-    return _board.phone.call(users, () => _board.inviteGroup(users, terms, isOpen: false).invitations);
-  }
+  }) => _dialing.callTeam(callees, content: content, channelId: channelId, expire: expire, noResponse: noResponse);
 
   /// Invites a user.
   ///
@@ -186,7 +194,7 @@ interface class Client {
     String channelId = '',
     Duration? expire,
     Duration? noResponse,
-  }) => _board.invite(callee, Terms(content, channelId, expire, noResponse));
+  }) => _dialing.invite(callee, content: content, channelId: channelId, expire: expire, noResponse: noResponse);
 
   /// Invites several users. At most one accept counts, unless the group is [open] for all to join.
   GroupInvitation inviteGroup(
@@ -196,7 +204,14 @@ interface class Client {
     String channelId = '',
     Duration? expire,
     Duration? noResponse,
-  }) => _board.inviteGroup(_board.members(callees), Terms(content, channelId, expire, noResponse), isOpen: open);
+  }) => _dialing.inviteGroup(
+    callees,
+    open: open,
+    content: content,
+    channelId: channelId,
+    expire: expire,
+    noResponse: noResponse,
+  );
 
   /// While this stream has a listener, two invitations that cross are merged into one. A [Call] does that without a
   /// listener.
@@ -207,8 +222,9 @@ interface class Client {
 
   /// Returns the call that a push announces, at once. It can be accepted and hung up before there is a connection.
   ///
-  /// The client logs in or reconnects, tells the caller that it rings, and ends the call if it is already over. A
-  /// repeated push returns the same call. Throws unless the [Push] in [data] has the kind [PushKind.ring].
+  /// The client tells the caller that it rings, and ends the call if it is already over. It reconnects at once. Without
+  /// a session it logs in if that logs no other device out, or when the user accepts. A repeated push returns the same
+  /// call. Throws unless the [Push] in [data] has the kind [PushKind.ring].
   Call expect(Map<Object?, Object?> data) {
     final push = Push.parse(data, network: _session.network, clock: _session.scheduler.clock);
     return _board.phone.callOf(expectPush(_invitations, push));
@@ -266,16 +282,8 @@ interface class Client {
 
   /// Returns the last calls that the user has not answered on any device, the newest first.
   Future<List<MissedCall>> missedCalls() async => [
-    for (final call in (await _queries.ask(QueryKind.missed, () => {'byUser': true})).objects('calls'))
-      // Older nodes ignore byUser.
-      if (!(call.reason?.isElsewhere ?? false))
-        (
-          id: call.string('invitationId'),
-          peer: call.string('caller'),
-          channelId: call.string('channelId'),
-          reason: call.reason,
-          endedAt: call.time('endedTimeMs'),
-        ),
+    for (final PastCall(:id, :peer, :channelId, :reason, :endedAt) in await missedCallDetails())
+      (id: id, peer: peer, channelId: channelId, reason: reason, endedAt: endedAt),
   ];
 
   /// Returns the newest calls from and to the user, or the calls after an earlier page's `next`.
@@ -290,6 +298,9 @@ interface class Client {
           direction: call.string('side') == Side.caller.wireName ? CallDirection.outgoing : CallDirection.incoming,
           peer: call.string('peer'),
           channelId: call.string('channelId'),
+          peerName: call.string('peerName'),
+          peerPicture: call.string('peerPicture'),
+          video: call.flag('video'),
           group: call.string('group'),
           accepted: call.flag('accepted'),
           missed: call.flag('missed'),
@@ -299,5 +310,41 @@ interface class Client {
         ),
     ];
     return (calls: calls, next: page.optionalString('nextPageToken'));
+  }
+}
+
+/// More methods of a [Client]. They are an extension because a new member would break the fakes that apps have written
+/// for their tests. They work only on a real client.
+extension ClientExtensions on Client {
+  /// Makes video calls: `client.video.call('bob')`.
+  Dialing get video => Dialing._(_board, video: true);
+
+  /// Returns the same calls as [Client.missedCalls], with the callers' names and with [PastCall.seen].
+  Future<List<PastCall>> missedCallDetails() async => [
+    for (final call in (await _queries.ask(QueryKind.missed, () => {'byUser': true})).objects('calls'))
+      // Older nodes ignore byUser.
+      if (!(call.reason?.isElsewhere ?? false))
+        PastCall(
+          id: call.string('invitationId'),
+          direction: CallDirection.incoming,
+          peer: call.string('caller'),
+          peerName: call.string('callerName'),
+          peerPicture: call.string('callerPicture'),
+          video: call.flag('video'),
+          channelId: call.string('channelId'),
+          missed: true,
+          seen: call.flag('seen'),
+          reason: call.reason,
+          endedAt: call.time('endedTimeMs'),
+        ),
+  ];
+
+  /// Marks these missed calls and all older ones as seen, for all devices of the user.
+  ///
+  /// Fails with [ErrorCode.unavailable] if the node is too old for that.
+  Future<void> markMissedCallsSeen(Iterable<PastCall> calls) async {
+    if (calls.isEmpty) return;
+    final newest = calls.map((call) => call.endedAt.millisecondsSinceEpoch).reduce(max);
+    await _queries.ask(QueryKind.markSeen, () => {'byUser': true, 'markSeenMs': '$newest'});
   }
 }

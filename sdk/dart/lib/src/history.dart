@@ -17,6 +17,10 @@ final class PastCall {
     this.missed = false,
     this.reason,
     this.talkTime = Duration.zero,
+    this.peerName = '',
+    this.peerPicture = '',
+    this.video = false,
+    this.seen = false,
   });
 
   final String id;
@@ -39,6 +43,14 @@ final class PastCall {
 
   /// Zero until the call has ended, and if both apps use only invitations.
   final Duration talkTime;
+
+  /// As in [Call], at the time of the call.
+  final String peerName;
+  final String peerPicture;
+  final bool video;
+
+  /// Whether a device of the user has marked the call as seen. Only `missedCallDetails` sets it.
+  final bool seen;
 }
 
 /// Up to 50 calls, the newest first. `next` requests the older calls, and is null if there are none.

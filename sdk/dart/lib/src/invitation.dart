@@ -32,6 +32,15 @@ sealed class Invitation {
   /// The other user.
   String get peer;
 
+  /// The name in [peer]'s token, as plain text. Empty if it is unknown. A caller learns it when the call rings.
+  String get peerName;
+
+  /// The URL of [peer]'s picture. Empty if it is unknown.
+  String get peerPicture;
+
+  /// Whether this is a video call.
+  bool get video;
+
   /// The caller's text. After a push it may be empty until the connection shows the invitation.
   String get content;
 

@@ -60,6 +60,11 @@ final class Push {
   String get callee => data['callee'] ?? '';
   String get channelId => data['channel_id'] ?? '';
 
+  /// The caller's name as plain text, and the URL of a picture. Empty if they are unknown.
+  String get callerName => data['caller_name'] ?? '';
+  String get callerPicture => data['caller_picture'] ?? '';
+  bool get video => data['video'] == 'true';
+
   /// Empty unless the nodes are set to push the content.
   String get content => data['content'] ?? '';
 
@@ -77,24 +82,22 @@ final class Push {
 
   /// Tells the caller that this device rings, and returns whether the call still waits; null if the request failed.
   Future<PushStatus?> reportRinging() async {
-    final json = await (data.containsKey('ringing_url')
-        ? _request('POST', 'ringing_url')
-        : _request('GET', 'valid_url'));
-    if (json == null || !json.has('valid')) return null;
+    final json = await requestStatus();
+    if (json == null) return null;
     return (valid: json.flag('valid'), remaining: json.duration('remaining_ms'), reason: json.reason);
   }
 
   /// Refuses the call on all devices of the user, and returns whether a node has answered.
   Future<bool> decline([String response = '']) async =>
-      await _request('POST', 'decline_url', repairText(response, maxTextBytes)) != null;
+      await _request('POST', data['decline_url'], repairText(response, maxTextBytes)) != null;
 
   /// Removes the registration that this push was sent to, and returns whether a node has answered.
   ///
   /// Call it for a push to a user who has signed out.
-  Future<bool> unregister() async => await _request('POST', 'unregister_url') != null;
+  Future<bool> unregister() async => await _request('POST', data['unregister_url']) != null;
 
-  Future<Json?> _request(String method, String link, [String body = '']) async {
-    final url = Uri.tryParse(data[link] ?? '');
+  Future<Json?> _request(String method, String? link, [String body = '']) async {
+    final url = Uri.tryParse(link ?? '');
     if (url == null || url.host.isEmpty || !(url.isScheme('https') || url.isScheme('http'))) return null;
     final timeout = Completer<Null>();
     final timer = _clock.timer(_timeout, timeout.complete);
@@ -106,5 +109,23 @@ final class Push {
     } finally {
       timer.cancel();
     }
+  }
+}
+
+/// What only the client does with a push.
+extension PushLinks on Push {
+  bool get hasStatusLink => data.containsKey('ringing_url') || data.containsKey('valid_url');
+
+  /// Like [Push.reportRinging], but returns the whole answer.
+  Future<Json?> requestStatus() async {
+    final ringing = data['ringing_url'];
+    final json = await (ringing != null ? _request('POST', ringing) : _request('GET', data['valid_url']));
+    return json != null && json.has('valid') ? json : null;
+  }
+
+  /// Like [Push.decline], but with the reason CALLEE_BUSY.
+  Future<bool> declineAsBusy() async {
+    final link = data['decline_url'];
+    return link != null && await _request('POST', '$link${link.contains('?') ? '&' : '?'}busy=true') != null;
   }
 }

@@ -17,6 +17,9 @@ final class Device {
       user: create.optionalText('user'),
       device: create.optionalText('device'),
       token: create.flag('tokens') ? _askForToken : null,
+      freshToken: create.flag('tokens') ? () => _askForToken(refused: true) : null,
+      name: create.text('name'),
+      picture: create.text('picture'),
       callWaiting: create.flag('callWaiting'),
       network: network,
       clock: clock,
@@ -38,6 +41,7 @@ final class Device {
   final Refs _refs;
   final _asks = <int, Completer<String>>{};
   late final Client _client;
+  var _missed = <PastCall>[];
 
   /// Carries out a command, and returns the fields of its result.
   Future<Fields?> handle(Command command) async {
@@ -93,17 +97,20 @@ final class Device {
         final state = await _client.doNotDisturb();
         return {'remainingMs': state?.remaining.inMilliseconds ?? 0, 'response': state?.response};
       case 'missedCalls':
-        final calls = await _client.missedCalls();
+        _missed = await _client.missedCallDetails();
         return {
           'calls': [
-            for (final call in calls) {'id': call.id, 'caller': call.peer, 'reason': call.reason?.name},
+            for (final call in _missed)
+              {..._listed(call), 'caller': call.peer, 'reason': call.reason?.name, 'seen': call.seen},
           ],
         };
+      case 'markMissedCallsSeen':
+        await _client.markMissedCallsSeen(_missed);
       case 'recentCalls':
         final (:calls, :next) = await _client.recentCalls(next: command.optionalText('next'));
         return {
           'calls': [
-            for (final call in calls) {'id': call.id},
+            for (final call in calls) {..._listed(call), 'missed': call.missed, 'talkMs': call.talkTime.inMilliseconds},
           ],
           'next': next,
         };
@@ -118,19 +125,30 @@ final class Device {
     return null;
   }
 
+  static Fields _listed(PastCall call) => {
+    'id': call.id,
+    'peerName': call.peerName,
+    'peerPicture': call.peerPicture,
+    'video': call.video,
+  };
+
   Fields? _start(String ref, Command command) {
     final (content, channelId) = (command.text('content'), command.text('channelId'));
     final (expire, noResponse) = (command.duration('expireMs'), command.duration('noResponseMs'));
     final callees = command.texts('callees');
+    final video = _client.video;
+    final (invite, inviteGroup, callOne, callTeam) = command.flag('video')
+        ? (video.invite, video.inviteGroup, video.call, video.callTeam)
+        : (_client.invite, _client.inviteGroup, _client.call, _client.callTeam);
     switch (command.name) {
       case 'invite':
         final callee = command.text('callee');
         _refs.addInvitation(
           ref,
-          _client.invite(callee, content: content, channelId: channelId, expire: expire, noResponse: noResponse),
+          invite(callee, content: content, channelId: channelId, expire: expire, noResponse: noResponse),
         );
       case 'inviteGroup':
-        final group = _client.inviteGroup(
+        final group = inviteGroup(
           callees,
           open: command.flag('open'),
           content: content,
@@ -141,8 +159,8 @@ final class Device {
         _refs.addGroup(ref, group);
       default:
         final call = callees.length == 1
-            ? _client.call(callees[0], content: content, channelId: channelId, expire: expire, noResponse: noResponse)
-            : _client.callTeam(callees, content: content, channelId: channelId, expire: expire, noResponse: noResponse);
+            ? callOne(callees[0], content: content, channelId: channelId, expire: expire, noResponse: noResponse)
+            : callTeam(callees, content: content, channelId: channelId, expire: expire, noResponse: noResponse);
         final same = _refs.refOf(call);
         _refs.addCall(ref, call);
         return {'same': same};
@@ -159,6 +177,9 @@ final class Device {
         'id': id,
         'callUuid': callUuid,
         'peer': peer,
+        'peerName': invitation.peerName,
+        'peerPicture': invitation.peerPicture,
+        'video': invitation.video,
         'content': content,
         'channelId': channelId,
       });
@@ -169,8 +190,8 @@ final class Device {
     if (what == 'invitation') _client.incomingInvitations.listen((i) => _refs.addInvitation(announce(i), i));
   }
 
-  Future<String> _askForToken() {
-    _emit('token', {'ask': ++_lastAsk});
+  Future<String> _askForToken({bool refused = false}) {
+    _emit('token', {'ask': ++_lastAsk, 'refused': refused});
     return (_asks[_lastAsk] = Completer()).future;
   }
 }

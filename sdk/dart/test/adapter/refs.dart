@@ -72,6 +72,12 @@ final class Refs {
     'ref': ref,
     'id': invitation.id,
     'peer': invitation.peer,
+    'peerName': invitation.peerName,
+    'peerPicture': invitation.peerPicture,
+    'video': switch (_targets[ref]) {
+      Call(:final video) => video,
+      _ => invitation.video,
+    },
     'direction': invitation is OutgoingInvitation ? 'outgoing' : 'incoming',
     'reason': outcome.reason?.name,
     ...switch (outcome) {

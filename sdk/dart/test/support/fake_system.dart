@@ -5,7 +5,7 @@ import 'package:ringfleet/ringfleet.dart';
 /// A call screen that throws a [StateError] for each report that iOS or Android would reject.
 ///
 /// Like the plugins, it answers asynchronously and repeats the reports of the app as actions.
-final class FakeSystem implements SystemCalls {
+final class FakeSystem implements SystemCalls, SystemCallUpdates {
   final _actions = StreamController<SystemAction>.broadcast();
   final _connected = <String>{};
   final screen = <String, SystemCall>{};
@@ -54,7 +54,7 @@ final class FakeSystem implements SystemCalls {
     await delay?.future;
     if (refuses) throw Exception('the system refuses the call');
     screen[call.uuid] = call;
-    log.add('$direction ${call.peer}');
+    log.add('$direction ${call.displayName}');
   }
 
   @override
@@ -70,7 +70,10 @@ final class FakeSystem implements SystemCalls {
   }
 
   @override
-  Future<void> reportMissed(SystemCall call) async => log.add('missed ${call.peer}');
+  Future<void> reportMissed(SystemCall call) async => log.add('missed ${call.displayName}');
+
+  @override
+  Future<void> reportUpdated(SystemCall call) async => log.add('updated ${call.displayName}');
 
   static final _uuid = RegExp(r'^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$');
 }

@@ -4,6 +4,8 @@ class CallKitParams {
   external CallKitParams({
     required String id,
     String? nameCaller,
+    String? avatar,
+    int? type,
     String? handle,
     int? duration,
     Map<String, dynamic>? extra,

@@ -49,6 +49,9 @@ final class LiveCall implements Call {
   var _hungUp = false;
   Object? _published;
 
+  /// Whether this side has dialled without video, and its call has merged with a call of the other user.
+  bool isAudioOnly = false;
+
   @override
   final String key;
 
@@ -84,6 +87,15 @@ final class LiveCall implements Call {
 
   @override
   String get peer => record.peer;
+
+  @override
+  String get peerName => record.peerName;
+
+  @override
+  String get peerPicture => record.peerPicture;
+
+  @override
+  bool get video => record.video && !isAudioOnly;
 
   @override
   String get content => record.content;
@@ -163,6 +175,7 @@ final class LiveCall implements Call {
   /// Continues the call with an offer of the other user in place of its own invitations, and accepts that offer.
   void join(Incoming offer) {
     if (_hungUp || outcome != null || record is Incoming || !offer.isRinging) return;
+    isAudioOnly = !video;
     _use([offer]);
     _outbox.keepThrough = 0;
     unawaited(offer.accept());
@@ -256,7 +269,7 @@ final class LiveCall implements Call {
     if (end != null || peerState == PeerState.unsupported) _outbox.giveUp();
     final before = state;
     state = _currentState;
-    final properties = (state, peerState, _main, id, content, outcome);
+    final properties = (state, peerState, _main, id, content, outcome, peerName, peerPicture, video);
     if (properties == _published) return;
     _published = properties;
     _changes.add(state);

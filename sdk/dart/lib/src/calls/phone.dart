@@ -48,7 +48,7 @@ final class Phone extends SessionPart {
     mayJoin: owns,
     onJoining: (own, decided) => _owners[own]?.holdUntil(decided),
     // A push may have turned the offer into a call meanwhile.
-    join: (offer, own) async => owns(offer) ? unawaited(offer.accept()) : _owners[own]?.join(offer),
+    join: (offer, own) async => owns(offer) ? _acceptDialled(offer, video: own.video) : _owners[own]?.join(offer),
   );
 
   Iterable<LiveCall> get calls => _all.where((call) => call.end == null);
@@ -74,26 +74,36 @@ final class Phone extends SessionPart {
   /// An offer has arrived. Returns a future if the offer must not be shown before that has completed.
   Future<void>? arrived(Incoming offer) {
     if (callWaiting || _engaged.isEmpty) return offer.isExpected ? null : _crossing.arrived(offer);
-    return session.scheduler.atMost(_declineAfterMs, Future.wait(_engaged.map((call) => call.ended))).then((_) {
+    if (offer.interrupts) return null;
+    final mayRing = Future.any([Future.wait(_engaged.map((call) => call.ended)), offer.whenInterrupting]);
+    return session.scheduler.atMost(_declineAfterMs, mayRing).then((_) {
       if (_engaged.isNotEmpty && offer.isRinging) _decline(offer);
     });
   }
 
   /// Returns the call of an incoming invitation, and makes it if there is none.
-  Call callOf(Incoming offer) => _owners[offer] ?? _add([offer]);
+  LiveCall callOf(Incoming offer) => _owners[offer] ?? _add([offer]);
 
   /// Returns the call with these users. [invite] sends its invitations, unless such a call already exists.
-  Call call(Set<String> users, List<Outgoing> Function() invite) {
-    bool isSame(Call call) => switch (call.direction) {
-      CallDirection.incoming => users.contains(call.peer),
-      CallDirection.outgoing =>
+  Call call(Set<String> users, List<Outgoing> Function() invite, {required bool video}) {
+    bool isFromUsers(Incoming offer) => users.contains(offer.peer) && !offer.isSeparate;
+    bool isSame(LiveCall call) => switch (call.record) {
+      final Incoming offer => isFromUsers(offer) && !offer.isRinging,
+      Outgoing() =>
         call.invitations.length == users.length && users.containsAll(call.invitations.map((member) => member.peer)),
     };
     final unanswered = calls.where((call) => call.outcome == null && call.state != CallState.ending);
-    final offer = _ringing.where((offer) => users.contains(offer.peer)).firstOrNull;
-    final call = unanswered.where(isSame).firstOrNull ?? (offer == null ? _add(invite()) : callOf(offer));
-    if (call.direction == CallDirection.incoming) unawaited(call.accept());
-    return call;
+    if (unanswered.where(isSame).firstOrNull case final call?) return call;
+    final offer = _ringing.where(isFromUsers).firstOrNull;
+    if (offer == null) return _add(invite());
+    _acceptDialled(offer, video: video);
+    return callOf(offer);
+  }
+
+  /// Accepts an offer because the user has dialled its caller.
+  void _acceptDialled(Incoming offer, {required bool video}) {
+    callOf(offer).isAudioOnly = !video;
+    unawaited(offer.accept());
   }
 
   /// The app's view of a call has changed.
@@ -104,7 +114,14 @@ final class Phone extends SessionPart {
       _hangUps.add(wait);
       wait.whenComplete(() => _hangUps.remove(wait));
     }
-    if (_isEngaged(call.state) && !_isEngaged(before) && !callWaiting) _ringing.toList().forEach(_decline);
+    if (_isEngaged(call.state) && !_isEngaged(before) && !callWaiting) _endAllExcept(call);
+  }
+
+  void _endAllExcept(LiveCall kept) {
+    for (final call in calls.toList()) {
+      if (call != kept && (call.record is Outgoing || _isEngaged(call.state))) unawaited(call.hangUp());
+    }
+    _ringing.toList().forEach(_decline);
   }
 
   void updated(LiveCall call) {
@@ -119,7 +136,8 @@ final class Phone extends SessionPart {
   }
 
   void _decline(Incoming offer) {
-    if (!offer.isRinging) return;
+    if (!offer.isRinging || offer.interrupts) return;
+    offer.refusedAsBusy = true;
     unawaited(offer.refuse());
     if (!owns(offer)) onTurnedAway(offer.summary);
   }
@@ -132,6 +150,9 @@ final class Phone extends SessionPart {
 
   @override
   bool get isActive => _all.any((call) => call.awaitsNode);
+
+  @override
+  int? get graceMs => _engaged.isEmpty ? null : session.limits.callGrace;
 
   @override
   bool get needsConnection => _all.isNotEmpty;

@@ -43,12 +43,11 @@ final class Crossing {
 
   Outgoing? _crossedBy(Incoming offer) => _invitations.live.whereType<Outgoing>().where((own) {
     final unanswered = own.state == InvitationState.sending || own.state == InvitationState.ringing;
-    return own.peer == offer.peer && unanswered && mayJoin(own);
+    return own.peer == offer.peer && unanswered && !offer.isSeparate && !own.isConference && mayJoin(own);
   }).firstOrNull;
 
-  /// A conference is never given up for an offer.
   Future<void>? _begin(Incoming offer, Outgoing own) {
-    if (_joins[offer] != null || (own.group?.isOpen ?? false)) return _joins[offer];
+    if (_joins[offer] != null) return _joins[offer];
     final decided = _joins[offer] = Future.microtask(() => _giveUp(offer, own));
     onJoining?.call(own, decided);
     return decided;

@@ -95,7 +95,7 @@ final class Invitations extends SessionPart {
     machine.response = response;
     if (accept && !record.isExpected) record.deadline = null; // The node's answer has the deadline of the accept.
     _apply(record, record.isExpected ? Step.none : step);
-    if (!accept) declineByLink?.call();
+    if (record.isExpected) (accept ? record.onEarlyAccept : declineByLink)?.call();
   }
 
   /// Shows an invitation that a push has announced.
@@ -151,6 +151,7 @@ final class Invitations extends SessionPart {
         _requests.add(kind, record, {
           'invitationId': record.id,
           if (record is Outgoing) 'answeredElsewhere': record.superseded else 'response': machine.response,
+          if (record is Incoming) 'busy': record.refusedAsBusy,
         }),
       );
     }
@@ -168,6 +169,7 @@ final class Invitations extends SessionPart {
   }
 
   void _update(InvitationRecord record, View view, {int age = 0}) {
+    record.describe(view);
     final step = record.machine.update(view);
     if (record is Outgoing) record.sawOffline = view.calleeOffline;
     if (view.stage == record.machine.stage) {
@@ -210,7 +212,7 @@ final class Invitations extends SessionPart {
       return;
     }
     _kept.remove(view.id);
-    final record = Incoming(this, peer: view.caller, content: view.content, channelId: view.channelId);
+    final record = Incoming(this, peer: view.caller, content: view.content, channelId: view.channelId)..describe(view);
     record.machine.id = view.id;
     if (view.settled) {
       if (view.reason == Reason.calleeBusy) observer.turnedAway(record.summary);
@@ -236,6 +238,7 @@ final class Invitations extends SessionPart {
     record
       ..declineByLink = null
       ..deadline = null
+      ..describe(view)
       ..content = view.content;
     record.isDecisive ? _apply(record, const Step(request: RequestKind.accept)) : _update(record, view);
   }
@@ -299,6 +302,9 @@ final class Invitations extends SessionPart {
 
   @override
   bool get needsConnection => live.isNotEmpty || _ledger.unsettled.isNotEmpty;
+
+  @override
+  int? get graceMs => live.isEmpty ? null : session.limits.grace;
 
   /// If this device has confirmed an accept, the Logout waits for the outcome.
   @override

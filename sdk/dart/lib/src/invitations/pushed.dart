@@ -49,7 +49,13 @@ final class _Pushed {
       ..machine.id = _push.id
       ..machine.stage = Stage.ringing
       ..deadline = _invitations.now + _push.ringTime.inMilliseconds
+      ..peerName = _push.callerName
+      ..peerPicture = _push.callerPicture
+      ..video = _push.video
+      ..isSeparate = _push.data['separate'] == 'true'
+      ..onEarlyAccept = _accepted
       ..declineByLink = _decline;
+    if (_push.data['interrupts'] == 'true') _record.markInterrupting();
     _invitations.expect(_record);
     _poll();
     if (_waits) {
@@ -69,21 +75,34 @@ final class _Pushed {
     } else if (_remainingMs <= 0) {
       _invitations.endExpected(_record, Stage.failed, Reason.expired);
     } else {
-      // The app learns of a failed login from the status of the connection.
-      if (_session.status == ConnectionStatus.disconnected) _session.login().ignore();
+      if (!_push.hasStatusLink) _logIn();
       unawaited(_reportRinging());
       _session.scheduler.after(min(_pollMs, _remainingMs), _poll);
     }
   }
 
+  /// The app learns of a failed login from the status of the connection.
+  void _logIn() {
+    if (_session.status == ConnectionStatus.disconnected) _session.login().ignore();
+  }
+
+  void _accepted() {
+    if (_session.status == ConnectionStatus.disconnected) unawaited(_reportRinging());
+  }
+
+  /// Also logs in, but only for a call that is live and wanted. A login may log out the device that has answered.
   Future<void> _reportRinging() async {
-    final status = await _push.reportRinging();
-    if (status == null || !_waits) return;
-    final (:valid, :remaining, :reason) = status;
-    if (valid) {
-      if (remaining != null) _record.deadline = _invitations.now + min(remaining.inMilliseconds, maxTimerMs);
-      return;
+    final afterAccept = _record.isDecisive;
+    final status = await _push.requestStatus();
+    if (!_waits) return;
+    if (status != null && !status.flag('valid')) return _end(status.reason);
+    if (status?.optionalInteger('remaining_ms') case final ms?) {
+      _record.deadline = _invitations.now + min(ms, maxTimerMs);
     }
+    if (afterAccept || (status != null && !status.flag('login_displaces'))) _logIn();
+  }
+
+  void _end(Reason? reason) {
     final stage = switch (reason) {
       Reason.callerCanceled || Reason.callerLoggedOut || Reason.callerGone => Stage.canceled,
       Reason.answeredElsewhere || Reason.rejectedElsewhere => Stage.canceled,
@@ -94,7 +113,7 @@ final class _Pushed {
 
   /// The invitation ends after the first attempt. Further attempts follow until its time is over.
   Future<void> _decline() async {
-    final done = await _push.decline(_record.machine.response);
+    final done = await (_record.refusedAsBusy ? _push.declineAsBusy() : _push.decline(_record.machine.response));
     _invitations.endExpected(_record, Stage.refused);
     if (!done && _push.data.containsKey('decline_url') && _remainingMs > 0) _session.scheduler.after(_pollMs, _decline);
   }

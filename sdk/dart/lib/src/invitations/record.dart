@@ -26,6 +26,9 @@ sealed class InvitationRecord {
   final String channelId;
   final int beganAt;
   String content;
+  String peerName = '';
+  String peerPicture = '';
+  bool video = false;
   Outcome? outcome;
   int? endedAt;
 
@@ -81,6 +84,13 @@ sealed class InvitationRecord {
 
   Frame? get fullReport => isExpected ? null : machine.fullReport(reportedMs, machine.response);
 
+  /// Takes what a view says about the call and the other user. A view that lacks a field does not clear it.
+  void describe(View view) {
+    if (view.peerName.isNotEmpty) peerName = view.peerName;
+    if (view.peerPicture.isNotEmpty) peerPicture = view.peerPicture;
+    video |= view.video;
+  }
+
   /// Moves the deadlines earlier by the length of the sleep, because the monotonic clock was stopped meanwhile.
   void countSleep() {
     if (deadline case final time?) deadline = time - slept;
@@ -102,7 +112,7 @@ sealed class InvitationRecord {
 
   /// Tells the listeners if a property has changed, and returns whether one has.
   bool publish() {
-    final properties = (state, id, content, calleeOffline);
+    final properties = (state, id, content, calleeOffline, peerName, peerPicture, video);
     if (properties == _published || _ended.isCompleted) return false;
     _published = properties;
     _changes.add(state);
@@ -116,7 +126,7 @@ sealed class InvitationRecord {
 
 /// The options of an invitation. The constructor throws if a node would reject them.
 final class Terms {
-  Terms(this.content, this.channelId, this.expire, this.noResponse) {
+  Terms(this.content, this.channelId, this.expire, this.noResponse, {required this.video}) {
     checkText('content', content, maxTextBytes);
     checkText('channelId', channelId, maxChannelBytes);
     checkTimer('expire', expire);
@@ -127,11 +137,14 @@ final class Terms {
   final String channelId;
   final Duration? expire;
   final Duration? noResponse;
+  final bool video;
 }
 
 final class Outgoing extends InvitationRecord implements OutgoingInvitation {
   Outgoing(super.owner, String callee, this._terms, {required this.sendUntil, this.group})
-    : super(peer: callee, content: _terms.content, channelId: _terms.channelId);
+    : super(peer: callee, content: _terms.content, channelId: _terms.channelId) {
+    video = _terms.video;
+  }
 
   final Terms _terms;
   final Group? group;
@@ -163,12 +176,16 @@ final class Outgoing extends InvitationRecord implements OutgoingInvitation {
   @override
   bool get calleeOffline => sawOffline && state == InvitationState.sending;
 
+  bool get isConference => group?.isOpen ?? false;
+
   Frame get sendFields => {
     'key': key,
     'callee': peer,
     'content': content,
     'channelId': channelId,
+    'video': video,
     'group': group?.id,
+    'conference': isConference,
     if (_terms.expire != null || _terms.noResponse != null)
       'timers': {'expireMs': _terms.expire?.inMilliseconds, 'noResponseMs': _terms.noResponse?.inMilliseconds},
   };
@@ -206,6 +223,34 @@ final class Incoming extends InvitationRecord implements IncomingInvitation {
 
   /// Refuses by the link of the push. It is set while the invitation [isExpected].
   void Function()? declineByLink;
+
+  /// Called when the user accepts while the invitation [isExpected].
+  void Function()? onEarlyAccept;
+
+  /// Whether the invitation never merges with a call of this device.
+  bool isSeparate = false;
+
+  /// Whether the client has refused the invitation because the user is in a call.
+  bool refusedAsBusy = false;
+
+  final _interrupts = Completer<void>();
+
+  /// Whether the invitation rings even during a call.
+  bool get interrupts => _interrupts.isCompleted;
+
+  /// Completes when [interrupts] becomes true.
+  Future<void> get whenInterrupting => _interrupts.future;
+
+  void markInterrupting() {
+    if (!interrupts) _interrupts.complete();
+  }
+
+  @override
+  void describe(View view) {
+    super.describe(view);
+    isSeparate |= view.separate;
+    if (view.interrupts) markInterrupting();
+  }
 
   @override
   Invitation get invitation => this;

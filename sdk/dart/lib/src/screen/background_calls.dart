@@ -37,22 +37,32 @@ final class BackgroundCalls {
     final status = await push.reportRinging();
     // The push was repeated, or the app's connection was faster.
     if (await _shown(push) != null) return;
-    final call = SystemCall(
-      push.callUuid,
-      peer: push.caller,
-      push: push.data,
-      ringTime: status?.remaining ?? push.ringTime,
-    );
-    if (status == null || status.valid) return _system.reportIncoming(call);
-    // Android lowers the priority of an app's pushes if they show nothing.
-    if (!(status.reason?.isElsewhere ?? false)) await _system.reportMissed(call);
+    if (status == null || status.valid) {
+      try {
+        await _system.reportIncoming(_describe(push, ringTime: status?.remaining ?? push.ringTime));
+      } on Exception {
+        // The system has refused the call. Other devices ring on, and a close follows if the call is missed.
+      }
+    } else if (!(status.reason?.isElsewhere ?? false)) {
+      await _system.reportMissed(_describe(push)); // Android lowers the priority of pushes that show nothing.
+    }
   }
+
+  static SystemCall _describe(Push push, {Duration? ringTime}) => SystemCall(
+    push.callUuid,
+    peer: push.caller,
+    peerName: push.callerName,
+    peerPicture: push.callerPicture,
+    video: push.video,
+    push: push.data,
+    ringTime: ringTime,
+  );
 
   Future<void> _close(Push push) async {
     final shown = await _shown(push);
     if (shown != null && shown.answered) return; // The app is starting, and ends the call if it is over.
     if (shown != null) await _system.reportEnded(push.callUuid, systemEndReason(push.reason));
-    if (push.missed) await _system.reportMissed(SystemCall(push.callUuid, peer: push.caller));
+    if (push.missed) await _system.reportMissed(_describe(push));
   }
 
   Future<SystemCall?> _shown(Push push) async =>

@@ -3,6 +3,7 @@ import 'dart:async';
 import '../call.dart';
 import '../client.dart';
 import '../exception.dart';
+import '../invitations/record.dart';
 import '../outcome.dart';
 import '../platform/clock.dart';
 import '../platform/network.dart';
@@ -134,18 +135,19 @@ final class CallCoordinator {
   }
 
   Future<void> _report(_Entry entry, Future<void> Function(SystemCall call) report) async {
-    final _Entry(:call, :uuid) = entry;
+    final call = entry.call;
     if (entry.onScreen || entry.isFinished) return;
     entry.onScreen = true;
     final push = _pushOf[call];
     // The ring time in a push would be too short, because the request to its link is about to extend the ringing.
     final ringTime = push == null ? call.invitation.remaining : null;
     try {
-      await report(SystemCall(uuid, peer: call.peer, push: push ?? {}, ringTime: ringTime));
+      await report(entry.describe(push: push ?? {}, ringTime: ringTime));
     } on Exception {
-      // The system has refused the call, for example because of a blocked caller. It would give the call no audio.
+      // The system has refused the call, for example because of a Focus. It would give an outgoing call no audio. An
+      // incoming call is not declined, because the user's other devices may show it.
       entry.onScreen = false;
-      call.hangUp().ignore();
+      if (call.direction == CallDirection.outgoing) call.hangUp().ignore();
     }
   }
 
@@ -159,6 +161,11 @@ final class CallCoordinator {
   void _update(_Entry entry) {
     final _Entry(:call, :uuid) = entry;
     if (entry.isFinished) return;
+    if (_system case final SystemCallUpdates system when entry.takeChange()) {
+      _enqueue(uuid, () async {
+        if (entry.onScreen) await system.reportUpdated(entry.describe());
+      });
+    }
     if (call.state == CallState.active && !entry.isConnected) {
       entry.isConnected = true;
       _enqueue(uuid, () async {
@@ -172,16 +179,22 @@ final class CallCoordinator {
     _enqueue(uuid, () async {
       if (entry.onScreen) await _system.reportEnded(uuid, reason);
       if (reason == SystemEndReason.unanswered && call.direction == CallDirection.incoming) {
-        await _system.reportMissed(SystemCall(uuid, peer: call.peer));
+        await _system.reportMissed(entry.describe());
       }
     });
   }
 
   static SystemEndReason _endReason(Call call) => switch ((call.outcome, call.end)) {
+    _ when _wasBusy(call) => SystemEndReason.unanswered,
     (_, CallEnd(reason: CallEndReason.lost)) => SystemEndReason.failed,
     (_, null || CallEnd(by: EndedBy.self)) => SystemEndReason.localEnded,
     (Accepted() || Refused(), _) => SystemEndReason.remoteEnded,
     (final outcome, _) => systemEndReason(outcome?.reason),
+  };
+
+  static bool _wasBusy(Call call) => switch (call.invitation) {
+    Incoming(:final refusedAsBusy) => refusedAsBusy,
+    _ => false,
   };
 
   Future<SystemCall?> _shown(String uuid) async =>
@@ -208,11 +221,31 @@ final class CallCoordinator {
 
 /// A call of the client, and what the system knows of it.
 final class _Entry {
-  _Entry(this.call, this.uuid, {required this.onScreen});
+  _Entry(this.call, this.uuid, {required this.onScreen}) : _look = _lookOf(call);
 
   final Call call;
   final String uuid;
   bool onScreen;
   bool isConnected = false;
   bool isFinished = false;
+  Object _look;
+
+  static Object _lookOf(Call call) => (call.peer, call.peerName, call.peerPicture, call.video);
+
+  /// Returns whether what the screen shows of the call has changed since the last time.
+  bool takeChange() {
+    final before = _look;
+    _look = _lookOf(call);
+    return _look != before;
+  }
+
+  SystemCall describe({Map<String, String> push = const {}, Duration? ringTime}) => SystemCall(
+    uuid,
+    peer: call.peer,
+    peerName: call.peerName,
+    peerPicture: call.peerPicture,
+    video: call.video,
+    push: push,
+    ringTime: ringTime,
+  );
 }

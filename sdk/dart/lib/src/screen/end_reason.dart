@@ -6,6 +6,6 @@ SystemEndReason systemEndReason(Reason? reason) => switch (reason) {
   Reason.answeredElsewhere => SystemEndReason.answeredElsewhere,
   Reason.rejectedElsewhere => SystemEndReason.declinedElsewhere,
   Reason.callerCanceled || Reason.callerLoggedOut || Reason.callerGone => SystemEndReason.unanswered,
-  Reason.expired || Reason.noResponse || Reason.calleeOffline => SystemEndReason.unanswered,
+  Reason.expired || Reason.noResponse || Reason.calleeOffline || Reason.calleeBusy => SystemEndReason.unanswered,
   _ => SystemEndReason.failed,
 };

@@ -1,10 +1,24 @@
 /// A call on the system's call screen.
 final class SystemCall {
-  const SystemCall(this.uuid, {this.peer = '', this.push = const {}, this.answered = false, this.ringTime});
+  const SystemCall(
+    this.uuid, {
+    this.peer = '',
+    this.push = const {},
+    this.answered = false,
+    this.ringTime,
+    this.peerName = '',
+    this.peerPicture = '',
+    this.video = false,
+  });
 
   /// In lower case.
   final String uuid;
   final String peer;
+
+  /// The other user's name as plain text, and the URL of a picture. Empty if they are unknown.
+  final String peerName;
+  final String peerPicture;
+  final bool video;
 
   /// The data of the push that has announced the call, if any. The system must store it with the call, because the
   /// isolate that handles the user's response may be another one.
@@ -15,6 +29,9 @@ final class SystemCall {
 
   /// The time at which the system should stop ringing if the app has exited. Null if the time is unknown.
   final Duration? ringTime;
+
+  /// The name to show on the screen.
+  String get displayName => peerName.isEmpty ? peer : peerName;
 }
 
 /// What has happened on the system's screen.
@@ -43,7 +60,7 @@ abstract interface class SystemCalls {
   /// The calls that are on the screen now, whoever has reported them.
   Future<List<SystemCall>> shownCalls();
 
-  /// Makes the device ring. Fails if the system refuses the call.
+  /// Makes the device ring. Fails if the system refuses the call, which then rings only on the other devices.
   Future<void> reportIncoming(SystemCall call);
 
   /// Shows an outgoing call, which keeps the app running in the background. Fails if the system refuses the call.
@@ -56,4 +73,10 @@ abstract interface class SystemCalls {
 
   /// Shows a missed call. A second report with the same UUID must replace the first.
   Future<void> reportMissed(SystemCall call);
+}
+
+/// A [SystemCalls] may also implement this interface, to show the name of a callee, which is known only when it rings.
+abstract interface class SystemCallUpdates {
+  /// The name, the picture or the kind of a call on the screen has changed.
+  Future<void> reportUpdated(SystemCall call);
 }

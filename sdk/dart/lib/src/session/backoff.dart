@@ -20,6 +20,9 @@ final class Backoff {
   int? _welcomedAt;
   int? _abandonedAt;
 
+  /// When the last connection was lost.
+  var _lostAt = 0;
+
   void reset() => _failures = _refusals = 0;
 
   /// The app has asked for an attempt without a wait.
@@ -49,11 +52,16 @@ final class Backoff {
     };
   }
 
-  /// Counts a failure, and returns the milliseconds until the next attempt.
-  int next(Ending? ending, RingfleetException error, int now) {
+  /// Counts a failure, and returns the milliseconds until the next attempt. The wait shrinks as one of the [graces]
+  /// runs out.
+  int next(Ending? ending, RingfleetException error, int now, Iterable<int> graces) {
+    if (_welcomedAt != null) _lostAt = now;
     if (_welcomedAt case final since? when now >= since + _stableMs) _failures = 0;
     _welcomedAt = null;
-    final backoff = min(250 << min(_failures++, 6), 10000);
+    var backoff = min(250 << min(_failures++, 6), 10000);
+    for (final left in graces.map((grace) => _lostAt + grace - now)) {
+      if (left > 0) backoff = min(backoff, max(left ~/ 4, 500));
+    }
     // The retry time of REPLACED is meant for another program with the same device id.
     final after = ending == Ending.replaced ? 0 : error.retryAfter?.inMilliseconds ?? 0;
     return ending == Ending.shutdown && after > 0 ? jitter(after) : after + jitter(backoff);

@@ -10,6 +10,9 @@ abstract base class SessionPart {
   /// Whether the part keeps the connection open while the app is in the background.
   bool get needsConnection => isActive;
 
+  /// How long the nodes keep the part's calls or invitations without a connection; null if it has none.
+  int? get graceMs => null;
+
   /// Whether the Logout has to wait.
   bool get delaysLogout => false;
 

@@ -12,6 +12,7 @@ import 'session.dart';
 enum QueryKind {
   presence('queryPresence', 'tell who is online', timeoutMs: 10000, isPatient: false),
   missed('queryMissed', 'list missed calls'),
+  markSeen('queryMissed', 'mark missed calls as seen'),
   history('queryHistory', 'list recent calls without --history-retention'),
   doNotDisturb('doNotDisturb', 'keep do not disturb', lane: #doNotDisturb),
   registerPush('registerPush', 'send pushes', lane: #push),
@@ -32,6 +33,7 @@ enum QueryKind {
   bool isKnownTo(Welcome node) => switch (this) {
     presence => node.hasPresence,
     missed => node.hasMissedCalls,
+    markSeen => node.hasMissedSeen,
     history => node.hasHistory,
     doNotDisturb => node.hasDoNotDisturb,
     registerPush || unregisterPush => node.pushApps.isNotEmpty,

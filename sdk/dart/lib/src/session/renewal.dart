@@ -42,8 +42,9 @@ final class Renewal extends SessionPart {
     if (_unanswered.isEmpty) return scheduleMicrotask(_onExpiring ?? _fetchAndRenew);
     final renewal = _unanswered.removeAt(0);
     final refused = state.optionalString('refused');
-    if (refused == null) return renewal.complete();
     final retryAfter = state.duration('retryAfterMs');
+    if (retryAfter == null) _session.tokens.wasRefused = refused != null;
+    if (refused == null) return renewal.complete();
     final code = retryAfter == null ? ErrorCode.unauthorized : ErrorCode.limitExceeded;
     renewal.completeError(
       RingfleetException(code, refused, cause: state.optionalString('cause'), retryAfter: retryAfter),
@@ -54,7 +55,7 @@ final class Renewal extends SessionPart {
     final connection = _session.welcome;
     int? retryMs;
     try {
-      final token = await _session.token?.call() ?? '';
+      final token = await _session.tokens.next();
       if (token.isEmpty || _session.welcome != connection || !_send(token)) return;
       await _unanswered.last.future.onError<RingfleetException>((error, _) {
         retryMs = error.retryAfter?.inMilliseconds;

@@ -12,6 +12,7 @@ import 'dialer.dart';
 import 'liveness.dart';
 import 'part.dart';
 import 'scheduler.dart';
+import 'tokens.dart';
 
 const timedOut = RingfleetException(ErrorCode.timeout, 'the node did not answer in time');
 const _loggedOut = RingfleetException(ErrorCode.loggedOut, 'logout() was called');
@@ -22,7 +23,8 @@ final class Session {
     required List<Uri> urls,
     required String user,
     required this.device,
-    required this.token,
+    required this.tokens,
+    required this.profile,
     required this.network,
     required Clock clock,
     required this.onStatus,
@@ -42,7 +44,10 @@ final class Session {
   static const _loginBytes = 2048;
 
   final String device;
-  final FutureOr<String> Function()? token;
+  final Tokens tokens;
+
+  /// The fields of each Login that describe the user.
+  final Frame profile;
   final Network network;
   final void Function(ConnectionChange change) onStatus;
   final parts = <SessionPart>[];
@@ -204,7 +209,7 @@ final class Session {
       scheduler,
       _addresses,
       isFirstLogin: _login != null,
-      isActive: _isActive,
+      isActive: () => _isActive() || parts.any((part) => part.graceMs != null),
       onOpen: (afterMs) {
         liveness.opened(afterMs);
         _sendLogin(credential);
@@ -213,7 +218,7 @@ final class Session {
       onLost: _lost,
     );
     _attemptTimer = scheduler.after(_attemptMs, () => _lost(timedOut, null));
-    Future.microtask(token ?? () => '').then(
+    Future.microtask(tokens.next).then(
       (value) {
         credential = value;
         if (_dialer == dialer) dialer.dial();
@@ -234,6 +239,7 @@ final class Session {
       'device': device,
       'token': token,
       'heartbeat': true,
+      ...profile,
       if (resume) ...{'resume': true, 'stamp': limits.stamp, 'missedWelcomes': _missedWelcomes++},
     };
     for (final part in parts) {
@@ -275,6 +281,7 @@ final class Session {
     _missedWelcomes = 0;
     if (first) {
       welcome = next;
+      tokens.wasRefused = false;
       lastError = null;
       _attemptTimer?.cancel();
       _lingerTimer?.cancel();
@@ -301,7 +308,8 @@ final class Session {
     final wasWelcomed = welcome != null;
     lastError = error;
     _disconnect();
-    final hasOtherToken = token != null && _login == null && _logout == null;
+    tokens.wasRefused |= error.code == ErrorCode.unauthorized || error.code == ErrorCode.tokenExpired;
+    final hasOtherToken = tokens.exist && _login == null && _logout == null;
     final refused = ending == null
         ? _login != null
         : _backoff.endsSession(ending, error, now, wasWelcomed: wasWelcomed, hasOtherToken: hasOtherToken);
@@ -309,7 +317,7 @@ final class Session {
     if (refused || left) return _end(error);
     _logoutSent = false;
     if (wasWelcomed) _awaitLinger();
-    _retryIn(_backoff.next(ending, error, now));
+    _retryIn(_backoff.next(ending, error, now, parts.map((part) => part.graceMs).nonNulls));
     // A node that shuts down hands its clients over. The app only hears of that if the next attempt fails.
     final handedOver = wasWelcomed && ending == Ending.shutdown && error.retryAfter != null;
     if (_login == null && !handedOver) _setStatus(ConnectionStatus.reconnecting, error);

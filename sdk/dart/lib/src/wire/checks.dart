@@ -3,6 +3,8 @@ import '../exception.dart';
 /// The limit of a content or a response, in bytes.
 const maxTextBytes = 8192;
 const maxChannelBytes = 64;
+const _maxNameBytes = 128;
+const _maxPictureBytes = 512;
 const connectPath = '/v1/connect';
 
 final _user = RegExp(r'^[ -~]{1,255}$');
@@ -41,6 +43,12 @@ String repairText(String text, int maxBytes) {
         .toList(),
   );
 }
+
+/// Returns the fields of a Login for a name and a picture. Neither may make the login fail.
+Map<String, String> profileFields(String name, String picture) => {
+  'name': repairText(name, _maxNameBytes),
+  if (repairText(picture, _maxPictureBytes) == picture) 'picture': picture,
+};
 
 bool isUser(String id) => _user.hasMatch(id);
 

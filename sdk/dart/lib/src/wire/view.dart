@@ -91,6 +91,11 @@ final class View {
   };
 
   String get caller => _json.string('caller');
+  String get peerName => _json.string(side == Side.caller ? 'calleeName' : 'callerName');
+  String get peerPicture => _json.string(side == Side.caller ? 'calleePicture' : 'callerPicture');
+  bool get video => _json.flag('video');
+  bool get separate => _json.flag('separate');
+  bool get interrupts => _json.flag('interrupts');
   String get content => _json.string('content');
   String get channelId => _json.string('channelId');
   String get response => _json.string('response');

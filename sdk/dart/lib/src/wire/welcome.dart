@@ -10,6 +10,7 @@ extension type const Welcome(Json _json) {
   int get maxFrameBytes => _json.optionalInteger('maxFrameBytes') ?? 131072;
   int get maxMessageBytes => _json.optionalInteger('maxMessageBytes') ?? 32768;
   int get linger => _json.object('timers')?.optionalInteger('lingerMs') ?? 300000;
+  int get grace => _json.object('timers')?.optionalInteger('graceMs') ?? 30000;
   int get noResponse => _json.object('timers')?.optionalInteger('noResponseMs') ?? 30000;
 
   /// The interval of the node's heartbeats; null if it sends none.
@@ -21,6 +22,7 @@ extension type const Welcome(Json _json) {
   bool get tokenExpires => _json.integer('tokenRemainingMs') > 0;
   bool get hasPresence => _json.integer('maxPresenceUsers') > 0;
   bool get hasMissedCalls => _json.integer('maxMissedCalls') > 0;
+  bool get hasMissedSeen => _json.flag('missedSeen');
   bool get hasHistory => _json.flag('history');
   bool get hasBusy => _json.flag('busy');
   bool get hasDoNotDisturb => _json.flag('doNotDisturb');
