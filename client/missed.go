@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -25,6 +26,13 @@ type UnansweredLink interface {
 	Link
 	// Unanswered is like the method of [MissedLink]. The client may change the slice.
 	Unanswered(ctx context.Context) ([]invitation.MissedCall, error)
+}
+
+// SeenLink is a [Link] that can mark missed calls as seen. The links of a [WebSocket] and of a node in the same program
+// implement it. Its method blocks and fails like the method of [MissedLink].
+type SeenLink interface {
+	Link
+	MarkMissedSeen(ctx context.Context, until time.Time) error
 }
 
 // MissedCalls returns the user's most recent incoming calls that ended without an answer from this device. Either no
@@ -60,6 +68,22 @@ func (c *Client) UnansweredCalls(ctx context.Context) ([]invitation.MissedCall, 
 	return slices.DeleteFunc(calls, invitation.MissedCall.AnsweredElsewhere), err
 }
 
+// MarkMissedCallsSeen marks these calls and all earlier calls as seen, for all devices of the user. Later lists still
+// have the calls, with the field Seen set. It does nothing for an empty list.
+//
+// It waits and fails like [Client.MissedCalls], and also waits while the database of the history is down. The error is
+// [errors.ErrUnsupported] for an older node.
+func (c *Client) MarkMissedCallsSeen(ctx context.Context, calls []invitation.MissedCall) error {
+	if len(calls) == 0 {
+		return nil
+	}
+	newest := slices.MaxFunc(calls, func(a, b invitation.MissedCall) int { return a.Ended.Compare(b.Ended) })
+	_, err := queryUntilAvailable(ctx, c, func(link SeenLink) (struct{}, error) {
+		return struct{}{}, link.MarkMissedSeen(ctx, newest.Ended)
+	})
+	return err
+}
+
 func missedBy(ctx context.Context, link Link) ([]invitation.MissedCall, error) {
 	asked, ok := link.(MissedLink)
 	if !ok {
@@ -78,4 +102,10 @@ func (l *socket) Missed(ctx context.Context) ([]invitation.MissedCall, error) {
 func (l *socket) Unanswered(ctx context.Context) ([]invitation.MissedCall, error) {
 	answer, err := requestSocket[wire.Missed](ctx, l, wire.MissedQuery{ByUser: true})
 	return answer.Calls, err
+}
+
+// MarkMissedSeen implements [SeenLink].
+func (l *socket) MarkMissedSeen(ctx context.Context, until time.Time) error {
+	_, err := requestSocket[wire.Missed](ctx, l, wire.MissedQuery{ByUser: true, MarkSeen: until})
+	return err
 }

@@ -69,6 +69,9 @@ type Config struct {
 	// Unanswered is like Missed, but returns only the calls that the user did not answer on any device. It needs Missed.
 	// The default is the result of Missed without the calls that were answered or rejected elsewhere.
 	Unanswered func(ctx context.Context, user invitation.User, device invitation.Device) ([]invitation.MissedCall, error)
+	// MarkSeen, if set, marks the missed calls of a user that ended up to a time as seen. The time is unchecked. It needs
+	// Missed, and must return soon after ctx is done. The client receives UNAVAILABLE for an error.
+	MarkSeen func(ctx context.Context, user invitation.User, until time.Time) error
 	// History, if set, returns a page of a user's calls, at most [invitation.MaxPastCalls]. token is unchecked, and "" for
 	// the first page. It must return soon after ctx is done. The client receives INVALID_ARGUMENT for an error that wraps
 	// [invitation.InvalidArgument], and UNAVAILABLE for any other. A node with a history sets it.

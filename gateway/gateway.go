@@ -150,6 +150,17 @@ func (g *Gateway) IsRemote(connection uint64) bool {
 	return ok
 }
 
+// UserOf returns the user of a connection that the backend has attached, or "" if the connection is gone.
+func (g *Gateway) UserOf(connection uint64) invitation.User {
+	switch c := g.conns.get(connection).(type) {
+	case *conn:
+		return c.user
+	case *Local:
+		return c.user
+	}
+	return ""
+}
+
 // welcomeInfo returns the gateway's part of a Welcome.
 func (c *conn) welcomeInfo() *wire.Info {
 	g := c.g
@@ -174,6 +185,7 @@ func (c *conn) welcomeInfo() *wire.Info {
 		Node:         g.config.Node,
 
 		TokenRemaining: left,
+		MissedSeen:     g.config.Missed != nil && g.config.MarkSeen != nil,
 		MaxPresence:    maxPresence,
 		Heartbeat:      heartbeat,
 		Busy:           true,

@@ -8,7 +8,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
-// History returns a page of the user's history: the first for an empty token. It takes about a second at most.
+// History returns a page of the user's history: the first for an empty token. It takes 3 s at most.
 //
 // The errors are as for [Local.Missed], and InvalidArgument for a malformed token.
 func (l *Local) History(ctx context.Context, token string) (invitation.HistoryPage, error) {

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -25,9 +26,19 @@ func (l *Local) Unanswered(ctx context.Context) ([]invitation.MissedCall, error)
 	return answer.Calls, err
 }
 
+// MarkMissedSeen marks the missed calls that ended up to a time as seen, for all devices of the user. It takes 3 s at
+// most. The errors are as for [Local.Missed].
+func (l *Local) MarkMissedSeen(ctx context.Context, until time.Time) error {
+	_, err := requestLocal[wire.Missed](ctx, l, wire.MissedQuery{ByUser: true, MarkSeen: until})
+	return err
+}
+
 func (g *Gateway) missed(
 	ctx context.Context, user invitation.User, device invitation.Device, q wire.MissedQuery,
 ) wire.Reply {
+	if !q.MarkSeen.IsZero() && g.config.MarkSeen(ctx, user, q.MarkSeen) != nil {
+		return wire.Reply{Error: invitation.Unavailable}
+	}
 	hook := g.config.Missed
 	if q.ByUser && g.config.Unanswered != nil {
 		hook = g.config.Unanswered

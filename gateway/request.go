@@ -17,6 +17,8 @@ const (
 	maxQueries = 256 // concurrent requests of all connections
 	// queryTimeout bounds the hook of a request that only reads.
 	queryTimeout = time.Second
+	// historyTimeout is longer, because the hook waits for the record of a call that has just ended.
+	historyTimeout = 3 * time.Second
 	// changeTimeout bounds a request that may change something, including its wait for earlier requests. It is longer than
 	// queryTimeout, because a change travels to the user's owner and from there to a second node.
 	changeTimeout = 3 * time.Second
@@ -57,13 +59,19 @@ func (g *Gateway) task(user invitation.User, device invitation.Device, body wire
 			run: func(ctx context.Context) wire.Reply { return wire.Reply{Body: g.presence(ctx, user, q.Users)} },
 		}
 	case wire.MissedQuery:
+		if !q.MarkSeen.IsZero() {
+			return task{
+				name: "marking missed calls", empty: wire.Missed{}, enabled: g.config.Missed != nil && g.config.MarkSeen != nil,
+				timeout: changeTimeout, run: func(ctx context.Context) wire.Reply { return g.missed(ctx, user, device, q) },
+			}
+		}
 		return task{
 			name: "missed calls", empty: wire.Missed{}, enabled: g.config.Missed != nil, anySize: true, timeout: queryTimeout,
 			run: func(ctx context.Context) wire.Reply { return g.missed(ctx, user, device, q) },
 		}
 	case wire.HistoryQuery:
 		return task{
-			name: "history", empty: wire.History{}, enabled: g.config.History != nil, timeout: queryTimeout,
+			name: "history", empty: wire.History{}, enabled: g.config.History != nil, timeout: historyTimeout,
 			run: func(ctx context.Context) wire.Reply { return g.history(ctx, user, q) },
 		}
 	case wire.DoNotDisturb:

@@ -35,7 +35,9 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 		{"ringfleet_erasures", "user_hash", "erased_at < $1", []any{settled.UnixMilli()}},
 	}
 	if retention > 0 {
-		rules = append(rules, rule{"ringfleet_history", historyKey, "ended_at < $1", []any{now.Add(-retention).UnixMilli()}})
+		oldest := []any{now.Add(-retention).UnixMilli()}
+		rules = append(rules, rule{"ringfleet_history", historyKey, "ended_at < $1", oldest},
+			rule{"ringfleet_seen", "user_hash", "until_at < $1", oldest})
 	}
 	for _, r := range rules {
 		if _, err := s.deleteAll(ctx, opExpire, r.table, r.key, r.where, r.args...); err != nil {

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -26,7 +27,7 @@ type Record struct {
 	Local        invitation.LocalState // the caller's final state
 	LocalCode    invitation.LocalError // the caller's error code
 	Reason       invitation.Reason
-	// Unanswered means that the callee missed the call: no device accepted or declined it, and nobody else took it.
+	// Unanswered means that the callee missed the call (docs/call-log.md).
 	Unanswered bool
 	Sent       time.Time     // zero if the node that received the send was lost
 	Ring       time.Duration // 0 if it did not ring, and if Sent is zero
@@ -38,6 +39,11 @@ type Record struct {
 	Call *invitation.CallEnd
 	// CallEnded is when that call ended.
 	CallEnded time.Time
+
+	CallerProfile, CalleeProfile invitation.Profile // at the time of the call, as far as they were known
+	Video                        bool
+	// Merged means that the caller gave this call up for a crossing call of the callee, which has its own record.
+	Merged bool
 }
 
 // Position is the place of a record in the history.
@@ -67,12 +73,12 @@ type Query struct {
 	Limit int
 }
 
-const (
-	defaultLimit   = 100
-	historyColumns = `invitation, caller, callee, ended_at, caller_device, callee_device, channel_id, group_key, outcome,
-		local_state, local_error, reason, unanswered, sent_at, ring_ms,
-		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms`
-)
+const defaultLimit = 100
+
+var historyColumns = `invitation, caller, callee, ended_at, caller_device, callee_device, channel_id, group_key,
+	outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
+	call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
+	caller_name, caller_picture, callee_name, callee_picture, video, ` + isMerged + ` AS merged`
 
 // History returns the records that q selects, the newest first.
 func (s *Store) History(ctx context.Context, q Query) (all []Record, err error) {
@@ -137,7 +143,9 @@ func scanRecord(rows *sql.Rows) (r Record, err error) {
 	var oneSided bool
 	err = rows.Scan(&id, &r.Caller, &r.Callee, &ended, &r.CallerDevice, &r.CalleeDevice, &r.ChannelID, &r.Group,
 		&r.Outcome, &r.Local, &r.LocalCode, &r.Reason, &r.Unanswered, &sent, &ring,
-		&callEnded, &call.Reason, &call.By, &oneSided, &talk)
+		&callEnded, &call.Reason, &call.By, &oneSided, &talk,
+		&r.CallerProfile.Name, &r.CallerProfile.Picture, &r.CalleeProfile.Name, &r.CalleeProfile.Picture,
+		&r.Video, &r.Merged)
 	if err != nil {
 		return r, err
 	}
@@ -184,6 +192,9 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 		if err := ended.write(ctx, tx, s.config.Dialect, upsertOutcome); err != nil {
 			return err
 		}
+		if err := failedTeams(events).write(ctx, tx, s.config.Dialect, updateTeams); err != nil {
+			return err
+		}
 		if err := calls.write(ctx, tx, s.config.Dialect, upsertCall); err != nil {
 			return err
 		}
@@ -191,7 +202,7 @@ func (s *Store) AddEvents(ctx context.Context, events []*invitation.Event) error
 	})
 }
 
-func millisOf(e *invitation.Event) int64 { return e.At / 1_000 }
+func millisOf(e *invitation.Event) int64 { return cmp.Or(e.Decided, e.At) / 1_000 }
 
 // rank is an expression that orders the outcomes of one invitation as package outcomes does: by strength, and then by
 // whether the node that received the send has reported it.
@@ -211,15 +222,26 @@ func rank(row string) string {
 
 // A repeated outcome changes nothing, so that the record keeps its position.
 var upsertOutcome = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at, caller_device,
-		callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms)
+		callee_device, channel_id, group_key, outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
+		caller_name, caller_picture, callee_name, callee_picture, video)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET ended_at = excluded.ended_at,
 		caller_device = excluded.caller_device, callee_device = excluded.callee_device, channel_id = excluded.channel_id,
 		group_key = excluded.group_key, outcome = excluded.outcome, local_state = excluded.local_state,
 		local_error = excluded.local_error, reason = excluded.reason, unanswered = excluded.unanswered,
-		sent_at = excluded.sent_at, ring_ms = excluded.ring_ms
+		sent_at = excluded.sent_at, ring_ms = excluded.ring_ms, video = h.video OR excluded.video,
+		` + unlessEmpty("caller_name", "caller_picture", "callee_name", "callee_picture") + `
 	WHERE ` + rank("excluded") + ` > ` + rank("h") + ` OR ` + rank("excluded") + ` = ` + rank("h") + `
 		AND (h.outcome <> excluded.outcome OR h.reason <> excluded.reason OR h.callee_device <> excluded.callee_device)`
+
+// unlessEmpty returns the assignments of an upsert for texts that the node of a later outcome may not know.
+func unlessEmpty(columns ...string) string {
+	var all []string
+	for _, c := range columns {
+		all = append(all, fmt.Sprintf("%[1]s = coalesce(nullif(excluded.%[1]s, ''), h.%[1]s)", c))
+	}
+	return strings.Join(all, ", ")
+}
 
 func outcomeRow(e *invitation.Event) []any {
 	var sent int64
@@ -230,6 +252,8 @@ func outcomeRow(e *invitation.Event) []any {
 		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e),
 		string(e.CallerDevice), string(e.CalleeDevice), storable(e.ChannelID), storable(e.Group), int(e.Outcome),
 		int(e.Local), int(e.Code), int(e.Reason), outcomes.MissedEvent(e), sent, e.Ring.Milliseconds(),
+		storable(e.CallerProfile.Name), storable(e.CallerProfile.Picture),
+		storable(e.CalleeProfile.Name), storable(e.CalleeProfile.Picture), e.Video,
 	}
 }
 

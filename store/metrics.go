@@ -18,6 +18,7 @@ const (
 	opReadHistory       operation = "read_history"
 	opWriteHistory      operation = "write_history"
 	opDoNotDisturb      operation = "do_not_disturb"
+	opMarkSeen          operation = "mark_seen"
 	opErase             operation = "erase"
 	opExpire            operation = "expire"
 )
@@ -41,6 +42,7 @@ func newMetrics() *metrics {
 	}
 	for _, op := range []operation{
 		opCheck, opReadRegistrations, opWriteRegistration, opReadHistory, opWriteHistory, opDoNotDisturb, opErase, opExpire,
+		opMarkSeen,
 	} {
 		m.duration.WithLabelValues(string(op))
 		m.errors.WithLabelValues(string(op))

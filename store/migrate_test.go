@@ -37,7 +37,7 @@ func testAddingMigration(t *testing.T, d database) {
 	add(t, running, ended("before", "alice", "bob", invitation.Accepted, 1))
 	same(t, "history", names(t, running, store.Query{User: "bob"}), "before")
 	newer.AddMigration(1, `ALTER TABLE ringfleet_registrations ADD COLUMN locale TEXT NOT NULL DEFAULT ''`,
-		`ALTER TABLE ringfleet_history ADD COLUMN video BOOLEAN NOT NULL DEFAULT FALSE`)
+		`ALTER TABLE ringfleet_history ADD COLUMN mood BOOLEAN NOT NULL DEFAULT FALSE`)
 	must(t, newer.PutRegistration(ctx, registration("alice", "b", "newer", 2)))
 	must(t, running.Check(ctx))
 	must(t, running.PutRegistration(ctx, registration("alice", "c", "running", 3)))

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -9,7 +8,7 @@ import (
 
 // notAnsweredBy is the condition of [Query.MissedBy]. device is a placeholder.
 func notAnsweredBy(device string) string {
-	return fmt.Sprintf("(callee_device <> %s OR reason = %d)", device, invitation.CalleeBusy)
+	return "(callee_device <> " + device + " OR unanswered)"
 }
 
 // isMissedList reports whether q asks for the newest calls that one device has not answered.
@@ -37,7 +36,7 @@ func (q Query) missedSQL(d Dialect) (string, []any) {
 	}
 	return d.expand(`WITH recent AS (
 			SELECT ended_at FROM (
-				SELECT ended_at, outcome, callee_device, reason FROM ringfleet_history
+				SELECT ended_at, outcome, callee_device, unanswered FROM ringfleet_history
 				WHERE callee = $1 ORDER BY ended_at DESC LIMIT 1000
 			) AS latest WHERE ` + missed + ` ORDER BY ended_at DESC LIMIT $4)
 		SELECT ` + historyColumns + ` FROM ringfleet_history

@@ -69,9 +69,9 @@ func checkPlan(t *testing.T, d database, s *store.Store, q store.Query) {
 
 var (
 	// wideScan matches a step of PostgreSQL that has read 2,000 rows or more, and a step of SQLite that reads the whole
-	// table or all of a user's calls in a period.
+	// table or all of a user's calls in a period. The search for a crossing call has an alias, and covers one minute.
 	wideScan = regexp.MustCompile(`(actual \S+ rows=|Filter: )([2-9]\d{3}|\d{5})|SCAN ringfleet_history|` +
-		`history_callee \(callee=\? AND ended_at>`)
+		`SEARCH ringfleet_history .*history_callee \(callee=\? AND ended_at>`)
 	// calleeScan matches a step of SQLite that reads a user's calls. Only the step for the latest 1,000 calls may do so.
 	calleeScan = regexp.MustCompile(`history_(callee|answered) \(callee=\?\)`)
 )

@@ -51,6 +51,12 @@ var (
 			Call: &invitation.CallEnd{Reason: 1, By: 2, Talk: 61_500 * time.Millisecond}, CallEnded: sampleTime(162),
 		},
 	}
+	// sampleNamed is in the samples from format 3 on.
+	sampleNamed = store.Record{
+		ID: invitation.ID{0, 4, 4}, Caller: "zoe", Callee: "erin", Outcome: 4, Unanswered: true, Ended: sampleTime(250),
+		CallerProfile: invitation.Profile{Name: "Dr. Zoë Müller", Picture: "https://example.com/zoe.png"},
+		CalleeProfile: invitation.Profile{Name: "Erin O'Hara", Picture: "https://example.com/erin.png"}, Video: true,
+	}
 	// sampleEarlyCall has arrived before the event of its invitation.
 	sampleEarlyCall = &invitation.Event{
 		Kind: invitation.EventCallEnded, ID: invitation.ID{0, 3, 3}, At: sampleTime(330).UnixMicro(), Caller: "alice",
@@ -65,12 +71,13 @@ func fillSample(t *testing.T, s *store.Store) {
 		must(t, s.PutRegistration(ctx, r))
 	}
 	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{sampleOn, sampleOff}))
-	for _, r := range sampleRecords {
+	must(t, s.MarkSeen(ctx, "erin", sampleNamed.Ended))
+	for _, r := range append([]store.Record{sampleNamed}, sampleRecords...) {
 		add(t, s, &invitation.Event{
 			Kind: invitation.EventEnded, ID: r.ID, At: r.Ended.UnixMicro(), Caller: r.Caller, CallerDevice: r.CallerDevice,
 			Callee: r.Callee, CalleeDevice: r.CalleeDevice, ChannelID: r.ChannelID, Group: r.Group, Outcome: r.Outcome,
 			Local: r.Local, Code: r.LocalCode, Reason: r.Reason, Ring: r.Ring, Total: r.Ended.Sub(r.Sent),
-			Recovered: r.Sent.IsZero(),
+			Recovered: r.Sent.IsZero(), CallerProfile: r.CallerProfile, CalleeProfile: r.CalleeProfile, Video: r.Video,
 		}, &invitation.Event{
 			Kind: invitation.EventCallEnded, ID: r.ID, At: r.CallEnded.UnixMicro(), Caller: r.Caller, Callee: r.Callee,
 			CallEnd: r.Call,
@@ -172,6 +179,12 @@ func testSamples(t *testing.T, fresh database) {
 			must(t, os.WriteFile(d.location, data, 0o600))
 		}
 		checkSample(t, d.open(t))
+		if format >= 3 {
+			records, err := d.open(t).History(t.Context(), store.Query{User: "erin"})
+			must(t, err)
+			same(t, "names", records, []store.Record{sampleNamed})
+			same(t, "seen", seenUntil(t, d.open(t), "erin"), sampleNamed.Ended)
+		}
 		if format >= 2 {
 			same(t, "retention", request(t, d.open(t), sampleTime(9), "other", day),
 				store.Retention{Cluster: "sample", Keep: 30 * day, Shorter: 7 * day, ShorterAt: sampleTime(0).Add(day)})

@@ -112,6 +112,23 @@ var migrations = []migration{{
 			until_at BIGINT NOT NULL
 		)`,
 	},
+}, {
+	minReader: 1,
+	statements: []string{
+		`ALTER TABLE ringfleet_history ADD COLUMN caller_name TEXT NOT NULL DEFAULT ''`,
+		`ALTER TABLE ringfleet_history ADD COLUMN caller_picture TEXT NOT NULL DEFAULT ''`,
+		`ALTER TABLE ringfleet_history ADD COLUMN callee_name TEXT NOT NULL DEFAULT ''`,
+		`ALTER TABLE ringfleet_history ADD COLUMN callee_picture TEXT NOT NULL DEFAULT ''`,
+		`ALTER TABLE ringfleet_history ADD COLUMN video BOOLEAN NOT NULL DEFAULT FALSE`,
+
+		// The user has seen the missed calls that ended up to until_at. The key is the hash of the user id, because an
+		// erasure by a node of an earlier version leaves this row behind.
+		`CREATE TABLE IF NOT EXISTS ringfleet_seen (
+			user_hash {key} NOT NULL PRIMARY KEY,
+			until_at  BIGINT NOT NULL
+		)`,
+		`CREATE INDEX IF NOT EXISTS ringfleet_seen_time ON ringfleet_seen (until_at)`,
+	},
 }}
 
 // probes name the columns that this version uses. They fail if one is missing.
@@ -119,6 +136,7 @@ var probes = []string{
 	`SELECT id, ` + registrationColumns + ` FROM ringfleet_registrations LIMIT 0`,
 	`SELECT ` + doNotDisturbColumns + ` FROM ringfleet_do_not_disturb LIMIT 0`,
 	`SELECT ` + historyColumns + ` FROM ringfleet_history LIMIT 0`,
+	`SELECT user_hash, until_at FROM ringfleet_seen LIMIT 0`,
 	`SELECT user_hash, erased_at FROM ringfleet_erasures LIMIT 0`,
 	`SELECT id, ` + retentionColumns + ` FROM ringfleet_retention LIMIT 0`,
 	`SELECT user_id, until_at FROM ringfleet_unfinished_erasures LIMIT 0`,

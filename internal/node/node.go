@@ -33,6 +33,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/apiserver"
 	"github.com/ringfleet/ringfleet/internal/node/apihandlers"
 	"github.com/ringfleet/ringfleet/internal/node/busy"
+	"github.com/ringfleet/ringfleet/internal/node/calllog"
 	"github.com/ringfleet/ringfleet/internal/node/eventsource"
 	"github.com/ringfleet/ringfleet/internal/node/history"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
@@ -70,6 +71,7 @@ type Node struct {
 	busy     *busy.Users
 	replicas *replication.Group
 	storage  *storage.Storage
+	callLog  *calllog.Log
 	handlers *apihandlers.Handlers
 	api      *apiserver.Server // nil: there is no API
 	links    *apiserver.Links
@@ -139,14 +141,21 @@ func (n *Node) open() (err error) {
 		Store: c.Store, Retention: c.HistoryRetention, PushStore: c.Push.Store, WallClock: c.WallClock, Logger: c.Logger,
 		Cluster: c.HistoryOwner, Confirm: c.HistoryConfirm, Forget: n.forgetErased,
 	})
+	n.callLog = calllog.New(calllog.Config{
+		Self: c.Name, Storage: n.storage, Linger: c.Session.WithDefaults().Timers.Linger, WallClock: c.WallClock,
+		UserOf: func(conn uint64) invitation.User { return n.gateway.UserOf(conn) },
+	})
 	if c.Gateway.Missed == nil {
 		c.Gateway.Missed = n.missed(false)
+		if c.Gateway.MarkSeen == nil {
+			c.Gateway.MarkSeen = n.callLog.MarkSeen
+		}
 		if c.Gateway.Unanswered == nil {
 			c.Gateway.Unanswered = n.missed(true)
 		}
 	}
 	if c.Gateway.History == nil && n.storage.KeepsHistory() {
-		c.Gateway.History = n.storage.Recent
+		c.Gateway.History = n.callLog.Recent
 	}
 	if c.Gateway.DoNotDisturb == nil {
 		c.Gateway.DoNotDisturb = func(ctx context.Context, user invitation.User, set *invitation.Busy) (invitation.Busy, error) {
@@ -182,6 +191,7 @@ func (n *Node) open() (err error) {
 // forgetErased implements storage.Config.Forget.
 func (n *Node) forgetErased(user invitation.User) {
 	n.pushes.Erase(user)
+	n.callLog.Erase(user)
 	if n.outcomes != nil {
 		n.outcomes.Erase(user)
 	}
@@ -198,7 +208,7 @@ func (n *Node) missed(unanswered bool) storage.MissedFunc {
 			return n.users.Missed(ctx, user, device)
 		}
 	}
-	return n.storage.WithMissed(recent, unanswered)
+	return n.callLog.Missed(recent, unanswered)
 }
 
 // connect creates the other parts, and passes each the parts that it needs.
@@ -220,12 +230,13 @@ func (n *Node) connect() {
 		n.busy.SaveIn(c.Store, c.Name, c.Logger)
 	}
 	n.storage.Register(n.remote, n.peers.Names)
+	n.callLog.Connect(n.replicas, n.remote)
 	var store *outcomes.Store
 	if c.MaxOutcomes < 0 {
 		store = history.Discard(n.remote)
 	} else {
 		store = history.New(n.replicas, n.remote, outcomes.Config{
-			Linger: c.Session.Timers.Linger, Max: c.MaxOutcomes, WallClock: c.WallClock,
+			Linger: c.Session.Timers.Linger, Max: c.MaxOutcomes, WallClock: c.WallClock, TeamFailed: n.teamFailed,
 		}).Store
 		n.outcomes = store
 	}

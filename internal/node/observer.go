@@ -88,14 +88,20 @@ func (o observer) StageReached(s homes.Stage) {
 		return
 	}
 	n.tracer.Ended(s, n.system.Now().Sub(s.Now))
-	if n.outcomes != nil && !s.Guessed {
+	if !s.Guessed {
 		now := time.UnixMicro(s.Decided)
 		outcome := outcomes.Of(s.View.Terms.Caller, &s.View, now.Add(-s.Now.Sub(s.Sent)), now)
 		outcome.Replied = s.Answered != 0
 		if s.Rang != 0 {
 			outcome.Rang = now.Add(-s.Now.Sub(s.Rang)).UnixMicro()
 		}
-		n.outcomes.Add(outcome)
+		if n.outcomes != nil {
+			n.outcomes.Add(outcome)
+		}
+		// The close at the accept has said that somebody answered. If the caller is away, another node may know better.
+		if outcome.Unattended && s.From == invitation.Confirmed && s.View.Chosen != invitation.Agent && !s.CallerAway {
+			n.pushes.Missed(&outcome)
+		}
 	}
 	if n.config.Ended != nil {
 		n.config.Ended(s)
@@ -113,5 +119,15 @@ func (n *Node) expired(v *invitation.View) {
 		s.Decided = now.UnixMicro()
 		n.events.Happened(invitation.EventClose, s, true)
 		n.events.Happened(invitation.EventEnded, s, true)
+	}
+}
+
+// teamFailed implements outcomes.Config.TeamFailed. Only the caller's owner has the outcomes of all callees.
+func (n *Node) teamFailed(winner *outcomes.Outcome) {
+	if _, self := n.peers.Owner(winner.Caller); !self || n.stopping.get() != nil {
+		return
+	}
+	for _, o := range n.outcomes.MissTeam(winner) {
+		n.pushes.Missed(&o)
 	}
 }

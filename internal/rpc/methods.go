@@ -64,6 +64,10 @@ const (
 	// GetBusy returns a user's do-not-disturb as an apipb.BusyState. Its request is an apipb.GetUserRequest.
 	GetBusy = "GetBusy"
 
+	// RaiseSeen raises and returns the time up to which a user has seen the missed calls. Its request is a
+	// peerpb.SeenMark.
+	RaiseSeen = "RaiseSeen"
+
 	// GetOutcome is like GetInvitation, but returns only a stored outcome, and an empty response if there is none.
 	GetOutcome = "GetOutcome"
 

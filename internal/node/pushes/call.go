@@ -70,6 +70,8 @@ func (p *Pushes) newCall(_ invitation.ID, msg any) engine.Behavior {
 		}
 	case arrived:
 		return &call{pushes: p, terms: msg.terms}
+	case correction:
+		return &call{pushes: p, terms: msg.terms}
 	case orphaned:
 		return &call{pushes: p, terms: msg.end.terms}
 	}
@@ -95,6 +97,8 @@ func (c *call) Receive(ctx *engine.Context, msg any) {
 		}
 	case orphaned:
 		c.onOrphaned(msg, now)
+	case correction:
+		c.onCorrection(msg.event, now)
 	case lookedUp:
 		if msg.call == c {
 			c.onLookup(msg, now)

@@ -50,6 +50,8 @@ type ownership struct {
 	saved state // as it was last written
 	// moved is set if another node has had the invitation, and may have sent rings.
 	moved bool
+	// unshared is set if the call sends a [correction], which has no state.
+	unshared bool
 	// entitled is set if the caller has been connected to this node since the last check, so that the call may take the
 	// state from another node. orphan is the epoch of a lost node, from which the call may take it, too.
 	entitled bool
@@ -69,7 +71,7 @@ func (o *ownership) checking() bool { return !o.checkAt.IsZero() }
 // beginCheck stops the call's pushes until the holders have been asked, which happens at the given time.
 func (c *call) beginCheck(at time.Time) {
 	c.recheck = false
-	if c.pushes.states != nil {
+	if c.pushes.states != nil && !c.unshared {
 		c.checkAt, c.asked = at, false
 	}
 }

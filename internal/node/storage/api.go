@@ -64,9 +64,11 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 			Callee: string(r.Callee), CalleeDevice: string(r.CalleeDevice), ChannelId: r.ChannelID, Group: r.Group,
 			Stage: apipb.Stage_STAGE_ENDED, Outcome: apipb.Outcome(r.Outcome), Reason: clientpb.Reason(r.Reason),
 			LocalState: clientpb.LocalInvitationState(r.Local), LocalError: clientpb.LocalInvitationError(r.LocalCode),
-			SentTimeMs: rpc.TimeMs(r.Sent), EndedTimeMs: rpc.TimeMs(r.Ended),
+			SentTimeMs: rpc.TimeMs(r.Sent), EndedTimeMs: rpc.TimeMs(r.Ended), Video: r.Video, Missed: r.Unanswered,
+			CallerName: r.CallerProfile.Name, CallerPicture: r.CallerProfile.Picture,
+			CalleeName: r.CalleeProfile.Name, CalleePicture: r.CalleeProfile.Picture,
 		},
-		Unanswered: r.Unanswered, RingMs: rpc.DurationMs(r.Ring),
+		Unanswered: r.Unanswered, RingMs: rpc.DurationMs(r.Ring), Merged: r.Merged,
 	}
 	switch user {
 	case r.Caller:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/store"
 )
@@ -107,14 +108,19 @@ func (s *Storage) missed(
 		User: user, MissedBy: device, Unanswered: unanswered, Limit: invitation.MaxMissedCalls,
 	})
 	calls := make([]invitation.MissedCall, len(records))
-	for i, r := range records {
-		v := invitation.View{Stage: invitation.Ended, Outcome: r.Outcome, Reason: r.Reason, Chosen: r.CalleeDevice}
-		calls[i] = invitation.MissedCall{ID: r.ID, Caller: r.Caller, ChannelID: r.ChannelID, Reason: r.Reason, Ended: r.Ended}
-		if r.Reason != invitation.CalleeBusy { // this reason is the same for all devices
-			_, _, calls[i].Reason = v.Remote(device)
-		}
+	for i := range records {
+		calls[i] = missedCall(&records[i], device)
 	}
 	return calls, err
+}
+
+func missedCall(r *store.Record, device invitation.Device) invitation.MissedCall {
+	o := outcomes.Outcome{
+		ID: r.ID, Caller: r.Caller, CalleeDevice: r.CalleeDevice, ChannelID: r.ChannelID, Outcome: r.Outcome,
+		Reason: r.Reason, Unattended: r.Unanswered, Ended: r.Ended.UnixMicro(), CallerProfile: r.CallerProfile,
+		Video: r.Video,
+	}
+	return o.MissedCall(device)
 }
 
 // merged returns the newest calls of both lists. If a call is in both, the entry in recent wins.

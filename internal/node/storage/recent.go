@@ -7,22 +7,32 @@ import (
 	"github.com/ringfleet/ringfleet/store"
 )
 
-// Recent returns a page of a user's calls for a device. It implements gateway.Config.History.
-func (s *Storage) Recent(ctx context.Context, user invitation.User, token string) (invitation.HistoryPage, error) {
+// Recent returns a page of a user's calls for a device. It leaves out the merged halves of crossing calls, and returns
+// their ids.
+func (s *Storage) Recent(
+	ctx context.Context, user invitation.User, token string,
+) (page invitation.HistoryPage, hidden []invitation.ID, err error) {
 	records, next, err := s.page(ctx, store.Query{User: user, Limit: invitation.MaxPastCalls}, token)
-	page := invitation.HistoryPage{Next: next}
+	page.Next = next
 	for _, r := range records {
+		if r.Merged {
+			hidden = append(hidden, r.ID)
+			continue
+		}
 		c := invitation.PastCall{
 			ID: r.ID, Side: invitation.Caller, Peer: r.Callee, ChannelID: r.ChannelID, Group: r.Group,
 			Accepted: r.Outcome == invitation.Accepted, Reason: r.Reason, Ended: r.Ended,
+			PeerProfile: r.CalleeProfile, Video: r.Video,
 		}
 		if r.Callee == user {
-			c.Side, c.Peer, c.Missed = invitation.Callee, r.Caller, r.Unanswered
+			c.Side, c.Peer, c.PeerProfile, c.Missed = invitation.Callee, r.Caller, r.CallerProfile, r.Unanswered
 		}
-		if r.Call != nil {
+		if c.Missed { // the user has not talked, even if voicemail has
+			c.Accepted, c.Reason = false, missedCall(&r, "").Reason
+		} else if r.Call != nil {
 			c.Talk = r.Call.Talk
 		}
 		page.Calls = append(page.Calls, c)
 	}
-	return page, err
+	return page, hidden, err
 }

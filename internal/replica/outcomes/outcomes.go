@@ -100,9 +100,16 @@ func StrengthOf(o invitation.Outcome, why invitation.Reason) Strength {
 
 // order implements replica.Config.Order. Of two equally strong outcomes, the invitation's own outcome wins over the
 // outcome from a callee's home, which does not know when the invitation was sent. After that the earlier outcome wins.
+// The correction of [Store.MissTeam] wins over its original.
 func order(a, b *Outcome) int {
+	unattended := func(o *Outcome) int {
+		if o.Unattended {
+			return 1
+		}
+		return 0
+	}
 	return cmp.Or(cmp.Compare(StrengthOf(a.Outcome, a.Reason), StrengthOf(b.Outcome, b.Reason)),
-		cmp.Compare(min(a.Sent, 1), min(b.Sent, 1)), cmp.Compare(b.Ended, a.Ended))
+		cmp.Compare(min(a.Sent, 1), min(b.Sent, 1)), cmp.Compare(b.Ended, a.Ended), unattended(a)-unattended(b))
 }
 
 // micro returns a time in Unix microseconds; 0 for the zero time.

@@ -30,6 +30,9 @@ type Config struct {
 	Max       int              // the limit for all outcomes; above it the oldest are removed; default 100,000
 	PerUser   int              // the same limit for the outcomes of one user; default 1,000
 	WallClock func() time.Time // the default is time.Now
+	// TeamFailed, if set, is called in its own goroutine a second after the store has received an outcome that fulfills
+	// [Outcome.FailsTeam]. By then the outcomes of the other callees have arrived.
+	TeamFailed func(winner *Outcome)
 	// NewTable makes the table that has the outcomes, for the caller's side, by invitation id. It adds what is needed
 	// to reach other nodes. The default is a table on this node only.
 	NewTable func(replica.Config[*Outcome]) *replica.Table[*Outcome]
@@ -82,6 +85,9 @@ func (s *Store) Add(o Outcome) { s.table.Put(s.Entry(&o)) }
 
 // added implements replica.Config.Added.
 func (s *Store) added(o *Outcome) {
+	if s.config.TeamFailed != nil && o.FailsTeam() {
+		time.AfterFunc(time.Second, func() { s.config.TeamFailed(o) })
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, user := range [...]invitation.User{o.Caller, o.Callee} {
@@ -115,6 +121,19 @@ func (s *Store) removed(o *Outcome, cause replica.Cause) {
 	if cause == replica.Expired || cause == replica.Evicted {
 		s.keepID(o)
 	}
+}
+
+// MissTeam marks the call as missed for the callees of a failed group. It returns the outcomes that it has changed.
+func (s *Store) MissTeam(winner *Outcome) []Outcome {
+	others := s.List(func(o *Outcome) bool {
+		return o.Side == invitation.Caller && o.Group == winner.Group && o.Reason == invitation.AnsweredElsewhere &&
+			!o.Unattended
+	}, winner.Caller, Point{}, s.config.PerUser)
+	for i := range others {
+		others[i].Unattended = true
+		s.Add(others[i])
+	}
+	return others
 }
 
 // Erase removes the outcomes of a user's invitations from this node.

@@ -53,8 +53,12 @@ func printMissedCalls(ctx context.Context, c *client.Client) {
 	missed, err := c.UnansweredCalls(ctx)
 	must(err)
 	for _, call := range missed {
-		fmt.Println(call.Caller, "has called at", call.Ended, call.Reason)
+		if !call.Seen {
+			fmt.Println(call.Caller, "has called at", call.Ended, call.Reason)
+		}
 	}
+	err = c.MarkMissedCallsSeen(ctx, missed)
+	must(err)
 }
 
 func callTeam(ctx context.Context, c *client.Client) {

@@ -29,6 +29,7 @@ type app struct {
 	ctx      context.Context
 	commands chan command
 	changed  chan struct{} // receives a value when a state may have changed
+	missed   atomic.Value  // the result of the last missedCalls
 	logouts  atomic.Int64  // a logout stops the logins for an earlier push
 
 	// The observer takes this lock while the client is locked, so code that holds this lock must not call the client.
@@ -224,15 +225,24 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 		var calls []invitation.MissedCall
 		calls, err = a.client.UnansweredCalls(ctx)
 		for _, m := range calls {
-			listed := adapter.Listed{ID: m.ID.String(), Caller: string(m.Caller), Reason: m.Reason.String()}
-			result.Calls = append(result.Calls, listed)
+			result.Calls = append(result.Calls, adapter.Listed{
+				ID: m.ID.String(), Caller: string(m.Caller), Reason: m.Reason.String(),
+				PeerName: m.CallerProfile.Name, PeerPicture: m.CallerProfile.Picture, Video: m.Video, Seen: m.Seen,
+			})
 		}
+		a.missed.Store(calls)
+	case "markMissedCallsSeen":
+		calls, _ := a.missed.Load().([]invitation.MissedCall)
+		err = a.client.MarkMissedCallsSeen(ctx, calls)
 	case "recentCalls":
 		var page invitation.HistoryPage
 		page, err = a.client.RecentCalls(ctx, c.Next)
 		result.Next = page.Next
 		for _, past := range page.Calls {
-			result.Calls = append(result.Calls, adapter.Listed{ID: past.ID.String()})
+			result.Calls = append(result.Calls, adapter.Listed{
+				ID: past.ID.String(), PeerName: past.PeerProfile.Name, PeerPicture: past.PeerProfile.Picture, Video: past.Video,
+				Missed: past.Missed, TalkMs: float64(past.Talk.Milliseconds()),
+			})
 		}
 	case "registerPush":
 		err = a.client.RegisterPush(ctx, push.Registration{App: c.App, Token: c.Token, Sandbox: c.Sandbox})

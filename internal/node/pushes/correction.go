@@ -1,0 +1,37 @@
+package pushes
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/push"
+)
+
+// A correction tells a [call] that its invitation was missed after all, although its close has said that somebody
+// answered.
+type correction struct{ *event }
+
+// Missed sends a close that announces a missed call, for a call whose accept has not connected. The push is lost if
+// this node stops first.
+func (p *Pushes) Missed(o *outcomes.Outcome) {
+	if p == nil {
+		return
+	}
+	terms := &invitation.Terms{
+		ID: o.ID, Caller: o.Caller, Callee: o.Callee, ChannelID: o.ChannelID, Profile: o.CallerProfile, Video: o.Video,
+	}
+	e := &event{kind: invitation.EventClose, terms: terms, at: time.Now(), close: newPayload(push.Close, terms)}
+	e.close.Reason, e.close.Missed = o.MissedCall("").Reason.String(), true
+	p.tell(push.Close, terms, correction{e})
+}
+
+// onCorrection replaces the call's pushes by a close to each device that a ring would reach now.
+func (c *call) onCorrection(e *event, now time.Time) {
+	if !c.pushes.rates.allow(c.terms.Caller, c.terms.Callee, now) {
+		c.pushes.notSent(subject{kind: push.Close, terms: c.terms}, rateLimited)
+		return
+	}
+	c.abandon(ended)
+	c.end, c.seen, c.chosen, c.ownership = e, nil, false, ownership{moved: true, unshared: true}
+}
