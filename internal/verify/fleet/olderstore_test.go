@@ -11,6 +11,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/ringfleet/ringfleet/client"
 	"github.com/ringfleet/ringfleet/internal/verify/fleet"
 	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/internal/verify/testdb"
@@ -42,6 +43,9 @@ func testOlderStore(t *testing.T, location string, nodes int) {
 		s.start(n, fleet.StartOptions{Binary: step.binary})
 		s.use(step.name)
 	}
+	if s.marked != 2*nodes {
+		t.Errorf("the upgraded node has marked %d calls as seen, want %d", s.marked, 2*nodes)
+	}
 }
 
 // storeArgs returns the flags of nodes with a store, a history and pushes.
@@ -52,8 +56,9 @@ func storeArgs(mock *pushmock.Mock, location string) []string {
 // sharedStore is a cluster, and the users whom its store must have.
 type sharedStore struct {
 	*testCluster
-	mock  *pushmock.Mock
-	users []invitation.User
+	mock   *pushmock.Mock
+	users  []invitation.User
+	marked int // how often a missed call was marked as seen
 }
 
 func (s *sharedStore) use(step string) {
@@ -119,5 +124,24 @@ func (s *sharedStore) read(ctx context.Context, n *fleet.Node, user invitation.U
 	case len(registrations) != 1 || registrations[0].GetDevice() != "tablet" || registrations[0].GetApp() != pushmock.FCM:
 		return fmt.Errorf("the registrations are %v", registrations)
 	}
+	return s.markSeen(ctx, device)
+}
+
+// markSeen marks a user's missed call as seen, if the device's node can do that. The user's owner may be older.
+func (s *sharedStore) markSeen(ctx context.Context, device *client.Client) error {
+	calls, err := device.UnansweredCalls(ctx)
+	if err == nil {
+		err = device.MarkMissedCallsSeen(ctx, calls)
+	}
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if calls, err = device.UnansweredCalls(ctx); err != nil || len(calls) != 1 || !calls[0].Seen {
+		return errors.Join(err, fmt.Errorf("the missed calls are %+v", calls))
+	}
+	s.marked++
 	return nil
 }
