@@ -9,7 +9,7 @@ import (
 
 // This file keeps a Call in step with its invitations and their legs. All of it runs with the client's mutex held.
 
-// branch is an invitation of a call with its leg.
+// branch is an invitation of a call with its leg. For a call that was joined, inv has only the call's terms.
 type branch struct {
 	call *Call
 	inv  *common
@@ -40,6 +40,9 @@ func (c *Client) followInvitation(inv *common) {
 	}
 	p, busy := c.lazy.phone, !c.options.CallWaiting
 	s := p.newStep()
+	if c.options.Joinable {
+		b.leg.AllowJoin(inv.video && !b.call.audioOnly, inv.channelID)
+	}
 	switch accepted := b.outcome() == invitation.Accepted; {
 	case accepted && inv.local != nil:
 		b.leg.Open(s, inv.id())
@@ -71,8 +74,20 @@ func (b *branch) confirming() bool {
 // handle handles an event of the branch's leg.
 func (b *branch) handle(e *side.Event) {
 	call := b.call
-	if e.Kind == side.Received && (call.decider == nil || b == call.main) {
+	switch {
+	case e.Kind == side.Received && (call.decider == nil || b == call.main):
 		call.inbox = append(call.inbox, received{b, e.Device, e.Text})
+	case e.Kind == side.PeerJoined:
+		call.peerJoins++
+		call.unseen = true
+	case e.Kind == side.Changed:
+		call.unseen = true
+	case e.Kind == side.Joined:
+		b.seated()
+	}
+	if b.joins() && !b.leg.Answered() { // the application does not have this call
+		call.wake()
+		return
 	}
 	call.update(b)
 }
@@ -93,7 +108,7 @@ func (call *Call) update(changed *branch) {
 		}
 		p.remove(call)
 	}
-	call.queuePeerEvent()
+	call.queueChange()
 	call.wake()
 	before := call.wasEngaged
 	call.wasEngaged = call.engaged()
@@ -179,7 +194,7 @@ func (call *Call) hangUp(text string) {
 	for _, b := range call.branches { // if these requests come too late, the leg carries the hang-up
 		if b.inv.local != nil {
 			_ = b.inv.local.withdraw(false)
-		} else {
+		} else if b.inv.remote != nil {
 			_, _ = b.inv.remote.beginReply(invitation.Refuse, text)
 		}
 	}
@@ -218,24 +233,27 @@ func (call *Call) peerState() PeerState {
 	return PeerState(call.main.leg.Peer())
 }
 
-func (call *Call) queuePeerEvent() {
-	if call.onPeer != nil && !call.peerQueued && call.peerState() != call.shownPeer {
-		call.peerQueued = true
-		inv := call.main.inv
-		eventBatches.add(&call.c.events, Event{Kind: peerChanged, Local: inv.local, Remote: inv.remote})
+func (call *Call) queueChange() {
+	due := call.onPeer != nil && call.peerState() != call.shownPeer || call.onChange != nil && call.unseen
+	if p := call.phone(); due && !call.queued {
+		call.queued, p.changes = true, append(p.changes, call)
+		eventBatches.add(&call.c.events, Event{Kind: callChanged})
 	}
 }
 
-// peerHandler returns the function for an event peerChanged. It returns nil if the state has not changed since it was
-// last passed to that function.
-func (call *Call) peerHandler() func(Event) {
-	f, state := call.onPeer, call.peerState()
-	call.peerQueued = false
-	if f == nil || state == call.shownPeer {
-		return nil
+// changeHandler returns the function for an event callChanged.
+func (call *Call) changeHandler() func(Event) {
+	onPeer, onChange, state := call.onPeer, call.onChange, call.peerState()
+	peerChanged, changed := onPeer != nil && state != call.shownPeer, onChange != nil && call.unseen
+	call.queued, call.unseen, call.shownPeer = false, false, state
+	return func(Event) {
+		if changed {
+			onChange()
+		}
+		if peerChanged {
+			onPeer(state)
+		}
 	}
-	call.shownPeer = state
-	return func(Event) { f(state) }
 }
 
 // outcome returns how the invitation has ended; NoOutcome if it has not.
@@ -268,6 +286,9 @@ func (b *branch) outcome() invitation.Outcome {
 }
 
 func (b *branch) answer() Answer {
+	if b.joins() {
+		return Answer{Outcome: invitation.Accepted}
+	}
 	a := Answer{Outcome: b.outcome(), Reason: b.inv.reason()}
 	if b.inv.local != nil {
 		a.Response = b.inv.local.machine.Response()
@@ -280,7 +301,7 @@ func (b *branch) answer() Answer {
 // end returns the call's CallEnd. It is called on the branch that has decided the call's result.
 func (b *branch) end() CallEnd {
 	e, a := b.leg.End(), b.answer()
-	end, by := CallEnd{Reason: e.Reason, Text: e.Text, Talk: e.Talk}, e.By
+	end, by := CallEnd{Reason: e.Reason, Text: e.Text, Talk: e.Talk, Moved: e.Moved, TimeLimit: e.TimeLimit}, e.By
 	elsewhere := a.Reason == invitation.AnsweredElsewhere || a.Reason == invitation.RejectedElsewhere
 	switch {
 	case a.Accepted():

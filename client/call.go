@@ -26,14 +26,17 @@ type Call struct {
 	decider  *branch   // the branch whose invitation gives the Answer; nil: the call is not answered yet
 	crossing *branch   // the other user's invitation, which replaces the branches once they are canceled; nil: none
 
-	inbox   []received
-	changed chan struct{} // closed by wake; nil: no method waits
-	done    chan struct{} // made by Done; closed at the end
-	onPeer  func(PeerState)
+	inbox    []received
+	changed  chan struct{} // closed by wake; nil: no method waits
+	done     chan struct{} // made by Done; closed at the end
+	onPeer   func(PeerState)
+	onChange func()
 
 	shownPeer  PeerState // the last one that was passed to onPeer
-	peerQueued bool      // an event peerChanged is queued
-	audioOnly  bool      // this side has dialled without video
+	peerJoins  int32
+	unseen     bool // onChange has not been told of a change
+	queued     bool // an event callChanged is queued
+	audioOnly  bool // this side has dialled without video
 	wasEngaged bool
 	hungUp     bool
 	ended      bool
@@ -73,7 +76,7 @@ const (
 	// PeerUnknown lasts until the call is answered and the node has found the other side.
 	PeerUnknown   = PeerState(side.PeerUnknown)
 	PeerConnected = PeerState(side.PeerConnected)
-	// PeerReconnecting lasts for the call grace at most. Messages wait meanwhile.
+	// PeerReconnecting lasts for the call grace at most, unless the media is connected. Messages wait meanwhile.
 	PeerReconnecting = PeerState(side.PeerReconnecting)
 	// PeerUnsupported means that the other side, or the node, knows only invitations. Messages do not arrive, and the
 	// call lasts until this side hangs up.
@@ -115,6 +118,9 @@ type CallEnd struct {
 	By     Party                    // who has hung up, has logged out or was lost
 	Text   string                   // of the hang-up or the refusal
 	Talk   time.Duration            // from the answer to the end, not counting a final disconnection of a device
+
+	Moved     bool // with CallHungUp and BySelf: the call continues on another device of this user
+	TimeLimit bool // with CallHungUp and ByServer: the call has reached [Call.EndsAt]
 }
 
 // Message is a text from another user.
@@ -125,7 +131,7 @@ type Message struct {
 
 // ID returns the id of the invitation with [Call.Peer].
 func (call *Call) ID() invitation.ID {
-	return read(call, func() invitation.ID { return call.main.inv.id() })
+	return read(call, func() invitation.ID { return call.main.id() })
 }
 
 // Peer returns the other user. In a call to a team that is the first member until one has accepted.
@@ -197,7 +203,7 @@ func (call *Call) OnPeer(f func(PeerState)) {
 	call.c.mu.Lock()
 	defer call.c.unlockAndFlush()
 	call.onPeer, call.shownPeer = f, PeerUnknown
-	call.queuePeerEvent()
+	call.queueChange()
 }
 
 // Accept accepts a call that rings here. It works like [RemoteInvitation.Accept] and returns the same errors.
@@ -266,7 +272,8 @@ func (call *Call) sendError() error {
 
 // Flush waits until the texts that were sent so far have arrived: at one device while the call rings, and afterwards at
 // the device in the call. Call it before [Call.HangUp] if the last texts matter. After [ErrCallEnded] they may or may
-// not have arrived. The error is [errors.ErrUnsupported] if the other side is [PeerUnsupported].
+// not have arrived. The error is [errors.ErrUnsupported] if the other side is [PeerUnsupported], and
+// [ErrPeerJoined] if a new leg has replaced it before the last text was acknowledged.
 func (call *Call) Flush(ctx context.Context) error {
 	call.c.mu.Lock()
 	defer call.c.unlockAndFlush()
@@ -280,6 +287,9 @@ func (call *Call) Flush(ctx context.Context) error {
 		return slices.ContainsFunc(call.branches, func(b *branch) bool { return b.leg.Acknowledged() >= last })
 	}
 	err := call.wait(ctx, func() bool { return arrived() || call.ended || call.peerState() == PeerUnsupported })
+	if err == nil && call.main.leg.Dropped(last) {
+		return ErrPeerJoined
+	}
 	if err != nil || arrived() {
 		return err
 	}

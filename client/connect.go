@@ -33,9 +33,9 @@ type connection struct {
 	next     *connection           // in lazyState.stale
 	flushing bool
 	welcomed bool
-	// callGrace is the Welcome's call grace, or 0 if the node does not know calls. It is in seconds, so that it fits
-	// in the struct's padding.
-	callGrace uint16
+	// These are the Welcome's durations, or 0 if the node does not know them. They are in seconds, so that they fit in
+	// the struct's padding.
+	callGrace, maxAbsence uint16
 
 	// The checks of an active client (liveness.go), guarded by the client's mutex.
 	extended bool          // the wait for the pong was extended, because the check ran late
@@ -269,7 +269,7 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 	switch {
 	case first:
 		conn.welcomed = true
-		conn.callGrace = uint16(min((max(w.CallGrace, 0)+time.Second-1)/time.Second, math.MaxUint16))
+		conn.callGrace, conn.maxAbsence = wholeSeconds(w.CallGrace), wholeSeconds(w.MaxAbsence)
 		conn.wake()
 		c.ignoreSleep()
 		c.sendBusy()
@@ -311,6 +311,7 @@ func (c *Client) receiveWelcome(conn *connection, w *invitation.Welcome) {
 		c.scheduleAudit()
 	}
 	if c.logoutSent {
+		c.readLazy().phone.logOut()
 		c.send(invitation.Up{Logout: true})
 	}
 	c.signalProgress()
@@ -441,3 +442,7 @@ func (c *Client) survivesRefusal(ctx context.Context, a *attempt, err error) boo
 }
 
 var _ Receiver = (*connection)(nil)
+
+func wholeSeconds(d time.Duration) uint16 {
+	return uint16(min((max(d, 0)+time.Second-1)/time.Second, math.MaxUint16))
+}

@@ -44,7 +44,7 @@ const (
 	shownLate      // only for OnRemoteInvitation's function
 	crossingJoined // only for JoinCrossing's function
 	callRings      // only for OnCall's function
-	peerChanged    // only for the function of Call.OnPeer
+	callChanged    // only for the functions of Call.OnPeer and Call.OnChange
 	messageArrived // only for OnMessage's function
 )
 

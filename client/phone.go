@@ -17,7 +17,8 @@ type phone struct {
 
 	calls   []*Call // the calls that have not ended, the oldest first
 	held    []heldOffer
-	engaged int // see Call.engaged
+	changes []*Call // one for each queued event callChanged
+	engaged int     // see Call.engaged
 	onCall  func(*Call)
 
 	mail *mail // nil until the application uses messages without a call
@@ -75,13 +76,15 @@ func (p *phone) welcome(conn *connection) {
 		if conn.socket != nil {
 			maxMessage = int(conn.socket.nodeInfo().MaxMessage)
 		}
-		d.Welcome(s, time.Duration(conn.callGrace)*time.Second, maxMessage)
+		d.Welcome(s, time.Duration(conn.callGrace)*time.Second, time.Duration(conn.maxAbsence)*time.Second, maxMessage)
 	})
 }
 
 func (p *phone) disconnected() { p.input((*side.Device).Disconnected) }
 
 func (p *phone) sessionEnded() { p.input((*side.Device).SessionEnded) }
+
+func (p *phone) logOut() { p.input((*side.Device).LogOut) }
 
 func (p *phone) tick() {
 	if p != nil && p.c.phase != closed {
@@ -100,12 +103,20 @@ func (p *phone) receive(t *invitation.Talk) {
 }
 
 // waits reports whether a message or a hang-up waits for an answer.
-func (p *phone) waits() bool { return p != nil && p.device.Deadline() != 0 }
+func (p *phone) waits() bool { return p != nil && p.device.Waits() }
 
 // wakeAll wakes the methods that wait for a call, when the client is closed.
 func (p *phone) wakeAll() {
-	for i := 0; p != nil && i < len(p.calls); i++ {
-		p.calls[i].wake()
+	if p == nil {
+		return
+	}
+	for _, call := range p.calls {
+		call.wake()
+	}
+	for _, l := range p.device.Legs() { // a call that is being joined is not in p.calls
+		if b, ok := l.Owner.(*branch); ok {
+			b.call.wake()
+		}
 	}
 }
 
@@ -114,10 +125,8 @@ func (p *phone) handler(ev Event) func(Event) {
 	switch {
 	case ev.Kind == messageArrived:
 		return p.mail.handler()
-	case ev.Kind == peerChanged && ev.Local != nil:
-		return ev.Local.branch.call.peerHandler()
-	case ev.Kind == peerChanged:
-		return ev.Remote.branch.call.peerHandler()
+	case ev.Kind == callChanged:
+		return pop(&p.changes).changeHandler()
 	case p.onCall == nil:
 		return nil
 	}

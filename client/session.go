@@ -105,6 +105,7 @@ func (c *Client) Logout(ctx context.Context) error {
 	for c.loggingOut {
 		if c.phase == online && !c.logoutSent && !c.hasConfirmedAccept() {
 			c.logoutSent = true
+			c.readLazy().phone.logOut()
 			c.send(invitation.Up{Logout: true})
 		}
 		progress := c.nextProgress()

@@ -22,6 +22,8 @@ const (
 	FeatureLocations
 	// FeatureCalls says that the member relays the legs of calls, and messages between devices.
 	FeatureCalls
+	// FeatureSeats says that the member knows the seats of calls: media, time limits, joins and the back end's orders.
+	FeatureSeats
 
 	endOfFeatures
 )

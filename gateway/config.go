@@ -76,6 +76,8 @@ type Config struct {
 	// the first page. It must return soon after ctx is done. The client receives INVALID_ARGUMENT for an error that wraps
 	// [invitation.InvalidArgument], and UNAVAILABLE for any other. A node with a history sets it.
 	History func(ctx context.Context, user invitation.User, token string) (invitation.HistoryPage, error)
+	// OngoingCalls, if set, returns the calls of a user that a new leg can take over, at most [invitation.MaxOngoingCalls].
+	OngoingCalls func(ctx context.Context, user invitation.User) ([]invitation.OngoingCall, error)
 	// DoNotDisturb, if set, replaces a user's do-not-disturb with set, unless set is nil, and returns the state after
 	// that. It must return soon after ctx is done. The client receives LIMIT_EXCEEDED for an error that wraps
 	// [invitation.LimitExceeded], and UNAVAILABLE for any other. Without it clients have no do-not-disturb; a node sets

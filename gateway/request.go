@@ -44,6 +44,8 @@ type task struct {
 	ordered bool
 	// anySize means that a frame above Config.MaxFrame is handled by its outline. Otherwise such a frame is invalid.
 	anySize bool
+	// minAge is the age that the WebSocket must reach before the request runs.
+	minAge  time.Duration
 	timeout time.Duration
 	// run calls the hook. The caller fills in the reply's id, and the defaults of its body and of RetryAfter.
 	run func(context.Context) wire.Reply
@@ -73,6 +75,11 @@ func (g *Gateway) task(user invitation.User, device invitation.Device, body wire
 		return task{
 			name: "history", empty: wire.History{}, enabled: g.config.History != nil, timeout: historyTimeout,
 			run: func(ctx context.Context) wire.Reply { return g.history(ctx, user, q) },
+		}
+	case wire.CallsQuery:
+		return task{
+			name: "ongoing calls", empty: wire.OngoingCalls{}, enabled: g.config.OngoingCalls != nil, timeout: queryTimeout,
+			minAge: handOverTime, run: func(ctx context.Context) wire.Reply { return g.ongoingCalls(ctx, user) },
 		}
 	case wire.DoNotDisturb:
 		return task{
@@ -138,6 +145,14 @@ func (c *conn) request(r *wire.Request, over time.Duration, large bool) {
 	if over <= 0 {
 		over = c.g.admission.countQuery(c.g.now(), c.user)
 	}
+	if wait := c.opened.Add(t.minAge).Sub(c.g.now()); wait > 0 && over <= 0 {
+		time.AfterFunc(wait, func() { c.startTask(t, 0, send) })
+		return
+	}
+	c.startTask(t, over, send)
+}
+
+func (c *conn) startTask(t task, over time.Duration, send func(wire.Reply)) {
 	if rejection, admitted := c.g.admitTask(t, over); !admitted {
 		send(rejection)
 		return

@@ -95,3 +95,17 @@ func (c *conn) pingLocked(now invitation.Time) invitation.Time {
 	c.queueLocked()
 	return now.Add(interval)
 }
+
+// pongTime is how long the answer to a ping may take before its connection counts as silent.
+const pongTime = 2 * time.Second
+
+// Silence returns for how long nothing has come from a WebSocket that has missed a ping. It is 0 for any other
+// connection. [Backend.Detach] can still ask for the connection that has ended.
+func (g *Gateway) Silence(connection uint64) time.Duration {
+	if c, ok := g.conns.get(connection).(*conn); ok {
+		if d := g.now().Sub(invitation.Time(c.lastFrameAt.Load())); d > g.config.PingInterval+pongTime {
+			return d
+		}
+	}
+	return 0
+}

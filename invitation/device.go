@@ -47,6 +47,8 @@ type Welcome struct {
 	Tell bool
 	// CallGrace is how long a call waits for a device that is not connected. It is 0 if the node does not know [Talk].
 	CallGrace time.Duration
+	// MaxAbsence replaces CallGrace for a call whose media is connected. It is 0 if the node does not know [Media].
+	MaxAbsence time.Duration
 }
 
 // Retell requests the state of one invitation, which the server may have lost. The device that sent a live invitation

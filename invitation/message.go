@@ -72,17 +72,18 @@ type Call struct {
 	Busy      bool   // refuse: the user is in a call; accept by the [Agent]: the call counts as missed
 
 	// For send:
-	Key        string // chosen by the device; the same key names the same invitation
-	Group      string // the same for all invitations of one call to several users; "": none
-	Callee     User
-	Content    string
-	ChannelID  string
-	Timers     Timers // zero fields: the deployment's
-	Important  bool   // rings even if the callee is busy; only a back end may set it
-	Video      bool
-	Conference bool     // all callees of the group may join
-	Profile    Profile  // replaces the profile of the login; only a back end may set it
-	Resumed    *Resumed // set if the device repeats the send; nil: first send
+	Key            string // chosen by the device; the same key names the same invitation
+	Group          string // the same for all invitations of one call to several users; "": none
+	Callee         User
+	Content        string
+	ChannelID      string
+	Timers         Timers // zero fields: the deployment's
+	Important      bool   // rings even if the callee is busy; only a back end may set it
+	Video          bool
+	Conference     bool     // all callees of the group may join
+	MaxTalkSeconds uint32   // the time limit of the call that follows; only the node sets it; 0: none
+	Profile        Profile  // replaces the profile of the login; only a back end may set it
+	Resumed        *Resumed // set if the device repeats the send; nil: first send
 }
 
 // About returns the id of the call's invitation. For a send, the id is derived from the user, the device and the key.

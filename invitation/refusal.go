@@ -87,6 +87,13 @@ const (
 	PeerMessagesOff Cause = "PEER_MESSAGES_OFF"
 )
 
+// The causes for which a device cannot join a call.
+const (
+	NoSuchCall  Cause = "NO_SUCH_CALL"
+	NotJoinable Cause = "NOT_JOINABLE"
+	CallMoved   Cause = "CALL_MOVED"
+)
+
 // The causes of rejected logins and requests.
 const (
 	NodeBusy       Cause = "NODE_BUSY"
@@ -210,6 +217,15 @@ var Causes = []CauseRow{
 		PeerMessagesOff, "FORBIDDEN", "the node does not carry messages outside of calls",
 		"start it with `--peer-messages`",
 	},
+	{
+		NoSuchCall, "NOT_FOUND", "the user has no such call in which both apps are joinable, or its node does not answer",
+		"make a new call",
+	},
+	{
+		NotJoinable, "FORBIDDEN", "an app in the call is not joinable, or a node is too old for that",
+		"set the option `joinable` in the apps of both users",
+	},
+	{CallMoved, "NOT_FOUND", "another device of the user has just taken over the call", "join it again"},
 	{NodeBusy, "OVERLOADED or UNAVAILABLE", "the node is overloaded", "retry after the given time"},
 	{HookUndecided, "UNAVAILABLE", "the deployment's check of who may invite whom failed", "retry after the given time"},
 	{NodeRecovering, "UNAVAILABLE", "the node is recovering after the loss of another one", "retry after the given time"},

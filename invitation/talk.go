@@ -13,6 +13,12 @@ const (
 	// DefaultCallGrace is how long a call waits for a device that is not connected. A phone notices after 40 s that the
 	// machine of its node has died, so the grace of an invitation would be too short.
 	DefaultCallGrace = time.Minute
+	// MaxAbsence is how long a call whose media is connected waits for a device that is not connected to a node.
+	MaxAbsence = 30 * time.Minute
+	// MaxOngoingCalls is the largest number of calls in a list of [OngoingCall].
+	MaxOngoingCalls = 100
+	// MaxTicket is the largest size of a ticket, in bytes.
+	MaxTicket = 8 << 10
 )
 
 // Talk is a message about a call, or a text for another user. One field is set.
@@ -28,8 +34,7 @@ type Talk struct {
 }
 
 // Leg is a device's part in the call that belongs to an invitation. The device sends the whole Leg after each change
-// and after each [Welcome], until a [LegView] is settled. A field that was set never changes, except the duration in
-// Leg.Talk.
+// and after each [Welcome], until a [LegView] is settled.
 type Leg struct {
 	ID    ID
 	LegID uint32 // not 0; chosen at random, so that a restarted app has another leg for the same invitation
@@ -44,6 +49,61 @@ type Leg struct {
 	Busy       bool          // new invitations to this user are refused until the leg ends
 	Talk       time.Duration // with Answered: the time since then, or until the end
 	End        *CallEnd      // the end that this device caused or got from a LegView; nil: the call continues
+
+	// The remaining fields are only for a node whose Welcome has a MaxAbsence.
+
+	KeepsTicket bool   // the device repeats the tickets that it gets
+	Ticket      string // the last [LegView.Ticket]
+	Media       Media
+	MediaUntil  time.Duration // with MediaStopped: what Talk was when the media stopped
+	Hold        bool          // the user has put the call on hold
+	Joinable    bool          // the app can continue the call when a new leg replaces either side
+	Video       bool          // with Joinable: for [OngoingCall]
+	ChannelID   string        // with Joinable: for [OngoingCall]
+	// Replaces is the leg of the same user from which this leg asks to take over the call. It is 0 again after a
+	// LegView with Joined.
+	Replaces uint32
+}
+
+// Media is what an app has reported about the media from the other side. Muted and held media counts as connected.
+type Media uint8
+
+// The reports.
+const (
+	MediaUnreported Media = iota // the app reports nothing
+	MediaConnecting              // the media has not been connected yet
+	MediaConnected
+	MediaStopped // it was connected, and is not now
+)
+
+// MediaResult says whether the media of a call has ever connected, according to the apps that report their media.
+type MediaResult uint8
+
+// The results.
+const (
+	MediaResultUnknown   MediaResult = iota // no app has reported its media
+	MediaResultNever                        // it has connected for none of these apps
+	MediaResultConnected                    // it has connected for all of them
+	MediaResultOneSided                     // the apps disagree
+)
+
+// String returns the result's name in events.
+func (r MediaResult) String() string {
+	return name([]string{"unknown", "never", "connected", "one_sided"}, int(r))
+}
+
+// OngoingCall is an answered call of a user that a new leg can take over.
+type OngoingCall struct {
+	ID          ID
+	Side        Side   // this user's
+	LegID       uint32 // the leg of this user that has the call
+	Device      Device // the device of that leg
+	Connected   bool   // false: that leg's app is disconnected, was closed or was restarted
+	Peer        User
+	PeerProfile Profile
+	Video       bool
+	ChannelID   string
+	Talk        time.Duration // the time since the answer
 }
 
 // CallEndReason is why a call has ended.
@@ -69,6 +129,9 @@ type CallEnd struct {
 	By     Side          // who has hung up, has logged out or was lost; 0: the back end has hung up
 	Text   string        // for the app on the other side
 	Talk   time.Duration // from the accept to the end, not counting a final disconnection of a device
+
+	Moved     bool // with CallHungUp by the own side: the call continues with another leg of this user
+	TimeLimit bool // with CallHungUp by the back end: the call has reached its time limit
 }
 
 // LegView is what the node knows of the other side of a leg. It describes a state, so it may arrive any number of
@@ -81,6 +144,13 @@ type LegView struct {
 	Unsupported bool
 	End         *CallEnd // nil: the call goes on. The device's own end appears once the other node knows it
 	Settled     bool     // both devices know the end: forget the leg
+
+	Ticket   string        // proves the call to the device's next node; "": the device keeps its last ticket
+	MaxTalk  time.Duration // the call ends when [Leg.Talk] reaches it; 0: no limit
+	Joinable bool          // both sides are joinable
+	// One of these answers a Leg with Replaces.
+	Joined    *OngoingCall
+	JoinError Cause
 }
 
 // PeerLeg is a leg of the other side.
@@ -88,6 +158,8 @@ type PeerLeg struct {
 	LegID     uint32
 	Device    Device
 	Connected bool
+	Hold      bool // the other user has put the call on hold
+	Joined    bool // this leg has taken over the call from another leg of its user
 }
 
 // CallMessage carries a text between two legs, or acknowledges texts. Nodes may drop it.

@@ -87,18 +87,19 @@ func (t Timers) InBounds() bool {
 
 // Terms are the parameters of an invitation, set by the caller. They never change, and are shared by pointer.
 type Terms struct {
-	ID         ID
-	Caller     User
-	Device     Device // the caller's sending device, the only one that confirms and cancels
-	Callee     User
-	Content    string // at most MaxContent bytes of UTF-8
-	ChannelID  string // at most MaxChannel bytes of UTF-8; carried, never interpreted
-	Timers     Timers
-	Group      string // the caller's name for a call to several users; "": none
-	Important  bool   // set by the back end: it rings even if the callee is busy
-	Video      bool
-	Conference bool    // all callees of the group may join
-	Profile    Profile // the caller's
+	ID             ID
+	Caller         User
+	Device         Device // the caller's sending device, the only one that confirms and cancels
+	Callee         User
+	Content        string // at most MaxContent bytes of UTF-8
+	ChannelID      string // at most MaxChannel bytes of UTF-8; carried, never interpreted
+	Timers         Timers
+	Group          string // the caller's name for a call to several users; "": none
+	Important      bool   // set by the back end: it rings even if the callee is busy
+	Video          bool
+	Conference     bool    // all callees of the group may join
+	MaxTalkSeconds uint32  // the time limit of the call that follows; 0: none
+	Profile        Profile // the caller's
 }
 
 // Separate reports whether the invitation is something other than a private call from a person. A device never merges

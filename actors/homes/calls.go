@@ -3,6 +3,7 @@ package homes
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -10,8 +11,7 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
 
-// CallOptions connect the calls of a host's devices to the rest of a node. All fields are required, and none of the
-// functions may block.
+// CallOptions connect the calls of a host's devices to the rest of a node. None of the functions may block.
 type CallOptions struct {
 	Config call.Config
 	// Send sends an envelope to the node e.To.Node, which is not this node. It may drop the envelope.
@@ -21,19 +21,27 @@ type CallOptions struct {
 	Check func(caller, callee invitation.User, done func(permitted bool))
 	// Ended is called with the end of a call that was answered.
 	Ended func(*call.Ended)
+
+	// The remaining fields are optional.
+
+	// Decide replaces Check. Its result can have a time limit.
+	Decide func(c *call.Check, done func(call.Verdict))
+	// Silence returns for how long nothing has come from a connection that has missed a keep-alive, and otherwise 0.
+	Silence func(conn uint64) time.Duration
+	// Orders returns what the back end has recently ordered for the calls of a user in this node's part of the directory.
+	Orders func(invitation.User) []call.Order
 }
 
 // The inputs of a home that concern calls, in addition to *call.Envelope and a *deviceInput with Talk.
 type (
 	checked struct {
-		check     *call.Check
-		permitted bool
+		check   *call.Check
+		verdict call.Verdict
 	}
-	hangUp struct {
+	changeCall struct {
 		inspect[bool]
 
-		id   invitation.ID
-		text string
+		change func(*call.Home, *call.Step) (found bool)
 	}
 )
 
@@ -76,12 +84,26 @@ func (h *Host) Calls(ctx context.Context, d facts.Device) ([]call.Summary, error
 // HangUp ends a call of a device on this node on behalf of the back end, and reports whether the device was in that
 // call. Both sides receive text. An actor must not call it. It fails only when ctx is done.
 func (h *Host) HangUp(ctx context.Context, d facts.Device, id invitation.ID, text string) (bool, error) {
-	m := hangUp{inspect[bool]{make(chan *bool, 1)}, id, text}
+	return h.EndCall(ctx, d, &call.Order{ID: id, Reason: invitation.CallHungUp, Text: text})
+}
+
+// EndCall is like HangUp, for any order that names a call.
+func (h *Host) EndCall(ctx context.Context, d facts.Device, o *call.Order) (bool, error) {
+	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.End(s, o) })
+}
+
+// LimitCall is like HangUp, but sets the call's time limit. maxTalk counts from the answer; 0 removes the limit.
+func (h *Host) LimitCall(ctx context.Context, d facts.Device, id invitation.ID, maxTalk time.Duration) (bool, error) {
+	return h.changeCall(ctx, d, func(c *call.Home, s *call.Step) bool { return c.SetLimit(s, id, maxTalk) })
+}
+
+func (h *Host) changeCall(ctx context.Context, d facts.Device, change func(*call.Home, *call.Step) bool) (bool, error) {
+	m := changeCall{inspect[bool]{make(chan *bool, 1)}, change}
 	if h.options.Calls == nil || !h.homes.TellLive(d, m) {
 		return false, nil
 	}
-	ended, err := m.wait(ctx)
-	return ended != nil && *ended, err
+	found, err := m.wait(ctx)
+	return found != nil && *found, err
 }
 
 // ReceiveCall handles an envelope from another node. It drops the envelope if the mailbox of the receiving home is
@@ -93,7 +115,12 @@ func (h *Host) ReceiveCall(e *call.Envelope) {
 		for _, next := range call.Forward(h.view.Load(), h.Places(user), h.Presence(user), e) {
 			h.sendCall(next)
 		}
-	case e.Sync == nil:
+		if o := h.options.Calls; o != nil && o.Orders != nil && e.Sync != nil {
+			if answer := call.Enforce(o.Orders(user), e); answer != nil {
+				h.sendCall(answer)
+			}
+		}
+	case e.Sync == nil && e.Order == nil:
 		_ = h.homes.TellUpTo(e.To.Device, e, textMailbox)
 	default:
 		_ = h.homes.Tell(e.To.Device, e)
@@ -129,7 +156,13 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 	}
 	var effects []call.Effect
 	a.host.step(now, func(step *home.Step) {
-		s := &call.Step{Step: step, Config: &options.Config, Home: &a.machine, PausedAt: a.host.system.PausedAt(now)}
+		s := &call.Step{
+			Step: step, Config: &options.Config, Home: &a.machine, PausedAt: a.host.system.PausedAt(now),
+			WallClock: uint64(max(a.host.options.WallClock().UnixMilli(), 1)), Silence: options.Silence,
+		}
+		if m, ok := msg.(disconnect); ok && m.conn == a.machine.Conn() {
+			s.Silence = func(uint64) time.Duration { return m.silence }
+		}
 		if a.calls == nil {
 			a.calls = &calls{Home: *call.New(s)}
 		}
@@ -154,7 +187,7 @@ func aboutCalls(msg any) bool {
 	switch m := msg.(type) {
 	case *deviceInput:
 		return m.up.Talk != nil
-	case *call.Envelope, checked, hangUp, inspect[[]call.Summary]:
+	case *call.Envelope, checked, changeCall, inspect[[]call.Summary]:
 		return true
 	}
 	return false
@@ -171,11 +204,11 @@ func (a *homeActor) receiveCall(s *call.Step, msg any) {
 	case *call.Envelope:
 		a.calls.Receive(s, m)
 	case checked:
-		a.calls.Checked(s, m.check, m.permitted)
-	case hangUp:
-		m.reply <- new(a.calls.HangUp(s, m.id, m.text))
+		a.calls.Checked(s, m.check, m.verdict)
+	case changeCall:
+		m.reply <- new(m.change(&a.calls.Home, s))
 	case inspect[[]call.Summary]:
-		m.reply <- new(a.calls.Calls(s.Now))
+		m.reply <- new(a.calls.Calls(s))
 	}
 }
 
@@ -183,9 +216,11 @@ func (h *Host) carryOutCall(d facts.Device, e call.Effect) {
 	switch {
 	case e.Envelope != nil:
 		h.sendCall(e.Envelope)
+	case e.Check != nil && h.options.Calls.Decide != nil:
+		h.options.Calls.Decide(e.Check, func(v call.Verdict) { h.homes.TellLive(d, checked{e.Check, v}) })
 	case e.Check != nil:
 		h.options.Calls.Check(e.Check.Caller, e.Check.Callee, func(permitted bool) {
-			h.homes.TellLive(d, checked{e.Check, permitted})
+			h.homes.TellLive(d, checked{e.Check, call.Verdict{Permitted: permitted}})
 		})
 	case e.Ended != nil:
 		h.options.Calls.Ended(e.Ended)

@@ -199,7 +199,13 @@ func (h *Host) FromDevice(d facts.Device, conn uint64, up invitation.Up) error {
 }
 
 // Disconnect handles the end of a connection. It is never rejected.
-func (h *Host) Disconnect(d facts.Device, conn uint64) { _ = h.homes.TellAlways(d, disconnect{conn}) }
+func (h *Host) Disconnect(d facts.Device, conn uint64) {
+	m := disconnect{conn: conn}
+	if o := h.options.Calls; o != nil && o.Silence != nil {
+		m.silence = o.Silence(conn)
+	}
+	_ = h.homes.TellAlways(d, m)
+}
 
 // Release removes the home of a device that will resume its session on another node, and the invitations that the
 // device has sent. The invitations get no outcome. Close the device's connection first. Release is for the API's

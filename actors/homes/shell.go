@@ -1,6 +1,8 @@
 package homes
 
 import (
+	"time"
+
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation"
@@ -21,9 +23,12 @@ type (
 		conn uint64
 		up   invitation.Up
 	}
-	disconnect struct{ conn uint64 }
-	leave      struct{}
-	update     struct{} // invitations receive it too
+	disconnect struct {
+		conn    uint64
+		silence time.Duration // see CallOptions.Silence
+	}
+	leave  struct{}
+	update struct{} // invitations receive it too
 )
 
 // acknowledge is the input of an invitation for [Host.Acknowledge].
@@ -81,7 +86,7 @@ func (h *Host) carryOut(e *home.Effect) {
 		h.options.Query(*e.Unknown, e.Conn, e.ToDevice.Answer)
 	case e.ToDevice != nil:
 		if w := e.ToDevice.Welcome; w != nil && h.options.Calls != nil {
-			w.CallGrace = h.options.Calls.Config.Grace
+			w.CallGrace, w.MaxAbsence = h.options.Calls.Config.Grace, h.options.Calls.Config.MaxAbsence
 		}
 		h.options.Network.Device(e.Conn, e.ToDevice)
 	case e.ToInvitation != nil:
@@ -155,7 +160,7 @@ func (h *Host) noHome(_ facts.Device, msg any) {
 		}
 	case inspect[[]call.Summary]:
 		m.reply <- nil
-	case hangUp:
+	case changeCall:
 		m.reply <- nil
 	case *deviceInput: // the home was lost: the device must reconnect and report its state
 		h.endInternal(m.conn)

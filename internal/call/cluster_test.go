@@ -15,7 +15,10 @@ import (
 	"github.com/ringfleet/ringfleet/invitation/session"
 )
 
-const grace = invitation.DefaultCallGrace
+const (
+	grace     = invitation.DefaultCallGrace
+	keepAlive = 27 * time.Second
+)
 
 // cluster is four nodes, of which the last one has the whole directory. Messages take no time and arrive in order.
 // Devices report their legs without an invitation, as they do after the loss of their nodes.
@@ -29,6 +32,9 @@ type cluster struct {
 	queue   []func()
 
 	mayInvite bool
+	hookDown  bool
+	maxTalk   time.Duration // in the answers of the hook
+	orders    func(invitation.User) []call.Order
 	checks    int
 	envelopes []*call.Envelope // that homes have sent
 	events    []call.Ended
@@ -42,12 +48,16 @@ type node struct {
 	*cluster
 
 	down bool
+	skew time.Duration // of its wall clock
 }
 
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{t: t, now: call.Time(time.Hour)}
 	config := session.Config{}.WithDefaults()
-	c.config = call.Config{Grace: grace, Linger: config.Timers.Linger, MaxLegs: 3, MaxPeers: 2}
+	c.config = call.Config{
+		Grace: grace, MaxAbsence: invitation.MaxAbsence, Linger: config.Timers.Linger, MaxLegs: 3, MaxPeers: 2,
+		Keys: [][]byte{[]byte("key")},
+	}
 	for i := range 4 {
 		n := &node{cluster: c}
 		n.Node = host.Node{
@@ -160,7 +170,27 @@ func (n *node) SendCall(e *call.Envelope) {
 
 func (n *node) CheckCall(d facts.Device, check *call.Check) {
 	n.checks++
-	n.post(n.View.Self, func(*node) { n.Checked(d, check, n.mayInvite) })
+	if !n.hookDown {
+		n.post(n.View.Self, func(*node) { n.Checked(d, check, call.Verdict{Permitted: n.mayInvite, MaxTalk: n.maxTalk}) })
+	}
+}
+
+func (n *node) WallClock() uint64 { return uint64(n.now.Add(n.skew)) / 1e6 }
+
+func (n *node) Silence(conn uint64) time.Duration {
+	for _, d := range n.devices {
+		if silence := n.now.Sub(d.silentAt); d.conn == conn && d.silentAt != 0 && silence > keepAlive {
+			return silence
+		}
+	}
+	return 0
+}
+
+func (n *node) Orders(user invitation.User) []call.Order {
+	if n.orders == nil {
+		return nil
+	}
+	return n.orders(user)
 }
 
 func (n *node) CallEnded(e *call.Ended) { n.events = append(n.events, *e) }
@@ -198,6 +228,7 @@ type device struct {
 	node        *node
 	conn, stamp uint64
 	leg         invitation.Leg
+	silentAt    call.Time // 0: it answers pings
 	got         []*invitation.Talk
 }
 

@@ -1,99 +1,172 @@
 package call
 
 import (
-	"slices"
+	"cmp"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
+// This file says when a call ends. Each function whose name ends in At returns 0 if its rule does not apply.
+
 const (
 	// unsupportedAfter is how long after the answer the other side may take to open its leg.
 	unsupportedAfter = 15 * time.Second
-	// ownExtraGrace is how much longer than the grace a home waits for its own device. The device may have connected to
-	// another node. The other side's home would know that, so that home must decide first.
+	// ownExtraGrace is how much longer than the other side's home a home waits for its own device. The device may have
+	// connected to another node. The other side's home would know that, so that home must decide first.
 	ownExtraGrace = 15 * time.Second
 )
 
-// abandoned reports whether the leg must be dropped without ending the call, because its device has stayed
-// disconnected. A device that returns while the invitation rings opens the leg again. The devices of a node that is cut
-// off were sent to other nodes.
-func (l *leg) abandoned(s *Step) bool {
-	return l.end == nil && (!l.answered || s.View.CutOff) && l.deviceLost(s)
-}
+// timeIsUp is the end of a call that has reached its time limit.
+var timeIsUp = invitation.CallEnd{Reason: invitation.CallHungUp, TimeLimit: true}
 
-// deviceLost reports whether the home's own device has been disconnected for too long.
-func (l *leg) deviceLost(s *Step) bool {
-	return l.awayAt != 0 && l.reached(s.Now, l.awayAt.Add(s.Config.Grace+ownExtraGrace))
-}
-
-// decide ends a leg if the other side has ended or if either device is gone. It does nothing before the call is
-// answered. Until then the invitation's timers apply, and the device ends the leg when it learns the outcome.
+// decide ends a call in which no other seat is held, whose own device is gone, or whose time is up.
 func (l *leg) decide(s *Step) {
-	p := &l.peers[0]
-	if l.end != nil || l.peerDevice == "" && !l.answered {
-		return
+	switch p := l.partner(); {
+	case s.reached(l.aloneAt(s)) && p.end != nil:
+		end := *p.end
+		if l.trust.permission != permitted {
+			end.Text = ""
+		}
+		l.endCall(s, end, endedByPeer)
+	case s.reached(l.limitAt()):
+		l.endCall(s, timeIsUp, endedHere)
+	case s.reached(l.ownSeatLostAt(s)):
+		l.endCall(s, invitation.CallEnd{Reason: cmp.Or(l.own.Vacated, invitation.CallLost), By: l.side}, endedHere)
+	case s.reached(l.aloneAt(s)):
+		l.endCall(s, invitation.CallEnd{Reason: cmp.Or(p.Vacated, invitation.CallLost), By: opposite(l.side)}, endedHere)
+		// The wait for the other side is not part of the call, except while this device had media.
+		held := l.own.clock(lastTrace(s.Now, p))
+		if p.Vacated == 0 {
+			held = max(held, l.own.lastHeard())
+		}
+		l.own.Held = min(l.own.Held, held)
 	}
-	if p.end != nil && l.peerEndCounts(s.Now, p) {
-		l.end, l.origin = p.end, endedByPeer
-		l.setTalk(l.plausibleTalk(s, p.end.Talk))
-		l.changed()
-		return
+}
+
+// lastTrace returns since when this home has had no sign of a missing device.
+func lastTrace(now Time, p *peer) Time {
+	if !p.heard() {
+		return p.missingSince(now)
 	}
-	if !l.answered {
-		return
+	return p.aliveAt(now)
+}
+
+// aloneAt returns when the last of the other seats is left or lost.
+func (l *leg) aloneAt(s *Step) (last Time) {
+	for i := 0; i < len(l.peers) && l.stage.allows(onCallEnded); i++ {
+		p := &l.peers[i]
+		at := l.seatLeftAt(p)
+		if p.end == nil && l.link.awayAt == 0 && s.informed() {
+			at = l.seatLostAt(s, p)
+		}
+		if at == 0 {
+			return 0
+		}
+		last = max(last, at)
 	}
-	unsupported := !l.peerSeen && !p.heard() && l.searchIsOver(s.Now)
-	if unsupported != l.unsupported {
-		l.unsupported, l.viewDue = unsupported, true
-	}
-	lost := invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.certainTalk(s.Now)}
+	return last
+}
+
+// seatLeftAt returns when the end of another leg counts. If the callee's app was started again while the invitation
+// rang, the leg that has ended is not the one that has accepted. So the caller's home waits a moment for a later leg of
+// that device.
+func (l *leg) seatLeftAt(p *peer) Time {
 	switch {
-	case s.View.CutOff || s.View.Quiet:
-	case l.deviceLost(s) && l.reached(s.Now, l.home.holdUntil):
-		l.endHere(lost)
-	case l.awayAt == 0 && l.peerLostAt(s) != 0 && l.reached(s.Now, l.peerLostAt(s)):
-		lost.By = opposite(l.side)
-		l.endHere(lost)
+	case p.end == nil || p.standing == candidate:
+		return 0
+	case l.side == invitation.Callee || p.answered():
+		return p.heardAt
+	case l.own.answered():
+		return max(l.own.answeredAt.Add(settleTime), 1)
 	}
+	return 0
 }
 
-// searchIsOver reports whether the other side of an answered call has had enough time to open its leg.
-func (l *leg) searchIsOver(now Time) bool {
-	return l.reached(now, max(l.answeredAt.Add(unsupportedAfter), l.reportedAt.Add(settleTime)))
-}
-
-// peerEndCounts reports whether the end of the other side's leg ends this one. If the callee's app was started again
-// while the invitation rang, the leg that has ended is not the one that has accepted. So the caller's home waits a
-// moment for a later leg of that device.
-func (l *leg) peerEndCounts(now Time, p *peer) bool {
-	return l.side == invitation.Callee || p.answered || l.answered && l.reached(now, l.answeredAt.Add(settleTime))
-}
-
-// peerLostAt returns when the other side counts as lost; 0: it is not missing.
-func (l *leg) peerLostAt(s *Step) Time {
-	since := l.peers[0].missingSince(s.Now)
-	if since == 0 || !l.peerSeen || !l.answered {
+// seatLostAt returns when another seat counts as lost. Before the answer the invitation's timers apply instead.
+func (l *leg) seatLostAt(s *Step, p *peer) Time {
+	since := p.missingSince(s.Now)
+	if since == 0 || p.standing != seen || !l.stage.seated() {
 		return 0
 	}
-	return max(since.Add(s.Config.Grace), l.reportedAt.Add(settleTime), l.home.holdUntil)
+	at, longest := since.Add(s.Config.Grace), since.Add(s.Config.MaxAbsence)
+	switch stoppedAt := l.own.answeredAt.Add(l.own.Heard); {
+	case p.Vacated != 0:
+		at = p.vacatedAt.Add(vacancy)
+	case p.heard() && p.Media == invitation.MediaUnreported, l.trust.permission == denied:
+	case l.own.Media == invitation.MediaConnected:
+		at = longest
+	case l.own.Media == invitation.MediaStopped && stoppedAt > lastTrace(s.Now, p):
+		at = min(stoppedAt.Add(s.Config.Grace), longest)
+	}
+	return max(at, l.link.reportedAt.Add(settleTime), l.home.holdUntil, p.keptUntil)
 }
 
-// settled reports whether a leg that has ended can be forgotten.
-func (l *leg) settled(s *Step) bool {
-	if l.home.session.Left || l.reached(s.Now, l.endedAt.Add(s.Config.Linger)) {
-		return true
+// ownSeatLostAt returns when this home gives up its own device.
+func (l *leg) ownSeatLostAt(s *Step) Time {
+	if l.link.awayAt == 0 || !l.stage.seated() || !s.informed() {
+		return 0
 	}
-	if !l.deviceDone || l.owesEvent() {
-		return false
+	if l.stage == vacant {
+		return max(l.own.vacatedAt.Add(vacancy+ownExtraGrace), l.home.holdUntil)
 	}
-	if !l.answered && l.end.Reason == invitation.CallNotAccepted { // the other side learns the end from the invitation
-		return true
-	}
-	return !slices.ContainsFunc(l.peers, func(p peer) bool {
-		if p.heard() || l.peerSeen {
-			return !p.done
+	at, longest := l.link.awayAt.Add(s.Config.Grace), l.link.awayAt.Add(s.Config.MaxAbsence)
+	for i := 0; i < len(l.peers) && l.own.Media != invitation.MediaUnreported; i++ {
+		hadMedia := l.own.Media == invitation.MediaConnected
+		switch p := &l.peers[i]; {
+		case p.Media == invitation.MediaConnected && (hadMedia || p.missingSince(s.Now) == 0), !p.heard() && hadMedia:
+			at = longest
+		case p.Media == invitation.MediaStopped:
+			at = min(max(at, p.answeredAt.Add(p.Heard+s.Config.Grace)), longest)
 		}
-		return !p.done && l.answered && !l.searchIsOver(s.Now)
-	})
+	}
+	return max(at.Add(ownExtraGrace), l.home.holdUntil)
+}
+
+// limitAt returns when the call reaches its time limit.
+func (l *leg) limitAt() Time {
+	if l.limit.MaxTalk == 0 || !l.stage.seated() {
+		return 0
+	}
+	return max(l.own.answeredAt.Add(l.limit.MaxTalk), 1)
+}
+
+// abandonedAt returns when the leg is dropped without ending the call, because its device has stayed disconnected. A
+// device that returns while the invitation rings opens the leg again. The devices of a node that is cut off were sent
+// to other nodes.
+func (l *leg) abandonedAt(s *Step) Time {
+	if l.stage == ringing || l.stage.seated() && s.View.CutOff {
+		return after(l.link.awayAt, s.Config.Grace+ownExtraGrace)
+	}
+	return 0
+}
+
+// searchEndsAt returns when the other side of an answered call has had enough time to open its leg.
+func (l *leg) searchEndsAt() Time {
+	if p := l.partner(); !l.own.answered() || p.standing == seen || p.heard() {
+		return 0
+	}
+	return max(l.own.answeredAt.Add(unsupportedAfter), l.link.reportedAt.Add(settleTime))
+}
+
+// forgetAt returns when the home stops waiting for a leg that has no call.
+func (l *leg) forgetAt(s *Step) Time {
+	if l.stage == joining {
+		return l.link.openedAt.Add(joinTime)
+	}
+	return after(l.finale.at, s.Config.Linger)
+}
+
+// settled reports whether a leg whose call has ended can be forgotten.
+func (l *leg) settled(s *Step) bool {
+	switch {
+	case s.reached(l.forgetAt(s)):
+		return true
+	case l.stage != ended || l.owesEvent(s.Now):
+		return false
+	case !l.own.answered() && l.finale.end.Reason == invitation.CallNotAccepted:
+		return true // the other side learns the end from the invitation
+	}
+	searches := l.own.answered() && !s.reached(l.searchEndsAt())
+	return !l.anyPeer(func(p *peer) bool { return !p.done && (p.heard() || p.standing == seen || searches) })
 }

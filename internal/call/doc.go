@@ -9,17 +9,21 @@
 // other's users. Their homes then tell each other each change with a [Sync], until it is acknowledged. Homes pass
 // messages between paired legs and do not store them. The devices number, acknowledge and repeat the messages.
 //
+// Each user has one [Seat] in a call, which one leg holds at a time. stage.go has the life of a leg as a table.
+//
 // # One call
 //
-//  1. Alice's device reports a leg when its Send is answered, and Bob's when it rings ([Home.FromDevice]). Each home
-//     looks for the other leg through the directory (leg.inform, [Forward]).
-//  2. Bob's home has the invitation, so it knows that Alice may call Bob. Its Sync says so, and the legs are paired
-//     (leg.receive). Each device gets a view that lists the other leg (leg.show), and can send messages.
-//  3. Both devices report that the call was answered. The homes keep their users busy (Home.finish).
-//  4. Alice hangs up. Her home sends the end to Bob's home, which emits the event (leg.emitIfDue) and shows the end to
-//     his device. When that device has reported the end, too, both homes forget their legs (leg.settled).
+//  1. Alice's device reports a leg when its Send is answered, and Bob's when it rings (device.go). Each home looks for
+//     the other leg through the directory (sync.go, [Forward]).
+//  2. Bob's home has the invitation, so it knows that Alice may call Bob (trust.go). Its Sync says so, and the legs are
+//     paired. Each device gets a view that lists the other leg (view.go), and can send messages (relay.go).
+//  3. Both devices report that the call was answered. The homes keep their users busy, and give the devices tickets for
+//     their next homes (ticket.go).
+//  4. Bob moves the call to his tablet, whose leg takes his seat (join.go).
+//  5. Alice hangs up. Her home sends the end to Bob's home, which shows it to his device. When that device has
+//     confirmed it, the home measures the call (record.go) and emits the event (event.go). Both homes forget their legs.
 //
-// If Bob's device stays disconnected for the grace instead, Alice's home ends the call as lost (leg.decide).
+// If Bob's device stays disconnected and Alice does not hear him, her home ends the call as lost (decide.go).
 //
 // # The host's duties
 //
@@ -27,6 +31,6 @@
 //     one at a time.
 //  2. Call Update after each input of the home.Home, within the same step, and when Deadline is due.
 //  3. Carry out the effects in the home.Step first, and then the effects in the [Step].
-//  4. Pass a received [Envelope] with the route Lookup to [Forward], and any other to the home of To.Device. If there
-//     is no such home, send what [WithoutHome] returns.
+//  4. Pass a received [Envelope] with the route Lookup to [Forward] and [Enforce], and any other to the home of
+//     To.Device. If there is no such home, send what [WithoutHome] returns.
 package call

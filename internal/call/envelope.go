@@ -10,7 +10,7 @@ import (
 
 // Envelope is a message between the homes of two devices. It may be lost, duplicated, delayed and reordered, and it
 // does not change after it was sent. It has durations instead of times, so the clocks of nodes need not agree. One of
-// the last four fields is set.
+// the last five fields is set.
 type Envelope struct {
 	From  facts.Address
 	To    facts.Address // with the route Lookup and without a device name: all devices of the user
@@ -20,6 +20,7 @@ type Envelope struct {
 	Text    *Text
 	Peer    *PeerText
 	Receipt *Receipt
+	Order   *Ordered
 }
 
 // Version orders the states of a leg: by the device's connection, then by the changes that the home has made.
@@ -32,7 +33,6 @@ type Version struct {
 type Sync struct {
 	ID        invitation.ID
 	Side      invitation.Side // the sender's side
-	LegID     uint32
 	Version   Version
 	Seen      Version // the acknowledgement: the latest version of the receiver's leg that the sender has
 	WantReply bool
@@ -41,15 +41,20 @@ type Sync struct {
 	// Side and Version.Number.
 	Gone bool
 
-	Answered bool
-	Talk     time.Duration // with Answered: the time since the answer
-	Measured bool          // a home has measured Talk; otherwise a device has reported it
-	Away     bool          // the sender's device is not connected
+	// Older is set if the sender is a member that does not know seats. Package peerwire derives them from its message.
+	Older bool
+
+	Own      Seat   // the sender's seat
+	Yours    Seat   // what the sender knows about the seat of the receiver's user
+	Replaces uint32 // not 0: the sender's leg has no seat yet, and asks for the seat of this leg
+	Away     bool   // the sender's device is not connected
 	AwayFor  time.Duration
+	Limit    Limit
 
 	End     *invitation.CallEnd // nil: the leg goes on
 	Done    bool                // the sender's device knows the end, or its login is over
-	Emitted bool                // a home of either side has emitted the event of the end
+	Follows bool                // the sender has its end from the receiver
+	Event   Event
 }
 
 // Text is an [invitation.CallMessage] on its way between two legs.

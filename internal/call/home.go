@@ -27,7 +27,7 @@ type Home struct {
 	holdUntil  Time         // see settleTime
 	pausedAt   Time         // Step.PausedAt of the last input
 	doubtUntil Time         // see doubtTime
-	chargeAt   Time         // see chargeAgain
+	payAt      Time         // see payAgain
 	busyUntil  Time         // 0: no leg makes the user busy
 	counts     Counts
 	inbox      inbox
@@ -73,31 +73,24 @@ func (h *Home) Receive(s *Step, e *Envelope) {
 		h.receivePeerText(s, e)
 	case e.Receipt != nil:
 		h.receiveReceipt(s, e)
+	case e.Order != nil:
+		h.receiveOrder(s, e)
 	}
 	h.finish(s)
 }
 
 // Checked handles the result of the effect Check.
-func (h *Home) Checked(s *Step, c *Check, permitted bool) {
+func (h *Home) Checked(s *Step, c *Check, v Verdict) {
 	h.follow(s)
-	if l := h.find(c.ID); l != nil && l.check() == *c {
-		l.permit(permitted)
+	if l := h.find(c.ID); l != nil && l.check() == (Check{ID: c.ID, Caller: c.Caller, Callee: c.Callee}) {
+		if v.Permitted && l.trust.permission != permitted {
+			l.permit(s.Now, permitted)
+			l.setLimit(firstLimit(v.MaxTalk))
+		}
+		l.permit(s.Now, denied)
 		h.update(s, l)
 	}
 	h.finish(s)
-}
-
-// HangUp ends a call on behalf of the back end, and reports whether the device was in that call.
-func (h *Home) HangUp(s *Step, id invitation.ID, text string) bool {
-	h.follow(s)
-	l := h.find(id)
-	talks := l != nil && l.talks()
-	if talks {
-		l.endHere(invitation.CallEnd{Reason: invitation.CallHungUp, Text: text, Talk: l.talk(s.Now)})
-		h.update(s, l)
-	}
-	h.finish(s)
-	return talks
 }
 
 // Update does what is due, and what follows from the last input of the device's home.
@@ -136,15 +129,8 @@ func (h *Home) follow(s *Step) {
 // report handles the device's report of a leg.
 func (h *Home) report(s *Step, r *invitation.Leg) {
 	l := h.find(r.ID)
-	if l != nil && l.legID != r.LegID {
-		if l.answered || l.awayAt == 0 {
-			return
-		}
-		h.remove(l) // the app was started again while the invitation rang
-		l = nil
-	}
-	if l == nil {
-		if l = h.open(s, r); l == nil {
+	if l == nil || l.own.LegID != r.LegID {
+		if l = h.admit(s, l, r); l == nil {
 			return
 		}
 	}
@@ -152,31 +138,64 @@ func (h *Home) report(s *Step, r *invitation.Leg) {
 	h.update(s, l)
 }
 
+// admit handles the first report of a leg. known is the home's earlier leg in that call, or nil. admit returns nil if
+// the new leg gets no record.
+func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
+	var why invitation.Cause
+	switch joins := r.Replaces != 0; {
+	case joins && !r.Joinable:
+		why = invitation.NotJoinable
+	case joins && !s.Home.AllowSend(s.Now):
+		why = invitation.SendRate
+	case known == nil:
+		return h.open(s, r)
+	case known.stage == moved, !known.own.answered() && (joins || known.link.awayAt != 0):
+		h.remove(known) // the device has only rung, or has given up the seat
+		return h.open(s, r)
+	case !joins:
+		return nil
+	default:
+		if why = known.joinHere(s, r); why == "" {
+			return known
+		}
+	}
+	h.refuseJoin(s, r.ID, r.LegID, why)
+	return nil
+}
+
 // open adds a leg. It returns nil if it has ended the leg instead.
 func (h *Home) open(s *Step, r *invitation.Leg) *leg {
-	l := newLeg(s, h, r)
-	refuse := func(why invitation.CallEndReason) *leg {
-		s.toDevice(h.session.Conn, &invitation.Talk{View: &invitation.LegView{
-			ID: r.ID, LegID: r.LegID, End: &invitation.CallEnd{Reason: why, By: r.Side}, Settled: true,
-		}})
+	l, why := reportedLeg(s, h, r), invitation.CallLimitExceeded
+	if c := l.check(); c.Caller == c.Callee || r.ID.Shard() != invitation.ShardOf(c.Caller) { // no such invitation
+		why = invitation.CallNotAccepted
+	} else if h.add(s, l) {
+		return l
+	}
+	if r.Replaces != 0 {
+		h.refuseJoin(s, r.ID, r.LegID, invitation.NoSuchCall)
 		return nil
 	}
-	if c := l.check(); c.Caller == c.Callee || r.ID.Shard() != invitation.ShardOf(c.Caller) { // no such invitation
-		return refuse(invitation.CallNotAccepted)
-	}
+	s.show(h.session.Conn, &invitation.LegView{
+		ID: r.ID, LegID: r.LegID, End: &invitation.CallEnd{Reason: why, By: r.Side}, Settled: true,
+	})
+	return nil
+}
+
+// add keeps a leg, and reports whether there was room for it.
+func (h *Home) add(s *Step, l *leg) bool {
 	if len(h.legs) >= s.Config.MaxLegs && !h.removeOldestEnded(s) {
-		return refuse(invitation.CallLimitExceeded)
+		return false
 	}
-	i, _ := h.search(r.ID)
+	i, _ := h.search(l.id)
 	h.legs = slices.Insert(h.legs, i, l)
-	return l
+	return true
 }
 
 // removeOldestEnded makes room for a leg, and reports whether it could.
 func (h *Home) removeOldestEnded(s *Step) bool {
 	var oldest *leg
 	for _, l := range h.legs {
-		if l.end != nil && (oldest == nil || l.endedAt < oldest.endedAt) {
+		if l.finale.at != 0 && (oldest == nil || l.finale.at < oldest.finale.at) {
 			oldest = l
 		}
 	}
@@ -191,7 +210,13 @@ func (h *Home) removeOldestEnded(s *Step) bool {
 func (h *Home) receiveSync(s *Step, e *Envelope) {
 	in := e.Sync
 	l := h.find(in.ID)
-	if l != nil && l.receive(s, e) {
+	if l != nil {
+		l.noteSignOfLife(s, h.session.Conn)
+		if l.receive(s, e) {
+			h.update(s, l)
+			return
+		}
+	} else if l = vacatedLeg(s, h, e); l != nil && h.add(s, l) {
 		h.update(s, l)
 		return
 	}
@@ -206,11 +231,12 @@ func (h *Home) receiveSync(s *Step, e *Envelope) {
 
 // update advances a leg after an input, and removes it if it is over.
 func (h *Home) update(s *Step, l *leg) {
-	if over := l.advance(s); over {
+	if l.advance(s); l.stage == dropped {
 		h.remove(l)
 		return
 	}
-	h.count(l, l.counts())
+	h.count(l, l.counts(s))
+	l.due = l.deadline(s)
 	h.due = invitation.Earliest(h.due, l.due)
 }
 
@@ -252,8 +278,8 @@ func (h *Home) separatedPeer() invitation.User {
 		return ""
 	}
 	l := h.legs[slices.IndexFunc(h.legs, func(l *leg) bool { return l.counted.Busy > 0 })]
-	if l.awayAt != 0 || slices.ContainsFunc(l.peers, func(p peer) bool { return p.shown == shownAway }) {
-		return l.peerUser
+	if p := l.partner(); l.link.awayAt != 0 || p.shown == shownAway {
+		return p.user
 	}
 	return ""
 }
@@ -275,32 +301,6 @@ func (h *Home) Done() bool { return len(h.legs) == 0 && h.inbox.until == 0 }
 
 // Counts returns the numbers of legs. O(1).
 func (h *Home) Counts() Counts { return h.counts }
-
-// Summary is a call in progress, for the API.
-type Summary struct {
-	ID            invitation.ID
-	Side          invitation.Side // the device's side
-	Peer          facts.Device    // its name is "" if it is not known
-	Talk          time.Duration
-	Connected     bool // the device is connected
-	PeerConnected bool
-	Unsupported   bool // the other side uses invitations only
-}
-
-// Calls returns the calls that were answered and have not ended, by id.
-func (h *Home) Calls(now Time) []Summary {
-	var calls []Summary
-	for _, l := range h.legs {
-		if l.talks() {
-			calls = append(calls, Summary{
-				ID: l.id, Side: l.side, Peer: facts.Device{User: l.peerUser, Name: l.peerDevice},
-				Talk: now.Sub(l.answeredAt), Connected: l.awayAt == 0, Unsupported: l.unsupported,
-				PeerConnected: slices.ContainsFunc(l.peers, func(p peer) bool { return p.shown == shownConnected }),
-			})
-		}
-	}
-	return calls
-}
 
 func (h *Home) search(id invitation.ID) (int, bool) {
 	return slices.BinarySearchFunc(h.legs, id, func(l *leg, id invitation.ID) int { return l.id.Compare(id) })

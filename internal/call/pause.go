@@ -21,7 +21,7 @@ func (h *Home) followPause(s *Step) bool {
 	if paused {
 		h.doubtUntil = s.Now.Add(doubtTime)
 		for _, l := range h.legs {
-			l.doubtedSince = invitation.Earliest(l.doubtedSince, s.PausedAt)
+			l.link.doubtedSince = invitation.Earliest(l.link.doubtedSince, s.PausedAt)
 		}
 	}
 	return paused
@@ -30,19 +30,23 @@ func (h *Home) followPause(s *Step) bool {
 // updateDoubt doubts the leg while the node is cut off, because such a node sends its devices to other nodes. It trusts
 // the leg again if its device has stayed connected.
 func (l *leg) updateDoubt(s *Step) {
-	connected := l.awayAt == 0 && !l.home.session.LoggedOut
 	switch {
 	case s.View.CutOff:
-		l.doubtedSince = invitation.Earliest(l.doubtedSince, s.Now)
-	case l.doubtedSince != 0 && connected && l.reached(s.Now, l.home.doubtUntil):
-		l.doubtedSince = 0
+		l.link.doubtedSince = invitation.Earliest(l.link.doubtedSince, s.Now)
+	case s.reached(l.doubtEndsAt()):
+		l.link.doubtedSince = 0
 	}
 }
 
-// guessed reports whether the leg's end is a conclusion that another node may know to be wrong.
-func (l *leg) guessed() bool { return l.doubtedSince != 0 && l.end.Reason != invitation.CallHungUp }
+// doubtEndsAt returns when the device has stayed connected for long enough; 0: never.
+func (l *leg) doubtEndsAt() Time {
+	if l.link.doubtedSince == 0 || l.link.awayAt != 0 || l.home.session.LoggedOut {
+		return 0
+	}
+	return max(l.home.doubtUntil, l.link.doubtedSince)
+}
 
-// certainTalk is like talk, but without the time since a pause in which the call may have ended.
-func (l *leg) certainTalk(now Time) time.Duration {
-	return l.talk(invitation.Earliest(now, l.doubtedSince))
+// guessed reports whether the leg's end is a conclusion that another node may know to be wrong.
+func (l *leg) guessed() bool {
+	return l.link.doubtedSince != 0 && (l.finale.end.Reason != invitation.CallHungUp || l.finale.end.TimeLimit)
 }

@@ -77,12 +77,13 @@ func TestNodeThatWasAwayDoesNotGuess(t *testing.T) {
 
 func TestHangUpThatWaitedInAPauseKeepsItsDuration(t *testing.T) {
 	c := newCluster(t)
-	alice, _ := c.talkingOnOneNode()
+	alice, bob := c.talkingOnOneNode()
 	wake := c.pause()
 	c.wait(2 * time.Minute)
 	wake()
 	alice.leg.Talk = 12 * time.Second
 	alice.hangUp()
+	bob.acknowledge()
 	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 12 * time.Second})
 }
 

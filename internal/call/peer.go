@@ -10,67 +10,84 @@ import (
 // silentAfter is how long the other side's home may take to answer before its device is shown as not connected.
 const silentAfter = 5 * time.Second
 
-// peer is what a home knows about one leg of the other side.
+// peer is what a home knows about another user's seat.
 type peer struct {
-	device  invitation.Device // "": any device of the user
-	node    facts.Member      // where its home is; zero: unknown
-	legID   uint32            // 0: its home has not been heard yet
-	version Version
+	seat
 
-	answered bool
-	end      *invitation.CallEnd // nil: the leg goes on
-	done     bool                // its device no longer has to learn of this side's end
-	emitted  bool                // see Sync.Emitted
+	user    invitation.User
+	node    facts.Member // where its home is; zero: unknown
+	version Version
+	end     *invitation.CallEnd // nil: its leg goes on
 
 	// The other side can be missing in three ways. Each field is the time when that began, or 0 if it does not apply.
 	awayAt     Time // its home has said that the device is not connected
 	nodeLostAt Time // its node has left the members
 	askedAt    Time // a question to its home is unanswered
 
-	heardAt Time
-	sentAt  Time // when the last question was sent
-	tries   int32
-	acked   bool // its home has the current version of this leg
-	sendNow bool
-	shown   shown // what the device knows
+	heardAt   Time // 0: its home has not been heard yet
+	sentAt    Time // when the last question was sent
+	keptUntil Time // the seat is not lost before this time, because a new leg has asked for it
+	tries     int32
+
+	standing standing
+	shown    shown // what the device knows
+	done     bool  // its device no longer has to learn of this side's end
+	follows  bool  // see Sync.Follows
+	older    bool  // see Sync.Older
+	acked    bool  // its home has the current version of this leg
+	sendNow  bool
 }
 
-// shown is how a leg of the other side appears in the device's view.
-type shown uint8
+// standing is how certain it is that a device has the other seat.
+type standing uint8
 
 const (
-	notShown shown = iota
-	shownConnected
-	shownAway
+	candidate standing = iota // the device rings, or the entry stands for the search for such a device
+	chosen                    // the device is the other side, but it may use invitations only
+	seen                      // the device has had a leg, here or at an earlier home of this device
 )
 
 // newPeer returns the entry for a leg that has not been found yet.
-func newPeer(now Time, device invitation.Device) peer {
-	return peer{device: device, askedAt: now, sendNow: true}
+func newPeer(now Time, d facts.Device) peer {
+	p := peer{user: d.User, askedAt: now, sendNow: true}
+	if p.Device = d.Name; d.Name != "" {
+		p.standing = chosen
+	}
+	return p
 }
 
-func (p *peer) heard() bool { return p.legID != 0 }
+func (p *peer) heard() bool { return p.heardAt != 0 }
+
+func (p *peer) address() facts.Address {
+	return facts.Address{Node: p.node, Device: facts.Device{User: p.user, Name: p.Device}}
+}
+
+// silentAt returns when an unanswered question makes the device count as missing; 0: there is no such question.
+func (p *peer) silentAt() Time { return after(p.askedAt, silentAfter) }
 
 // missingSince returns the time since which the device is not known to be connected, or 0 if it is connected.
 func (p *peer) missingSince(now Time) Time {
 	since := invitation.Earliest(p.awayAt, p.nodeLostAt)
-	if p.askedAt != 0 && now >= p.askedAt.Add(silentAfter) {
+	if p.askedAt != 0 && now >= p.silentAt() {
 		since = invitation.Earliest(since, p.askedAt)
 	}
 	return since
 }
 
-// toShow returns how the leg appears in a view. expected is set if the device already knows the leg from an earlier
-// home.
-func (p *peer) toShow(now Time, expected bool) shown {
-	missing := p.missingSince(now) != 0
-	switch {
-	case p.end != nil && !expected, !p.heard() && !(expected && missing):
-		return notShown
-	case missing || p.end != nil:
-		return shownAway
+// aliveAt returns the last time at which the device was in the call, as far as this home can tell.
+func (p *peer) aliveAt(now Time) Time {
+	stated := p.answeredAt.Add(p.Held)
+	if p.answered() && (!p.heard() || p.end != nil || p.awayAt != 0 || stated < p.heardAt.Add(-tolerance)) {
+		return stated
 	}
-	return shownConnected
+	return invitation.Earliest(now, p.missingSince(now))
+}
+
+// describe returns the seat, with the time that has passed since its home was last heard.
+func (p *peer) describe(now Time) Seat {
+	t := p.seat.describe(now)
+	t.Held = p.clock(p.aliveAt(now))
+	return t
 }
 
 // membersChanged notes that the node of the other side's home is lost, or is back.
@@ -85,14 +102,42 @@ func (p *peer) membersChanged(s *Step) {
 }
 
 // merge copies the state from a Sync into p. The Sync must not be older than p's state.
-func (p *peer) merge(now Time, from facts.Member, in *Sync) {
-	p.node, p.legID, p.version = from, in.LegID, in.Version
-	p.awayAt, p.nodeLostAt, p.askedAt, p.heardAt, p.tries = 0, 0, 0, now, 0
+func (p *peer) merge(s *Step, e *Envelope) {
+	in := e.Sync
+	p.mergeSeat(s, in)
+	p.Device, p.node, p.version, p.older = e.From.Device.Name, e.From.Node, in.Version, in.Older
+	p.awayAt, p.nodeLostAt, p.askedAt, p.heardAt, p.tries = 0, 0, 0, s.Now, 0
 	if in.Away {
-		p.awayAt = max(now.Add(-in.AwayFor), 1)
+		p.awayAt = max(s.Now.Add(-in.AwayFor), 1)
 	}
-	p.answered, p.done, p.emitted = p.answered || in.Answered, p.done || in.Done, p.emitted || in.Emitted
-	if p.end == nil {
+	if p.standing == chosen {
+		p.standing = seen
+	}
+	p.done, p.follows = p.done || in.Done, in.Follows
+	if p.end == nil || in.End != nil && in.End.Reason <= p.end.Reason {
 		p.end = in.End
+	}
+}
+
+// mergeSeat applies what a home says about its own seat. That home may be new and know the seat only from its device.
+func (p *peer) mergeSeat(s *Step, in *Sync) {
+	p.mergeClock(s.Now, &in.Own)
+	before, clock := p.Occupant, p.clock(s.Now)
+	p.Occupant = in.Own.Occupant
+	p.Source, p.Rank = before.Source, max(p.Rank, before.Rank)
+	switch {
+	case in.End == nil:
+		p.Held = max(clock-(in.Own.Talk-in.Own.Held), 0)
+	case p.end != nil && before.Witness == Left:
+		p.Held, p.Witness = before.Held, Left
+	default:
+		p.Held = min(p.Held, clock)
+		p.atLeast(min(before.Held, clock), s.Config.Grace)
+	}
+	if before.stopMedia(); p.Media < invitation.MediaConnected && before.Media == invitation.MediaStopped && !in.Older {
+		p.Media, p.Heard = before.Media, before.Heard
+	}
+	if before.Vacated == 0 || before.LegID != p.LegID {
+		p.vacatedAt = s.Now
 	}
 }

@@ -21,11 +21,11 @@ func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
 		return
 	}
 	p := l.paired(m.PeerLegID)
-	if p == nil || l.end != nil && m.Seq != 0 {
+	if p == nil || l.stage.over() && m.Seq != 0 {
 		return
 	}
-	e := &Envelope{From: h.address(s), To: l.addressOf(p), Text: &Text{
-		ID: m.ID, From: l.legID, To: p.legID, Seq: m.Seq, Ack: m.Ack, Text: m.Text,
+	e := &Envelope{From: h.address(s), To: p.address(), Text: &Text{
+		ID: m.ID, From: l.own.LegID, To: p.LegID, Seq: m.Seq, Ack: m.Ack, Text: m.Text,
 	}}
 	if !s.View.Members.Has(p.node) {
 		e = lookup(s.View, *e)
@@ -37,13 +37,13 @@ func (h *Home) sendText(s *Step, m *invitation.CallMessage) {
 func (h *Home) receiveText(s *Step, e *Envelope) {
 	t := e.Text
 	l := h.find(t.ID)
-	if l == nil || l.legID != t.To || l.awayAt != 0 {
+	if l == nil || l.own.LegID != t.To || l.link.awayAt != 0 {
 		return
 	}
-	if p := l.paired(t.From); p == nil || l.addressOf(p).Device != e.From.Device {
+	if p := l.paired(t.From); p == nil || p.address().Device != e.From.Device {
 		return
 	}
-	if t.Seq == 0 || l.end == nil && h.inbox.admit(&h.inbox.calls, s.Now, t.Text) {
+	if t.Seq == 0 || !l.stage.over() && h.inbox.admit(&h.inbox.calls, s.Now, t.Text) {
 		s.toDevice(h.session.Conn, &invitation.Talk{Message: &invitation.CallMessage{
 			ID: t.ID, PeerLegID: t.From, Seq: t.Seq, Ack: t.Ack, Text: t.Text,
 		}})
@@ -52,10 +52,10 @@ func (h *Home) receiveText(s *Step, e *Envelope) {
 
 // paired returns the leg of the other side with an id, or nil.
 func (l *leg) paired(legID uint32) *peer {
-	if i := slices.IndexFunc(l.peers, func(p peer) bool { return p.heard() && p.legID == legID }); i >= 0 {
-		return &l.peers[i]
+	if l.trust.permission != permitted || l.stage == moved {
+		return nil
 	}
-	return nil
+	return l.findPeer(func(p *peer) bool { return p.heard() && p.LegID == legID })
 }
 
 // sendPeerText passes a message from the device to the directory, which forwards it to the user's devices.

@@ -365,6 +365,7 @@ func TestShorterReportWinsIfBothHomesWereLost(t *testing.T) {
 		d.report()
 	}
 	alice.hangUp()
+	bob.acknowledge()
 	c.wantEvent(invitation.CallEnd{Reason: hungUp, By: caller, Talk: 10 * time.Second})
 }
 
@@ -389,12 +390,13 @@ func TestBackEndHangsUp(t *testing.T) {
 	for range 2 {
 		bob.node.do(func() {
 			bob.node.AtCalls(bob.Device, func(h *call.Home, s *call.Step) {
-				results = append(results, h.HangUp(s, callID, "no credit"))
+				results = append(results, h.End(s, &call.Order{ID: callID, Text: "no credit"}))
 			})
 		})
 	}
 	want := invitation.CallEnd{Reason: hungUp, Text: "no credit", Talk: 10 * time.Second}
 	bob.wantEnd(hungUp, 0)
+	c.wait(2 * time.Second)
 	c.wantEvent(want)
 	c.lose = nil
 	c.wait(time.Minute)

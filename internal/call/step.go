@@ -3,6 +3,7 @@ package call
 import (
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -13,13 +14,15 @@ type Time = invitation.Time
 
 // Config has the deployment's limits and policies. None of the numbers may be 0.
 type Config struct {
-	Grace    time.Duration // how long a call waits for a device that is not connected
-	Linger   time.Duration // how long an end is kept for a device that is not connected
-	MaxLegs  int           // of a device, ended ones included
-	MaxPeers int           // legs of the callee's devices that a caller's leg pairs with
+	Grace      time.Duration // how long a call waits for a device that is not connected
+	MaxAbsence time.Duration // the same while its media is connected
+	Linger     time.Duration // how long an end is kept for a device that is not connected
+	MaxLegs    int           // of a device, ended ones included
+	MaxPeers   int           // legs of the callee's devices that a caller's leg pairs with
 	// Restricted is set if the deployment decides who may invite whom. If it is not set, the home never produces a Check
 	// effect.
 	Restricted bool
+	Keys       ticket.Keys // nil: devices get no tickets
 }
 
 // Step is the context of one input. Messages to the device are appended to the effects of the embedded step.
@@ -29,8 +32,12 @@ type Step struct {
 	Config *Config
 	Home   *home.Home // the home of the device
 	// PausedAt is when the process was last suspended for so long that devices may have left it; 0: never.
-	PausedAt Time
-	Effects  []Effect
+	PausedAt  Time
+	WallClock uint64 // in ms since 1970
+	// Silence returns for how long nothing has come from a connection that has missed a keep-alive, and 0 for any other
+	// connection. It must also know a connection whose end is the current input. nil: always 0.
+	Silence func(conn uint64) time.Duration
+	Effects []Effect
 }
 
 // Effect is one action of the host. One field is set.
@@ -44,6 +51,13 @@ type Effect struct {
 type Check struct {
 	ID             invitation.ID
 	Caller, Callee invitation.User
+	InProgress     bool // the device says that the call was answered
+}
+
+// Verdict is the result of a [Check].
+type Verdict struct {
+	Permitted bool
+	MaxTalk   time.Duration // the call's time limit, from its answer; 0: none
 }
 
 // Ended is the end of a call that was answered. Usually one home of the call reports it, once. After a failure both
@@ -59,7 +73,29 @@ type Ended struct {
 	Recovered bool
 	// Measured is set if a home has measured End.Talk. Otherwise devices have reported it.
 	Measured bool
+	// Estimated is set unless somebody has ended the call on purpose, and both devices have confirmed End.Talk.
+	Estimated bool
+	// Correction is set if the event replaces an estimate for the same call.
+	Correction bool
+	// Unconfirmed is the time beyond End.Talk that only one side has reported.
+	Unconfirmed time.Duration
+	Media       invitation.MediaResult
 }
+
+// reached reports whether a time has come. The time 0 never comes.
+func (s *Step) reached(at Time) bool { return at != 0 && at <= s.Now }
+
+// informed reports whether the node hears the other nodes, so that it can tell that a device is gone.
+func (s *Step) informed() bool { return !s.View.CutOff && !s.View.Quiet }
+
+func (s *Step) silence(conn uint64) time.Duration {
+	if s.Silence == nil {
+		return 0
+	}
+	return s.Silence(conn)
+}
+
+func (s *Step) show(conn uint64, v *invitation.LegView) { s.toDevice(conn, &invitation.Talk{View: v}) }
 
 func (s *Step) send(e *Envelope) { s.Effects = append(s.Effects, Effect{Envelope: e}) }
 

@@ -1,7 +1,6 @@
 package call
 
 import (
-	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -18,104 +17,162 @@ const (
 	askIdle = 30 * time.Second
 )
 
-// receive merges a Sync, and reports whether it comes from the other side of this leg.
+// receive handles a Sync, and reports whether it comes from the other side of this leg.
 func (l *leg) receive(s *Step, e *Envelope) bool {
 	in, from := e.Sync, e.From.Device
-	if from.User != l.peerUser || in.Side == l.side || l.peerDevice != "" && from.Name != l.peerDevice {
-		return false
-	}
-	if in.Gone {
-		l.receiveGone(s.Now, from.Name, in.Version.Number)
-		return true
-	}
-	l.matched = true
-	if in.Permitted {
-		l.permit(true)
-	}
-	p := l.peerFor(s, from.Name, in)
+	p := l.findPeer(func(p *peer) bool { return p.user == from.User })
 	switch {
-	case p == nil:
-	case in.Version.Number < p.version.Number:
-		if in.WantReply { // the reply's Seen tells the sender that its device has a later home
-			s.send(&Envelope{From: l.home.address(s), To: e.From, Sync: l.sync(s.Now, p)})
-		}
-	case in.Version.Number == p.version.Number && in.Version.Round < p.version.Round && e.From.Node == p.node:
-		p.sendNow = p.sendNow || in.WantReply
+	case p == nil || in.Side == l.side:
+		return false
+	case l.stage == moved:
+	case l.stage == joining:
+		l.receiveAnswer(s, e)
+	case in.Replaces != 0:
+		l.answerJoin(s, e)
+	case in.Gone:
+		l.receiveGone(s.Now, from, in.Version.Number)
+	case l.own.answered() && in.Yours.outranks(&l.own.Occupant):
+		l.outranked(s.Now)
+	case p.outranks(&in.Own.Occupant):
+		l.correct(s, p, e)
+	case in.Own.outranks(&p.Occupant) && l.own.Details != nil:
+		l.reseat(s, p, e)
+		l.receiveState(s, e)
+	case p.standing != candidate && from.Name != p.Device:
+		return false
 	default:
-		l.merge(s.Now, p, e)
+		l.receiveState(s, e)
 	}
 	return true
 }
 
+// correct answers an outdated home. The reply tells it that its seat has another leg, or its device a later home.
+func (l *leg) correct(s *Step, p *peer, e *Envelope) {
+	if e.Sync.WantReply {
+		s.send(&Envelope{From: l.home.address(s), To: e.From, Sync: l.sync(s.Now, p)})
+	}
+}
+
+// receiveState handles a Sync from a device that has the other seat, or may get it.
+func (l *leg) receiveState(s *Step, e *Envelope) {
+	in := e.Sync
+	l.trust.proof = max(l.trust.proof, matched)
+	if in.Permitted {
+		l.permit(s.Now, permitted)
+	}
+	switch p := l.peerFor(s, e.From.Device, in); {
+	case p == nil:
+	case in.Version.Number < p.version.Number:
+		l.correct(s, p, e)
+	case in.Version.Number == p.version.Number && in.Version.Round < p.version.Round && e.From.Node == p.node:
+		p.sendNow = p.sendNow || in.WantReply
+	default:
+		l.merge(s, p, e)
+	}
+}
+
 // peerFor returns the entry for a leg of the other side, which it adds if needed. It returns nil if this leg does not
-// pair with that leg.
-func (l *leg) peerFor(s *Step, device invitation.Device, in *Sync) *peer {
-	taken := func(p peer) bool { return p.legID == in.LegID && p.device != device } // messages name a leg by its id
-	if !l.permitted || slices.ContainsFunc(l.peers, taken) {
+// pair with that leg. While the host does not say whether a call in progress is permitted, its legs pair, so that the
+// call is not lost. They carry no messages then.
+func (l *leg) peerFor(s *Step, d facts.Device, in *Sync) *peer {
+	pairs := l.trust.permission == permitted || l.trust.permission == undecided && l.own.answered() && in.Own.answered()
+	taken := func(p *peer) bool { return p.LegID == in.Own.LegID && p.Device != d.Name } // messages name a leg by its id
+	if !pairs || l.anyPeer(taken) {
 		return nil
 	}
-	if l.peerDevice == "" && (l.side == invitation.Callee || l.answered) {
-		l.name(s.Now, device)
+	if l.partner().standing == candidate && (l.side == invitation.Callee || l.own.answered()) {
+		l.choose(s.Now, d.Name)
 	}
-	i := slices.IndexFunc(l.peers, func(p peer) bool { return p.device == device || p.device == "" })
-	if i < 0 && len(l.peers) >= s.Config.MaxPeers {
-		i = slices.IndexFunc(l.peers, func(p peer) bool { return p.shown != shownConnected })
-		if i < 0 {
-			return nil
-		}
-		l.peers[i] = newPeer(s.Now, device)
-	} else if i < 0 {
-		i, l.peers = len(l.peers), append(l.peers, newPeer(s.Now, device))
-	}
-	p := &l.peers[i]
-	p.device = device
-	if !p.heard() || p.legID == in.LegID {
+	p := l.findPeer(func(p *peer) bool { return p.user == d.User && (p.Device == d.Name || p.Device == "") })
+	switch {
+	case p == nil:
+		return l.addCandidate(s, d.User)
+	case p.LegID == 0 || p.LegID == in.Own.LegID:
 		return p
-	}
-	// The app on that device was started again, so it has a later connection. Only an invitation that still rings gets
-	// a new leg.
-	if in.Version.Number <= p.version.Number || p.answered || l.side == invitation.Callee {
+	case in.Version.Number <= p.version.Number || p.answered() || l.side == invitation.Callee:
 		return nil
 	}
-	*p = newPeer(s.Now, device)
+	// The app on that device was started again while the invitation rang.
+	next := newPeer(s.Now, d)
+	next.standing = p.standing
+	*p = next
+	return p
+}
+
+// addCandidate returns an entry for another device that rings, or nil if there is no room.
+func (l *leg) addCandidate(s *Step, user invitation.User) *peer {
+	next := newPeer(s.Now, facts.Device{User: user})
+	if len(l.peers) < s.Config.MaxPeers {
+		l.peers = append(l.peers, next)
+		return &l.peers[len(l.peers)-1]
+	}
+	p := l.findPeer(func(p *peer) bool { return p.shown < shownConnected })
+	if p != nil {
+		*p = next
+	}
 	return p
 }
 
 // merge applies the latest Sync of a leg of the other side.
-func (l *leg) merge(now Time, p *peer, e *Envelope) {
+func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	in, own := e.Sync, l.version.Number
-	if in.Seen.Number > own && l.awayAt != 0 {
-		l.superseded = true
+	if in.Event.Grade > l.finale.event.Grade && p.standing != candidate {
+		l.finale.event = in.Event
+	}
+	seen := in.Seen
+	if !in.Older && in.Yours.Device != l.own.Device { // that version is of the device which had the seat before
+		seen = Version{}
+	}
+	if seen.Number > own && l.link.awayAt != 0 { // a later home of the device has the leg
+		l.emit(s)
+		l.fire(onDropped)
 		return
 	}
+	relocated := in.Version.Number != p.version.Number && (p.heard() || l.trust.proof != invited) && !l.stage.over()
 	// Messages to the earlier location were lost. A view makes the device repeat them at once.
-	l.viewDue = l.viewDue || p.heard() && in.Version.Number != p.version.Number && l.end == nil
-	p.merge(now, e.From.Node, in)
-	l.peerSeen = l.peerSeen || l.peerDevice != ""
-	if in.Seen.Number == own && in.Seen.Round > l.version.Round { // the device had this leg here before
-		l.version.Round = in.Seen.Round
+	l.link.viewDue = l.link.viewDue || relocated && p.heard() ||
+		l.own.Details != nil && (in.Own.Details == nil) != (p.Details == nil)
+	p.merge(s, e)
+	l.mergeOwn(s, &in.Yours)
+	if seen.Number == own && seen.Round > l.version.Round { // the device had this leg here before
+		l.version.Round = seen.Round
 		l.changed()
 	}
-	p.acked = in.Seen == l.version
+	l.setLimit(in.Limit)
+	p.acked = seen == l.version
 	p.sendNow = p.sendNow && !p.acked || in.WantReply
-	l.mergeBegin(now, in)
-	l.mergeTalk(p)
+	if relocated && l.stage.seated() { // the directory may have an order for this call; see order.go
+		s.send(lookup(s.View, Envelope{From: l.home.address(s), To: p.address(), Sync: l.sync(s.Now, p)}))
+	}
+}
+
+// mergeOwn applies what another home remembers of this seat, which this home may know only from its device.
+func (l *leg) mergeOwn(s *Step, in *Seat) {
+	o := &l.own
+	if !o.answered() || !in.answered() {
+		return
+	}
+	learns := in.Source > o.Source
+	o.mergeClock(s.Now, in)
+	o.Held = min(o.Held, o.clock(s.Now))
+	if learns {
+		o.atLeast(in.Held, s.Config.Grace)
+	}
+	if in.LegID == o.LegID {
+		o.Rank = max(o.Rank, in.Rank)
+	}
 }
 
 // receiveGone handles the answer that a device of the other side has no leg.
-func (l *leg) receiveGone(now Time, device invitation.Device, number uint64) {
-	i := slices.IndexFunc(l.peers, func(p peer) bool { return p.device == device })
-	if i < 0 || number < l.peers[i].version.Number {
-		return
-	}
-	p := &l.peers[i]
-	restarted := p.heard() && facts.Place{Number: number}.Login() != facts.Place{Number: p.version.Number}.Login()
+func (l *leg) receiveGone(now Time, from facts.Device, number uint64) {
+	p := l.findPeer(func(p *peer) bool { return p.address().Device == from })
 	switch {
-	case l.end != nil:
+	case p == nil || number < p.version.Number:
+	case l.stage.over():
 		p.done = true
-	case restarted && p.end == nil:
-		p.end = &invitation.CallEnd{Reason: invitation.CallLost, By: opposite(l.side), Talk: l.certainTalk(now)}
-		p.done = true
+	case p.heard() && p.end == nil && p.Vacated == 0 && !sameLogin(number, p.version.Number):
+		p.Held = p.clock(p.aliveAt(now))
+		p.end, p.done = &invitation.CallEnd{Reason: invitation.CallLost, By: opposite(l.side), Talk: p.Held}, true
 	}
 }
 
@@ -123,24 +180,21 @@ func (l *leg) receiveGone(now Time, device invitation.Device, number uint64) {
 func (l *leg) inform(s *Step, last bool) {
 	for i := range l.peers {
 		p := &l.peers[i]
-		at := l.askAt(s, p)
-		ask := at != 0 && at <= s.Now
-		if p.sendNow || ask {
+		if ask := s.reached(l.askAt(s, p)); p.sendNow || ask {
 			l.sendSync(s, p, !last && (ask || !p.acked))
-			at = l.askAt(s, p)
 		}
-		l.wakeAt(at)
 	}
 }
 
 // askAt returns when to ask the home of a leg of the other side; 0: never.
 func (l *leg) askAt(s *Step, p *peer) Time {
-	if p.done || !l.permitted { // a leg that may be forged is sent only when it changes
+	mayBeForged := l.trust.permission == denied || l.trust.permission == undecided && !p.heard() && l.stage != joining
+	if p.done || mayBeForged { // such a leg is sent only when it changes
 		return 0
 	}
 	if p.askedAt != 0 || !p.acked {
 		limit := askIdle
-		if l.peerSeen && (l.end == nil || s.Now < l.endedAt.Add(s.Config.Grace)) {
+		if l.stage == joining || p.standing == seen && !s.reached(after(l.finale.at, s.Config.Grace)) {
 			limit = retryLast
 		}
 		return p.sentAt.Add(min(retryFirst<<min(max(p.tries-1, 0), 10), limit))
@@ -148,7 +202,7 @@ func (l *leg) askAt(s *Step, p *peer) Time {
 	last := max(p.sentAt, p.heardAt)
 	if p.missingSince(s.Now) != 0 {
 		at := last.Add(askMissing)
-		if lost := l.peerLostAt(s); l.end == nil && lost > s.Now { // a last try before the call ends
+		if lost := l.seatLostAt(s, p); lost > s.Now { // a last try before the call ends
 			at = min(at, max(lost.Add(-retryLast), last.Add(time.Second)))
 		}
 		return at
@@ -162,14 +216,18 @@ func (l *leg) askAt(s *Step, p *peer) Time {
 // sendSync sends the leg to the last known home of the other device. It also sends it through the directory if the
 // device may have another home.
 func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
-	e := &Envelope{From: l.home.address(s), To: l.addressOf(p), Sync: l.sync(s.Now, p)}
+	e := &Envelope{From: l.home.address(s), To: p.address(), Sync: l.sync(s.Now, p)}
 	e.Sync.WantReply = wantReply
 	direct := s.View.Members.Has(p.node)
 	if direct {
 		s.send(e)
 	}
 	if !direct || p.tries > 1 || p.awayAt != 0 {
-		s.send(lookup(s.View, *e))
+		search := lookup(s.View, *e)
+		if p.Details != nil { // the seat may have moved to another device
+			search.To.Device.Name = ""
+		}
+		s.send(search)
 	}
 	p.sendNow = false
 	if wantReply {
@@ -178,21 +236,18 @@ func (l *leg) sendSync(s *Step, p *peer, wantReply bool) {
 	}
 }
 
-func (l *leg) addressOf(p *peer) facts.Address {
-	return facts.Address{Node: p.node, Device: facts.Device{User: l.peerUser, Name: p.device}}
-}
-
-// sync returns the state of the leg for a home of the other side.
+// sync returns the state of the leg for the home of another seat.
 func (l *leg) sync(now Time, p *peer) *Sync {
 	m := &Sync{
-		ID: l.id, Side: l.side, LegID: l.legID, Version: l.version, Seen: p.version,
-		Permitted: l.permitted, End: l.end, Done: l.deviceDone, Emitted: l.emitted || p.emitted,
+		ID: l.id, Side: l.side, Version: l.version, Seen: p.version, Permitted: l.trust.permission == permitted,
+		Own: l.own.describe(now), Yours: p.describe(now), Limit: l.limit,
+		End: l.finale.end, Done: l.stage == ended, Follows: l.finale.origin == endedByPeer, Event: l.finale.event,
 	}
-	if l.answered {
-		m.Answered, m.Talk, m.Measured = true, now.Sub(l.answeredAt), l.measured
+	if l.stage == joining {
+		m.Replaces = l.link.replaces
 	}
-	if l.awayAt != 0 {
-		m.Away, m.AwayFor = true, now.Sub(l.awayAt)
+	if l.link.awayAt != 0 {
+		m.Away, m.AwayFor = true, now.Sub(l.link.awayAt)
 	}
 	return m
 }

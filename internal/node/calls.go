@@ -1,6 +1,9 @@
 package node
 
 import (
+	"context"
+	"crypto/rand"
+
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
@@ -18,11 +21,11 @@ func (n *Node) callOptions() *homes.CallOptions {
 	limits := n.config.Session.WithDefaults()
 	return &homes.CallOptions{
 		Config: call.Config{
-			Grace: n.config.CallGrace, Linger: limits.Timers.Linger,
+			Grace: n.config.CallGrace, MaxAbsence: invitation.MaxAbsence, Linger: limits.Timers.Linger,
 			MaxLegs: legsPerInvitation * (limits.MaxIncoming + limits.MaxOutgoing), MaxPeers: limits.MaxDevices,
-			Restricted: n.config.Gateway.MayInvite != nil,
+			Restricted: n.config.Gateway.MayInvite != nil, Keys: [][]byte{[]byte(rand.Text())},
 		},
-		Send: n.sendCall, Check: n.gateway.CheckCall, Ended: n.callEnded,
+		Send: n.sendCall, Check: n.gateway.CheckCall, Ended: n.callEnded, Silence: n.gateway.Silence,
 	}
 }
 
@@ -37,11 +40,17 @@ func (n *Node) sendCall(e *call.Envelope) {
 
 // callEnded is called when an answered call has ended.
 func (n *Node) callEnded(e *call.Ended) {
-	n.metrics.calls.Ended(e.End, e.Measured && !(e.OneSided && e.Recovered))
+	if !e.Correction {
+		n.metrics.calls.Ended(e.End, e.Measured && !(e.OneSided && e.Recovered))
+	}
 	n.events.CallEnded(e)
 }
 
 // Talk is the optional method of gateway.Backend for calls.
 func (b backend) Talk(conn uint64, user invitation.User, device invitation.Device, t *invitation.Talk) error {
 	return b.node.homes.FromDevice(facts.Device{User: user, Name: device}, conn, invitation.Up{Talk: t})
+}
+
+func (n *Node) ongoingCalls(ctx context.Context, user invitation.User) ([]invitation.OngoingCall, error) {
+	return n.users.OngoingCalls(ctx, user)
 }

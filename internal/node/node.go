@@ -154,6 +154,9 @@ func (n *Node) open() (err error) {
 			c.Gateway.Unanswered = n.missed(true)
 		}
 	}
+	if c.Gateway.OngoingCalls == nil {
+		c.Gateway.OngoingCalls = n.ongoingCalls
+	}
 	if c.Gateway.History == nil && n.storage.KeepsHistory() {
 		c.Gateway.History = n.callLog.Recent
 	}

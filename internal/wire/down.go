@@ -61,7 +61,7 @@ func EncodeDown(buf []byte, codec Codec, f ServerFrame) ([]byte, error) {
 func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m := &clientpb.Welcome{
 		Stamp: f.Down.Welcome.Stamp, Tell: f.Down.Welcome.Tell, ServerTimeMs: unixMilliseconds(f.Time),
-		CallGraceMs: milliseconds(f.Down.Welcome.CallGrace),
+		CallGraceMs: milliseconds(f.Down.Welcome.CallGrace), MaxAbsenceMs: milliseconds(f.Down.Welcome.MaxAbsence),
 	}
 	if f.Info == nil {
 		return m
@@ -160,6 +160,8 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 		return presenceFrame(m.Presence)
 	case *clientpb.ServerFrame_Missed:
 		return missedFrame(m.Missed)
+	case *clientpb.ServerFrame_OngoingCalls:
+		return ongoingCallsFrame(m.OngoingCalls)
 	case *clientpb.ServerFrame_History:
 		return historyFrame(m.History)
 	case *clientpb.ServerFrame_DoNotDisturb:
@@ -179,6 +181,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 	return ServerFrame{
 		Down: invitation.Down{Welcome: &invitation.Welcome{
 			Stamp: m.GetStamp(), Tell: m.GetTell(), CallGrace: duration(m.GetCallGraceMs()),
+			MaxAbsence: duration(m.GetMaxAbsenceMs()),
 		}},
 		Info: &Info{
 			Version:      m.GetVersion(),
@@ -196,6 +199,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 			MaxMissed:      m.GetMaxMissedCalls(),
 			MissedSeen:     m.GetMissedSeen(),
 			History:        m.GetHistory(),
+			OngoingCalls:   m.GetMaxAbsenceMs() != 0,
 			DoNotDisturb:   m.GetDoNotDisturb(),
 			MaxMessage:     m.GetMaxMessageBytes(),
 			PushApps:       parsePushApps(m.GetPushApps()),

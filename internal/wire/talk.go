@@ -92,7 +92,9 @@ func legMessage(l *invitation.Leg) *clientpb.Leg {
 	return &clientpb.Leg{
 		InvitationId: l.ID.String(), LegId: l.LegID, Side: clientpb.Side(l.Side), Peer: string(l.Peer),
 		PeerDevice: string(l.PeerDevice), PeerSeen: l.PeerSeen, Answered: l.Answered, Busy: l.Busy,
-		TalkMs: milliseconds(l.Talk), End: callEndMessage(l.End),
+		TalkMs: milliseconds(l.Talk), End: callEndMessage(l.End), KeepsTicket: l.KeepsTicket, Ticket: l.Ticket,
+		Media: clientpb.Media(l.Media), MediaUntilMs: milliseconds(l.MediaUntil), Hold: l.Hold, Joinable: l.Joinable,
+		Video: l.Video, ChannelId: l.ChannelID, Replaces: l.Replaces,
 	}
 }
 
@@ -101,7 +103,9 @@ func parseLeg(m *clientpb.Leg) (*invitation.Leg, error) {
 	l := &invitation.Leg{
 		ID: id, LegID: m.GetLegId(), Side: invitation.Side(m.GetSide()), Peer: invitation.User(m.GetPeer()),
 		PeerDevice: invitation.Device(m.GetPeerDevice()), PeerSeen: m.GetPeerSeen(), Answered: m.GetAnswered(),
-		Busy: m.GetBusy(), Talk: duration(m.GetTalkMs()),
+		Busy: m.GetBusy(), Talk: duration(m.GetTalkMs()), KeepsTicket: m.GetKeepsTicket(), Ticket: m.GetTicket(),
+		Media: invitation.Media(m.GetMedia()), MediaUntil: duration(m.GetMediaUntilMs()), Hold: m.GetHold(),
+		Joinable: m.GetJoinable(), Video: m.GetVideo(), ChannelID: m.GetChannelId(), Replaces: m.GetReplaces(),
 	}
 	switch {
 	case err != nil:
@@ -114,6 +118,10 @@ func parseLeg(m *clientpb.Leg) (*invitation.Leg, error) {
 		return nil, badFrame("leg whose peer is not a user id")
 	case l.PeerDevice != "" && !l.PeerDevice.Valid():
 		return nil, badFrame("leg with a malformed device id")
+	case m.GetMedia() < 0 || m.GetMedia() > clientpb.Media_MEDIA_STOPPED:
+		return nil, badFrame("leg with unknown media %d", m.GetMedia())
+	case len(l.Ticket) > invitation.MaxTicket:
+		return nil, badFrame("leg whose ticket has more than %d bytes", invitation.MaxTicket)
 	}
 	l.End, err = parseCallEnd(m.GetEnd())
 	return l, err
@@ -126,6 +134,7 @@ func callEndMessage(e *invitation.CallEnd) *clientpb.CallEnd {
 	}
 	return &clientpb.CallEnd{
 		Reason: clientpb.CallEndReason(e.Reason), By: clientpb.Side(e.By), Text: e.Text, TalkMs: milliseconds(e.Talk),
+		Moved: e.Moved, TimeLimit: e.TimeLimit,
 	}
 }
 
@@ -140,16 +149,23 @@ func parseCallEnd(m *clientpb.CallEnd) (*invitation.CallEnd, error) {
 	}
 	return &invitation.CallEnd{
 		Reason: invitation.CallEndReason(reason), By: invitation.Side(by), Text: m.GetText(), Talk: duration(m.GetTalkMs()),
+		Moved: m.GetMoved(), TimeLimit: m.GetTimeLimit(),
 	}, nil
 }
 
 func legViewMessage(v *invitation.LegView) *clientpb.LegView {
 	m := &clientpb.LegView{
 		InvitationId: v.ID.String(), LegId: v.LegID, Unsupported: v.Unsupported, End: callEndMessage(v.End),
-		Settled: v.Settled,
+		Settled: v.Settled, Ticket: v.Ticket, MaxTalkMs: milliseconds(v.MaxTalk), Joinable: v.Joinable,
+		JoinError: string(v.JoinError),
+	}
+	if v.Joined != nil {
+		m.Joined = OngoingCallMessage(v.Joined)
 	}
 	for _, p := range v.Peers {
-		m.Peers = append(m.Peers, &clientpb.PeerLeg{LegId: p.LegID, Device: string(p.Device), Connected: p.Connected})
+		m.Peers = append(m.Peers, &clientpb.PeerLeg{
+			LegId: p.LegID, Device: string(p.Device), Connected: p.Connected, Hold: p.Hold, Joined: p.Joined,
+		})
 	}
 	return m
 }
@@ -159,10 +175,19 @@ func parseLegView(m *clientpb.LegView) (*invitation.LegView, error) {
 	if err != nil {
 		return nil, badFrame("leg view of a malformed invitation id")
 	}
-	v := &invitation.LegView{ID: id, LegID: m.GetLegId(), Unsupported: m.GetUnsupported(), Settled: m.GetSettled()}
+	v := &invitation.LegView{
+		ID: id, LegID: m.GetLegId(), Unsupported: m.GetUnsupported(), Settled: m.GetSettled(), Ticket: m.GetTicket(),
+		MaxTalk: duration(m.GetMaxTalkMs()), Joinable: m.GetJoinable(), JoinError: invitation.Cause(m.GetJoinError()),
+	}
+	if m.GetJoined() != nil {
+		if v.Joined, err = ParseOngoingCall(m.GetJoined()); err != nil {
+			return nil, err
+		}
+	}
 	for _, p := range m.GetPeers() {
 		v.Peers = append(v.Peers, invitation.PeerLeg{
 			LegID: p.GetLegId(), Device: invitation.Device(p.GetDevice()), Connected: p.GetConnected(),
+			Hold: p.GetHold(), Joined: p.GetJoined(),
 		})
 	}
 	v.End, err = parseCallEnd(m.GetEnd())

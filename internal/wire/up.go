@@ -63,6 +63,8 @@ func decodeUp(codec Codec, data []byte) (ClientFrame, error) {
 		return presenceQueryFrame(m.QueryPresence)
 	case *clientpb.ClientFrame_QueryMissed:
 		return missedQueryFrame(m.QueryMissed)
+	case *clientpb.ClientFrame_QueryCalls:
+		return requestFrame("query for calls", m.QueryCalls.GetRequestId(), CallsQuery{})
 	case *clientpb.ClientFrame_QueryHistory:
 		return historyQueryFrame(m.QueryHistory)
 	case *clientpb.ClientFrame_DoNotDisturb:

@@ -83,18 +83,19 @@ func (v *Invitation) answerWithNotice(s *Step, call *invitation.Call, err invita
 func (v *Invitation) send(now Time, call *invitation.Call, profile invitation.Profile) {
 	f := &v.facts
 	f.Invite = &invitation.Terms{
-		ID:         v.id,
-		Caller:     v.caller.Device.User,
-		Device:     v.caller.Device.Name,
-		Callee:     call.Callee,
-		Content:    call.Content,
-		ChannelID:  call.ChannelID,
-		Timers:     call.Timers.Or(v.config.Timers),
-		Group:      call.Group,
-		Important:  call.Important,
-		Video:      call.Video,
-		Conference: call.Conference,
-		Profile:    profile,
+		ID:             v.id,
+		Caller:         v.caller.Device.User,
+		Device:         v.caller.Device.Name,
+		Callee:         call.Callee,
+		Content:        call.Content,
+		ChannelID:      call.ChannelID,
+		Timers:         call.Timers.Or(v.config.Timers),
+		Group:          call.Group,
+		Important:      call.Important,
+		Video:          call.Video,
+		MaxTalkSeconds: call.MaxTalkSeconds,
+		Conference:     call.Conference,
+		Profile:        profile,
 	}
 	f.Deadlines[invitation.Offering] = now.Add(f.Invite.Timers.NoResponse)
 	v.begun = now

@@ -1,6 +1,8 @@
 package home
 
 import (
+	"time"
+
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
@@ -37,6 +39,21 @@ func (h *Home) CallerOf(id invitation.ID) (caller facts.Address, ok bool) {
 	}
 	terms := c.facts.Invite
 	return facts.Address{Node: c.facts.Caller.Node, Device: facts.Device{User: terms.Caller, Name: terms.Device}}, true
+}
+
+// Profile returns the name and the picture with which the device has last connected.
+func (h *Home) Profile() invitation.Profile { return h.profile.OrZero() }
+
+// MaxTalk returns the time limit of the call that follows an invitation. It is 0 if there is none, or if this home does
+// not have the invitation.
+func (h *Home) MaxTalk(id invitation.ID) time.Duration {
+	if i, known := h.findOutgoing(id); known {
+		return time.Duration(h.outgoing[i].maxTalkSeconds) * time.Second
+	}
+	if c := h.find(id); c != nil && c.facts.Invite != nil {
+		return time.Duration(c.facts.Invite.MaxTalkSeconds) * time.Second
+	}
+	return 0
 }
 
 // OpenCall reports whether the home has this invitation between its device and peer. It returns true only once for each

@@ -63,7 +63,8 @@ type outgoing struct {
 	awaitsEnd bool            // see [ToHome.AwaitsEnd]
 	// reportedOnly is set if the record was made for a report of an outcome. No send was needed to create such a record,
 	// so it counts toward the home's limit of records until the invitation is removed.
-	reportedOnly bool
+	reportedOnly   bool
+	maxTalkSeconds uint32 // see [Home.MaxTalk]
 }
 
 const (

@@ -190,7 +190,7 @@ func (h *Home) forward(s *Step, id invitation.ID, up *invitation.Up, counted boo
 		h.setLive(i, !ended)
 	}
 	if counted {
-		h.outgoing[i].callee = up.Call.Callee
+		h.outgoing[i].callee, h.outgoing[i].maxTalkSeconds = up.Call.Callee, up.Call.MaxTalkSeconds
 	}
 	m := &ToInvitation{ID: id, Create: !known, FromDevice: up, profile: h.profile}
 	if !counted && !h.agent() { // a node itself resumes the calls of the API, so they were counted before

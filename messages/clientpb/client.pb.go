@@ -529,6 +529,62 @@ func (CallEndReason) EnumDescriptor() ([]byte, []int) {
 	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{7}
 }
 
+// Media is what an app has reported about the media from the other side. Muted and held media counts as connected.
+type Media int32
+
+const (
+	// The app reports nothing.
+	Media_MEDIA_UNSPECIFIED Media = 0
+	// It has not been connected yet.
+	Media_MEDIA_CONNECTING Media = 1
+	Media_MEDIA_CONNECTED  Media = 2
+	// It was connected, and is not now.
+	Media_MEDIA_STOPPED Media = 3
+)
+
+// Enum value maps for Media.
+var (
+	Media_name = map[int32]string{
+		0: "MEDIA_UNSPECIFIED",
+		1: "MEDIA_CONNECTING",
+		2: "MEDIA_CONNECTED",
+		3: "MEDIA_STOPPED",
+	}
+	Media_value = map[string]int32{
+		"MEDIA_UNSPECIFIED": 0,
+		"MEDIA_CONNECTING":  1,
+		"MEDIA_CONNECTED":   2,
+		"MEDIA_STOPPED":     3,
+	}
+)
+
+func (x Media) Enum() *Media {
+	p := new(Media)
+	*p = x
+	return p
+}
+
+func (x Media) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Media) Descriptor() protoreflect.EnumDescriptor {
+	return file_ringfleet_client_v1_client_proto_enumTypes[8].Descriptor()
+}
+
+func (Media) Type() protoreflect.EnumType {
+	return &file_ringfleet_client_v1_client_proto_enumTypes[8]
+}
+
+func (x Media) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Media.Descriptor instead.
+func (Media) EnumDescriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{8}
+}
+
 // ClientFrame is a frame from a device. The first frame is a Login, which is sent once per connection.
 type ClientFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -557,6 +613,7 @@ type ClientFrame struct {
 	//	*ClientFrame_RegisterPush
 	//	*ClientFrame_UnregisterPush
 	//	*ClientFrame_QueryHistory
+	//	*ClientFrame_QueryCalls
 	Frame         isClientFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -788,6 +845,15 @@ func (x *ClientFrame) GetQueryHistory() *QueryHistory {
 	return nil
 }
 
+func (x *ClientFrame) GetQueryCalls() *QueryCalls {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_QueryCalls); ok {
+			return x.QueryCalls
+		}
+	}
+	return nil
+}
+
 type isClientFrame_Frame interface {
 	isClientFrame_Frame()
 }
@@ -876,6 +942,10 @@ type ClientFrame_QueryHistory struct {
 	QueryHistory *QueryHistory `protobuf:"bytes,21,opt,name=query_history,json=queryHistory,proto3,oneof"`
 }
 
+type ClientFrame_QueryCalls struct {
+	QueryCalls *QueryCalls `protobuf:"bytes,22,opt,name=query_calls,json=queryCalls,proto3,oneof"`
+}
+
 func (*ClientFrame_Login) isClientFrame_Frame() {}
 
 func (*ClientFrame_Send) isClientFrame_Frame() {}
@@ -918,6 +988,8 @@ func (*ClientFrame_UnregisterPush) isClientFrame_Frame() {}
 
 func (*ClientFrame_QueryHistory) isClientFrame_Frame() {}
 
+func (*ClientFrame_QueryCalls) isClientFrame_Frame() {}
+
 // ServerFrame is a frame from a node. A device ignores a frame it does not know.
 type ServerFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -944,6 +1016,7 @@ type ServerFrame struct {
 	//	*ServerFrame_MessageError
 	//	*ServerFrame_PushAnswer
 	//	*ServerFrame_History
+	//	*ServerFrame_OngoingCalls
 	Frame         isServerFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1157,6 +1230,15 @@ func (x *ServerFrame) GetHistory() *History {
 	return nil
 }
 
+func (x *ServerFrame) GetOngoingCalls() *OngoingCalls {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_OngoingCalls); ok {
+			return x.OngoingCalls
+		}
+	}
+	return nil
+}
+
 type isServerFrame_Frame interface {
 	isServerFrame_Frame()
 }
@@ -1237,6 +1319,10 @@ type ServerFrame_History struct {
 	History *History `protobuf:"bytes,19,opt,name=history,proto3,oneof"`
 }
 
+type ServerFrame_OngoingCalls struct {
+	OngoingCalls *OngoingCalls `protobuf:"bytes,20,opt,name=ongoing_calls,json=ongoingCalls,proto3,oneof"`
+}
+
 func (*ServerFrame_Welcome) isServerFrame_Frame() {}
 
 func (*ServerFrame_Answer) isServerFrame_Frame() {}
@@ -1274,6 +1360,8 @@ func (*ServerFrame_MessageError) isServerFrame_Frame() {}
 func (*ServerFrame_PushAnswer) isServerFrame_Frame() {}
 
 func (*ServerFrame_History) isServerFrame_Frame() {}
+
+func (*ServerFrame_OngoingCalls) isServerFrame_Frame() {}
 
 // Login opens the conversation.
 type Login struct {
@@ -1687,7 +1775,10 @@ type Welcome struct {
 	// The node stores a history of calls, and knows QueryHistory.
 	History bool `protobuf:"varint,21,opt,name=history,proto3" json:"history,omitempty"`
 	// The node knows mark_seen_ms in QueryMissed.
-	MissedSeen    bool `protobuf:"varint,22,opt,name=missed_seen,json=missedSeen,proto3" json:"missed_seen,omitempty"`
+	MissedSeen bool `protobuf:"varint,22,opt,name=missed_seen,json=missedSeen,proto3" json:"missed_seen,omitempty"`
+	// How long a call whose media is connected outlasts the loss of a connection. If it is 0, the node knows neither
+	// QueryCalls nor the fields of Leg from keeps_ticket on.
+	MaxAbsenceMs  uint32 `protobuf:"varint,23,opt,name=max_absence_ms,json=maxAbsenceMs,proto3" json:"max_absence_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1867,6 +1958,13 @@ func (x *Welcome) GetMissedSeen() bool {
 		return x.MissedSeen
 	}
 	return false
+}
+
+func (x *Welcome) GetMaxAbsenceMs() uint32 {
+	if x != nil {
+		return x.MaxAbsenceMs
+	}
+	return 0
 }
 
 // Renew replaces the connection's token with a new token of the same user. It is answered by a TokenState. Send it only
@@ -4390,7 +4488,24 @@ type Leg struct {
 	// With answered: the time since then, or until the end. A node uses it only for the time that it could not measure.
 	TalkMs uint32 `protobuf:"varint,9,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
 	// Absent: the call goes on. Otherwise it is the device's own CallEnd, or the CallEnd from a LegView.
-	End           *CallEnd `protobuf:"bytes,10,opt,name=end,proto3" json:"end,omitempty"`
+	End *CallEnd `protobuf:"bytes,10,opt,name=end,proto3" json:"end,omitempty"`
+	// The device repeats the tickets that it gets.
+	KeepsTicket bool `protobuf:"varint,11,opt,name=keeps_ticket,json=keepsTicket,proto3" json:"keeps_ticket,omitempty"`
+	// The last ticket from a LegView, unchanged.
+	Ticket string `protobuf:"bytes,12,opt,name=ticket,proto3" json:"ticket,omitempty"`
+	// What the app has reported about the media from the other side.
+	Media Media `protobuf:"varint,13,opt,name=media,proto3,enum=ringfleet.client.v1.Media" json:"media,omitempty"`
+	// With MEDIA_STOPPED: what talk_ms was when the media stopped.
+	MediaUntilMs uint32 `protobuf:"varint,14,opt,name=media_until_ms,json=mediaUntilMs,proto3" json:"media_until_ms,omitempty"`
+	// The user has put the call on hold.
+	Hold bool `protobuf:"varint,15,opt,name=hold,proto3" json:"hold,omitempty"`
+	// The app can continue the call when a new leg replaces either side.
+	Joinable bool `protobuf:"varint,16,opt,name=joinable,proto3" json:"joinable,omitempty"`
+	// With joinable: what OngoingCall tells this user's other devices.
+	Video     bool   `protobuf:"varint,17,opt,name=video,proto3" json:"video,omitempty"`
+	ChannelId string `protobuf:"bytes,18,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	// Not 0: the leg asks to take over the call from this leg of its user. It is 0 again after a LegView with joined.
+	Replaces      uint32 `protobuf:"varint,19,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4495,6 +4610,69 @@ func (x *Leg) GetEnd() *CallEnd {
 	return nil
 }
 
+func (x *Leg) GetKeepsTicket() bool {
+	if x != nil {
+		return x.KeepsTicket
+	}
+	return false
+}
+
+func (x *Leg) GetTicket() string {
+	if x != nil {
+		return x.Ticket
+	}
+	return ""
+}
+
+func (x *Leg) GetMedia() Media {
+	if x != nil {
+		return x.Media
+	}
+	return Media_MEDIA_UNSPECIFIED
+}
+
+func (x *Leg) GetMediaUntilMs() uint32 {
+	if x != nil {
+		return x.MediaUntilMs
+	}
+	return 0
+}
+
+func (x *Leg) GetHold() bool {
+	if x != nil {
+		return x.Hold
+	}
+	return false
+}
+
+func (x *Leg) GetJoinable() bool {
+	if x != nil {
+		return x.Joinable
+	}
+	return false
+}
+
+func (x *Leg) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *Leg) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *Leg) GetReplaces() uint32 {
+	if x != nil {
+		return x.Replaces
+	}
+	return 0
+}
+
 // CallEnd is how a call has ended.
 type CallEnd struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -4504,7 +4682,11 @@ type CallEnd struct {
 	// At most 256 bytes, for the app on the other side. The node drops a longer one.
 	Text string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
 	// In a LegView: the time from the accept to the end, excluding a final period in which a device was disconnected.
-	TalkMs        uint32 `protobuf:"varint,4,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	TalkMs uint32 `protobuf:"varint,4,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	// With HUNG_UP by this side: the call continues with another leg of this user.
+	Moved bool `protobuf:"varint,5,opt,name=moved,proto3" json:"moved,omitempty"`
+	// With HUNG_UP by the back end: the call has reached its time limit.
+	TimeLimit     bool `protobuf:"varint,6,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4567,6 +4749,20 @@ func (x *CallEnd) GetTalkMs() uint32 {
 	return 0
 }
 
+func (x *CallEnd) GetMoved() bool {
+	if x != nil {
+		return x.Moved
+	}
+	return false
+}
+
+func (x *CallEnd) GetTimeLimit() bool {
+	if x != nil {
+		return x.TimeLimit
+	}
+	return false
+}
+
 // LegView is what the node knows of the other side of a leg: state, not a command. It may come any number of times.
 type LegView struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -4581,7 +4777,17 @@ type LegView struct {
 	// The call has ended. The device's own end is here once the node of the other side knows it.
 	End *CallEnd `protobuf:"bytes,5,opt,name=end,proto3" json:"end,omitempty"`
 	// Both devices know the end: the device forgets the leg.
-	Settled       bool `protobuf:"varint,6,opt,name=settled,proto3" json:"settled,omitempty"`
+	Settled bool `protobuf:"varint,6,opt,name=settled,proto3" json:"settled,omitempty"`
+	// Proves the call to the device's next node. At most 8 KB of ASCII. Empty: the device keeps its last ticket.
+	Ticket string `protobuf:"bytes,7,opt,name=ticket,proto3" json:"ticket,omitempty"`
+	// The call ends when this leg's talk_ms reaches this value; 0: it has no time limit.
+	MaxTalkMs uint32 `protobuf:"varint,8,opt,name=max_talk_ms,json=maxTalkMs,proto3" json:"max_talk_ms,omitempty"`
+	// Both sides are joinable.
+	Joinable bool `protobuf:"varint,9,opt,name=joinable,proto3" json:"joinable,omitempty"`
+	// The answer to a Leg with replaces: this leg now has the call.
+	Joined *OngoingCall `protobuf:"bytes,10,opt,name=joined,proto3" json:"joined,omitempty"`
+	// The other answer to a Leg with replaces: the cause of the failure, such as NO_SUCH_CALL. The view is settled.
+	JoinError     string `protobuf:"bytes,11,opt,name=join_error,json=joinError,proto3" json:"join_error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4658,13 +4864,52 @@ func (x *LegView) GetSettled() bool {
 	return false
 }
 
+func (x *LegView) GetTicket() string {
+	if x != nil {
+		return x.Ticket
+	}
+	return ""
+}
+
+func (x *LegView) GetMaxTalkMs() uint32 {
+	if x != nil {
+		return x.MaxTalkMs
+	}
+	return 0
+}
+
+func (x *LegView) GetJoinable() bool {
+	if x != nil {
+		return x.Joinable
+	}
+	return false
+}
+
+func (x *LegView) GetJoined() *OngoingCall {
+	if x != nil {
+		return x.Joined
+	}
+	return nil
+}
+
+func (x *LegView) GetJoinError() string {
+	if x != nil {
+		return x.JoinError
+	}
+	return ""
+}
+
 // PeerLeg is a leg of the other side.
 type PeerLeg struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	LegId  uint32                 `protobuf:"varint,1,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
 	Device string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
 	// False: the device is reconnecting.
-	Connected     bool `protobuf:"varint,3,opt,name=connected,proto3" json:"connected,omitempty"`
+	Connected bool `protobuf:"varint,3,opt,name=connected,proto3" json:"connected,omitempty"`
+	// The other user has put the call on hold.
+	Hold bool `protobuf:"varint,4,opt,name=hold,proto3" json:"hold,omitempty"`
+	// This leg has taken over the call from another leg of its user.
+	Joined        bool `protobuf:"varint,5,opt,name=joined,proto3" json:"joined,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4716,6 +4961,20 @@ func (x *PeerLeg) GetDevice() string {
 func (x *PeerLeg) GetConnected() bool {
 	if x != nil {
 		return x.Connected
+	}
+	return false
+}
+
+func (x *PeerLeg) GetHold() bool {
+	if x != nil {
+		return x.Hold
+	}
+	return false
+}
+
+func (x *PeerLeg) GetJoined() bool {
+	if x != nil {
+		return x.Joined
 	}
 	return false
 }
@@ -5354,11 +5613,256 @@ func (x *PushAnswer) GetMessage() string {
 	return ""
 }
 
+// QueryCalls asks for the user's calls that a new leg can take over. It is answered by OngoingCalls.
+type QueryCalls struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueryCalls) Reset() {
+	*x = QueryCalls{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueryCalls) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueryCalls) ProtoMessage() {}
+
+func (x *QueryCalls) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueryCalls.ProtoReflect.Descriptor instead.
+func (*QueryCalls) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *QueryCalls) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+// OngoingCalls answers QueryCalls.
+type OngoingCalls struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	RequestId    uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Error        InvitationApiCallError `protobuf:"varint,2,opt,name=error,proto3,enum=ringfleet.client.v1.InvitationApiCallError" json:"error,omitempty"`
+	RetryAfterMs uint32                 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	// At most 100.
+	Calls         []*OngoingCall `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OngoingCalls) Reset() {
+	*x = OngoingCalls{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OngoingCalls) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OngoingCalls) ProtoMessage() {}
+
+func (x *OngoingCalls) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OngoingCalls.ProtoReflect.Descriptor instead.
+func (*OngoingCalls) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *OngoingCalls) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+func (x *OngoingCalls) GetError() InvitationApiCallError {
+	if x != nil {
+		return x.Error
+	}
+	return InvitationApiCallError_INVITATION_API_CALL_ERROR_OK_UNSPECIFIED
+}
+
+func (x *OngoingCalls) GetRetryAfterMs() uint32 {
+	if x != nil {
+		return x.RetryAfterMs
+	}
+	return 0
+}
+
+func (x *OngoingCalls) GetCalls() []*OngoingCall {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+// OngoingCall is an answered call of the user in which both sides are joinable.
+type OngoingCall struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId string                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// This user's side of the invitation.
+	Side Side `protobuf:"varint,2,opt,name=side,proto3,enum=ringfleet.client.v1.Side" json:"side,omitempty"`
+	// The leg and the device of this user that have the call.
+	LegId  uint32 `protobuf:"varint,3,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
+	Device string `protobuf:"bytes,4,opt,name=device,proto3" json:"device,omitempty"`
+	// False: that leg's app is disconnected, was closed or was restarted.
+	Connected   bool   `protobuf:"varint,5,opt,name=connected,proto3" json:"connected,omitempty"`
+	Peer        string `protobuf:"bytes,6,opt,name=peer,proto3" json:"peer,omitempty"`
+	PeerName    string `protobuf:"bytes,7,opt,name=peer_name,json=peerName,proto3" json:"peer_name,omitempty"`
+	PeerPicture string `protobuf:"bytes,8,opt,name=peer_picture,json=peerPicture,proto3" json:"peer_picture,omitempty"`
+	// As in this user's Leg.
+	Video     bool   `protobuf:"varint,9,opt,name=video,proto3" json:"video,omitempty"`
+	ChannelId string `protobuf:"bytes,10,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	// The time since the answer.
+	TalkMs        uint32 `protobuf:"varint,11,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OngoingCall) Reset() {
+	*x = OngoingCall{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OngoingCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OngoingCall) ProtoMessage() {}
+
+func (x *OngoingCall) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OngoingCall.ProtoReflect.Descriptor instead.
+func (*OngoingCall) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *OngoingCall) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *OngoingCall) GetSide() Side {
+	if x != nil {
+		return x.Side
+	}
+	return Side_SIDE_UNSPECIFIED
+}
+
+func (x *OngoingCall) GetLegId() uint32 {
+	if x != nil {
+		return x.LegId
+	}
+	return 0
+}
+
+func (x *OngoingCall) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *OngoingCall) GetConnected() bool {
+	if x != nil {
+		return x.Connected
+	}
+	return false
+}
+
+func (x *OngoingCall) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *OngoingCall) GetPeerName() string {
+	if x != nil {
+		return x.PeerName
+	}
+	return ""
+}
+
+func (x *OngoingCall) GetPeerPicture() string {
+	if x != nil {
+		return x.PeerPicture
+	}
+	return ""
+}
+
+func (x *OngoingCall) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *OngoingCall) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *OngoingCall) GetTalkMs() uint32 {
+	if x != nil {
+		return x.TalkMs
+	}
+	return 0
+}
+
 var File_ringfleet_client_v1_client_proto protoreflect.FileDescriptor
 
 const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
-	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\x98\n" +
+	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\xdc\n" +
 	"\n" +
 	"\vClientFrame\x122\n" +
 	"\x05login\x18\x01 \x01(\v2\x1a.ringfleet.client.v1.LoginH\x00R\x05login\x12/\n" +
@@ -5382,8 +5886,10 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\fpeer_receipt\x18\x12 \x01(\v2 .ringfleet.client.v1.PeerReceiptH\x00R\vpeerReceipt\x12H\n" +
 	"\rregister_push\x18\x13 \x01(\v2!.ringfleet.client.v1.RegisterPushH\x00R\fregisterPush\x12N\n" +
 	"\x0funregister_push\x18\x14 \x01(\v2#.ringfleet.client.v1.UnregisterPushH\x00R\x0eunregisterPush\x12H\n" +
-	"\rquery_history\x18\x15 \x01(\v2!.ringfleet.client.v1.QueryHistoryH\x00R\fqueryHistoryB\a\n" +
-	"\x05frame\"\xa5\t\n" +
+	"\rquery_history\x18\x15 \x01(\v2!.ringfleet.client.v1.QueryHistoryH\x00R\fqueryHistory\x12B\n" +
+	"\vquery_calls\x18\x16 \x01(\v2\x1f.ringfleet.client.v1.QueryCallsH\x00R\n" +
+	"queryCallsB\a\n" +
+	"\x05frame\"\xef\t\n" +
 	"\vServerFrame\x128\n" +
 	"\awelcome\x18\x01 \x01(\v2\x1c.ringfleet.client.v1.WelcomeH\x00R\awelcome\x125\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1b.ringfleet.client.v1.AnswerH\x00R\x06answer\x126\n" +
@@ -5405,7 +5911,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\rmessage_error\x18\x11 \x01(\v2!.ringfleet.client.v1.MessageErrorH\x00R\fmessageError\x12B\n" +
 	"\vpush_answer\x18\x12 \x01(\v2\x1f.ringfleet.client.v1.PushAnswerH\x00R\n" +
 	"pushAnswer\x128\n" +
-	"\ahistory\x18\x13 \x01(\v2\x1c.ringfleet.client.v1.HistoryH\x00R\ahistoryB\a\n" +
+	"\ahistory\x18\x13 \x01(\v2\x1c.ringfleet.client.v1.HistoryH\x00R\ahistory\x12H\n" +
+	"\rongoing_calls\x18\x14 \x01(\v2!.ringfleet.client.v1.OngoingCallsH\x00R\fongoingCallsB\a\n" +
 	"\x05frame\"\xad\x03\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
@@ -5439,7 +5946,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xee\x05\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\x94\x06\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -5463,7 +5970,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\tpush_apps\x18\x14 \x03(\v2\x1c.ringfleet.client.v1.PushAppR\bpushApps\x12\x18\n" +
 	"\ahistory\x18\x15 \x01(\bR\ahistory\x12\x1f\n" +
 	"\vmissed_seen\x18\x16 \x01(\bR\n" +
-	"missedSeen\"\x1d\n" +
+	"missedSeen\x12$\n" +
+	"\x0emax_absence_ms\x18\x17 \x01(\rR\fmaxAbsenceMs\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -5670,7 +6178,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xbb\x02\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xcf\x04\n" +
 	"\x03Leg\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12-\n" +
@@ -5683,23 +6191,45 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x04busy\x18\b \x01(\bR\x04busy\x12\x17\n" +
 	"\atalk_ms\x18\t \x01(\rR\x06talkMs\x12.\n" +
 	"\x03end\x18\n" +
-	" \x01(\v2\x1c.ringfleet.client.v1.CallEndR\x03end\"\x9d\x01\n" +
+	" \x01(\v2\x1c.ringfleet.client.v1.CallEndR\x03end\x12!\n" +
+	"\fkeeps_ticket\x18\v \x01(\bR\vkeepsTicket\x12\x16\n" +
+	"\x06ticket\x18\f \x01(\tR\x06ticket\x120\n" +
+	"\x05media\x18\r \x01(\x0e2\x1a.ringfleet.client.v1.MediaR\x05media\x12$\n" +
+	"\x0emedia_until_ms\x18\x0e \x01(\rR\fmediaUntilMs\x12\x12\n" +
+	"\x04hold\x18\x0f \x01(\bR\x04hold\x12\x1a\n" +
+	"\bjoinable\x18\x10 \x01(\bR\bjoinable\x12\x14\n" +
+	"\x05video\x18\x11 \x01(\bR\x05video\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x12 \x01(\tR\tchannelId\x12\x1a\n" +
+	"\breplaces\x18\x13 \x01(\rR\breplaces\"\xd2\x01\n" +
 	"\aCallEnd\x12:\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x12)\n" +
 	"\x02by\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x02by\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x17\n" +
-	"\atalk_ms\x18\x04 \x01(\rR\x06talkMs\"\xe5\x01\n" +
+	"\atalk_ms\x18\x04 \x01(\rR\x06talkMs\x12\x14\n" +
+	"\x05moved\x18\x05 \x01(\bR\x05moved\x12\x1d\n" +
+	"\n" +
+	"time_limit\x18\x06 \x01(\bR\ttimeLimit\"\x92\x03\n" +
 	"\aLegView\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x122\n" +
 	"\x05peers\x18\x03 \x03(\v2\x1c.ringfleet.client.v1.PeerLegR\x05peers\x12 \n" +
 	"\vunsupported\x18\x04 \x01(\bR\vunsupported\x12.\n" +
 	"\x03end\x18\x05 \x01(\v2\x1c.ringfleet.client.v1.CallEndR\x03end\x12\x18\n" +
-	"\asettled\x18\x06 \x01(\bR\asettled\"V\n" +
+	"\asettled\x18\x06 \x01(\bR\asettled\x12\x16\n" +
+	"\x06ticket\x18\a \x01(\tR\x06ticket\x12\x1e\n" +
+	"\vmax_talk_ms\x18\b \x01(\rR\tmaxTalkMs\x12\x1a\n" +
+	"\bjoinable\x18\t \x01(\bR\bjoinable\x128\n" +
+	"\x06joined\x18\n" +
+	" \x01(\v2 .ringfleet.client.v1.OngoingCallR\x06joined\x12\x1d\n" +
+	"\n" +
+	"join_error\x18\v \x01(\tR\tjoinError\"\x82\x01\n" +
 	"\aPeerLeg\x12\x15\n" +
 	"\x06leg_id\x18\x01 \x01(\rR\x05legId\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x1c\n" +
-	"\tconnected\x18\x03 \x01(\bR\tconnected\"\x8a\x01\n" +
+	"\tconnected\x18\x03 \x01(\bR\tconnected\x12\x12\n" +
+	"\x04hold\x18\x04 \x01(\bR\x04hold\x12\x16\n" +
+	"\x06joined\x18\x05 \x01(\bR\x06joined\"\x8a\x01\n" +
 	"\vCallMessage\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12\x1e\n" +
 	"\vpeer_leg_id\x18\x02 \x01(\rR\tpeerLegId\x12\x10\n" +
@@ -5748,7 +6278,31 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage*\xc3\x02\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"+\n" +
+	"\n" +
+	"QueryCalls\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\"\xce\x01\n" +
+	"\fOngoingCalls\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
+	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
+	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x126\n" +
+	"\x05calls\x18\x04 \x03(\v2 .ringfleet.client.v1.OngoingCallR\x05calls\"\xd0\x02\n" +
+	"\vOngoingCall\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\tR\finvitationId\x12-\n" +
+	"\x04side\x18\x02 \x01(\x0e2\x19.ringfleet.client.v1.SideR\x04side\x12\x15\n" +
+	"\x06leg_id\x18\x03 \x01(\rR\x05legId\x12\x16\n" +
+	"\x06device\x18\x04 \x01(\tR\x06device\x12\x1c\n" +
+	"\tconnected\x18\x05 \x01(\bR\tconnected\x12\x12\n" +
+	"\x04peer\x18\x06 \x01(\tR\x04peer\x12\x1b\n" +
+	"\tpeer_name\x18\a \x01(\tR\bpeerName\x12!\n" +
+	"\fpeer_picture\x18\b \x01(\tR\vpeerPicture\x12\x14\n" +
+	"\x05video\x18\t \x01(\bR\x05video\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\n" +
+	" \x01(\tR\tchannelId\x12\x17\n" +
+	"\atalk_ms\x18\v \x01(\rR\x06talkMs*\xc3\x02\n" +
 	"\x14LocalInvitationState\x12+\n" +
 	"'LOCAL_INVITATION_STATE_IDLE_UNSPECIFIED\x10\x00\x12)\n" +
 	"%LOCAL_INVITATION_STATE_SENT_TO_REMOTE\x10\x01\x12-\n" +
@@ -5813,7 +6367,12 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x1aCALL_END_REASON_LOGGED_OUT\x10\x02\x12\x18\n" +
 	"\x14CALL_END_REASON_LOST\x10\x03\x12 \n" +
 	"\x1cCALL_END_REASON_NOT_ACCEPTED\x10\x04\x12\"\n" +
-	"\x1eCALL_END_REASON_LIMIT_EXCEEDED\x10\x05B;Z9github.com/ringfleet/ringfleet/messages/clientpb;clientpbb\x06proto3"
+	"\x1eCALL_END_REASON_LIMIT_EXCEEDED\x10\x05*\\\n" +
+	"\x05Media\x12\x15\n" +
+	"\x11MEDIA_UNSPECIFIED\x10\x00\x12\x14\n" +
+	"\x10MEDIA_CONNECTING\x10\x01\x12\x13\n" +
+	"\x0fMEDIA_CONNECTED\x10\x02\x12\x11\n" +
+	"\rMEDIA_STOPPED\x10\x03B;Z9github.com/ringfleet/ringfleet/messages/clientpb;clientpbb\x06proto3"
 
 var (
 	file_ringfleet_client_v1_client_proto_rawDescOnce sync.Once
@@ -5827,8 +6386,8 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 	return file_ringfleet_client_v1_client_proto_rawDescData
 }
 
-var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
+var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -5838,148 +6397,159 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(Reason)(0),                 // 5: ringfleet.client.v1.Reason
 	(Side)(0),                   // 6: ringfleet.client.v1.Side
 	(CallEndReason)(0),          // 7: ringfleet.client.v1.CallEndReason
-	(*ClientFrame)(nil),         // 8: ringfleet.client.v1.ClientFrame
-	(*ServerFrame)(nil),         // 9: ringfleet.client.v1.ServerFrame
-	(*Login)(nil),               // 10: ringfleet.client.v1.Login
-	(*Busy)(nil),                // 11: ringfleet.client.v1.Busy
-	(*DoNotDisturb)(nil),        // 12: ringfleet.client.v1.DoNotDisturb
-	(*DoNotDisturbState)(nil),   // 13: ringfleet.client.v1.DoNotDisturbState
-	(*Welcome)(nil),             // 14: ringfleet.client.v1.Welcome
-	(*Renew)(nil),               // 15: ringfleet.client.v1.Renew
-	(*TokenState)(nil),          // 16: ringfleet.client.v1.TokenState
-	(*QueryPresence)(nil),       // 17: ringfleet.client.v1.QueryPresence
-	(*Presence)(nil),            // 18: ringfleet.client.v1.Presence
-	(*QueryMissed)(nil),         // 19: ringfleet.client.v1.QueryMissed
-	(*Missed)(nil),              // 20: ringfleet.client.v1.Missed
-	(*MissedCall)(nil),          // 21: ringfleet.client.v1.MissedCall
-	(*QueryHistory)(nil),        // 22: ringfleet.client.v1.QueryHistory
-	(*History)(nil),             // 23: ringfleet.client.v1.History
-	(*PastCall)(nil),            // 24: ringfleet.client.v1.PastCall
-	(*Heartbeat)(nil),           // 25: ringfleet.client.v1.Heartbeat
-	(*Retell)(nil),              // 26: ringfleet.client.v1.Retell
-	(*Timers)(nil),              // 27: ringfleet.client.v1.Timers
-	(*Send)(nil),                // 28: ringfleet.client.v1.Send
-	(*Resumed)(nil),             // 29: ringfleet.client.v1.Resumed
-	(*Cancel)(nil),              // 30: ringfleet.client.v1.Cancel
-	(*Accept)(nil),              // 31: ringfleet.client.v1.Accept
-	(*Refuse)(nil),              // 32: ringfleet.client.v1.Refuse
-	(*Query)(nil),               // 33: ringfleet.client.v1.Query
-	(*Word)(nil),                // 34: ringfleet.client.v1.Word
-	(*Sent)(nil),                // 35: ringfleet.client.v1.Sent
-	(*Seen)(nil),                // 36: ringfleet.client.v1.Seen
-	(*Accepting)(nil),           // 37: ringfleet.client.v1.Accepting
-	(*Confirmed)(nil),           // 38: ringfleet.client.v1.Confirmed
-	(*LocalDone)(nil),           // 39: ringfleet.client.v1.LocalDone
-	(*RemoteDone)(nil),          // 40: ringfleet.client.v1.RemoteDone
-	(*Logout)(nil),              // 41: ringfleet.client.v1.Logout
-	(*Ping)(nil),                // 42: ringfleet.client.v1.Ping
-	(*Pong)(nil),                // 43: ringfleet.client.v1.Pong
-	(*Answer)(nil),              // 44: ringfleet.client.v1.Answer
-	(*LocalView)(nil),           // 45: ringfleet.client.v1.LocalView
-	(*RemoteView)(nil),          // 46: ringfleet.client.v1.RemoteView
-	(*Ending)(nil),              // 47: ringfleet.client.v1.Ending
-	(*Leg)(nil),                 // 48: ringfleet.client.v1.Leg
-	(*CallEnd)(nil),             // 49: ringfleet.client.v1.CallEnd
-	(*LegView)(nil),             // 50: ringfleet.client.v1.LegView
-	(*PeerLeg)(nil),             // 51: ringfleet.client.v1.PeerLeg
-	(*CallMessage)(nil),         // 52: ringfleet.client.v1.CallMessage
-	(*PeerMessage)(nil),         // 53: ringfleet.client.v1.PeerMessage
-	(*PeerReceipt)(nil),         // 54: ringfleet.client.v1.PeerReceipt
-	(*MessageError)(nil),        // 55: ringfleet.client.v1.MessageError
-	(*PushApp)(nil),             // 56: ringfleet.client.v1.PushApp
-	(*RegisterPush)(nil),        // 57: ringfleet.client.v1.RegisterPush
-	(*UnregisterPush)(nil),      // 58: ringfleet.client.v1.UnregisterPush
-	(*PushAnswer)(nil),          // 59: ringfleet.client.v1.PushAnswer
+	(Media)(0),                  // 8: ringfleet.client.v1.Media
+	(*ClientFrame)(nil),         // 9: ringfleet.client.v1.ClientFrame
+	(*ServerFrame)(nil),         // 10: ringfleet.client.v1.ServerFrame
+	(*Login)(nil),               // 11: ringfleet.client.v1.Login
+	(*Busy)(nil),                // 12: ringfleet.client.v1.Busy
+	(*DoNotDisturb)(nil),        // 13: ringfleet.client.v1.DoNotDisturb
+	(*DoNotDisturbState)(nil),   // 14: ringfleet.client.v1.DoNotDisturbState
+	(*Welcome)(nil),             // 15: ringfleet.client.v1.Welcome
+	(*Renew)(nil),               // 16: ringfleet.client.v1.Renew
+	(*TokenState)(nil),          // 17: ringfleet.client.v1.TokenState
+	(*QueryPresence)(nil),       // 18: ringfleet.client.v1.QueryPresence
+	(*Presence)(nil),            // 19: ringfleet.client.v1.Presence
+	(*QueryMissed)(nil),         // 20: ringfleet.client.v1.QueryMissed
+	(*Missed)(nil),              // 21: ringfleet.client.v1.Missed
+	(*MissedCall)(nil),          // 22: ringfleet.client.v1.MissedCall
+	(*QueryHistory)(nil),        // 23: ringfleet.client.v1.QueryHistory
+	(*History)(nil),             // 24: ringfleet.client.v1.History
+	(*PastCall)(nil),            // 25: ringfleet.client.v1.PastCall
+	(*Heartbeat)(nil),           // 26: ringfleet.client.v1.Heartbeat
+	(*Retell)(nil),              // 27: ringfleet.client.v1.Retell
+	(*Timers)(nil),              // 28: ringfleet.client.v1.Timers
+	(*Send)(nil),                // 29: ringfleet.client.v1.Send
+	(*Resumed)(nil),             // 30: ringfleet.client.v1.Resumed
+	(*Cancel)(nil),              // 31: ringfleet.client.v1.Cancel
+	(*Accept)(nil),              // 32: ringfleet.client.v1.Accept
+	(*Refuse)(nil),              // 33: ringfleet.client.v1.Refuse
+	(*Query)(nil),               // 34: ringfleet.client.v1.Query
+	(*Word)(nil),                // 35: ringfleet.client.v1.Word
+	(*Sent)(nil),                // 36: ringfleet.client.v1.Sent
+	(*Seen)(nil),                // 37: ringfleet.client.v1.Seen
+	(*Accepting)(nil),           // 38: ringfleet.client.v1.Accepting
+	(*Confirmed)(nil),           // 39: ringfleet.client.v1.Confirmed
+	(*LocalDone)(nil),           // 40: ringfleet.client.v1.LocalDone
+	(*RemoteDone)(nil),          // 41: ringfleet.client.v1.RemoteDone
+	(*Logout)(nil),              // 42: ringfleet.client.v1.Logout
+	(*Ping)(nil),                // 43: ringfleet.client.v1.Ping
+	(*Pong)(nil),                // 44: ringfleet.client.v1.Pong
+	(*Answer)(nil),              // 45: ringfleet.client.v1.Answer
+	(*LocalView)(nil),           // 46: ringfleet.client.v1.LocalView
+	(*RemoteView)(nil),          // 47: ringfleet.client.v1.RemoteView
+	(*Ending)(nil),              // 48: ringfleet.client.v1.Ending
+	(*Leg)(nil),                 // 49: ringfleet.client.v1.Leg
+	(*CallEnd)(nil),             // 50: ringfleet.client.v1.CallEnd
+	(*LegView)(nil),             // 51: ringfleet.client.v1.LegView
+	(*PeerLeg)(nil),             // 52: ringfleet.client.v1.PeerLeg
+	(*CallMessage)(nil),         // 53: ringfleet.client.v1.CallMessage
+	(*PeerMessage)(nil),         // 54: ringfleet.client.v1.PeerMessage
+	(*PeerReceipt)(nil),         // 55: ringfleet.client.v1.PeerReceipt
+	(*MessageError)(nil),        // 56: ringfleet.client.v1.MessageError
+	(*PushApp)(nil),             // 57: ringfleet.client.v1.PushApp
+	(*RegisterPush)(nil),        // 58: ringfleet.client.v1.RegisterPush
+	(*UnregisterPush)(nil),      // 59: ringfleet.client.v1.UnregisterPush
+	(*PushAnswer)(nil),          // 60: ringfleet.client.v1.PushAnswer
+	(*QueryCalls)(nil),          // 61: ringfleet.client.v1.QueryCalls
+	(*OngoingCalls)(nil),        // 62: ringfleet.client.v1.OngoingCalls
+	(*OngoingCall)(nil),         // 63: ringfleet.client.v1.OngoingCall
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
-	10, // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
-	28, // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
-	30, // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
-	31, // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
-	32, // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
-	33, // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
-	34, // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
-	41, // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
-	42, // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
-	15, // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
-	17, // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
-	11, // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
-	19, // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
-	12, // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
-	48, // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
-	52, // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	53, // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	54, // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	57, // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
-	58, // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
-	22, // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
-	14, // 21: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	44, // 22: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	45, // 23: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	46, // 24: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	47, // 25: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	43, // 26: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	26, // 27: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
-	16, // 28: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
-	18, // 29: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	25, // 30: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	20, // 31: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
-	13, // 32: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	50, // 33: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	52, // 34: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	53, // 35: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	54, // 36: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	55, // 37: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	59, // 38: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
-	23, // 39: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
-	34, // 40: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
-	11, // 41: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	11, // 42: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
-	4,  // 43: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	27, // 44: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	56, // 45: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
-	4,  // 46: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 47: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	21, // 48: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
-	5,  // 49: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	4,  // 50: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	24, // 51: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
-	6,  // 52: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
-	5,  // 53: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 54: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	27, // 55: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	29, // 56: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
-	0,  // 57: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	36, // 58: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	38, // 59: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	39, // 60: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	40, // 61: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	35, // 62: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	37, // 63: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
-	0,  // 64: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	1,  // 65: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	4,  // 66: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	45, // 67: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	46, // 68: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	0,  // 69: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,  // 70: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,  // 71: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,  // 72: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,  // 73: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,  // 74: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 75: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	49, // 76: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
-	7,  // 77: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,  // 78: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	51, // 79: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	49, // 80: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	4,  // 81: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 82: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	83, // [83:83] is the sub-list for method output_type
-	83, // [83:83] is the sub-list for method input_type
-	83, // [83:83] is the sub-list for extension type_name
-	83, // [83:83] is the sub-list for extension extendee
-	0,  // [0:83] is the sub-list for field type_name
+	11, // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
+	29, // 1: ringfleet.client.v1.ClientFrame.send:type_name -> ringfleet.client.v1.Send
+	31, // 2: ringfleet.client.v1.ClientFrame.cancel:type_name -> ringfleet.client.v1.Cancel
+	32, // 3: ringfleet.client.v1.ClientFrame.accept:type_name -> ringfleet.client.v1.Accept
+	33, // 4: ringfleet.client.v1.ClientFrame.refuse:type_name -> ringfleet.client.v1.Refuse
+	34, // 5: ringfleet.client.v1.ClientFrame.query:type_name -> ringfleet.client.v1.Query
+	35, // 6: ringfleet.client.v1.ClientFrame.word:type_name -> ringfleet.client.v1.Word
+	42, // 7: ringfleet.client.v1.ClientFrame.logout:type_name -> ringfleet.client.v1.Logout
+	43, // 8: ringfleet.client.v1.ClientFrame.ping:type_name -> ringfleet.client.v1.Ping
+	16, // 9: ringfleet.client.v1.ClientFrame.renew:type_name -> ringfleet.client.v1.Renew
+	18, // 10: ringfleet.client.v1.ClientFrame.query_presence:type_name -> ringfleet.client.v1.QueryPresence
+	12, // 11: ringfleet.client.v1.ClientFrame.busy:type_name -> ringfleet.client.v1.Busy
+	20, // 12: ringfleet.client.v1.ClientFrame.query_missed:type_name -> ringfleet.client.v1.QueryMissed
+	13, // 13: ringfleet.client.v1.ClientFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturb
+	49, // 14: ringfleet.client.v1.ClientFrame.leg:type_name -> ringfleet.client.v1.Leg
+	53, // 15: ringfleet.client.v1.ClientFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	54, // 16: ringfleet.client.v1.ClientFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	55, // 17: ringfleet.client.v1.ClientFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	58, // 18: ringfleet.client.v1.ClientFrame.register_push:type_name -> ringfleet.client.v1.RegisterPush
+	59, // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
+	23, // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
+	61, // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
+	15, // 22: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
+	45, // 23: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	46, // 24: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	47, // 25: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	48, // 26: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	44, // 27: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	27, // 28: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	17, // 29: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
+	19, // 30: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
+	26, // 31: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	21, // 32: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	14, // 33: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
+	51, // 34: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	53, // 35: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	54, // 36: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	55, // 37: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	56, // 38: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	60, // 39: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	24, // 40: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
+	62, // 41: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
+	35, // 42: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	12, // 43: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
+	12, // 44: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	4,  // 45: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	28, // 46: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	57, // 47: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	4,  // 48: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 49: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	22, // 50: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	5,  // 51: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
+	4,  // 52: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	25, // 53: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
+	6,  // 54: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
+	5,  // 55: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
+	6,  // 56: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
+	28, // 57: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	30, // 58: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	0,  // 59: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	37, // 60: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	39, // 61: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	40, // 62: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	41, // 63: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	36, // 64: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	38, // 65: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	0,  // 66: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	1,  // 67: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	4,  // 68: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	46, // 69: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	47, // 70: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	0,  // 71: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,  // 72: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,  // 73: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,  // 74: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,  // 75: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,  // 76: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	6,  // 77: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	50, // 78: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	8,  // 79: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
+	7,  // 80: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,  // 81: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	52, // 82: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	50, // 83: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	63, // 84: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
+	4,  // 85: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 86: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 87: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	63, // 88: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
+	6,  // 89: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
+	90, // [90:90] is the sub-list for method output_type
+	90, // [90:90] is the sub-list for method input_type
+	90, // [90:90] is the sub-list for extension type_name
+	90, // [90:90] is the sub-list for extension extendee
+	0,  // [0:90] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -6009,6 +6579,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ClientFrame_RegisterPush)(nil),
 		(*ClientFrame_UnregisterPush)(nil),
 		(*ClientFrame_QueryHistory)(nil),
+		(*ClientFrame_QueryCalls)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[1].OneofWrappers = []any{
 		(*ServerFrame_Welcome)(nil),
@@ -6030,6 +6601,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ServerFrame_MessageError)(nil),
 		(*ServerFrame_PushAnswer)(nil),
 		(*ServerFrame_History)(nil),
+		(*ServerFrame_OngoingCalls)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[26].OneofWrappers = []any{
 		(*Word_Seen)(nil),
@@ -6043,8 +6615,8 @@ func file_ringfleet_client_v1_client_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
-			NumEnums:      8,
-			NumMessages:   52,
+			NumEnums:      9,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1049,8 +1049,10 @@ type Terms struct {
 	CallerPicture string `protobuf:"bytes,11,opt,name=caller_picture,json=callerPicture,proto3" json:"caller_picture,omitempty"`
 	Video         bool   `protobuf:"varint,12,opt,name=video,proto3" json:"video,omitempty"`
 	Conference    bool   `protobuf:"varint,13,opt,name=conference,proto3" json:"conference,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The time limit of the call that follows; 0: none.
+	MaxTalkSeconds uint32 `protobuf:"varint,14,opt,name=max_talk_seconds,json=maxTalkSeconds,proto3" json:"max_talk_seconds,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Terms) Reset() {
@@ -1172,6 +1174,13 @@ func (x *Terms) GetConference() bool {
 		return x.Conference
 	}
 	return false
+}
+
+func (x *Terms) GetMaxTalkSeconds() uint32 {
+	if x != nil {
+		return x.MaxTalkSeconds
+	}
+	return 0
 }
 
 // Outcomes carries records of ended invitations. A node sends them when their users move to another node. It also sends
@@ -5288,6 +5297,7 @@ type CallEnvelope struct {
 	//	*CallEnvelope_Text
 	//	*CallEnvelope_PeerText
 	//	*CallEnvelope_PeerReceipt
+	//	*CallEnvelope_Order
 	Message       isCallEnvelope_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5387,6 +5397,15 @@ func (x *CallEnvelope) GetPeerReceipt() *PeerTextReceipt {
 	return nil
 }
 
+func (x *CallEnvelope) GetOrder() *CallOrder {
+	if x != nil {
+		if x, ok := x.Message.(*CallEnvelope_Order); ok {
+			return x.Order
+		}
+	}
+	return nil
+}
+
 type isCallEnvelope_Message interface {
 	isCallEnvelope_Message()
 }
@@ -5407,6 +5426,11 @@ type CallEnvelope_PeerReceipt struct {
 	PeerReceipt *PeerTextReceipt `protobuf:"bytes,7,opt,name=peer_receipt,json=peerReceipt,proto3,oneof"`
 }
 
+type CallEnvelope_Order struct {
+	// Only for members with the feature "seats".
+	Order *CallOrder `protobuf:"bytes,8,opt,name=order,proto3,oneof"`
+}
+
 func (*CallEnvelope_Sync) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_Text) isCallEnvelope_Message() {}
@@ -5414,6 +5438,8 @@ func (*CallEnvelope_Text) isCallEnvelope_Message() {}
 func (*CallEnvelope_PeerText) isCallEnvelope_Message() {}
 
 func (*CallEnvelope_PeerReceipt) isCallEnvelope_Message() {}
+
+func (*CallEnvelope_Order) isCallEnvelope_Message() {}
 
 // LegSync is the state of a leg, for the home of the other side.
 type LegSync struct {
@@ -5445,7 +5471,22 @@ type LegSync struct {
 	// The sender's device knows the end, or its login is over.
 	Done bool `protobuf:"varint,15,opt,name=done,proto3" json:"done,omitempty"`
 	// A home of either side has emitted the event of the end.
-	EventEmitted  bool `protobuf:"varint,17,opt,name=event_emitted,json=eventEmitted,proto3" json:"event_emitted,omitempty"`
+	EventEmitted bool `protobuf:"varint,17,opt,name=event_emitted,json=eventEmitted,proto3" json:"event_emitted,omitempty"`
+	// The sender's seat. Members without the feature "seats" send only leg_id, talk_us and measured, and none of the
+	// fields below.
+	Own *CallSeat `protobuf:"bytes,18,opt,name=own,proto3" json:"own,omitempty"`
+	// What the sender knows about the seat of the receiver's user.
+	Yours *CallSeat `protobuf:"bytes,19,opt,name=yours,proto3" json:"yours,omitempty"`
+	// Not 0: the sender's leg has no seat yet, and asks for the seat of this leg.
+	Replaces uint32 `protobuf:"varint,20,opt,name=replaces,proto3" json:"replaces,omitempty"`
+	// The time limit of the call; 0: none. The higher version wins.
+	LimitUs      int64  `protobuf:"varint,21,opt,name=limit_us,json=limitUs,proto3" json:"limit_us,omitempty"`
+	LimitVersion uint64 `protobuf:"varint,22,opt,name=limit_version,json=limitVersion,proto3" json:"limit_version,omitempty"`
+	// The sender has its end from the receiver.
+	Follows bool `protobuf:"varint,23,opt,name=follows,proto3" json:"follows,omitempty"`
+	// With event_emitted: how far that event can still be corrected (call.Grade), and its talk time.
+	EventGrade    uint32 `protobuf:"varint,24,opt,name=event_grade,json=eventGrade,proto3" json:"event_grade,omitempty"`
+	EventTalkUs   int64  `protobuf:"varint,25,opt,name=event_talk_us,json=eventTalkUs,proto3" json:"event_talk_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5592,14 +5633,72 @@ func (x *LegSync) GetEventEmitted() bool {
 	return false
 }
 
+func (x *LegSync) GetOwn() *CallSeat {
+	if x != nil {
+		return x.Own
+	}
+	return nil
+}
+
+func (x *LegSync) GetYours() *CallSeat {
+	if x != nil {
+		return x.Yours
+	}
+	return nil
+}
+
+func (x *LegSync) GetReplaces() uint32 {
+	if x != nil {
+		return x.Replaces
+	}
+	return 0
+}
+
+func (x *LegSync) GetLimitUs() int64 {
+	if x != nil {
+		return x.LimitUs
+	}
+	return 0
+}
+
+func (x *LegSync) GetLimitVersion() uint64 {
+	if x != nil {
+		return x.LimitVersion
+	}
+	return 0
+}
+
+func (x *LegSync) GetFollows() bool {
+	if x != nil {
+		return x.Follows
+	}
+	return false
+}
+
+func (x *LegSync) GetEventGrade() uint32 {
+	if x != nil {
+		return x.EventGrade
+	}
+	return 0
+}
+
+func (x *LegSync) GetEventTalkUs() int64 {
+	if x != nil {
+		return x.EventTalkUs
+	}
+	return 0
+}
+
 // LegEnd is how a call has ended.
 type LegEnd struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A CallEndReason of the client protocol.
-	Reason        uint32 `protobuf:"varint,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	By            Side   `protobuf:"varint,2,opt,name=by,proto3,enum=ringfleet.peer.v1.Side" json:"by,omitempty"`
-	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
-	TalkUs        int64  `protobuf:"varint,4,opt,name=talk_us,json=talkUs,proto3" json:"talk_us,omitempty"`
+	Reason uint32 `protobuf:"varint,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	By     Side   `protobuf:"varint,2,opt,name=by,proto3,enum=ringfleet.peer.v1.Side" json:"by,omitempty"`
+	Text   string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	TalkUs int64  `protobuf:"varint,4,opt,name=talk_us,json=talkUs,proto3" json:"talk_us,omitempty"`
+	// The call has reached its time limit.
+	TimeLimit     bool `protobuf:"varint,5,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5660,6 +5759,13 @@ func (x *LegEnd) GetTalkUs() int64 {
 		return x.TalkUs
 	}
 	return 0
+}
+
+func (x *LegEnd) GetTimeLimit() bool {
+	if x != nil {
+		return x.TimeLimit
+	}
+	return false
 }
 
 // CallText is a CallMessage of the client protocol on its way between two legs.
@@ -5933,6 +6039,225 @@ func (x *DeviceCallsRequest) GetText() string {
 	return ""
 }
 
+// CallSeat is a user's place in a call. The Go type call.Seat describes the fields and their codes.
+type CallSeat struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Device  string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	LegId   uint32                 `protobuf:"varint,2,opt,name=leg_id,json=legId,proto3" json:"leg_id,omitempty"`
+	Rank    uint64                 `protobuf:"varint,3,opt,name=rank,proto3" json:"rank,omitempty"`
+	Source  uint32                 `protobuf:"varint,4,opt,name=source,proto3" json:"source,omitempty"`
+	TalkUs  int64                  `protobuf:"varint,5,opt,name=talk_us,json=talkUs,proto3" json:"talk_us,omitempty"`
+	HeldUs  int64                  `protobuf:"varint,6,opt,name=held_us,json=heldUs,proto3" json:"held_us,omitempty"`
+	Witness uint32                 `protobuf:"varint,7,opt,name=witness,proto3" json:"witness,omitempty"`
+	Media   uint32                 `protobuf:"varint,8,opt,name=media,proto3" json:"media,omitempty"`
+	HeardUs int64                  `protobuf:"varint,9,opt,name=heard_us,json=heardUs,proto3" json:"heard_us,omitempty"`
+	Hold    bool                   `protobuf:"varint,10,opt,name=hold,proto3" json:"hold,omitempty"`
+	Vacated uint32                 `protobuf:"varint,11,opt,name=vacated,proto3" json:"vacated,omitempty"`
+	// The remaining fields are set only with joinable.
+	Joinable      bool   `protobuf:"varint,12,opt,name=joinable,proto3" json:"joinable,omitempty"`
+	Name          string `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
+	Picture       string `protobuf:"bytes,14,opt,name=picture,proto3" json:"picture,omitempty"`
+	Video         bool   `protobuf:"varint,15,opt,name=video,proto3" json:"video,omitempty"`
+	ChannelId     string `protobuf:"bytes,16,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallSeat) Reset() {
+	*x = CallSeat{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallSeat) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallSeat) ProtoMessage() {}
+
+func (x *CallSeat) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallSeat.ProtoReflect.Descriptor instead.
+func (*CallSeat) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *CallSeat) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *CallSeat) GetLegId() uint32 {
+	if x != nil {
+		return x.LegId
+	}
+	return 0
+}
+
+func (x *CallSeat) GetRank() uint64 {
+	if x != nil {
+		return x.Rank
+	}
+	return 0
+}
+
+func (x *CallSeat) GetSource() uint32 {
+	if x != nil {
+		return x.Source
+	}
+	return 0
+}
+
+func (x *CallSeat) GetTalkUs() int64 {
+	if x != nil {
+		return x.TalkUs
+	}
+	return 0
+}
+
+func (x *CallSeat) GetHeldUs() int64 {
+	if x != nil {
+		return x.HeldUs
+	}
+	return 0
+}
+
+func (x *CallSeat) GetWitness() uint32 {
+	if x != nil {
+		return x.Witness
+	}
+	return 0
+}
+
+func (x *CallSeat) GetMedia() uint32 {
+	if x != nil {
+		return x.Media
+	}
+	return 0
+}
+
+func (x *CallSeat) GetHeardUs() int64 {
+	if x != nil {
+		return x.HeardUs
+	}
+	return 0
+}
+
+func (x *CallSeat) GetHold() bool {
+	if x != nil {
+		return x.Hold
+	}
+	return false
+}
+
+func (x *CallSeat) GetVacated() uint32 {
+	if x != nil {
+		return x.Vacated
+	}
+	return 0
+}
+
+func (x *CallSeat) GetJoinable() bool {
+	if x != nil {
+		return x.Joinable
+	}
+	return false
+}
+
+func (x *CallSeat) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CallSeat) GetPicture() string {
+	if x != nil {
+		return x.Picture
+	}
+	return ""
+}
+
+func (x *CallSeat) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *CallSeat) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+// CallOrder tells a home that the back end has ended a call for the user on the other side.
+type CallOrder struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	InvitationId  []byte                 `protobuf:"bytes,1,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	End           *LegEnd                `protobuf:"bytes,2,opt,name=end,proto3" json:"end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallOrder) Reset() {
+	*x = CallOrder{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallOrder) ProtoMessage() {}
+
+func (x *CallOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
+func (*CallOrder) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *CallOrder) GetInvitationId() []byte {
+	if x != nil {
+		return x.InvitationId
+	}
+	return nil
+}
+
+func (x *CallOrder) GetEnd() *LegEnd {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
 var File_ringfleet_peer_v1_peer_proto protoreflect.FileDescriptor
 
 const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
@@ -5963,7 +6288,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\texpire_us\x18\x02 \x01(\x03R\bexpireUs\x12(\n" +
 	"\x10accept_window_us\x18\x03 \x01(\x03R\x0eacceptWindowUs\x12\x19\n" +
 	"\bgrace_us\x18\x04 \x01(\x03R\agraceUs\x12\x1b\n" +
-	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\x9f\x03\n" +
+	"\tlinger_us\x18\x05 \x01(\x03R\blingerUs\"\xc9\x03\n" +
 	"\x05Terms\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x16\n" +
 	"\x06caller\x18\x02 \x01(\tR\x06caller\x12#\n" +
@@ -5982,7 +6307,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x05video\x18\f \x01(\bR\x05video\x12\x1e\n" +
 	"\n" +
 	"conference\x18\r \x01(\bR\n" +
-	"conference\"L\n" +
+	"conference\x12(\n" +
+	"\x10max_talk_seconds\x18\x0e \x01(\rR\x0emaxTalkSeconds\"L\n" +
 	"\bOutcomes\x12@\n" +
 	"\boutcomes\x18\x01 \x03(\v2$.ringfleet.peer.v1.RememberedOutcomeR\boutcomes\"\x0f\n" +
 	"\rOutcomesHeard\"E\n" +
@@ -6363,7 +6689,7 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\banswerer\x18\x02 \x01(\tR\banswerer\x124\n" +
 	"\aoutcome\x18\x03 \x01(\x0e2\x1a.ringfleet.peer.v1.OutcomeR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\x12\x17\n" +
-	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\x9b\x03\n" +
+	"\agave_up\x18\x05 \x01(\bR\x06gaveUp\"\xd1\x03\n" +
 	"\fCallEnvelope\x122\n" +
 	"\x04from\x18\x01 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x04from\x12.\n" +
 	"\x02to\x18\x02 \x01(\v2\x1e.ringfleet.peer.v1.HomeAddressR\x02to\x122\n" +
@@ -6371,8 +6697,9 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x04sync\x18\x04 \x01(\v2\x1a.ringfleet.peer.v1.LegSyncH\x00R\x04sync\x121\n" +
 	"\x04text\x18\x05 \x01(\v2\x1b.ringfleet.peer.v1.CallTextH\x00R\x04text\x12:\n" +
 	"\tpeer_text\x18\x06 \x01(\v2\x1b.ringfleet.peer.v1.PeerTextH\x00R\bpeerText\x12G\n" +
-	"\fpeer_receipt\x18\a \x01(\v2\".ringfleet.peer.v1.PeerTextReceiptH\x00R\vpeerReceiptB\t\n" +
-	"\amessage\"\x87\x04\n" +
+	"\fpeer_receipt\x18\a \x01(\v2\".ringfleet.peer.v1.PeerTextReceiptH\x00R\vpeerReceipt\x124\n" +
+	"\x05order\x18\b \x01(\v2\x1c.ringfleet.peer.v1.CallOrderH\x00R\x05orderB\t\n" +
+	"\amessage\"\xa4\x06\n" +
 	"\aLegSync\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x04side\x12\x15\n" +
@@ -6393,16 +6720,27 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\aaway_us\x18\r \x01(\x03H\x01R\x06awayUs\x88\x01\x01\x12+\n" +
 	"\x03end\x18\x0e \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end\x12\x12\n" +
 	"\x04done\x18\x0f \x01(\bR\x04done\x12#\n" +
-	"\revent_emitted\x18\x11 \x01(\bR\feventEmittedB\n" +
+	"\revent_emitted\x18\x11 \x01(\bR\feventEmitted\x12-\n" +
+	"\x03own\x18\x12 \x01(\v2\x1b.ringfleet.peer.v1.CallSeatR\x03own\x121\n" +
+	"\x05yours\x18\x13 \x01(\v2\x1b.ringfleet.peer.v1.CallSeatR\x05yours\x12\x1a\n" +
+	"\breplaces\x18\x14 \x01(\rR\breplaces\x12\x19\n" +
+	"\blimit_us\x18\x15 \x01(\x03R\alimitUs\x12#\n" +
+	"\rlimit_version\x18\x16 \x01(\x04R\flimitVersion\x12\x18\n" +
+	"\afollows\x18\x17 \x01(\bR\afollows\x12\x1f\n" +
+	"\vevent_grade\x18\x18 \x01(\rR\n" +
+	"eventGrade\x12\"\n" +
+	"\revent_talk_us\x18\x19 \x01(\x03R\veventTalkUsB\n" +
 	"\n" +
 	"\b_talk_usB\n" +
 	"\n" +
-	"\b_away_us\"v\n" +
+	"\b_away_us\"\x95\x01\n" +
 	"\x06LegEnd\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\rR\x06reason\x12'\n" +
 	"\x02by\x18\x02 \x01(\x0e2\x17.ringfleet.peer.v1.SideR\x02by\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x17\n" +
-	"\atalk_us\x18\x04 \x01(\x03R\x06talkUs\"\xa3\x01\n" +
+	"\atalk_us\x18\x04 \x01(\x03R\x06talkUs\x12\x1d\n" +
+	"\n" +
+	"time_limit\x18\x05 \x01(\bR\ttimeLimit\"\xa3\x01\n" +
 	"\bCallText\x12#\n" +
 	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12\x1e\n" +
 	"\vfrom_leg_id\x18\x02 \x01(\rR\tfromLegId\x12\x1a\n" +
@@ -6421,7 +6759,29 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x12DeviceCallsRequest\x125\n" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text*\x89\x01\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\"\x8f\x03\n" +
+	"\bCallSeat\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12\x15\n" +
+	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12\x12\n" +
+	"\x04rank\x18\x03 \x01(\x04R\x04rank\x12\x16\n" +
+	"\x06source\x18\x04 \x01(\rR\x06source\x12\x17\n" +
+	"\atalk_us\x18\x05 \x01(\x03R\x06talkUs\x12\x17\n" +
+	"\aheld_us\x18\x06 \x01(\x03R\x06heldUs\x12\x18\n" +
+	"\awitness\x18\a \x01(\rR\awitness\x12\x14\n" +
+	"\x05media\x18\b \x01(\rR\x05media\x12\x19\n" +
+	"\bheard_us\x18\t \x01(\x03R\aheardUs\x12\x12\n" +
+	"\x04hold\x18\n" +
+	" \x01(\bR\x04hold\x12\x18\n" +
+	"\avacated\x18\v \x01(\rR\avacated\x12\x1a\n" +
+	"\bjoinable\x18\f \x01(\bR\bjoinable\x12\x12\n" +
+	"\x04name\x18\r \x01(\tR\x04name\x12\x18\n" +
+	"\apicture\x18\x0e \x01(\tR\apicture\x12\x14\n" +
+	"\x05video\x18\x0f \x01(\bR\x05video\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x10 \x01(\tR\tchannelId\"]\n" +
+	"\tCallOrder\x12#\n" +
+	"\rinvitation_id\x18\x01 \x01(\fR\finvitationId\x12+\n" +
+	"\x03end\x18\x02 \x01(\v2\x19.ringfleet.peer.v1.LegEndR\x03end*\x89\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tKIND_HOME\x10\x05\x12\x0f\n" +
@@ -6515,7 +6875,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -6586,6 +6946,8 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*PeerText)(nil),           // 66: ringfleet.peer.v1.PeerText
 	(*PeerTextReceipt)(nil),    // 67: ringfleet.peer.v1.PeerTextReceipt
 	(*DeviceCallsRequest)(nil), // 68: ringfleet.peer.v1.DeviceCallsRequest
+	(*CallSeat)(nil),           // 69: ringfleet.peer.v1.CallSeat
+	(*CallOrder)(nil),          // 70: ringfleet.peer.v1.CallOrder
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -6649,15 +7011,19 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	65, // 58: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
 	66, // 59: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
 	67, // 60: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	6,  // 61: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
-	64, // 62: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	6,  // 63: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
-	54, // 64: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
-	65, // [65:65] is the sub-list for method output_type
-	65, // [65:65] is the sub-list for method input_type
-	65, // [65:65] is the sub-list for extension type_name
-	65, // [65:65] is the sub-list for extension extendee
-	0,  // [0:65] is the sub-list for field type_name
+	70, // 61: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	6,  // 62: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
+	64, // 63: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
+	69, // 64: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	69, // 65: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	6,  // 66: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
+	54, // 67: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
+	64, // 68: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
+	69, // [69:69] is the sub-list for method output_type
+	69, // [69:69] is the sub-list for method input_type
+	69, // [69:69] is the sub-list for extension type_name
+	69, // [69:69] is the sub-list for extension extendee
+	0,  // [0:69] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_peer_v1_peer_proto_init() }
@@ -6692,6 +7058,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 		(*CallEnvelope_Text)(nil),
 		(*CallEnvelope_PeerText)(nil),
 		(*CallEnvelope_PeerReceipt)(nil),
+		(*CallEnvelope_Order)(nil),
 	}
 	file_ringfleet_peer_v1_peer_proto_msgTypes[52].OneofWrappers = []any{}
 	type x struct{}
@@ -6700,7 +7067,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   58,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

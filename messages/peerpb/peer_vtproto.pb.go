@@ -108,6 +108,11 @@ func (m *Terms) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.MaxTalkSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MaxTalkSeconds))
+		i--
+		dAtA[i] = 0x70
+	}
 	if m.Conference {
 		i--
 		if m.Conference {
@@ -1465,6 +1470,9 @@ func (m *Terms) SizeVT() (n int) {
 	if m.Conference {
 		n += 2
 	}
+	if m.MaxTalkSeconds != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.MaxTalkSeconds))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2496,6 +2504,25 @@ func (m *Terms) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Conference = bool(v != 0)
+		case 14:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MaxTalkSeconds", wireType)
+			}
+			m.MaxTalkSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.MaxTalkSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -9,13 +9,15 @@ import (
 
 // Device has the legs and messages of one run of an app. Create it with [New].
 type Device struct {
-	legs []*Leg // the legs that are open and not forgotten, by invitation id
-	due  Time   // no leg needs a Tick before this time; 0: never
+	legs      []*Leg // the legs that are open and not forgotten, by invitation id
+	due       Time   // no leg needs a Tick before this time; 0: never
+	timersDue Time   // the same for the timers that wait for no answer of the node
 
 	online      bool          // the device is connected to a node that knows calls
 	unsupported bool          // the node of the last Welcome does not know calls
 	hangingUp   int32         // legs that wait for the node's view of their own hang-up
 	grace       time.Duration // the call grace of the last node that knew calls
+	maxAbsence  time.Duration // that node's; 0: it knows neither media, hold nor joins
 	maxMessage  int
 	offlineAt   Time // when online became false; 0 while online, and before the first connection
 
@@ -27,12 +29,13 @@ type Device struct {
 // New returns a device that is not connected. stream is a random number other than 0.
 func New(stream uint32) *Device { return &Device{stream: stream, maxMessage: invitation.MaxMessage} }
 
-// Welcome handles the Welcome of a new connection. grace is 0 if the node does not know calls. maxMessage is the node's
-// limit for a text; 0 stands for [invitation.MaxMessage].
-func (d *Device) Welcome(s *Step, grace time.Duration, maxMessage int) {
+// Welcome handles the Welcome of a new connection, whose durations are 0 if the node does not know them. maxMessage is
+// the node's limit for a text; 0 stands for [invitation.MaxMessage].
+func (d *Device) Welcome(s *Step, grace, maxAbsence time.Duration, maxMessage int) {
 	d.Disconnected(s)
 	if d.unsupported = grace == 0; !d.unsupported {
 		d.online, d.offlineAt, d.grace, d.maxMessage = true, 0, grace, invitation.MaxMessage
+		d.maxAbsence = maxAbsence
 		if maxMessage > 0 {
 			d.maxMessage = maxMessage
 		}
@@ -54,7 +57,13 @@ func (d *Device) GraceLeft(now Time) time.Duration {
 	if d.offlineAt == 0 {
 		return 0
 	}
-	return d.offlineAt.Add(d.grace).Sub(now)
+	until := d.offlineAt.Add(d.grace)
+	for _, l := range d.legs {
+		if l.stage == talking && l.media.state >= MediaConnected {
+			until = max(until, min(l.giveUpAt(), now.Add(d.grace)))
+		}
+	}
+	return until.Sub(now)
 }
 
 // SessionEnded ends and forgets all legs. The host has already ended their invitations. The node tells the other sides.
@@ -121,14 +130,19 @@ func (d *Device) Send(s *Step, text string, legs ...*Leg) Rejection {
 
 // Tick does what is due.
 func (d *Device) Tick(s *Step) {
-	if d.due != 0 && d.due <= s.Now {
+	if at := invitation.Earliest(d.due, d.timersDue); at != 0 && at <= s.Now {
 		d.eachLeg(s, func(l *Leg) { l.tick(s) })
 	}
 	d.mail.tick(s)
 }
 
 // Deadline returns when to call Tick; 0: never.
-func (d *Device) Deadline() Time { return invitation.Earliest(d.due, d.mail.deadline()) }
+func (d *Device) Deadline() Time {
+	return invitation.Earliest(invitation.Earliest(d.due, d.timersDue), d.mail.deadline())
+}
+
+// Waits reports whether a message or a hang-up may wait for an answer.
+func (d *Device) Waits() bool { return d.due != 0 || d.mail.deadline() != 0 }
 
 // HangingUp reports whether the node may still regard two users as busy after the app has hung up their call. That
 // lasts for 1 s at most, and is followed by the event Ended.
@@ -170,13 +184,13 @@ func (d *Device) forget(l *Leg) {
 		d.legs = slices.Delete(d.legs, i, i+1)
 	}
 	if len(d.legs) == 0 {
-		d.legs, d.due = nil, 0
+		d.legs, d.due, d.timersDue = nil, 0, 0
 	}
 }
 
 // eachLeg gives an input to all legs.
 func (d *Device) eachLeg(s *Step, input func(*Leg)) {
-	d.due = 0
+	d.due, d.timersDue = 0, 0
 	for _, l := range slices.Clone(d.legs) { // finish removes legs
 		input(l)
 		l.finish(s)

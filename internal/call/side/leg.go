@@ -34,7 +34,8 @@ type stage uint8
 
 const (
 	ringing   stage = iota // the invitation has not ended
-	talking                // it has ended as accepted
+	joining                // the leg has no invitation, and asks to take over a call
+	talking                // the invitation has ended as accepted, or the leg has joined
 	hangingUp              // the app has hung up, and the leg waits for the node to confirm that
 	ended                  // the app has received the end
 )
@@ -65,7 +66,11 @@ type Leg struct {
 	// because a leg ends only after its invitation.
 	end *invitation.CallEnd
 
-	texts texts
+	ticket  string
+	maxTalk time.Duration // 0: the call has no time limit
+	media   media
+	seat    seat
+	texts   texts
 }
 
 // NewLeg returns the leg for an invitation. legID is a random number other than 0. The device tracks the leg only after
@@ -164,23 +169,40 @@ func (l *Leg) report(s *Step) {
 	if !l.device.online || l.id.IsZero() || l.settled {
 		return
 	}
+	l.reported = true
+	s.send(invitation.Talk{Leg: l.frame(s.Now)})
+}
+
+func (l *Leg) frame(now Time) *invitation.Leg {
 	r := &invitation.Leg{
 		ID: l.id, LegID: l.legID, Side: l.side, Peer: l.peer, PeerDevice: l.peerDevice, PeerSeen: l.peerSeen,
-		Answered: l.Answered(), Busy: l.busy, Talk: l.Talk(s.Now),
+		Answered: l.Answered(), Busy: l.busy, Talk: l.Talk(now),
 	}
 	if l.endedAt != 0 {
 		r.End = l.end
 	}
-	l.reported = true
-	s.send(invitation.Talk{Leg: r})
+	if l.device.maxAbsence == 0 || !l.Answered() && l.stage != joining {
+		return r
+	}
+	r.KeepsTicket, r.Ticket, r.Hold, r.Replaces = true, l.ticket, l.media.hold, l.seat.replaces
+	r.Joinable, r.Video, r.ChannelID = l.seat.allowed, l.seat.video, l.seat.channelID
+	if r.Media = l.media.state.report(); r.Media == invitation.MediaStopped {
+		r.MediaUntil = max(l.media.since.Sub(l.answeredAt), 0)
+	}
+	return r
 }
 
 func (l *Leg) receiveView(s *Step, v *invitation.LegView) {
 	l.settled = l.settled || v.Settled
+	if l.stage == joining {
+		l.receiveAnswer(s, v)
+	}
 	switch {
+	case l.stage == joining:
 	case v.End == nil && l.stage <= talking:
 		l.unsupported = v.Unsupported
 		l.receivePeers(s, v.Peers)
+		l.receiveTerms(s, v)
 	case v.End == nil:
 	case l.stage == hangingUp:
 		end := *l.end // a copy, because a sent frame points to l.end and must not change
@@ -194,7 +216,31 @@ func (l *Leg) receiveView(s *Step, v *invitation.LegView) {
 	}
 }
 
+// receiveTerms applies the parts of a view that the app can show.
+func (l *Leg) receiveTerms(s *Step, v *invitation.LegView) {
+	if v.Ticket != "" {
+		l.ticket = v.Ticket
+	}
+	peerHold := l.media.peerHold
+	for _, p := range v.Peers {
+		if p.Device == l.peerDevice {
+			peerHold = p.Hold
+		}
+	}
+	maxTalk := l.maxTalk
+	if l.device.maxAbsence != 0 {
+		maxTalk = v.MaxTalk
+	}
+	if maxTalk != l.maxTalk || v.Joinable != l.seat.open || peerHold != l.media.peerHold {
+		l.maxTalk, l.seat.open, l.media.peerHold = maxTalk, v.Joinable, peerHold
+		s.emit(Event{Kind: Changed, Leg: l})
+	}
+}
+
 func (l *Leg) welcome(s *Step) {
+	if l.stage == joining && !l.device.CanJoin() {
+		l.failJoin(s, invitation.NotJoinable)
+	}
 	l.report(s)
 	if l.device.online {
 		l.texts.resume(s.Now)
@@ -204,7 +250,7 @@ func (l *Leg) welcome(s *Step) {
 func (l *Leg) sessionEnded(s *Step) {
 	l.settled = true
 	switch l.stage {
-	case ringing, talking:
+	case ringing, joining, talking:
 		l.end = &invitation.CallEnd{Reason: invitation.CallLoggedOut, By: l.side, Talk: l.Talk(s.Now)}
 		l.endWith(s, ended)
 	case hangingUp:
@@ -215,12 +261,22 @@ func (l *Leg) sessionEnded(s *Step) {
 
 func (l *Leg) tick(s *Step) {
 	l.repeat(s)
+	if at := l.mediaFailsAt(); at != 0 && at <= s.Now {
+		l.media.state = MediaFailed
+		s.emit(Event{Kind: Changed, Leg: l})
+	}
+	if at := l.timeIsUpAt(); at != 0 && at <= invitation.Earliest(s.Now, l.stageEndsAt()) {
+		l.end = &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: l.maxTalk, TimeLimit: true}
+		l.endWith(s, ended)
+	}
 	if at := l.stageEndsAt(); at == 0 || at > s.Now {
 		return
 	}
 	switch l.stage {
+	case joining:
+		l.failJoin(s, invitation.NoSuchCall)
 	case talking:
-		l.end = &invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.Talk(l.device.offlineAt)}
+		l.end = &invitation.CallEnd{Reason: invitation.CallLost, By: l.side, Talk: l.Talk(l.lastContact())}
 		l.endWith(s, ended)
 	case hangingUp:
 		l.tellEnd(s)
@@ -234,13 +290,34 @@ func (l *Leg) tick(s *Step) {
 func (l *Leg) stageEndsAt() Time {
 	switch d := l.device; {
 	case l.stage == talking && l.reported && d.offlineAt != 0:
-		return d.offlineAt.Add(2 * d.grace)
+		return l.giveUpAt()
+	case l.stage == joining && d.offlineAt != 0:
+		return d.offlineAt.Add(d.grace)
 	case l.stage == hangingUp:
 		return l.endedAt.Add(hangUpWait)
+	case l.stage == ended && l.ticket != "": // the record needs this end, even after a long outage
+		return l.endedAt.Add(max(d.maxAbsence, keepEnded))
 	case l.stage == ended:
 		return l.endedAt.Add(keepEnded)
 	}
 	return 0
+}
+
+// timeIsUpAt returns when the device itself ends a call that has reached its time limit; 0: never. Usually the node
+// does that first.
+func (l *Leg) timeIsUpAt() Time {
+	if l.stage != talking || l.maxTalk == 0 {
+		return 0
+	}
+	return l.EndsAt().Add(hangUpWait)
+}
+
+// EndsAt returns when the call reaches its time limit; 0: it has none, or is not answered.
+func (l *Leg) EndsAt() Time {
+	if l.maxTalk == 0 || !l.Answered() {
+		return 0
+	}
+	return l.answeredAt.Add(l.maxTalk)
 }
 
 // finish completes the handling of an input.
@@ -254,6 +331,7 @@ func (l *Leg) finish(s *Step) {
 		s.emit(Event{Kind: PeerChanged, Leg: l})
 	}
 	l.device.due = invitation.Earliest(l.device.due, invitation.Earliest(l.stageEndsAt(), l.texts.deadline()))
+	l.device.timersDue = invitation.Earliest(l.device.timersDue, invitation.Earliest(l.timeIsUpAt(), l.mediaFailsAt()))
 }
 
 func (l *Leg) currentPeer() PeerState {

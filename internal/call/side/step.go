@@ -24,6 +24,9 @@ const (
 	Received     EventKind = iota + 1 // Text has arrived in the call, from Device
 	Acknowledged                      // [Leg.Acknowledged] has grown
 	PeerChanged                       // [Leg.Peer] has changed
+	Changed                           // [Leg.Media], [Leg.Hold], [Leg.EndsAt] or [Leg.Joinable] has changed
+	Joined                            // the leg has taken over its call
+	PeerJoined                        // a new leg has replaced the other side
 	Ended                             // [Leg.End] is set; it comes once
 
 	PeerTextReceived // Text has arrived from User, without a call

@@ -24,8 +24,11 @@ type texts struct {
 	// needs all of them again.
 	replayed uint32
 	acked    uint32 // see Leg.Acknowledged
-	unread   Backlog
-	streams  []stream
+	// earlier counts the texts for earlier legs of the other side, which a join has replaced. The numbers above and in the
+	// streams leave them out. earlierAcked is what Leg.Acknowledged was at that join.
+	earlier, earlierAcked uint32
+	unread                Backlog
+	streams               []stream
 }
 
 // stream has the sequence numbers of the texts that are exchanged with one leg of the other side.
@@ -41,15 +44,21 @@ type stream struct {
 }
 
 // Sent returns the number of the last text that the app has sent. The first has the number 1.
-func (l *Leg) Sent() uint32 { return l.texts.dropped + uint32(len(l.texts.log)) }
+func (l *Leg) Sent() uint32 { return l.texts.earlier + l.texts.dropped + uint32(len(l.texts.log)) }
 
 // Acknowledged returns the number up to which the texts have arrived. While the invitation rings, that is the highest
 // number of any device of the other side. Afterwards only the device in the call counts, so the number may fall.
-func (l *Leg) Acknowledged() uint32 { return l.texts.acked }
+func (l *Leg) Acknowledged() uint32 { return l.texts.earlier + l.texts.acked }
 
-// CopyTexts copies the texts of a caller's ringing leg to a leg that is not open yet. The app's call continues with the
-// new leg when two calls cross.
-func (l *Leg) CopyTexts(from *Leg) { l.texts.log = slices.Clone(from.texts.log) }
+// Dropped reports whether a text was still unacknowledged at the last event PeerJoined. Acknowledged counts such a text,
+// although it may not have arrived.
+func (l *Leg) Dropped(number uint32) bool {
+	return l.texts.earlierAcked < number && number <= l.texts.earlier
+}
+
+// CopyTexts copies the texts and the media reports of a caller's ringing leg to a leg that is not open yet. The app's
+// call continues with the new leg when two calls cross.
+func (l *Leg) CopyTexts(from *Leg) { l.texts.log, l.media = slices.Clone(from.texts.log), from.media }
 
 // Read notes that the app has consumed the text of a Received event. While too many texts are unread, no further text
 // is acknowledged.
@@ -119,7 +128,8 @@ func (l *Leg) receivePeers(s *Step, peers []invitation.PeerLeg) {
 		t.streams[i].repeater.stop()
 	}
 	for _, p := range peers {
-		if l.side == invitation.Callee && l.peerDevice == "" {
+		l.followPeer(s, p)
+		if (l.side == invitation.Callee || l.seat.joined != nil) && l.peerDevice == "" {
 			l.peerDevice = p.Device
 		}
 		if l.peerDevice != "" && p.Device != l.peerDevice {

@@ -9,6 +9,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/internal/rpc"
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
+	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -19,6 +20,30 @@ import (
 func (u *Users) listCalls(ctx context.Context, r *apipb.ListUserCallsRequest) (*apipb.ListUserCallsResponse, error) {
 	calls, err := u.atDevices(ctx, rpc.ListCallsHere, r.GetUser(), nil, "")
 	return &apipb.ListUserCallsResponse{Calls: calls}, err
+}
+
+// OngoingCalls implements gateway.Config.OngoingCalls.
+func (u *Users) OngoingCalls(ctx context.Context, user invitation.User) ([]invitation.OngoingCall, error) {
+	response, err := u.Remote.DoAtOwner(ctx, invitation.ShardOf(user), rpc.ListUserCalls,
+		&apipb.ListUserCallsRequest{User: string(user)})
+	if err != nil {
+		return nil, err
+	}
+	list, _ := response.(*apipb.ListUserCallsResponse)
+	var calls []invitation.OngoingCall
+	for _, m := range list.GetCalls() {
+		c, err := wire.ParseOngoingCall(m.GetOngoing())
+		if err != nil {
+			continue // the call is not joinable
+		}
+		switch i := slices.IndexFunc(calls, func(o invitation.OngoingCall) bool { return o.ID == c.ID }); {
+		case i >= 0 && c.Connected: // the call is moving, and the earlier device's home does not know that yet
+			calls[i] = *c
+		case i < 0 && len(calls) < invitation.MaxOngoingCalls:
+			calls = append(calls, *c)
+		}
+	}
+	return calls, nil
 }
 
 // hangUp handles [rpc.HangUp].
@@ -97,9 +122,14 @@ func (u *Users) hangUpHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*
 }
 
 func callMessage(device invitation.Device, c call.Summary) *apipb.Call {
-	return &apipb.Call{
+	m := &apipb.Call{
 		InvitationId: c.ID.String(), Side: clientpb.Side(c.Side), Device: string(device), Connected: c.Connected,
 		Peer: string(c.Peer.User), PeerDevice: string(c.Peer.Name), PeerConnected: c.PeerConnected,
-		PeerUnsupported: c.Unsupported, TalkMs: rpc.DurationMs(c.Talk),
+		PeerUnsupported: c.Unsupported, TalkMs: rpc.DurationMs(c.Talk), MaxTalkMs: rpc.DurationMs(c.MaxTalk),
+		Hold: c.Hold, PeerHold: c.PeerHold, Media: clientpb.Media(c.Media), PeerMedia: clientpb.Media(c.PeerMedia),
 	}
+	if c.Ongoing != nil {
+		m.Ongoing = wire.OngoingCallMessage(c.Ongoing)
+	}
+	return m
 }

@@ -50,8 +50,10 @@ var rules = []rule{
 		bites: sample{"invitation/home/step.go", "github.com/ringfleet/ringfleet/messages/clientpb"},
 	},
 	{
-		in:     []string{"./internal/call"},
-		only:   []string{"./invitation", "./invitation/facts", "./invitation/home", "cmp", "slices", "time"},
+		in: []string{"./internal/call"},
+		only: []string{
+			"./internal/call/ticket", "./invitation", "./invitation/facts", "./invitation/home", "cmp", "slices", "time",
+		},
 		reason: "the rules of calls must be pure, so that the simulator can run them",
 		bites:  sample{"internal/call/leg.go", "github.com/ringfleet/ringfleet/actors/homes"},
 	},

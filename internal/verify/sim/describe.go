@@ -67,20 +67,21 @@ func describeEnvelope(e *legs.Envelope) string {
 	case e.Text != nil:
 		return fmt.Sprintf("%s text of %s, seq %d, ack %d", line, shortID(e.Text.ID), e.Text.Seq, e.Text.Ack)
 	case s == nil:
-		return fmt.Sprintf("%s %+v %+v", line, e.Peer, e.Receipt)
+		return fmt.Sprintf("%s %+v %+v %+v", line, e.Peer, e.Receipt, e.Order)
 	}
-	line += fmt.Sprintf(" leg %d of %s %s, seen %s", s.LegID, shortID(s.ID), version(s.Version), version(s.Seen))
+	line += fmt.Sprintf(" leg %d of %s %s, seen %s", s.Own.LegID, shortID(s.ID), version(s.Version), version(s.Seen))
 	flag := func(set bool, name string) {
 		if set {
 			line += " " + name
 		}
 	}
 	flag(s.Gone, "gone")
-	flag(s.Answered, "answered")
+	flag(s.Own.Source != legs.Unanswered, fmt.Sprintf("%+v, yours %d", s.Own, s.Yours.LegID))
+	flag(s.Replaces != 0, "joins")
 	flag(s.Away, "away")
 	flag(s.End != nil, fmt.Sprint("end ", s.End))
 	flag(s.Done, "done")
-	flag(s.Emitted, "emitted")
+	flag(s.Event.Grade != legs.NotEmitted, "emitted")
 	flag(s.WantReply, "want")
 	flag(!s.Permitted, "unchecked")
 	return line

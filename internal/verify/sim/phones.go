@@ -113,8 +113,7 @@ func (p *handset) connectTo(n *node) {
 
 // connect passes a login to the device's home. age is the time since the login's connection was opened.
 func (n *node) connect(d facts.Device, conn uint64, age time.Duration, login *invitation.Login) {
-	wallClock := uint64(n.world.now.Add(n.wallClock) / Time(time.Millisecond))
-	n.Connect(d, wallClock, conn, age, login)
+	n.Connect(d, n.WallClock(), conn, age, login)
 }
 
 // send sends a message from the phone to its node.

@@ -105,7 +105,7 @@ func (a *talker) receive(d *invitation.Down) {
 		last := &a.absences[len(a.absences)-1]
 		last.until = min(last.until, a.talks.world.now)
 		a.welcomes = true
-		a.step(func(s *side.Step) { a.Welcome(s, d.Welcome.CallGrace, 0) })
+		a.step(func(s *side.Step) { a.Welcome(s, d.Welcome.CallGrace, d.Welcome.MaxAbsence, 0) })
 		a.welcomes = false
 	case d.Talk != nil:
 		w, p, frame := a.talks.world, a.phone, new(*d.Talk)

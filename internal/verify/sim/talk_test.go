@@ -86,8 +86,12 @@ var talkMutants = []struct {
 	{"a home finds the other one through the directory", FalselyLost, 42, Mutant{Talk: TalkMutant{
 		Envelope: func(_ *node, e *legs.Envelope) bool { return e.Route != facts.Lookup },
 	}}},
-	{"one home emits the event", NoEvent, 1, changedSync(func(_ *legs.Envelope, s *legs.Sync) { s.Emitted = true })},
-	{"only one home emits it", TwoEvents, 128, changedSync(func(_ *legs.Envelope, s *legs.Sync) { s.Emitted = false })},
+	{"one home emits the event", NoEvent, 1, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
+		s.Event.Grade = legs.Final
+	})},
+	{"only one home emits it", TwoEvents, 128, changedSync(func(_ *legs.Envelope, s *legs.Sync) {
+		s.Event = legs.Event{}
+	})},
 	{"a home renews busy in time", NotBusy, 21, changedBusy(-45 * time.Second)},
 	{"busy expires without its home", StaysBusy, 205, changedBusy(time.Hour)},
 

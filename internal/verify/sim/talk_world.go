@@ -82,7 +82,7 @@ func RunWithCalls(seed uint64, m Mutant, trace io.Writer) Result {
 func newTalks(w *World) *talks {
 	t := &talks{world: w, hungUp: map[invitation.ID]Time{}, config: legs.Config{
 		Grace: callGrace, Linger: config.Timers.Linger, MaxLegs: 64, MaxPeers: config.MaxDevices,
-		Restricted: w.IntN(2) == 0,
+		Restricted: w.IntN(2) == 0, MaxAbsence: invitation.MaxAbsence, Keys: [][]byte{[]byte("key")},
 	}}
 	if w.mutant.Talk.Config != nil {
 		w.mutant.Talk.Config(&t.config)
@@ -245,7 +245,7 @@ func (t *talks) hangUpForBackEnd() {
 		return
 	}
 	p.node.AtCalls(p.device(), func(h *legs.Home, s *legs.Step) {
-		if calls := h.Calls(s.Now); len(calls) > 0 && h.HangUp(s, calls[0].ID, backEndText) {
+		if calls := h.Calls(s); len(calls) > 0 && h.End(s, &legs.Order{ID: calls[0].ID, Text: backEndText}) {
 			t.world.log("the back end hangs up %s", shortID(calls[0].ID))
 			t.hungUp[calls[0].ID] = t.world.now
 		}
@@ -271,7 +271,7 @@ func (n *node) SendCall(e *legs.Envelope) {
 // CheckCall permits each call, but sometimes gives no result.
 func (n *node) CheckCall(d facts.Device, c *legs.Check) {
 	if w := n.world; w.Float64() >= w.loss {
-		w.later(w.ms(1, 50), onNode{n, func() { n.Checked(d, c, true) }})
+		w.later(w.ms(1, 50), onNode{n, func() { n.Checked(d, c, legs.Verdict{Permitted: true}) }})
 	}
 }
 
@@ -283,3 +283,12 @@ func (n *node) CallEnded(e *legs.Ended) {
 	t.events = append(t.events, callEvent{*e, t.world.now})
 	t.judgeEvent(e)
 }
+
+// WallClock returns the node's wall clock, in ms since 1970.
+func (n *node) WallClock() uint64 {
+	return uint64(n.world.now.Add(n.wallClock) / Time(time.Millisecond))
+}
+
+func (n *node) Silence(uint64) time.Duration { return 0 }
+
+func (n *node) Orders(invitation.User) []legs.Order { return nil }

@@ -93,6 +93,10 @@ func (e *encoder) writeClientFrame(m *clientpb.ClientFrame) {
 		e.name(`"queryHistory":`)
 		e.writeQueryHistory(v.QueryHistory)
 	}
+	if v, ok := m.GetFrame().(*clientpb.ClientFrame_QueryCalls); ok {
+		e.name(`"queryCalls":`)
+		e.writeQueryCalls(v.QueryCalls)
+	}
 	e.end('}')
 }
 
@@ -163,6 +167,9 @@ func (d *decoder) readClientFrame(m *clientpb.ClientFrame) *clientpb.ClientFrame
 		case "queryHistory", "query_history":
 			d.once(&seen, 0)
 			m.Frame = &clientpb.ClientFrame_QueryHistory{QueryHistory: d.readQueryHistory(new(clientpb.QueryHistory))}
+		case "queryCalls", "query_calls":
+			d.once(&seen, 0)
+			m.Frame = &clientpb.ClientFrame_QueryCalls{QueryCalls: d.readQueryCalls(new(clientpb.QueryCalls))}
 		default:
 			d.fail()
 		}
@@ -248,6 +255,10 @@ func (e *encoder) writeServerFrame(m *clientpb.ServerFrame) {
 		e.name(`"history":`)
 		e.writeHistory(v.History)
 	}
+	if v, ok := m.GetFrame().(*clientpb.ServerFrame_OngoingCalls); ok {
+		e.name(`"ongoingCalls":`)
+		e.writeOngoingCalls(v.OngoingCalls)
+	}
 	e.end('}')
 }
 
@@ -312,6 +323,9 @@ func (d *decoder) readServerFrame(m *clientpb.ServerFrame) *clientpb.ServerFrame
 		case "history":
 			d.once(&seen, 0)
 			m.Frame = &clientpb.ServerFrame_History{History: d.readHistory(new(clientpb.History))}
+		case "ongoingCalls", "ongoing_calls":
+			d.once(&seen, 0)
+			m.Frame = &clientpb.ServerFrame_OngoingCalls{OngoingCalls: d.readOngoingCalls(new(clientpb.OngoingCalls))}
 		default:
 			d.fail()
 		}
@@ -640,6 +654,10 @@ func (e *encoder) writeWelcome(m *clientpb.Welcome) {
 		e.name(`"missedSeen":`)
 		e.bool(v)
 	}
+	if v := m.GetMaxAbsenceMs(); v != 0 {
+		e.name(`"maxAbsenceMs":`)
+		e.uint32(v)
+	}
 	e.end('}')
 }
 
@@ -712,6 +730,9 @@ func (d *decoder) readWelcome(m *clientpb.Welcome) *clientpb.Welcome {
 		case "missedSeen", "missed_seen":
 			d.once(&seen, 20)
 			m.MissedSeen = d.bool()
+		case "maxAbsenceMs", "max_absence_ms":
+			d.once(&seen, 21)
+			m.MaxAbsenceMs = d.uint32()
 		default:
 			d.fail()
 		}
@@ -2289,6 +2310,42 @@ func (e *encoder) writeLeg(m *clientpb.Leg) {
 		e.name(`"end":`)
 		e.writeCallEnd(v)
 	}
+	if v := m.GetKeepsTicket(); v {
+		e.name(`"keepsTicket":`)
+		e.bool(v)
+	}
+	if v := m.GetTicket(); v != "" {
+		e.name(`"ticket":`)
+		e.string(v)
+	}
+	if v := m.GetMedia(); v != 0 {
+		e.name(`"media":`)
+		e.enum(int32(v), clientpb.Media_name)
+	}
+	if v := m.GetMediaUntilMs(); v != 0 {
+		e.name(`"mediaUntilMs":`)
+		e.uint32(v)
+	}
+	if v := m.GetHold(); v {
+		e.name(`"hold":`)
+		e.bool(v)
+	}
+	if v := m.GetJoinable(); v {
+		e.name(`"joinable":`)
+		e.bool(v)
+	}
+	if v := m.GetVideo(); v {
+		e.name(`"video":`)
+		e.bool(v)
+	}
+	if v := m.GetChannelId(); v != "" {
+		e.name(`"channelId":`)
+		e.string(v)
+	}
+	if v := m.GetReplaces(); v != 0 {
+		e.name(`"replaces":`)
+		e.uint32(v)
+	}
 	e.end('}')
 }
 
@@ -2326,6 +2383,33 @@ func (d *decoder) readLeg(m *clientpb.Leg) *clientpb.Leg {
 		case "end":
 			d.once(&seen, 9)
 			m.End = d.readCallEnd(new(clientpb.CallEnd))
+		case "keepsTicket", "keeps_ticket":
+			d.once(&seen, 10)
+			m.KeepsTicket = d.bool()
+		case "ticket":
+			d.once(&seen, 11)
+			m.Ticket = d.string()
+		case "media":
+			d.once(&seen, 12)
+			m.Media = clientpb.Media(d.enum(clientpb.Media_value))
+		case "mediaUntilMs", "media_until_ms":
+			d.once(&seen, 13)
+			m.MediaUntilMs = d.uint32()
+		case "hold":
+			d.once(&seen, 14)
+			m.Hold = d.bool()
+		case "joinable":
+			d.once(&seen, 15)
+			m.Joinable = d.bool()
+		case "video":
+			d.once(&seen, 16)
+			m.Video = d.bool()
+		case "channelId", "channel_id":
+			d.once(&seen, 17)
+			m.ChannelId = d.string()
+		case "replaces":
+			d.once(&seen, 18)
+			m.Replaces = d.uint32()
 		default:
 			d.fail()
 		}
@@ -2351,6 +2435,14 @@ func (e *encoder) writeCallEnd(m *clientpb.CallEnd) {
 		e.name(`"talkMs":`)
 		e.uint32(v)
 	}
+	if v := m.GetMoved(); v {
+		e.name(`"moved":`)
+		e.bool(v)
+	}
+	if v := m.GetTimeLimit(); v {
+		e.name(`"timeLimit":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -2370,6 +2462,12 @@ func (d *decoder) readCallEnd(m *clientpb.CallEnd) *clientpb.CallEnd {
 		case "talkMs", "talk_ms":
 			d.once(&seen, 3)
 			m.TalkMs = d.uint32()
+		case "moved":
+			d.once(&seen, 4)
+			m.Moved = d.bool()
+		case "timeLimit", "time_limit":
+			d.once(&seen, 5)
+			m.TimeLimit = d.bool()
 		default:
 			d.fail()
 		}
@@ -2407,6 +2505,26 @@ func (e *encoder) writeLegView(m *clientpb.LegView) {
 		e.name(`"settled":`)
 		e.bool(v)
 	}
+	if v := m.GetTicket(); v != "" {
+		e.name(`"ticket":`)
+		e.string(v)
+	}
+	if v := m.GetMaxTalkMs(); v != 0 {
+		e.name(`"maxTalkMs":`)
+		e.uint32(v)
+	}
+	if v := m.GetJoinable(); v {
+		e.name(`"joinable":`)
+		e.bool(v)
+	}
+	if v := m.GetJoined(); v != nil {
+		e.name(`"joined":`)
+		e.writeOngoingCall(v)
+	}
+	if v := m.GetJoinError(); v != "" {
+		e.name(`"joinError":`)
+		e.string(v)
+	}
 	e.end('}')
 }
 
@@ -2434,6 +2552,21 @@ func (d *decoder) readLegView(m *clientpb.LegView) *clientpb.LegView {
 		case "settled":
 			d.once(&seen, 5)
 			m.Settled = d.bool()
+		case "ticket":
+			d.once(&seen, 6)
+			m.Ticket = d.string()
+		case "maxTalkMs", "max_talk_ms":
+			d.once(&seen, 7)
+			m.MaxTalkMs = d.uint32()
+		case "joinable":
+			d.once(&seen, 8)
+			m.Joinable = d.bool()
+		case "joined":
+			d.once(&seen, 9)
+			m.Joined = d.readOngoingCall(new(clientpb.OngoingCall))
+		case "joinError", "join_error":
+			d.once(&seen, 10)
+			m.JoinError = d.string()
 		default:
 			d.fail()
 		}
@@ -2455,6 +2588,14 @@ func (e *encoder) writePeerLeg(m *clientpb.PeerLeg) {
 		e.name(`"connected":`)
 		e.bool(v)
 	}
+	if v := m.GetHold(); v {
+		e.name(`"hold":`)
+		e.bool(v)
+	}
+	if v := m.GetJoined(); v {
+		e.name(`"joined":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -2471,6 +2612,12 @@ func (d *decoder) readPeerLeg(m *clientpb.PeerLeg) *clientpb.PeerLeg {
 		case "connected":
 			d.once(&seen, 2)
 			m.Connected = d.bool()
+		case "hold":
+			d.once(&seen, 3)
+			m.Hold = d.bool()
+		case "joined":
+			d.once(&seen, 4)
+			m.Joined = d.bool()
 		default:
 			d.fail()
 		}
@@ -2858,6 +3005,172 @@ func (d *decoder) readPushAnswer(m *clientpb.PushAnswer) *clientpb.PushAnswer {
 		case "message":
 			d.once(&seen, 3)
 			m.Message = d.string()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeQueryCalls(m *clientpb.QueryCalls) {
+	e.begin('{')
+	if v := m.GetRequestId(); v != 0 {
+		e.name(`"requestId":`)
+		e.uint64(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readQueryCalls(m *clientpb.QueryCalls) *clientpb.QueryCalls {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "requestId", "request_id":
+			d.once(&seen, 0)
+			m.RequestId = d.uint64()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeOngoingCalls(m *clientpb.OngoingCalls) {
+	e.begin('{')
+	if v := m.GetRequestId(); v != 0 {
+		e.name(`"requestId":`)
+		e.uint64(v)
+	}
+	if v := m.GetError(); v != 0 {
+		e.name(`"error":`)
+		e.enum(int32(v), clientpb.InvitationApiCallError_name)
+	}
+	if v := m.GetRetryAfterMs(); v != 0 {
+		e.name(`"retryAfterMs":`)
+		e.uint32(v)
+	}
+	if list := m.GetCalls(); len(list) > 0 {
+		e.name(`"calls":`)
+		e.begin('[')
+		for _, v := range list {
+			e.writeOngoingCall(v)
+		}
+		e.end(']')
+	}
+	e.end('}')
+}
+
+func (d *decoder) readOngoingCalls(m *clientpb.OngoingCalls) *clientpb.OngoingCalls {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "requestId", "request_id":
+			d.once(&seen, 0)
+			m.RequestId = d.uint64()
+		case "error":
+			d.once(&seen, 1)
+			m.Error = clientpb.InvitationApiCallError(d.enum(clientpb.InvitationApiCallError_value))
+		case "retryAfterMs", "retry_after_ms":
+			d.once(&seen, 2)
+			m.RetryAfterMs = d.uint32()
+		case "calls":
+			d.once(&seen, 3)
+			for d.begin('['); d.more(']'); {
+				m.Calls = append(m.Calls, d.readOngoingCall(new(clientpb.OngoingCall)))
+			}
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeOngoingCall(m *clientpb.OngoingCall) {
+	e.begin('{')
+	if v := m.GetInvitationId(); v != "" {
+		e.name(`"invitationId":`)
+		e.string(v)
+	}
+	if v := m.GetSide(); v != 0 {
+		e.name(`"side":`)
+		e.enum(int32(v), clientpb.Side_name)
+	}
+	if v := m.GetLegId(); v != 0 {
+		e.name(`"legId":`)
+		e.uint32(v)
+	}
+	if v := m.GetDevice(); v != "" {
+		e.name(`"device":`)
+		e.string(v)
+	}
+	if v := m.GetConnected(); v {
+		e.name(`"connected":`)
+		e.bool(v)
+	}
+	if v := m.GetPeer(); v != "" {
+		e.name(`"peer":`)
+		e.string(v)
+	}
+	if v := m.GetPeerName(); v != "" {
+		e.name(`"peerName":`)
+		e.string(v)
+	}
+	if v := m.GetPeerPicture(); v != "" {
+		e.name(`"peerPicture":`)
+		e.string(v)
+	}
+	if v := m.GetVideo(); v {
+		e.name(`"video":`)
+		e.bool(v)
+	}
+	if v := m.GetChannelId(); v != "" {
+		e.name(`"channelId":`)
+		e.string(v)
+	}
+	if v := m.GetTalkMs(); v != 0 {
+		e.name(`"talkMs":`)
+		e.uint32(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readOngoingCall(m *clientpb.OngoingCall) *clientpb.OngoingCall {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "invitationId", "invitation_id":
+			d.once(&seen, 0)
+			m.InvitationId = d.string()
+		case "side":
+			d.once(&seen, 1)
+			m.Side = clientpb.Side(d.enum(clientpb.Side_value))
+		case "legId", "leg_id":
+			d.once(&seen, 2)
+			m.LegId = d.uint32()
+		case "device":
+			d.once(&seen, 3)
+			m.Device = d.string()
+		case "connected":
+			d.once(&seen, 4)
+			m.Connected = d.bool()
+		case "peer":
+			d.once(&seen, 5)
+			m.Peer = d.string()
+		case "peerName", "peer_name":
+			d.once(&seen, 6)
+			m.PeerName = d.string()
+		case "peerPicture", "peer_picture":
+			d.once(&seen, 7)
+			m.PeerPicture = d.string()
+		case "video":
+			d.once(&seen, 8)
+			m.Video = d.bool()
+		case "channelId", "channel_id":
+			d.once(&seen, 9)
+			m.ChannelId = d.string()
+		case "talkMs", "talk_ms":
+			d.once(&seen, 10)
+			m.TalkMs = d.uint32()
 		default:
 			d.fail()
 		}

@@ -27,33 +27,23 @@ func callEnvelopeMessage(e *call.Envelope) (*peerpb.CallEnvelope, error) {
 		p.Message = &peerpb.CallEnvelope_PeerReceipt{PeerReceipt: &peerpb.PeerTextReceipt{
 			Stream: e.Receipt.Stream, Seq: e.Receipt.Seq, Offline: e.Receipt.Offline,
 		}}
+	case e.Order != nil:
+		p.Message = &peerpb.CallEnvelope_Order{Order: &peerpb.CallOrder{
+			InvitationId: idBytes(e.Order.ID), End: legEndMessage(&e.Order.End),
+		}}
 	default:
 		return nil, errors.New("an empty envelope about a call")
 	}
 	return p, nil
 }
 
-func legSyncMessage(s *call.Sync) *peerpb.LegSync {
-	p := &peerpb.LegSync{
-		InvitationId: idBytes(s.ID), Side: peerpb.Side(s.Side), LegId: s.LegID, Number: s.Version.Number,
-		Round: s.Version.Round, SeenNumber: s.Seen.Number, SeenRound: s.Seen.Round, WantReply: s.WantReply,
-		Permitted: s.Permitted, Gone: s.Gone, Measured: s.Measured, Done: s.Done, EventEmitted: s.Emitted,
-	}
-	if s.Answered {
-		p.TalkUs = new(microseconds(s.Talk))
-	}
-	if s.Away {
-		p.AwayUs = new(microseconds(s.AwayFor))
-	}
-	p.End = legEndMessage(s.End)
-	return p
-}
-
 func legEndMessage(e *invitation.CallEnd) *peerpb.LegEnd {
 	if e == nil {
 		return nil
 	}
-	return &peerpb.LegEnd{Reason: uint32(e.Reason), By: peerpb.Side(e.By), Text: e.Text, TalkUs: microseconds(e.Talk)}
+	return &peerpb.LegEnd{
+		Reason: uint32(e.Reason), By: peerpb.Side(e.By), Text: e.Text, TalkUs: microseconds(e.Talk), TimeLimit: e.TimeLimit,
+	}
 }
 
 // legEndOf is the inverse of legEndMessage.
@@ -61,7 +51,7 @@ func legEndOf(p *peerpb.LegEnd) (*invitation.CallEnd, error) {
 	if p == nil {
 		return nil, nil //nolint:nilnil // there is no end
 	}
-	end := &invitation.CallEnd{Text: p.GetText(), Talk: duration(p.GetTalkUs())}
+	end := &invitation.CallEnd{Text: p.GetText(), Talk: duration(p.GetTalkUs()), TimeLimit: p.GetTimeLimit()}
 	var errs [2]error
 	end.Reason, errs[0] = code[invitation.CallEndReason](p.GetReason(), "reason")
 	end.By, errs[1] = enum[invitation.Side](p.GetBy(), int(invitation.Callee)+1, "side")
@@ -89,6 +79,8 @@ func callEnvelope(data []byte) (*call.Envelope, error) {
 	case *peerpb.CallEnvelope_PeerReceipt:
 		r := m.PeerReceipt
 		e.Receipt = &call.Receipt{Stream: r.GetStream(), Seq: r.GetSeq(), Offline: r.GetOffline()}
+	case *peerpb.CallEnvelope_Order:
+		e.Order, errs[1] = callOrderOf(m.Order)
 	default:
 		errs[1] = unknown("envelope about a call")
 	}
@@ -101,20 +93,11 @@ func callEnvelope(data []byte) (*call.Envelope, error) {
 	return e, nil
 }
 
-func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
-	s := &call.Sync{
-		LegID: p.GetLegId(), Version: call.Version{Number: p.GetNumber(), Round: p.GetRound()},
-		Seen:      call.Version{Number: p.GetSeenNumber(), Round: p.GetSeenRound()},
-		WantReply: p.GetWantReply(), Permitted: p.GetPermitted(), Gone: p.GetGone(), Answered: p.TalkUs != nil,
-		Talk: duration(p.GetTalkUs()), Measured: p.GetMeasured(), Away: p.AwayUs != nil, AwayFor: duration(p.GetAwayUs()),
-		Done: p.GetDone(), Emitted: p.GetEventEmitted(),
+func callOrderOf(p *peerpb.CallOrder) (*call.Ordered, error) {
+	id, idErr := parseID(p.GetInvitationId())
+	end, endErr := legEndOf(p.GetEnd())
+	if end == nil {
+		return nil, malformed("an order without an end")
 	}
-	var errs [4]error
-	s.ID, errs[0] = parseID(p.GetInvitationId())
-	s.Side, errs[1] = enum[invitation.Side](p.GetSide(), int(invitation.Callee)+1, "side")
-	if errs[1] == nil && s.Side == 0 || s.LegID == 0 && !s.Gone {
-		errs[2] = malformed("a leg without a side or an id")
-	}
-	s.End, errs[3] = legEndOf(p.GetEnd())
-	return s, errors.Join(errs[:]...)
+	return &call.Ordered{ID: id, End: *end}, errors.Join(idErr, endErr)
 }

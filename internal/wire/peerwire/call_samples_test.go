@@ -13,14 +13,34 @@ import (
 // callSamples are what homes send each other about calls: each kind, and each field set at least once.
 var callSamples = map[string]*call.Envelope{
 	"sync": {From: aliceHome, To: bobEntry, Route: facts.Lookup, Sync: &call.Sync{
-		ID: sampleID, Side: invitation.Caller, LegID: 7, Version: call.Version{Number: 1 << 61, Round: 1},
-		WantReply: true, Permitted: true,
+		ID: sampleID, Side: invitation.Caller, Version: call.Version{Number: 1 << 61, Round: 1},
+		WantReply: true, Permitted: true, Older: true, Own: call.Seat{Occupant: call.Occupant{LegID: 7}},
 	}},
 	"sync_ended": {From: bobHome, To: aliceHome, Sync: &call.Sync{
-		ID: sampleID, Side: invitation.Callee, LegID: 4_000_000_000, Version: call.Version{Number: 5, Round: 3},
-		Seen: call.Version{Number: 1 << 61, Round: 2}, Answered: true, Talk: time.Hour, Measured: true, Away: true,
-		AwayFor: 5 * time.Second, Done: true, Emitted: true,
-		End: &invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee, Text: "再见", Talk: time.Hour},
+		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 5, Round: 3},
+		Seen: call.Version{Number: 1 << 61, Round: 2}, Older: true, Away: true,
+		AwayFor: 5 * time.Second, Done: true, Event: call.Event{Grade: call.Final, Talk: time.Hour},
+		Own: call.Seat{Talk: time.Hour, Occupant: call.Occupant{
+			LegID: 4_000_000_000, Source: call.Measured, Held: time.Hour,
+		}},
+		Yours: call.Seat{Talk: time.Hour, Occupant: call.Occupant{Source: call.Measured}},
+		End:   &invitation.CallEnd{Reason: invitation.CallHungUp, By: invitation.Callee, Text: "再见", Talk: time.Hour},
+	}},
+	"sync_seats": {From: bobHome, To: aliceHome, Sync: &call.Sync{
+		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 5, Round: 3}, Replaces: 6, Follows: true,
+		Own: call.Seat{Talk: time.Hour, Occupant: call.Occupant{
+			Device: "phone", Rank: 1<<32 + 1, LegID: 8, Source: call.Reported, Witness: call.Left, Hold: true,
+			Media: invitation.MediaStopped, Vacated: invitation.CallLost, Held: time.Minute, Heard: time.Second,
+			Details: &call.Details{
+				Profile: invitation.Profile{Name: "Zoë", Picture: "https://example.com/z"}, ChannelID: "room", Video: true,
+			},
+		}},
+		Yours: call.Seat{Occupant: call.Occupant{LegID: 7}}, Limit: call.Limit{MaxTalk: time.Hour, Version: 2},
+		End:   &invitation.CallEnd{Reason: invitation.CallHungUp, TimeLimit: true},
+		Event: call.Event{Grade: call.Estimate, Talk: time.Minute},
+	}},
+	"order": {From: bobEntry, To: aliceHome, Order: &call.Ordered{
+		ID: sampleID, End: invitation.CallEnd{Reason: invitation.CallHungUp, Text: "no credit"},
 	}},
 	"sync_gone": {From: bobHome, To: aliceHome, Sync: &call.Sync{
 		ID: sampleID, Side: invitation.Callee, Version: call.Version{Number: 6}, Gone: true,

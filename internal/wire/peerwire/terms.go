@@ -14,18 +14,19 @@ func (s *termsScratch) set(t *invitation.Terms) *peerpb.Terms {
 		return nil
 	}
 	s.terms = peerpb.Terms{
-		Caller:        string(t.Caller),
-		CallerDevice:  string(t.Device),
-		Callee:        string(t.Callee),
-		Content:       t.Content,
-		ChannelId:     t.ChannelID,
-		Timers:        s.setTimers(t.Timers),
-		Group:         t.Group,
-		Important:     t.Important,
-		Video:         t.Video,
-		Conference:    t.Conference,
-		CallerName:    t.Profile.Name,
-		CallerPicture: t.Profile.Picture,
+		Caller:         string(t.Caller),
+		CallerDevice:   string(t.Device),
+		Callee:         string(t.Callee),
+		Content:        t.Content,
+		ChannelId:      t.ChannelID,
+		Timers:         s.setTimers(t.Timers),
+		Group:          t.Group,
+		Important:      t.Important,
+		Video:          t.Video,
+		Conference:     t.Conference,
+		MaxTalkSeconds: t.MaxTalkSeconds,
+		CallerName:     t.Profile.Name,
+		CallerPicture:  t.Profile.Picture,
 	}
 	if !t.ID.IsZero() {
 		s.terms.InvitationId = t.ID[:] // idBytes would allocate
@@ -43,18 +44,19 @@ func terms(p *peerpb.Terms) (*invitation.Terms, error) {
 		return nil, err
 	}
 	return &invitation.Terms{
-		ID:         id,
-		Caller:     invitation.User(p.GetCaller()),
-		Device:     invitation.Device(p.GetCallerDevice()),
-		Callee:     invitation.User(p.GetCallee()),
-		Content:    p.GetContent(),
-		ChannelID:  p.GetChannelId(),
-		Timers:     parseTimers(p.GetTimers()),
-		Group:      p.GetGroup(),
-		Important:  p.GetImportant(),
-		Video:      p.GetVideo(),
-		Conference: p.GetConference(),
-		Profile:    invitation.Profile{Name: p.GetCallerName(), Picture: p.GetCallerPicture()},
+		ID:             id,
+		Caller:         invitation.User(p.GetCaller()),
+		Device:         invitation.Device(p.GetCallerDevice()),
+		Callee:         invitation.User(p.GetCallee()),
+		Content:        p.GetContent(),
+		ChannelID:      p.GetChannelId(),
+		Timers:         parseTimers(p.GetTimers()),
+		Group:          p.GetGroup(),
+		Important:      p.GetImportant(),
+		Video:          p.GetVideo(),
+		Conference:     p.GetConference(),
+		MaxTalkSeconds: p.GetMaxTalkSeconds(),
+		Profile:        invitation.Profile{Name: p.GetCallerName(), Picture: p.GetCallerPicture()},
 	}, nil
 }
 

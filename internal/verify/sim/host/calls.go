@@ -1,7 +1,10 @@
 package host
 
 import (
+	"time"
+
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
 )
@@ -16,6 +19,11 @@ type CallEnvironment interface {
 	CheckCall(d facts.Device, c *call.Check)
 	// CallEnded tells the back end.
 	CallEnded(e *call.Ended)
+	// WallClock and Silence are for the fields of [call.Step].
+	WallClock() uint64
+	Silence(conn uint64) time.Duration
+	// Orders returns what the back end has ordered for the calls of a user.
+	Orders(user invitation.User) []call.Order
 }
 
 // ReceiveCall passes an envelope from another node, or from this node, to the directory or to its home.
@@ -24,6 +32,9 @@ func (n *Node) ReceiveCall(e *call.Envelope) {
 		presence := n.Directory.Presence(n.Env.Now(), n.View.Members, user)
 		for _, next := range call.Forward(n.View, n.Directory.Places(user), presence, e) {
 			n.CallEnv.SendCall(next)
+		}
+		if answer := call.Enforce(n.CallEnv.Orders(user), e); answer != nil {
+			n.CallEnv.SendCall(answer)
 		}
 		return
 	}
@@ -36,8 +47,8 @@ func (n *Node) ReceiveCall(e *call.Envelope) {
 }
 
 // Checked passes the result of [CallEnvironment.CheckCall] to the device's calls.
-func (n *Node) Checked(d facts.Device, check *call.Check, permitted bool) {
-	n.AtCalls(d, func(c *call.Home, s *call.Step) { c.Checked(s, check, permitted) })
+func (n *Node) Checked(d facts.Device, check *call.Check, v call.Verdict) {
+	n.AtCalls(d, func(c *call.Home, s *call.Step) { c.Checked(s, check, v) })
 }
 
 // AtCalls gives the calls of a device one input, and reports whether the device has a home here.
@@ -57,7 +68,10 @@ func (n *Node) AtCalls(d facts.Device, input func(*call.Home, *call.Step)) bool 
 
 // stepWithCalls runs one input of a home, and carries out its effects. The home must have calls after that input.
 func (n *Node) stepWithCalls(h *Home, input func(*call.Step)) {
-	s := call.Step{Config: n.CallConfig, Home: h.Machine, PausedAt: n.PausedAt}
+	s := call.Step{
+		Config: n.CallConfig, Home: h.Machine, PausedAt: n.PausedAt, WallClock: n.CallEnv.WallClock(),
+		Silence: n.CallEnv.Silence,
+	}
 	n.step(func(step *home.Step) {
 		s.Step = step
 		input(&s)

@@ -294,7 +294,7 @@ func (n *Node) step(input func(*home.Step)) {
 			n.Send(e.Message)
 		case e.ToDevice != nil:
 			if w := e.ToDevice.Welcome; w != nil && n.CallConfig != nil {
-				w.CallGrace = n.CallConfig.Grace
+				w.CallGrace, w.MaxAbsence = n.CallConfig.Grace, n.CallConfig.MaxAbsence
 			}
 			n.Env.SendToDevice(e.Conn, e.ToDevice)
 		case e.ToInvitation != nil:

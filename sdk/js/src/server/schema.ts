@@ -389,6 +389,36 @@ export interface Call {
   peerUnsupported?: boolean;
   /** The time since the accept. */
   talkMs?: number;
+  /** The call ends when talkMs reaches this value; 0: it has no time limit. */
+  maxTalkMs?: number;
+  /** Whether this user and the other one have put the call on hold. */
+  hold?: boolean;
+  peerHold?: boolean;
+  /** What the two apps have reported about their media. */
+  media?: Media;
+  peerMedia?: Media;
+  /** What the user's devices learn about the call. Absent: no other device can take it over. */
+  ongoing?: OngoingCall;
+}
+
+/** OngoingCall is an answered call of the user in which both sides are joinable. */
+export interface OngoingCall {
+  invitationId?: string;
+  /** This user's side of the invitation. */
+  side?: Side;
+  /** The leg and the device of this user that have the call. */
+  legId?: number;
+  device?: string;
+  /** False: that leg's app is disconnected, was closed or was restarted. */
+  connected?: boolean;
+  peer?: string;
+  peerName?: string;
+  peerPicture?: string;
+  /** As in this user's Leg. */
+  video?: boolean;
+  channelId?: string;
+  /** The time since the answer. */
+  talkMs?: number;
 }
 
 /** HangUpRequest names a user, and one of the user's calls. */
@@ -926,6 +956,16 @@ export type Side =
   | "SIDE_UNSPECIFIED"
   | "SIDE_CALLER"
   | "SIDE_CALLEE";
+
+/** Media is what an app has reported about the media from the other side. Muted and held media counts as connected. */
+export type Media =
+  /** The app reports nothing. */
+  | "MEDIA_UNSPECIFIED"
+  /** It has not been connected yet. */
+  | "MEDIA_CONNECTING"
+  | "MEDIA_CONNECTED"
+  /** It was connected, and is not now. */
+  | "MEDIA_STOPPED";
 
 /** PushResult is the result of a push. */
 export type PushResult =

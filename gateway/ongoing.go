@@ -1,0 +1,26 @@
+package gateway
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/wire"
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// handOverTime is how long the calls of a restarted app may take to arrive from its earlier node.
+const handOverTime = 500 * time.Millisecond
+
+// OngoingCalls returns the user's calls that a new leg can take over. The errors are as for [Local.Missed].
+func (l *Local) OngoingCalls(ctx context.Context) ([]invitation.OngoingCall, error) {
+	answer, err := requestLocal[wire.OngoingCalls](ctx, l, wire.CallsQuery{})
+	return answer.Calls, err
+}
+
+func (g *Gateway) ongoingCalls(ctx context.Context, user invitation.User) wire.Reply {
+	calls, err := g.config.OngoingCalls(ctx, user)
+	if err != nil {
+		return wire.Reply{Error: invitation.Unavailable}
+	}
+	return wire.Reply{Body: wire.OngoingCalls{Calls: calls}}
+}

@@ -1,0 +1,303 @@
+package call
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+	"github.com/ringfleet/ringfleet/invitation/home"
+)
+
+// This file applies what a device reports, and what happens to its connection and its login.
+
+// maxReportedTalk bounds the duration that a device may report for a call that no home has measured.
+const maxReportedTalk = 24 * time.Hour
+
+// link is what a leg knows about its device.
+type link struct {
+	openedAt   Time // when this home has got the leg
+	reportedAt Time // when the device first reported the leg on its current connection
+	// awayAt is when the device disconnected. It stays set until the device reports the leg again, because a program may
+	// resume a login without its calls. It is 0 if the leg was reported on the current connection.
+	awayAt Time
+	// doubtedSince is the start of a pause in which the call may have ended elsewhere (pause.go); 0: there is no doubt.
+	doubtedSince Time
+	viewAt       Time // when the device got its last view
+	ticketAt     Time // when it got its last ticket; 0: never
+
+	replaces    uint32 // as in the device's last report
+	busy        bool
+	keepsTicket bool
+
+	viewDue  bool
+	endShown bool
+}
+
+// reportedLeg returns the record for the first report of a leg to this home.
+func reportedLeg(s *Step, h *Home, r *invitation.Leg) *leg {
+	l := newLeg(s, h, r.ID, r.Side, facts.Device{User: r.Peer, Name: r.PeerDevice})
+	l.own.LegID = r.LegID
+	if r.Replaces != 0 {
+		l.stage, l.peers[0] = joining, newPeer(s.Now, facts.Device{User: r.Peer})
+		return l
+	}
+	if caller, ok := s.Home.CallerOf(r.ID); ok && r.Side == invitation.Callee && caller.Device.User == r.Peer {
+		l.trust.permission, l.peers[0] = permitted, newPeer(s.Now, caller.Device)
+		l.peers[0].node = caller.Node
+	}
+	l.setLimit(firstLimit(s.Home.MaxTalk(r.ID)))
+	if r.Answered {
+		l.stage, l.own.Source, l.own.Held = talking, Reported, min(r.Talk, maxReportedTalk)
+		if r.End != nil { // the device does not say how long ago
+			l.own.Source = Guessed
+		}
+		l.redeem(s, r.Ticket)
+		l.own.answeredAt = s.Now.Add(-l.own.Held)
+	}
+	if r.Talk <= settleTime && s.Home.OpenCall(r.ID, r.Side, r.Peer) {
+		l.trust.proof, l.trust.paid = invited, true
+	}
+	return l
+}
+
+// report merges a report of the device.
+func (l *leg) report(s *Step, r *invitation.Leg) {
+	l.link.busy, l.link.keepsTicket, l.link.replaces = l.link.busy || r.Busy, r.KeepsTicket, r.Replaces
+	switch {
+	case l.stage == moved || l.stage == ended:
+	case l.stage == joining && r.End != nil, r.End != nil && r.End.Moved && !l.anyPeer((*peer).heard):
+		l.fire(onDropped)
+	case l.stage != joining:
+		l.reportPartner(s.Now, r)
+		l.reportAnswer(s, r)
+		l.reportMedia(s.Now, r)
+		if r.End != nil {
+			l.reportEnd(s, r)
+		} else if l.stage == ending {
+			l.wasPresentAtEnd()
+		}
+	}
+	if l.link.awayAt != 0 {
+		l.returned(s.Now, r)
+	}
+}
+
+// returned handles the first report on a new connection.
+func (l *leg) returned(now Time, r *invitation.Leg) {
+	k := &l.link
+	k.awayAt, k.reportedAt, k.ticketAt, k.endShown, l.version.Number = 0, now, 0, false, l.home.session.Number
+	if r.End == nil { // the call has not ended elsewhere
+		k.doubtedSince = 0
+	}
+	k.viewDue = l.limit.Version != 0 || l.anyPeer(func(p *peer) bool { return p.shown != notShown })
+	l.changed()
+}
+
+// reportPartner applies what the device knows of the other side.
+func (l *leg) reportPartner(now Time, r *invitation.Leg) {
+	switch p := l.partner(); {
+	case p.standing != candidate:
+	case r.PeerDevice != "":
+		l.choose(now, r.PeerDevice)
+	case r.Answered && p.Device != "": // a faulty device: an answered call must name the other device
+		l.choose(now, p.Device)
+	}
+	if p := l.partner(); r.PeerSeen && p.standing == chosen {
+		p.standing = seen
+	}
+}
+
+// choose makes the leg pair with one device of the other side only.
+func (l *leg) choose(now Time, device invitation.Device) {
+	user := l.partner().user
+	l.link.viewDue = l.link.viewDue || len(l.peers) > 1
+	l.peers = slices.DeleteFunc(l.peers, func(p peer) bool { return p.Device != device })
+	if len(l.peers) == 0 {
+		l.peers = append(l.peers, newPeer(now, facts.Device{User: user, Name: device}))
+	}
+	p := l.partner()
+	if p.standing = chosen; p.heard() {
+		p.standing = seen
+	}
+}
+
+// reportAnswer starts the seat's clock. A later report can still move the start back, because the first one may have
+// been delayed.
+func (l *leg) reportAnswer(s *Step, r *invitation.Leg) {
+	if !r.Answered {
+		return
+	}
+	o := &l.own
+	if !o.answered() {
+		o.Source, o.answeredAt = Measured, s.Now
+		if l.link.doubtedSince != 0 { // the report may have waited during the pause
+			o.Source = Guessed
+		}
+		l.changed()
+	}
+	o.answeredAt = min(o.answeredAt, max(s.Now.Add(-r.Talk), l.link.openedAt))
+	if r.Joinable && o.Details == nil {
+		o.Details = &Details{Profile: s.Home.Profile(), Video: r.Video}
+		if invitation.ValidText(r.ChannelID, invitation.MaxChannel) {
+			o.Details.ChannelID = r.ChannelID
+		}
+		l.changed()
+	}
+	if l.stage.allows(onSeated) {
+		o.Vacated, o.Witness = 0, Presumed
+		l.fire(onSeated)
+	}
+}
+
+// reportMedia applies the state of the device's media. A seat whose media was connected once is never again "never
+// connected", even under a new leg.
+func (l *leg) reportMedia(now Time, r *invitation.Leg) {
+	o, before := &l.own, l.own.Occupant
+	switch o.Hold = r.Hold; {
+	case r.Media == invitation.MediaConnected:
+		o.Media = r.Media
+	case r.Media == invitation.MediaStopped:
+		o.Media, o.Heard = r.Media, min(r.MediaUntil, o.clock(now))
+	default:
+		o.stopMedia()
+		o.Media = max(o.Media, r.Media)
+	}
+	if o.Occupant != before {
+		l.changed()
+	}
+}
+
+// reportEnd handles the first report of an end by the device.
+func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
+	end, from := l.endOf(s.Now, r)
+	known := l.finale.end
+	agrees := known != nil && r.End.Reason == known.Reason
+	l.endCall(s, end, from)
+	switch o := &l.own; {
+	case from == endedBefore && known != nil:
+		l.wasPresentAtEnd()
+		if o.Witness = Present; known.By == 0 && l.finale.origin == endedHere {
+			o.Witness = Left
+		}
+	case from == endedBefore:
+		o.Held, o.Witness = max(o.Held, min(r.Talk, o.clock(s.Now))), Present
+	case end.Reason == invitation.CallLost: // without media the device does not know when it has lost the call
+		claim := o.Occupant
+		claim.Held = min(r.Talk, o.clock(s.Now))
+		o.Held, o.Witness = max(o.Held, claim.lastHeard()), Present
+	default:
+		l.leftAt(s, min(r.Talk, o.clock(s.Now)))
+	}
+	if agrees {
+		l.link.doubtedSince = 0
+	}
+	l.fire(onDeviceEnded)
+}
+
+// endOf returns what the home believes of an end that the device reports.
+func (l *leg) endOf(now Time, r *invitation.Leg) (invitation.CallEnd, origin) {
+	end := invitation.CallEnd{Reason: r.End.Reason, By: l.side}
+	switch {
+	case r.End.TimeLimit && l.limit.MaxTalk != 0 && r.Talk >= l.limit.MaxTalk-tolerance &&
+		l.own.clock(now) >= l.limit.MaxTalk-tolerance:
+		return timeIsUp, endedHere
+	case r.End.By != l.side || end.Reason > invitation.CallNotAccepted:
+		// The device repeats what an earlier home has told it. If the other side does not know that end, the call ends as
+		// lost. Otherwise a device could falsely claim that the other side or the back end has hung up.
+		end.Reason = invitation.CallLost
+		if r.End.TimeLimit && l.finale.end == nil { // the device has missed an extension, and has ended the call itself
+			return end, endedHere
+		}
+		return end, endedBefore
+	case end.Reason == invitation.CallNotAccepted && l.own.answered():
+		end.Reason = invitation.CallHungUp
+	}
+	if invitation.ValidText(r.End.Text, invitation.MaxEndText) {
+		end.Text = r.End.Text
+	}
+	return end, endedHere
+}
+
+// leftAt notes when the device says that it has ended the call. The home believes that only if it has not seen the
+// moment itself.
+func (l *leg) leftAt(s *Step, claim time.Duration) {
+	o := &l.own
+	switch seen := o.Held; {
+	case l.link.awayAt != 0 || l.link.doubtedSince != 0:
+		o.Held, o.Witness = claim, Left
+		o.atLeast(seen, s.Config.Grace)
+	case (claim - seen).Abs() <= tolerance:
+		o.Witness = Left
+	}
+}
+
+// wasPresentAtEnd notes that the device was still in the call when it ended. Unless somebody has hung up, the last part
+// of the call was a wait for a missing device, which counts only as far as this device had media.
+func (l *leg) wasPresentAtEnd() {
+	claim := l.own.Occupant
+	if claim.Held = l.own.clock(l.finale.at); l.finale.end.Reason != invitation.CallHungUp {
+		claim.Held = claim.lastHeard()
+	}
+	if l.partner().Vacated == 0 {
+		l.own.Held = max(l.own.Held, claim.Held)
+	}
+}
+
+// noteSignOfLife brings the time for which the seat was held up to date, from the device's connection.
+func (l *leg) noteSignOfLife(s *Step, conn uint64) {
+	if l.stage == talking && l.link.awayAt == 0 {
+		l.own.Held = l.own.clock(invitation.Earliest(s.Now.Add(-s.silence(conn)), l.link.doubtedSince))
+	}
+}
+
+// sessionChanged applies a change of the device's session or of the members.
+func (l *leg) sessionChanged(s *Step, before home.Session) {
+	now := l.home.session
+	reconnected := now.Conn != 0 && now.Conn != before.Conn
+	l.noteSignOfLife(s, before.Conn)
+	switch {
+	case l.link.awayAt != 0:
+	case reconnected: // the device's report follows at once, so the other side is not told of the short absence
+		l.link.awayAt = s.Now
+	case now.Conn == 0:
+		l.link.awayAt = s.Now
+		l.changed()
+	case now.Number != l.version.Number: // the directory has increased the epoch
+		l.version.Number = now.Number
+		l.changed()
+	}
+	switch {
+	case now.LoggedOut && !now.Displaced && !before.LoggedOut: // the device has logged out here
+		if l.stage == talking && l.link.doubtedSince == 0 && s.Now.Sub(l.own.answeredAt)-l.own.Held <= tolerance {
+			l.own.Witness = Left
+		}
+		l.loginEnded(s, invitation.CallLoggedOut)
+		l.link.doubtedSince = 0
+	case now.LoggedOut:
+		l.loginEnded(s, invitation.CallLoggedOut)
+	case now.Replaced, reconnected && !sameLogin(now.Number, before.Number): // the app was started again
+		l.loginEnded(s, invitation.CallLost)
+	}
+	for i := range l.peers {
+		l.peers[i].membersChanged(s)
+	}
+}
+
+// loginEnded handles the end of the device's login. That program will not report the leg again.
+func (l *leg) loginEnded(s *Step, why invitation.CallEndReason) {
+	switch {
+	case l.stage == vacant:
+	case l.stage == moved:
+		l.fire(onDropped)
+	case l.stage == talking && l.open(s):
+		l.vacate(s.Now, why)
+	default:
+		l.endCall(s, invitation.CallEnd{Reason: why, By: l.side}, endedHere)
+		l.fire(onDeviceEnded)
+	}
+}
+
+func sameLogin(a, b uint64) bool {
+	return facts.Place{Number: a}.Login() == facts.Place{Number: b}.Login()
+}

@@ -1,0 +1,129 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// The back end ends a call at the home of a device. If that home was lost, the call may go on with its media, and the
+// device brings it back with a ticket. So the user's part of the directory also remembers the order. The other side's
+// home asks the directory while the device is missing and whenever it has a new home, and gets the order in return.
+
+// OrderTime is how long the directory must remember an order. It is longer than a ticket is valid.
+const OrderTime = invitation.MaxAbsence + 2*ticketMargin
+
+// Order is the back end's wish to end calls of one user.
+type Order struct {
+	ID     invitation.ID            // zero: all calls that were answered before the order
+	Device invitation.Device        // "": on all devices
+	Age    time.Duration            // the time since the order
+	Reason invitation.CallEndReason // CallHungUp, or CallLoggedOut if the back end has ended the session
+	Text   string
+}
+
+// Ordered is an [Order] for one call, on its way to the home of the other side.
+type Ordered struct {
+	ID  invitation.ID
+	End invitation.CallEnd
+}
+
+// end returns the end of a call in which the order's user has the given side.
+func (o *Order) end(side invitation.Side) invitation.CallEnd {
+	if o.Reason == invitation.CallLoggedOut {
+		return invitation.CallEnd{Reason: o.Reason, By: side}
+	}
+	return invitation.CallEnd{Reason: invitation.CallHungUp, Text: o.Text}
+}
+
+// Enforce is the directory's part. It returns the answer to an envelope with the route Lookup if one of the orders for
+// the user e.To ends its call, and otherwise nil.
+func Enforce(orders []Order, e *Envelope) *Envelope {
+	in := e.Sync
+	if in == nil || in.Older || in.End != nil || !in.Own.answered() {
+		return nil
+	}
+	for i := range orders {
+		o := &orders[i]
+		if (o.ID == in.ID || o.ID.IsZero() && in.Own.Talk > o.Age) && (o.Device == "" || o.Device == in.Yours.Device) {
+			return &Envelope{From: e.To, To: e.From, Order: &Ordered{in.ID, o.end(opposite(in.Side))}}
+		}
+	}
+	return nil
+}
+
+// receiveOrder ends a call for which the directory has an order. A leg that was made up does not learn of it.
+func (h *Home) receiveOrder(s *Step, e *Envelope) {
+	l := h.find(e.Order.ID)
+	if l != nil && l.stage.seated() && l.trust.proof != unproven && l.partner().user == e.From.Device.User {
+		l.endCall(s, e.Order.End, endedHere)
+		h.update(s, l)
+	}
+}
+
+// End ends the call o.ID on behalf of the back end, and reports whether the device was in that call.
+func (h *Home) End(s *Step, o *Order) bool {
+	return h.atCall(s, o.ID, func(l *leg) {
+		l.endCall(s, o.end(l.side), endedHere)
+		if o.Reason == invitation.CallLoggedOut { // the device will not confirm the end
+			l.emit(s)
+		}
+	})
+}
+
+// SetLimit sets the time limit of a call on behalf of the back end, and reports whether the device was in that call.
+// maxTalk counts from the answer; 0 removes the limit.
+func (h *Home) SetLimit(s *Step, id invitation.ID, maxTalk time.Duration) bool {
+	return h.atCall(s, id, func(l *leg) { l.setLimit(Limit{maxTalk, max(s.WallClock, l.limit.Version+1, 2)}) })
+}
+
+func (h *Home) atCall(s *Step, id invitation.ID, change func(*leg)) bool {
+	h.follow(s)
+	l := h.find(id)
+	found := l != nil && l.stage.seated()
+	if found {
+		change(l)
+		h.update(s, l)
+	}
+	h.finish(s)
+	return found
+}
+
+// Summary is a call in progress, for the API.
+type Summary struct {
+	ID            invitation.ID
+	Side          invitation.Side // the device's side
+	Peer          facts.Device    // its name is "" if it is not known
+	Talk          time.Duration
+	MaxTalk       time.Duration // 0: no limit
+	Connected     bool          // the device is connected
+	PeerConnected bool
+	Unsupported   bool // the other side uses invitations only
+
+	Hold, PeerHold   bool
+	Media, PeerMedia invitation.Media
+	Ongoing          *invitation.OngoingCall // nil: no new leg can take over the call
+}
+
+// Calls returns the calls that were answered and have not ended, by id.
+func (h *Home) Calls(s *Step) []Summary {
+	var calls []Summary
+	for _, l := range h.legs {
+		if !l.stage.seated() {
+			continue
+		}
+		l.noteSignOfLife(s, h.session.Conn)
+		p := l.partner()
+		c := Summary{
+			ID: l.id, Side: l.side, Peer: p.address().Device, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk,
+			Connected: l.link.awayAt == 0, PeerConnected: p.shown >= shownConnected, Unsupported: p.shown == shownUnsupported,
+			Hold: l.own.Hold, PeerHold: p.Hold, Media: l.own.Media, PeerMedia: p.Media,
+		}
+		if l.open(s) {
+			c.Ongoing = l.ongoing(s.Now)
+		}
+		calls = append(calls, c)
+	}
+	return calls
+}

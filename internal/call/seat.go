@@ -1,0 +1,152 @@
+package call
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Seat is a user's place in a call, as one home describes it to another. One leg holds it at a time.
+//
+// Each seat has its own clock, which starts when its user's device reports the answer. What a device says moves only
+// the times of its own seat. The talk time is where the seats overlap, so one device alone cannot make it longer.
+type Seat struct {
+	Occupant
+
+	Talk time.Duration // the seat's clock
+}
+
+// Occupant is the part of a [Seat] that does not change as time passes.
+type Occupant struct {
+	Device invitation.Device // "": any device of the user
+	// Rank orders the legs that have held the seat. It is 0 for the leg that has answered; see nextRank.
+	Rank  uint64
+	LegID uint32 // 0: not known yet
+
+	Source  Source
+	Witness Witness
+	Media   invitation.Media
+	Vacated invitation.CallEndReason // how the call ends unless a new leg takes the seat; 0: it is not vacant
+	Hold    bool
+
+	Held  time.Duration // the seat's clock at its device's last sign of life, or at its end
+	Heard time.Duration // with MediaStopped: the seat's clock when the media stopped
+
+	Details *Details // nil: the app is not joinable
+}
+
+// Details are what a device that joins a call learns about it. They are never changed.
+type Details struct {
+	Profile   invitation.Profile
+	ChannelID string
+	Video     bool
+}
+
+// Source says where the clock of a seat comes from. A higher source replaces a lower one.
+type Source uint8
+
+// The sources. Their numbers are part of the peer protocol.
+const (
+	Unanswered Source = iota // the clock has not started
+	Guessed                  // from a ticket and the wall clock, or from a leg that had already ended
+	Reported                 // the device has told it to a new home
+	Measured                 // a home has seen the answer
+)
+
+// Witness says what the device itself has confirmed of [Occupant.Held].
+type Witness uint8
+
+// The witnesses. Their numbers are part of the peer protocol.
+const (
+	Presumed Witness = iota // nothing: the home has concluded the time from the connection
+	Present                 // the device was in the call for at least that time
+	Left                    // the device or the back end has ended the call at that time
+)
+
+// seat is a [Seat] on the clock of this node.
+type seat struct {
+	Occupant
+
+	answeredAt Time
+	vacatedAt  Time
+}
+
+func (o *Occupant) answered() bool { return o.Source != Unanswered }
+
+// outranks reports whether o is another leg that takes the seat from other.
+func (o *Occupant) outranks(other *Occupant) bool {
+	return o.Rank > 0 && o.LegID != other.LegID &&
+		cmp.Or(cmp.Compare(o.Rank, other.Rank), cmp.Compare(o.LegID, other.LegID)) > 0
+}
+
+// nextRank returns the rank of a new leg on a device. A reload raises only the lower half of the rank, so that it loses
+// against a move to another device that happens at the same time.
+func (o *Occupant) nextRank(device invitation.Device) uint64 {
+	if device == o.Device {
+		return o.Rank + 1
+	}
+	return (o.Rank>>32 + 1) << 32
+}
+
+// lastHeard returns the seat's clock when its device last had media; 0: never.
+func (o *Occupant) lastHeard() time.Duration {
+	if o.Media == invitation.MediaConnected {
+		return o.Held
+	}
+	return min(o.Heard, o.Held)
+}
+
+// stopMedia notes that the seat's media is no longer connected.
+func (o *Occupant) stopMedia() {
+	if o.Media == invitation.MediaConnected {
+		o.Media, o.Heard = invitation.MediaStopped, o.Held
+	}
+}
+
+// clock returns the seat's clock at a time of this node.
+func (t *seat) clock(at Time) time.Duration {
+	if !t.answered() {
+		return 0
+	}
+	return max(at.Sub(t.answeredAt), 0)
+}
+
+func (t *seat) describe(now Time) Seat { return Seat{t.Occupant, t.clock(now)} }
+
+func (t *Seat) local(now Time) seat { return seat{Occupant: t.Occupant, answeredAt: now.Add(-t.Talk)} }
+
+// mergeClock corrects when the seat's clock has started. Of two equal sources the earlier start wins, because each
+// delay of a message makes a start seem later.
+func (t *seat) mergeClock(now Time, in *Seat) {
+	if at := now.Add(-in.Talk); in.Source > t.Source || in.answered() && in.Source == t.Source && at < t.answeredAt {
+		t.answeredAt, t.Source = at, in.Source
+	}
+}
+
+// atLeast raises Held to what a home has seen, if a device has claimed much less. A device may claim up to the grace
+// less, because it can hang up before its home notices that the connection is lost.
+func (o *Occupant) atLeast(seen, grace time.Duration) {
+	if o.Held < seen-grace {
+		o.Held, o.Witness = seen, Presumed
+	}
+}
+
+// Limit is the time limit of a call. The zero value means that nothing is known about it.
+type Limit struct {
+	MaxTalk time.Duration // 0: none
+	Version uint64        // 1 for the limit from may-invite; the API takes its versions from the wall clock
+}
+
+// replaces reports whether m is the newer limit, or the shorter of two with the same version.
+func (m Limit) replaces(other Limit) bool {
+	return m.Version > other.Version || m.Version == other.Version && m.MaxTalk < other.MaxTalk
+}
+
+// firstLimit returns the limit that may-invite has set.
+func firstLimit(maxTalk time.Duration) Limit {
+	if maxTalk <= 0 {
+		return Limit{}
+	}
+	return Limit{maxTalk, 1}
+}

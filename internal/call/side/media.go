@@ -1,0 +1,103 @@
+package side
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// connectTime is how long media may take to connect before the app is told that it has failed.
+const connectTime = 15 * time.Second
+
+// MediaState is the state of the media from the other side, according to the app's reports.
+type MediaState uint8
+
+// The states of the media.
+const (
+	MediaUnreported MediaState = iota
+	MediaConnecting
+	MediaFailed // it has not connected in time, but still may
+	MediaConnected
+	MediaStopped // it was connected, and is not now
+)
+
+func (m MediaState) report() invitation.Media {
+	return [...]invitation.Media{
+		MediaConnecting: invitation.MediaConnecting, MediaFailed: invitation.MediaConnecting,
+		MediaConnected: invitation.MediaConnected, MediaStopped: invitation.MediaStopped,
+	}[m]
+}
+
+type media struct {
+	since          Time // when the app reported the state
+	state          MediaState
+	hold, peerHold bool
+}
+
+// ReportMedia notes whether the media from the other side is connected.
+func (l *Leg) ReportMedia(s *Step, connected bool) {
+	next := l.media.state
+	switch {
+	case connected:
+		next = MediaConnected
+	case next == MediaConnected:
+		next = MediaStopped
+	case next == MediaUnreported:
+		next = MediaConnecting
+	}
+	if next != l.media.state && !l.Over() {
+		l.media.state, l.media.since = next, s.Now
+		l.reportChange(s)
+	}
+}
+
+// SetHold tells the other side whether the user has put the call on hold.
+func (l *Leg) SetHold(s *Step, hold bool) {
+	if hold != l.media.hold && !l.Over() {
+		l.media.hold = hold
+		l.reportChange(s)
+	}
+}
+
+func (l *Leg) reportChange(s *Step) {
+	if l.stage == talking && l.device.maxAbsence != 0 {
+		l.report(s)
+	}
+	s.emit(Event{Kind: Changed, Leg: l})
+	l.finish(s)
+}
+
+// Media returns the state of the media.
+func (l *Leg) Media() MediaState { return l.media.state }
+
+// Hold reports whether each side has put the call on hold.
+func (l *Leg) Hold() (own, peer bool) { return l.media.hold, l.media.peerHold }
+
+// mediaFailsAt returns when media that is connecting counts as failed; 0: never.
+func (l *Leg) mediaFailsAt() Time {
+	if l.stage != talking || l.media.state != MediaConnecting {
+		return 0
+	}
+	return max(l.answeredAt, l.media.since).Add(connectTime)
+}
+
+// giveUpAt returns when a device without a connection ends the call.
+func (l *Leg) giveUpAt() Time {
+	d := l.device
+	if d.maxAbsence == 0 || l.media.state < MediaConnected {
+		return d.offlineAt.Add(2 * d.grace)
+	}
+	return min(l.lastContact().Add(d.grace), d.offlineAt.Add(d.maxAbsence))
+}
+
+// lastContact returns until when a device without a connection has a node or media, if nothing changes.
+func (l *Leg) lastContact() Time {
+	switch d := l.device; {
+	case d.maxAbsence == 0 || l.media.state < MediaConnected:
+		return d.offlineAt
+	case l.media.state == MediaConnected:
+		return d.offlineAt.Add(d.maxAbsence)
+	default:
+		return max(d.offlineAt, l.media.since)
+	}
+}

@@ -1,0 +1,79 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
+	"github.com/ringfleet/ringfleet/invitation/facts"
+)
+
+// A home gives its device a signed copy of the seats. The device shows this ticket to its next home, which then neither
+// has to believe the device nor ask the host again. The wall clock decides only whether a ticket is still valid, and
+// never enters a record that is not an estimate.
+
+const (
+	// renewTicket is the age at which a ticket is renewed, together with the next Sync. That is about once a minute.
+	renewTicket = 55 * time.Second
+	// ticketMargin is how much longer than the longest absence a ticket is valid. It covers the time to the next renewal,
+	// the time that a device needs to notice a lost connection, and three minutes between the wall clocks of two nodes.
+	ticketMargin = 5 * time.Minute
+)
+
+// earnsTicket reports whether all homes agree that the call was answered and is permitted.
+func (l *leg) earnsTicket(s *Step) bool {
+	return l.link.keepsTicket && l.stage == talking && l.trust.permission == permitted && s.Config.Keys != nil &&
+		!l.anyPeer(func(p *peer) bool { return !p.answered() })
+}
+
+// needsTicket reports whether the device has no recent ticket, although the home knows something newer.
+func (l *leg) needsTicket(s *Step) bool {
+	due := after(l.link.ticketAt, renewTicket)
+	return l.earnsTicket(s) && l.anyPeer(func(p *peer) bool { return p.heardAt > due })
+}
+
+func (l *leg) holder() ticket.Holder {
+	d := l.home.session.Device
+	return ticket.Holder{ID: l.id, User: d.User, Device: d.Name, Side: l.side, LegID: l.own.LegID}
+}
+
+func (l *leg) ticket(s *Step) string {
+	t := ticket.Ticket{
+		IssuedAt: s.WallClock, Rank: l.own.Rank, Talk: l.own.clock(s.Now), MaxTalk: l.limit.MaxTalk,
+		LimitVersion: l.limit.Version, Others: make([]ticket.Seat, len(l.peers)),
+	}
+	for i := range l.peers {
+		p, o := &l.peers[i], &t.Others[i]
+		now := p.describe(s.Now)
+		*o = ticket.Seat{User: p.user, Device: p.Device, LegID: p.LegID, Rank: p.Rank, Talk: now.Talk, Held: now.Held}
+		if d := p.Details; d != nil {
+			o.Joinable, o.Video, o.ChannelID = true, d.Video, d.ChannelID
+		}
+	}
+	return s.Config.Keys.Seal(l.holder(), &t)
+}
+
+// redeem applies a valid ticket to a new leg. A ticket's life counts from the last sign of the other side, so a device
+// cannot keep a call alive alone by having its ticket renewed.
+func (l *leg) redeem(s *Step, text string) {
+	t := s.Config.Keys.Open(l.holder(), text)
+	if t == nil || t.Others[0].User != l.partner().user {
+		return
+	}
+	age := time.Duration(int64(s.WallClock)-int64(t.IssuedAt)) * time.Millisecond
+	if age < -ticketMargin || age+t.Others[0].Talk-t.Others[0].Held > s.Config.MaxAbsence+ticketMargin {
+		return
+	}
+	l.trust.permission, l.trust.proof = permitted, matched
+	l.own.Rank, l.own.Held = t.Rank, max(l.own.Held, t.Talk)
+	l.setLimit(Limit{t.MaxTalk, t.LimitVersion})
+	l.peers = l.peers[:0]
+	for _, o := range t.Others {
+		p := newPeer(s.Now, facts.Device{User: o.User, Name: o.Device})
+		p.standing, p.LegID, p.Rank, p.Held = seen, o.LegID, o.Rank, o.Held
+		p.Source, p.answeredAt = Guessed, s.Now.Add(-o.Talk-max(age, 0))
+		if o.Joinable {
+			p.Details = &Details{Video: o.Video, ChannelID: o.ChannelID}
+		}
+		l.peers = append(l.peers, p)
+	}
+}

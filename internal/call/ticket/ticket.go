@@ -1,0 +1,146 @@
+// Package ticket signs and checks the copy of a call that a device carries from one node to the next. A ticket is not
+// encrypted, and has nothing that its device may not know.
+//
+// A ticket is the base64 of its content and of 16 bytes of HMAC-SHA256. Nodes of different releases read each other's
+// tickets, so a later release may only append to the content.
+package ticket
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+const macSize = 16
+
+// Holder is the only leg for which a ticket is valid. It is signed, but is not part of the ticket.
+type Holder struct {
+	ID     invitation.ID
+	User   invitation.User
+	Device invitation.Device
+	Side   invitation.Side
+	LegID  uint32
+}
+
+// Ticket is the state of a call at one moment. Its durations are rounded down to milliseconds.
+type Ticket struct {
+	IssuedAt     uint64 // the wall clock, in ms since 1970
+	Rank         uint64
+	Talk         time.Duration
+	MaxTalk      time.Duration
+	LimitVersion uint64
+	Others       []Seat // at least one
+}
+
+// Seat is the seat of another user.
+type Seat struct {
+	User            invitation.User
+	Device          invitation.Device
+	LegID           uint32
+	Rank            uint64
+	Talk, Held      time.Duration
+	Joinable, Video bool
+	ChannelID       string
+}
+
+// Keys are secrets of the cluster. The first one signs, and all of them are accepted.
+type Keys [][]byte
+
+// Seal returns the text of a ticket. There must be a key.
+func (k Keys) Seal(h Holder, t *Ticket) string {
+	b := appendNumbers(make([]byte, 0, 128),
+		t.IssuedAt, t.Rank, milliseconds(t.Talk), milliseconds(t.MaxTalk), t.LimitVersion, uint64(len(t.Others)))
+	for _, o := range t.Others {
+		b = appendTexts(b, string(o.User), string(o.Device), o.ChannelID)
+		b = appendNumbers(b, uint64(o.LegID), o.Rank, milliseconds(o.Talk), milliseconds(o.Held), bit(o.Joinable),
+			bit(o.Video))
+	}
+	return base64.RawURLEncoding.EncodeToString(append(b, sign(k[0], h, b)...))
+}
+
+// Open returns the content of a ticket. It returns nil unless one of the keys has signed the ticket for this holder.
+func (k Keys) Open(h Holder, text string) *Ticket {
+	b, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || len(b) <= macSize {
+		return nil
+	}
+	content, mac := b[:len(b)-macSize], b[len(b)-macSize:]
+	if !slices.ContainsFunc(k, func(key []byte) bool { return hmac.Equal(mac, sign(key, h, content)) }) {
+		return nil
+	}
+	r := reader{rest: content}
+	t := &Ticket{
+		IssuedAt: r.number(), Rank: r.number(), Talk: r.duration(), MaxTalk: r.duration(), LimitVersion: r.number(),
+	}
+	for n := r.number(); n > 0 && !r.failed; n-- {
+		t.Others = append(t.Others, Seat{
+			User: invitation.User(r.text()), Device: invitation.Device(r.text()), ChannelID: r.text(),
+			LegID: uint32(r.number()), Rank: r.number(), Talk: r.duration(), Held: r.duration(),
+			Joinable: r.number() != 0, Video: r.number() != 0,
+		})
+	}
+	if r.failed || len(t.Others) == 0 {
+		return nil
+	}
+	return t
+}
+
+func sign(key []byte, h Holder, content []byte) []byte {
+	b := appendTexts(make([]byte, 0, 256), "ringfleet call ticket", string(h.ID[:]), string(h.User), string(h.Device))
+	mac := hmac.New(sha256.New, key)
+	mac.Write(append(appendNumbers(b, uint64(h.Side), uint64(h.LegID)), content...))
+	return mac.Sum(b[:0])[:macSize]
+}
+
+func milliseconds(d time.Duration) uint64 { return uint64(max(d.Milliseconds(), 0)) }
+
+func bit(set bool) uint64 {
+	if set {
+		return 1
+	}
+	return 0
+}
+
+func appendNumbers(b []byte, numbers ...uint64) []byte {
+	for _, n := range numbers {
+		b = binary.AppendUvarint(b, n)
+	}
+	return b
+}
+
+func appendTexts(b []byte, texts ...string) []byte {
+	for _, text := range texts {
+		b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
+	}
+	return b
+}
+
+// reader reads what appendNumbers and appendTexts have written.
+type reader struct {
+	rest   []byte
+	failed bool
+}
+
+func (r *reader) number() uint64 {
+	n, size := binary.Uvarint(r.rest)
+	r.rest, r.failed = r.rest[max(size, 0):], r.failed || size <= 0
+	return n
+}
+
+func (r *reader) duration() time.Duration { return time.Duration(r.number()) * time.Millisecond }
+
+func (r *reader) text() string {
+	size := r.number()
+	if size > uint64(len(r.rest)) {
+		r.failed = true
+		return ""
+	}
+	text := string(r.rest[:size])
+	r.rest = r.rest[size:]
+	return text
+}

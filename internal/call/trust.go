@@ -1,0 +1,125 @@
+package call
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// Legs carry messages only if the caller may invite the callee. Otherwise two devices could make up a call to get around
+// that rule. A callee's home knows the permission from the invitation, and tells the caller's home. A new home knows it
+// from the device's ticket. Without any of these, a home asks its host.
+//
+// A device can make up a leg, and a leg can cause a question to the host and an event. The send of an invitation pays
+// for one leg on each device. Any other leg has to pay before it causes either:
+//
+//   - A leg that has a ticket, or that the other side has reported too, is a call that has changed nodes. It counts
+//     toward a limit of its own, whose burst is large enough for all calls of a device.
+//   - A leg that nothing matches counts as a send.
+//
+// A leg over the limit is not ended. It waits, and its event is dropped if the leg is removed first.
+
+const (
+	// matchTime is how long a new leg waits for the other side before it counts as a send, so that a device that has
+	// changed nodes can still make calls.
+	matchTime = time.Second
+	// payAgain is the interval at which the legs over the limit try again, all at the same time.
+	payAgain = time.Second
+	// checkAgain is the time after which a home repeats a Check effect that had no result.
+	checkAgain = 6 * time.Second
+)
+
+// trust is what a home knows about the right of a call to exist.
+type trust struct {
+	checkedAt  Time // when the host was last asked; 0: never
+	permission permission
+	proof      proof
+	paid       bool
+}
+
+// permission says whether the caller may invite the callee. A higher value replaces a lower one.
+type permission uint8
+
+const (
+	undecided permission = iota
+	denied
+	permitted
+)
+
+// proof is the best sign that the device has not made up the leg.
+type proof uint8
+
+const (
+	unproven proof = iota
+	matched        // a ticket or a leg of the other side names this leg
+	invited        // the home had the invitation when the device opened the leg
+)
+
+func (l *leg) check() Check {
+	c := Check{ID: l.id, Caller: l.home.session.Device.User, Callee: l.partner().user}
+	if l.side == invitation.Callee {
+		c.Caller, c.Callee = c.Callee, c.Caller
+	}
+	return c
+}
+
+// permit notes whether the caller may invite the callee. A leg that is denied no longer hears the other side, so its
+// call ends as lost.
+func (l *leg) permit(now Time, p permission) {
+	if p <= l.trust.permission {
+		return
+	}
+	l.trust.permission = p
+	if other := l.partner(); p == denied {
+		other.askedAt = cmp.Or(other.askedAt, now)
+	} else {
+		l.changed()
+	}
+}
+
+// checkAt returns when to ask the host whether the caller may invite the callee; 0: never. A caller's new leg does not
+// ask, because the callee's home is about to send it the answer.
+func (l *leg) checkAt() Time {
+	t := &l.trust
+	if t.permission != undecided || l.side == invitation.Caller && !l.own.answered() {
+		return 0
+	}
+	at := max(after(t.checkedAt, checkAgain), l.link.openedAt)
+	if t.proof == unproven {
+		at = max(at, l.link.reportedAt.Add(matchTime))
+	}
+	return at
+}
+
+// askPermission asks the host if that is due. A leg that nothing matches pays again for each repetition.
+func (l *leg) askPermission(s *Step) {
+	t := &l.trust
+	if !s.reached(l.checkAt()) {
+		return
+	}
+	t.paid = t.paid && t.proof != unproven
+	if l.pay(s); t.paid {
+		t.checkedAt = s.Now
+		c := l.check()
+		c.InProgress = l.own.answered()
+		s.Effects = append(s.Effects, Effect{Check: &c})
+	}
+}
+
+// pay tries to pay for the leg, unless it has paid.
+func (l *leg) pay(s *Step) {
+	t, h := &l.trust, l.home
+	t.paid = t.paid || t.proof == matched && s.Home.AllowRecovery(s.Now, s.Config.MaxLegs) || s.Home.AllowSend(s.Now)
+	if !t.paid && h.payAt <= s.Now {
+		h.payAt = s.Now.Add(payAgain)
+	}
+}
+
+// payAt returns when a leg over the limit tries again; 0: never.
+func (l *leg) payAt() Time {
+	if l.trust.paid {
+		return 0
+	}
+	return l.home.payAt
+}

@@ -1,0 +1,102 @@
+package call
+
+import (
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// holdViews is the shortest interval between views that only change the other side's hold. Views are never dropped, so
+// a flood of them would close the connection of a device that reads slowly.
+const holdViews = 250 * time.Millisecond
+
+// shown is how another seat appears in the device's view.
+type shown uint8
+
+const (
+	notShown shown = iota
+	shownUnsupported
+	shownAway
+	shownConnected
+	shownHold // it is connected, too
+)
+
+// toShow returns how another seat appears in a view now.
+func (l *leg) toShow(s *Step, p *peer) shown {
+	missing := p.missingSince(s.Now) != 0
+	switch {
+	case s.reached(l.searchEndsAt()):
+		return shownUnsupported
+	case p.end != nil && p.standing != seen, !p.heard() && !(p.standing == seen && missing):
+		return notShown
+	case missing || p.end != nil || l.trust.permission != permitted:
+		return shownAway
+	case p.Hold:
+		return shownHold
+	}
+	return shownConnected
+}
+
+// holdViewAt returns when the device may get a view with a changed hold; 0: no hold has changed.
+func (l *leg) holdViewAt() Time {
+	if l.anyPeer(func(p *peer) bool { return p.shown >= shownConnected && p.Hold != (p.shown == shownHold) }) {
+		return l.link.viewAt.Add(holdViews)
+	}
+	return 0
+}
+
+// show sends a view to the device if something has changed.
+func (l *leg) show(s *Step, settled bool) {
+	k := &l.link
+	for i := 0; i < len(l.peers) && !l.stage.over(); i++ {
+		p := &l.peers[i]
+		now := l.toShow(s, p)
+		if onlyHold := min(now, p.shown) >= shownConnected; now != p.shown && (!onlyHold || s.reached(l.holdViewAt())) {
+			p.shown, k.viewDue = now, true
+		}
+	}
+	// If this device has ended the call, it gets the view of that end only after the other home has acknowledged the end.
+	// From then on neither user is busy.
+	showEnd := l.stage == ending ||
+		l.stage == ended && (k.endShown || settled || !l.anyPeer(func(p *peer) bool { return !p.acked && !p.done }))
+	if k.awayAt != 0 || !k.viewDue && !settled && showEnd == k.endShown && !l.needsTicket(s) {
+		return
+	}
+	v := l.view(s.Now)
+	if v.Settled = settled; showEnd {
+		v.End = l.endToShow(s.Now)
+	}
+	if l.earnsTicket(s) {
+		v.Ticket, k.ticketAt = l.ticket(s), s.Now
+	}
+	k.viewDue, k.viewAt, k.endShown = false, s.Now, showEnd
+	s.show(l.home.session.Conn, v)
+}
+
+func (l *leg) view(now Time) *invitation.LegView {
+	v := &invitation.LegView{ID: l.id, LegID: l.own.LegID, MaxTalk: l.limit.MaxTalk, Joinable: l.joinable()}
+	if l.link.replaces != 0 && l.own.Details != nil {
+		v.Joined = l.ongoing(now)
+	}
+	for i := range l.peers {
+		p := &l.peers[i]
+		v.Unsupported = v.Unsupported || p.shown == shownUnsupported
+		if p.heard() && p.shown >= shownAway {
+			v.Peers = append(v.Peers, invitation.PeerLeg{
+				LegID: p.LegID, Device: p.Device, Connected: p.shown >= shownConnected, Hold: p.Hold, Joined: p.Rank > 0,
+			})
+		}
+	}
+	return v
+}
+
+// endToShow returns the end for the device. While the other side is missing, the record has only the time that both
+// have confirmed. The user has talked for as long as the media was connected.
+func (l *leg) endToShow(now Time) *invitation.CallEnd {
+	end, p := l.finale.end, l.partner()
+	if heard := l.own.lastHeard(); heard > end.Talk+tolerance && !p.done && p.missingSince(now) != 0 {
+		end = new(*end)
+		end.Talk = heard
+	}
+	return end
+}

@@ -1,0 +1,110 @@
+package peerwire
+
+import (
+	"errors"
+
+	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/messages/peerpb"
+)
+
+// This file encodes the state of a leg. Each message also has the fields that members without seats read, and their
+// messages are translated to seats here, so that package call has one machine for both.
+
+func legSyncMessage(s *call.Sync) *peerpb.LegSync {
+	p := &peerpb.LegSync{
+		InvitationId: idBytes(s.ID), Side: peerpb.Side(s.Side), LegId: s.Own.LegID, Number: s.Version.Number,
+		Round: s.Version.Round, SeenNumber: s.Seen.Number, SeenRound: s.Seen.Round, WantReply: s.WantReply,
+		Permitted: s.Permitted, Gone: s.Gone, Measured: s.Own.Source == call.Measured, End: legEndMessage(s.End),
+		Done: s.Done, EventEmitted: s.Event.Grade != call.NotEmitted,
+	}
+	if s.Own.Source != call.Unanswered {
+		p.TalkUs = new(microseconds(s.Own.Talk))
+	}
+	if s.Away {
+		p.AwayUs = new(microseconds(s.AwayFor))
+	}
+	if !s.Older && !s.Gone {
+		p.Own, p.Yours, p.Replaces, p.Follows = seatMessage(&s.Own), seatMessage(&s.Yours), s.Replaces, s.Follows
+		p.LimitUs, p.LimitVersion = microseconds(s.Limit.MaxTalk), s.Limit.Version
+		p.EventGrade, p.EventTalkUs = uint32(s.Event.Grade), microseconds(s.Event.Talk)
+	}
+	return p
+}
+
+func legSyncOf(p *peerpb.LegSync) (*call.Sync, error) {
+	s := &call.Sync{
+		Version:   call.Version{Number: p.GetNumber(), Round: p.GetRound()},
+		Seen:      call.Version{Number: p.GetSeenNumber(), Round: p.GetSeenRound()},
+		WantReply: p.GetWantReply(), Permitted: p.GetPermitted(), Gone: p.GetGone(), Away: p.AwayUs != nil,
+		AwayFor: duration(p.GetAwayUs()), Done: p.GetDone(),
+	}
+	var errs [7]error
+	s.ID, errs[0] = parseID(p.GetInvitationId())
+	s.Side, errs[1] = enum[invitation.Side](p.GetSide(), int(invitation.Callee)+1, "side")
+	s.End, errs[2] = legEndOf(p.GetEnd())
+	switch {
+	case s.Gone:
+	case p.GetOwn() == nil:
+		deriveSeats(s, p)
+	default:
+		s.Replaces, s.Follows, s.Event.Talk = p.GetReplaces(), p.GetFollows(), duration(p.GetEventTalkUs())
+		s.Limit = call.Limit{MaxTalk: duration(p.GetLimitUs()), Version: p.GetLimitVersion()}
+		s.Own, errs[3] = seatOf(p.GetOwn())
+		s.Yours, errs[4] = seatOf(p.GetYours())
+		s.Event.Grade, errs[5] = code[call.Grade](p.GetEventGrade(), "grade")
+	}
+	if errs[1] == nil && s.Side == 0 || s.Own.LegID == 0 && !s.Gone {
+		errs[6] = malformed("a leg without a side or an id")
+	}
+	return s, errors.Join(errs[:]...)
+}
+
+// deriveSeats completes the Sync of a member without seats. Such a member has one clock for both sides.
+func deriveSeats(s *call.Sync, p *peerpb.LegSync) {
+	s.Older, s.Own.LegID = true, p.GetLegId()
+	if p.TalkUs != nil {
+		s.Own.Source, s.Own.Talk = call.Reported, duration(p.GetTalkUs())
+		s.Own.Held = max(s.Own.Talk-s.AwayFor, 0)
+		if p.GetMeasured() {
+			s.Own.Source, s.Yours.Source, s.Yours.Talk = call.Measured, call.Measured, s.Own.Talk
+		}
+	}
+	if s.End != nil {
+		s.Own.Held = s.End.Talk
+	}
+	if p.GetEventEmitted() {
+		s.Event = call.Event{Grade: call.Final, Talk: s.Own.Held}
+	}
+}
+
+func seatMessage(s *call.Seat) *peerpb.CallSeat {
+	p := &peerpb.CallSeat{
+		Device: string(s.Device), LegId: s.LegID, Rank: s.Rank, Source: uint32(s.Source), TalkUs: microseconds(s.Talk),
+		HeldUs: microseconds(s.Held), Witness: uint32(s.Witness), Media: uint32(s.Media), HeardUs: microseconds(s.Heard),
+		Hold: s.Hold, Vacated: uint32(s.Vacated),
+	}
+	if d := s.Details; d != nil {
+		p.Joinable, p.Name, p.Picture, p.Video, p.ChannelId = true, d.Profile.Name, d.Profile.Picture, d.Video, d.ChannelID
+	}
+	return p
+}
+
+func seatOf(p *peerpb.CallSeat) (call.Seat, error) {
+	s := call.Seat{Talk: duration(p.GetTalkUs()), Occupant: call.Occupant{
+		Device: invitation.Device(p.GetDevice()), LegID: p.GetLegId(), Rank: p.GetRank(), Hold: p.GetHold(),
+		Held: duration(p.GetHeldUs()), Heard: duration(p.GetHeardUs()),
+	}}
+	if p.GetJoinable() {
+		s.Details = &call.Details{
+			Profile: invitation.Profile{Name: p.GetName(), Picture: p.GetPicture()}, Video: p.GetVideo(),
+			ChannelID: p.GetChannelId(),
+		}
+	}
+	var errs [4]error
+	s.Source, errs[0] = code[call.Source](p.GetSource(), "source")
+	s.Witness, errs[1] = code[call.Witness](p.GetWitness(), "witness")
+	s.Media, errs[2] = code[invitation.Media](p.GetMedia(), "media")
+	s.Vacated, errs[3] = code[invitation.CallEndReason](p.GetVacated(), "reason")
+	return s, errors.Join(errs[:]...)
+}
