@@ -36,7 +36,7 @@ type Call struct {
 	peerJoins  int32
 	unseen     bool // onChange has not been told of a change
 	queued     bool // an event callChanged is queued
-	audioOnly  bool // this side has dialled without video
+	audioOnly  bool // this side has dialed without video
 	wasEngaged bool
 	hungUp     bool
 	ended      bool
@@ -145,7 +145,7 @@ func (call *Call) PeerProfile() invitation.Profile {
 	return read(call, func() invitation.Profile { return call.main.inv.peerProfile.OrZero() })
 }
 
-// Video reports whether this is a video call. A call that this side has dialled without video never becomes one, even
+// Video reports whether this is a video call. A call that this side has dialed without video never becomes one, even
 // if it merges with a video call of the other user.
 func (call *Call) Video() bool {
 	return read(call, func() bool { return call.main.inv.video && !call.audioOnly })

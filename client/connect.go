@@ -433,6 +433,9 @@ func (c *Client) survivesRefusal(ctx context.Context, a *attempt, err error) boo
 	end, _ := endOf(err)
 	otherUser := end.Refusal != nil && end.Refusal.Cause == invitation.TokenOtherUser
 	if r := c.writeLazy(); end.End == invitation.EndUnauthorized && a.newToken && !otherUser {
+		if r.phone != nil && r.phone.device.HasMedia() { // the token server may be down, and the people still talk
+			return true
+		}
 		if r.refusals++; r.refusals < maxRefusals {
 			return true
 		}

@@ -73,6 +73,8 @@ func (c *Client) Join(ctx context.Context, id invitation.ID) (*Call, error) {
 			return nil, joinError(invitation.NoSuchCall)
 		}
 		b = p.join(&calls[i])
+		c.unlockAndFlush()
+		c.mu.Lock()
 	}
 	if err := b.call.wait(ctx, func() bool { return b.leg.Answered() || b.leg.Over() }); err != nil {
 		return nil, err

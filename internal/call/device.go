@@ -174,6 +174,10 @@ func (l *leg) reportEnd(s *Step, r *invitation.Leg) {
 	known := l.finale.end
 	agrees := known != nil && r.End.Reason == known.Reason
 	l.endCall(s, end, from)
+	if known != nil && known.Reason == invitation.CallLost && end.Reason == invitation.CallHungUp && l.link.awayAt != 0 {
+		end.Talk = known.Talk // the user had hung up before a home gave up the call
+		l.finale.end = &end
+	}
 	switch o := &l.own; {
 	case from == endedBefore && known != nil:
 		l.wasPresentAtEnd()

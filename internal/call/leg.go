@@ -159,7 +159,7 @@ func (l *leg) deadline(s *Step) (next Time) {
 		l.limitAt(), l.ownSeatLostAt(s), l.aloneAt(s), l.busyEndsAt(s), l.holdViewAt())
 	for i := range l.peers {
 		p := &l.peers[i]
-		consider(l.askAt(s, p), p.silentAt())
+		consider(l.askAt(s, p), p.silentAt(), p.inquireAt)
 	}
 	return next
 }

@@ -14,6 +14,10 @@ import (
 // OrderTime is how long the directory must remember an order. It is longer than a ticket is valid.
 const OrderTime = invitation.MaxAbsence + 2*ticketMargin
 
+// orderInquiries is how often a home asks the directory after one of the devices has got a new home. One question is not
+// enough, because the directory may have been on the node that was lost.
+const orderInquiries = 3
+
 // Order is the back end's wish to end calls of one user.
 type Order struct {
 	ID     invitation.ID            // zero: all calls that were answered before the order
@@ -51,6 +55,17 @@ func Enforce(orders []Order, e *Envelope) *Envelope {
 		}
 	}
 	return nil
+}
+
+// inquire sends the leg through the directory if a question for orders is due.
+func (l *leg) inquire(s *Step, p *peer) {
+	if !s.reached(p.inquireAt) || !l.stage.seated() {
+		return
+	}
+	s.send(lookup(s.View, Envelope{From: l.home.address(s), To: p.address(), Sync: l.sync(s.Now, p)}))
+	if p.inquiries, p.inquireAt = p.inquiries-1, 0; p.inquiries > 0 {
+		p.inquireAt = s.Now.Add(askMissing)
+	}
 }
 
 // receiveOrder ends a call for which the directory has an order. A leg that was made up does not learn of it.

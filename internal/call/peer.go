@@ -27,15 +27,17 @@ type peer struct {
 	heardAt   Time // 0: its home has not been heard yet
 	sentAt    Time // when the last question was sent
 	keptUntil Time // the seat is not lost before this time, because a new leg has asked for it
+	inquireAt Time // when to ask the directory for orders; 0: never
 	tries     int32
 
-	standing standing
-	shown    shown // what the device knows
-	done     bool  // its device no longer has to learn of this side's end
-	follows  bool  // see Sync.Follows
-	older    bool  // see Sync.Older
-	acked    bool  // its home has the current version of this leg
-	sendNow  bool
+	inquiries uint8 // see orderInquiries
+	standing  standing
+	shown     shown // what the device knows
+	done      bool  // its device no longer has to learn of this side's end
+	follows   bool  // see Sync.Follows
+	older     bool  // see Sync.Older
+	acked     bool  // its home has the current version of this leg
+	sendNow   bool
 }
 
 // standing is how certain it is that a device has the other seat.

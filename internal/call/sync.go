@@ -132,6 +132,7 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	// Messages to the earlier location were lost. A view makes the device repeat them at once.
 	l.link.viewDue = l.link.viewDue || relocated && p.heard() ||
 		l.own.Details != nil && (in.Own.Details == nil) != (p.Details == nil)
+	vacated := in.Own.Vacated != 0 && p.Vacated == 0 // the device's next home must learn of the seat
 	p.merge(s, e)
 	l.mergeOwn(s, &in.Yours)
 	if seen.Number == own && seen.Round > l.version.Round { // the device had this leg here before
@@ -141,9 +142,10 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 	l.setLimit(in.Limit)
 	p.acked = seen == l.version
 	p.sendNow = p.sendNow && !p.acked || in.WantReply
-	if relocated && l.stage.seated() { // the directory may have an order for this call; see order.go
-		s.send(lookup(s.View, Envelope{From: l.home.address(s), To: p.address(), Sync: l.sync(s.Now, p)}))
+	if relocated && l.stage.seated() {
+		p.inquiries, p.inquireAt = orderInquiries, s.Now
 	}
+	p.sendNow = p.sendNow || vacated
 }
 
 // mergeOwn applies what another home remembers of this seat, which this home may know only from its device.
@@ -183,6 +185,7 @@ func (l *leg) inform(s *Step, last bool) {
 		if ask := s.reached(l.askAt(s, p)); p.sendNow || ask {
 			l.sendSync(s, p, !last && (ask || !p.acked))
 		}
+		l.inquire(s, p)
 	}
 }
 

@@ -22,7 +22,7 @@ const (
 // earnsTicket reports whether all homes agree that the call was answered and is permitted.
 func (l *leg) earnsTicket(s *Step) bool {
 	return l.link.keepsTicket && l.stage == talking && l.trust.permission == permitted && s.Config.Keys != nil &&
-		!l.anyPeer(func(p *peer) bool { return !p.answered() })
+		!l.anyPeer(func(p *peer) bool { return !p.heard() || !p.answered() })
 }
 
 // needsTicket reports whether the device has no recent ticket, although the home knows something newer.
@@ -66,11 +66,12 @@ func (l *leg) redeem(s *Step, text string) {
 	l.trust.permission, l.trust.proof = permitted, matched
 	l.own.Rank, l.own.Held = t.Rank, max(l.own.Held, t.Talk)
 	l.setLimit(Limit{t.MaxTalk, t.LimitVersion})
+	elapsed := max(min(age, l.own.Held-t.Talk), 0) // neither a clock nor the device alone can make it longer
 	l.peers = l.peers[:0]
 	for _, o := range t.Others {
 		p := newPeer(s.Now, facts.Device{User: o.User, Name: o.Device})
 		p.standing, p.LegID, p.Rank, p.Held = seen, o.LegID, o.Rank, o.Held
-		p.Source, p.answeredAt = Guessed, s.Now.Add(-o.Talk-max(age, 0))
+		p.Source, p.answeredAt = Guessed, s.Now.Add(-o.Talk-elapsed)
 		if o.Joinable {
 			p.Details = &Details{Video: o.Video, ChannelID: o.ChannelID}
 		}

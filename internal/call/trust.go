@@ -102,7 +102,9 @@ func (l *leg) askPermission(s *Step) {
 	if l.pay(s); t.paid {
 		t.checkedAt = s.Now
 		c := l.check()
-		c.InProgress = l.own.answered()
+		if c.InProgress = l.own.answered(); c.InProgress && !l.partner().heard() { // the last Sync may have been lost
+			l.changed()
+		}
 		s.Effects = append(s.Effects, Effect{Check: &c})
 	}
 }

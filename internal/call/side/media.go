@@ -1,6 +1,7 @@
 package side
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
@@ -100,4 +101,9 @@ func (l *Leg) lastContact() Time {
 	default:
 		return max(d.offlineAt, l.media.since)
 	}
+}
+
+// HasMedia reports whether the device is in a call whose media has connected.
+func (d *Device) HasMedia() bool {
+	return slices.ContainsFunc(d.legs, func(l *Leg) bool { return l.stage == talking && l.media.state >= MediaConnected })
 }

@@ -88,8 +88,16 @@ func (h history) sides() (all []*side, err error) {
 		}
 		return byRef[ref]
 	}
+	// A new leg has no handshake, and its messages begin again. The scenarios with joins check these themselves.
+	joined, peerJoined := map[string]bool{}, map[string]bool{}
 	for _, r := range h.records {
 		switch c, e := r.command, r.event; {
+		case c != nil && c.Do == "join":
+			joined[c.Ref] = true
+		case e != nil && e.Event == "peerJoined":
+			peerJoined[e.Ref] = true
+		case c != nil && (joined[c.Ref] || peerJoined[c.Ref]):
+		case e != nil && (joined[e.Ref] || peerJoined[e.Ref] && e.Event == "message"):
 		case c != nil && (c.Do == "invite" || c.Do == "call" || c.Do == "inviteGroup"):
 			s := sideOf(c.Ref, r.at)
 			s.started, s.several = c.Do, len(c.Callees) > 1

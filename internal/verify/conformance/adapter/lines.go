@@ -24,6 +24,7 @@ type Command struct {
 	Messages     bool     `json:"messages,omitempty"`
 	CallWaiting  bool     `json:"callWaiting,omitempty"`
 	JoinCrossing bool     `json:"joinCrossing,omitempty"`
+	Joinable     bool     `json:"joinable,omitempty"`
 	Name         string   `json:"name,omitempty"`
 	Picture      string   `json:"picture,omitempty"`
 	Scripted     bool     `json:"scripted,omitempty"`
@@ -45,6 +46,8 @@ type Command struct {
 	ExpireMs     int64    `json:"expireMs,omitempty"`
 	NoResponseMs int64    `json:"noResponseMs,omitempty"`
 
+	ID       string          `json:"id,omitempty"`
+	On       bool            `json:"on,omitempty"`
 	Push     json.RawMessage `json:"push,omitempty"`
 	Response string          `json:"response,omitempty"`
 	Text     string          `json:"text,omitempty"`
@@ -103,6 +106,12 @@ type Event struct {
 	TalkMs      float64 `json:"talkMs,omitempty"`
 	Caller      string  `json:"caller,omitempty"`
 	Own         string  `json:"own,omitempty"`
+	Media       string  `json:"media,omitempty"`
+	Held        bool    `json:"held,omitempty"`
+	PeerHeld    bool    `json:"peerHeld,omitempty"`
+	Joinable    bool    `json:"joinable,omitempty"`
+	Moved       bool    `json:"moved,omitempty"`
+	TimeLimit   bool    `json:"timeLimit,omitempty"`
 
 	// The fields of the events of the fake network.
 	At      float64 `json:"at,omitempty"`
@@ -124,7 +133,7 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Code + ": " + e.Message }
 
-// Listed is an entry in the result of missedCalls or recentCalls.
+// Listed is an entry in the result of missedCalls, recentCalls or ongoingCalls.
 type Listed struct {
 	ID          string  `json:"id"`
 	Caller      string  `json:"caller,omitempty"`

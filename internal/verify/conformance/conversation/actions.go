@@ -148,6 +148,8 @@ var eventNames = []string{
 	"message",
 	"turnedAway",
 	"joined",
+	"changed",
+	"peerJoined",
 }
 
 func parsePattern(text string) (pattern, error) {

@@ -21,11 +21,11 @@ type output struct {
 func (o *output) String() string { return strings.TrimSpace(o.kind + " " + formatFields(o.fields)) }
 
 var (
-	significantEvents = []string{"incoming", "outcome", "ended", "message", "turnedAway", "joined"}
+	significantEvents = []string{"incoming", "outcome", "ended", "message", "turnedAway", "joined", "peerJoined"}
 	// These commands complete when the node has answered.
 	significantResults = []string{
 		"login", "logout", "send", "sendMessage", "online", "setDoNotDisturb", "doNotDisturb", "missedCalls",
-		"recentCalls", "registerPush", "unregisterPush",
+		"recentCalls", "registerPush", "unregisterPush", "ongoingCalls", "join",
 	}
 )
 

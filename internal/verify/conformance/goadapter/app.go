@@ -54,7 +54,7 @@ func newApp(h *host, c command) *app {
 	}
 	options := client.Options{
 		User: invitation.User(c.User), Device: invitation.Device(c.Device), CallWaiting: c.CallWaiting,
-		Observer: a.observe, Profile: invitation.Profile{Name: c.Name, Picture: c.Picture},
+		Observer: a.observe, Profile: invitation.Profile{Name: c.Name, Picture: c.Picture}, Joinable: c.Joinable,
 	}
 	if h.script != nil {
 		fake := network{h.script, a.name}
@@ -188,6 +188,8 @@ func (a *app) run(c command) {
 		return
 	case "expect":
 		result.Ref, err = a.expect(c)
+	case "reportMedia", "hold":
+		err = a.setMedia(c)
 	case "accept", "refuse", "cancel", "hangUp":
 		err = a.act(c)
 	default:
@@ -244,6 +246,10 @@ func (a *app) request(ctx context.Context, c command, result *event) (err error)
 				Missed: past.Missed, TalkMs: float64(past.Talk.Milliseconds()),
 			})
 		}
+	case "ongoingCalls":
+		result.Calls, err = a.ongoingCalls(ctx)
+	case "join":
+		err = a.join(ctx, c)
 	case "registerPush":
 		err = a.client.RegisterPush(ctx, push.Registration{App: c.App, Token: c.Token, Sandbox: c.Sandbox})
 	case "unregisterPush":

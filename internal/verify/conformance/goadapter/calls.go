@@ -71,6 +71,7 @@ func (a *app) nameCall(call *client.Call, ref string) (string, bool) {
 func (a *app) followCall(call *client.Call, sent *task) {
 	ref := a.findRef(call)
 	call.OnPeer(func(state client.PeerState) { a.emit(event{Event: "peer", Ref: ref, State: state.String()}) })
+	a.followChanges(call, ref)
 	received := make(chan struct{})
 	go func() {
 		defer close(received)
@@ -94,6 +95,7 @@ func (a *app) followCall(call *client.Call, sent *task) {
 		if end, err := call.Ended(a.ctx); err == nil {
 			a.conclude("ended", ref, event{
 				Reason: end.Reason.String(), By: end.By.String(), Text: end.Text, TalkMs: float64(end.Talk.Milliseconds()),
+				Moved: end.Moved, TimeLimit: end.TimeLimit,
 			})
 		}
 	}()
@@ -107,7 +109,8 @@ func (a *app) send(ctx context.Context, c command) (delivered bool, err error) {
 	if err = call.Send(c.Text); err == nil {
 		err = call.Flush(ctx)
 	}
-	if errors.Is(err, client.ErrCallEnded) || errors.Is(err, errors.ErrUnsupported) {
+	if errors.Is(err, client.ErrCallEnded) || errors.Is(err, errors.ErrUnsupported) ||
+		errors.Is(err, client.ErrPeerJoined) {
 		return false, nil
 	}
 	return err == nil, err
