@@ -159,7 +159,7 @@ linters:
             - strconv
             - strings
             - time
-            - unicode/utf8
+            - unicode
             - unique
             - github.com/ringfleet/ringfleet/invitation
         everywhere:

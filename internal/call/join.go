@@ -89,7 +89,7 @@ func (l *leg) receiveAnswer(s *Step, e *Envelope) {
 		l.refuse(s, invitation.NotJoinable)
 	case !in.Yours.recent(s):
 		l.refuse(s, invitation.NoSuchCall)
-	case in.Yours.LegID != l.link.replaces && in.Yours.Device != l.own.Device:
+	case in.Yours.LegID != l.link.replaces && in.Yours.Device != l.own.Device && in.Yours.Vacated == 0:
 		l.refuse(s, invitation.CallMoved)
 	default:
 		l.inherit(s, e)

@@ -97,6 +97,11 @@ var homes = map[string]*facts.Message{
 			}},
 		},
 	}},
+	"max_talk": {From: aliceHome, To: bobHome, SentAt: now, Sync: &facts.Sync{
+		ID: sampleID, Side: invitation.Callee, Facts: facts.Facts{
+			Invite: &invitation.Terms{ID: sampleID, Caller: "alice", Device: "phone", Callee: "bob", MaxTalkSeconds: 900},
+		},
+	}},
 	"important": {
 		From: aliceHome, To: bobEntry, SentAt: now,
 		Sync: &facts.Sync{ID: sampleID, Side: invitation.Callee, Ring: true, Facts: facts.Facts{

@@ -28,7 +28,7 @@ var endings = []act{
 	}},
 	{"a hang-up in an outage", modern, func(w *world, a, _ *app) {
 		w.loseBalancer()
-		w.wait(w.between(0, 10*time.Minute))
+		w.wait(w.between(2*exact, 10*time.Minute)) // a smaller error is not corrected
 		a.hangUp()
 		talk := w.talk()
 		if w.wait(w.between(0, 10*time.Minute)); w.chance(2) {

@@ -93,7 +93,7 @@ var episodes = []act{
 	}},
 	{"a reload against a move", modern, func(w *world, a, _ *app) {
 		next := a.move()
-		a.reload()
+		a.reloadAs(a.Name)
 		w.wait(grace)
 		w.require(next.talks() || !next.leg.Answered(), "the page has taken the call back")
 	}},
@@ -130,13 +130,18 @@ func (a *app) block() {
 	a.disconnect(0)
 }
 
-func (a *app) reload() {
+// reload reloads a page, which is a new device unless the app names its devices.
+func (a *app) reload() { a.reloadAs([...]invitation.Device{a.Name, a.w.newName()}[a.w.IntN(2)]) }
+
+func (w *world) newName() invitation.Device { return invitation.Device(fmt.Sprint("d", w.next())) }
+
+func (a *app) reloadAs(name invitation.Device) {
 	a.stop(true)
-	a.w.after(a.delay+a.w.between(0, 300*time.Millisecond), func() { a.w.start(a.User, a.Name).join(a.legID) })
+	a.w.after(a.delay+a.w.between(0, 300*time.Millisecond), func() { a.w.start(a.User, name).join(a.legID) })
 }
 
 func (a *app) move() *app {
-	next := a.w.start(a.User, invitation.Device(fmt.Sprint("d", a.w.next())))
+	next := a.w.start(a.User, a.w.newName())
 	next.join(a.legID)
 	return next
 }

@@ -9,9 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/ringfleet/ringfleet/invitation"
 )
 
 var runMutants = flag.Bool("seats.mutants", false, "compile and run each mutant, which takes minutes")
