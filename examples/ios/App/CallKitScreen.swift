@@ -1,6 +1,7 @@
 import CallKit
 import Foundation
 import Ringfleet
+import UserNotifications
 
 /// Forwards between CallKit and a `CallCoordinator`. It decides nothing.
 ///
@@ -16,6 +17,7 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
         let configuration = CXProviderConfiguration()
         configuration.supportedHandleTypes = [.generic]
         configuration.maximumCallsPerCallGroup = 1
+        configuration.supportsVideo = true
         provider = CXProvider(configuration: configuration)
         super.init()
         provider.setDelegate(self, queue: nil)
@@ -24,10 +26,11 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     // MARK: From the coordinator to CallKit
 
     func reportIncoming(_ id: UUID, from caller: String, completion: @escaping @MainActor @Sendable (Bool) -> Void) {
-        let update = CXCallUpdate()
-        update.remoteHandle = CXHandle(type: .generic, value: caller)
-        update.supportsHolding = false
-        provider.reportNewIncomingCall(with: id, update: update) { @Sendable error in
+        reportIncoming(SystemCall(id: id, peer: caller), completion: completion)
+    }
+
+    func reportIncoming(_ call: SystemCall, completion: @escaping @MainActor @Sendable (Bool) -> Void) {
+        provider.reportNewIncomingCall(with: call.id, update: update(for: call)) { @Sendable error in
             let isShown = error == nil
             Task { @MainActor in completion(isShown) }
         }
@@ -55,6 +58,29 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
             case .declinedElsewhere: .declinedElsewhere
             }
         provider.reportCall(with: id, endedAt: nil, reason: reason)
+    }
+
+    func reportUpdated(_ call: SystemCall) {
+        provider.reportCall(with: call.id, updated: update(for: call))
+    }
+
+    /// Remove this method if the app also registers for `apns-alert`, because the nodes then push missed calls.
+    func reportMissed(_ call: SystemCall) {
+        let content = UNMutableNotificationContent()
+        content.title = call.peerName ?? call.peer
+        content.body = call.isVideo ? "Missed video call" : "Missed call"
+        let notification = UNNotificationRequest(identifier: call.id.uuidString, content: content, trigger: nil)
+        UNUserNotificationCenter.current().add(notification)
+    }
+
+    /// CallKit has no field for a picture.
+    private func update(for call: SystemCall) -> CXCallUpdate {
+        let update = CXCallUpdate()
+        update.remoteHandle = CXHandle(type: .generic, value: call.peer)
+        update.localizedCallerName = call.peerName
+        update.hasVideo = call.isVideo
+        update.supportsHolding = false
+        return update
     }
 
     private func request(_ action: CXAction, completion: @escaping @MainActor @Sendable (Bool) -> Void) {

@@ -11,7 +11,7 @@ struct CallsView: View {
             TextField("User", text: $callee)
             Button("Call") { _ = try? model.client.call(callee) }
             ForEach(model.calls) { call in
-                Text(call.peer + ": " + call.state.rawValue)
+                Text((call.peerName ?? call.peer) + ": " + call.state.rawValue)
                 if call.direction == .incoming && call.state == .ringing {
                     Button("Accept") { model[call.id]?.accept() }
                 }

@@ -2,6 +2,7 @@ import Foundation
 import Network
 import PushKit
 import Ringfleet
+import UserNotifications
 
 /// The app's client, with its connections to PushKit, CallKit and the network monitor.
 ///
@@ -15,6 +16,7 @@ final class Phone: NSObject, @preconcurrency PKPushRegistryDelegate {
     private let coordinator: CallCoordinator
     private let registry = PKPushRegistry(queue: .main)
     private let network = NWPathMonitor()
+    private var isInForeground = false
 
     init(client: Client) {
         self.client = client
@@ -31,16 +33,21 @@ final class Phone: NSObject, @preconcurrency PKPushRegistryDelegate {
     }
 
     func enterForeground() {
+        if isInForeground { return }
+        isInForeground = true
         client.resume()
-        if client.connection == .disconnected { logIn() }
+        logIn()
+        UNUserNotificationCenter.current().requestAuthorization(options: .alert) { @Sendable _, _ in }
     }
 
     func enterBackground() {
+        isInForeground = false
         client.suspend()
     }
 
     func pushRegistry(_ registry: PKPushRegistry, didUpdate pushCredentials: PKPushCredentials, for type: PKPushType) {
-        logIn()
+        // PushKit also calls this when a push starts the app. A new login could then end a call on another device.
+        if isInForeground || client.connection == .suspended { logIn() }
     }
 
     func pushRegistry(

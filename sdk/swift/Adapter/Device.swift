@@ -10,6 +10,7 @@ final class Device {
     private var invitations: [String: Invitation] = [:]
     private var groups: [String: GroupInvitation] = [:]
     private var calls: [String: Call] = [:]
+    private var missed: [MissedCall] = []
     private var listeners: Set<String> = []
     private var tasks: [Task<Void, Never>] = []
 
@@ -19,7 +20,12 @@ final class Device {
         var configuration = Client.Configuration(urls: command.list("urls").compactMap(URL.init(string:)))
         if !command["user"].isEmpty { configuration.user = command["user"] }
         if !command["device"].isEmpty { configuration.device = command["device"] }
-        if command.flag("tokens") { configuration.token = { [tokens] in try await tokens.ask() } }
+        if command.flag("tokens") {
+            configuration.token = { [tokens] in try await tokens.ask(refused: false) }
+            configuration.freshToken = { [tokens] in try await tokens.ask(refused: true) }
+        }
+        if !command["name"].isEmpty { configuration.name = command["name"] }
+        configuration.picture = URL(string: command["picture"])
         configuration.callWaiting = command.flag("callWaiting")
         if let script {
             configuration.clock = script
@@ -89,11 +95,12 @@ final class Device {
             let state = try await client.doNotDisturb()
             return ["remainingMs": state?.remaining.milliseconds ?? 0, "response": state?.response]
         case "missedCalls":
-            let calls = try await client.missedCalls()
-            return ["calls": calls.map { ["id": $0.id, "caller": $0.peer, "reason": $0.reason?.rawValue ?? ""] }]
+            missed = try await client.missedCalls()
+            return ["calls": missed.map(\.fields)]
+        case "markMissedCallsSeen": try await client.markMissedCallsSeen(missed)
         case "recentCalls":
             let page = try await client.recentCalls(next: command["next"].isEmpty ? nil : command["next"])
-            return ["calls": page.calls.map { ["id": $0.id] }, "next": page.next]
+            return ["calls": page.calls.map(\.fields), "next": page.next]
         case "registerPush": try await client.registerPush(registration)
         case "unregisterPush": try await client.unregisterPush(registration.app.isEmpty ? nil : registration)
         default: throw AdapterError(description: "unknown command \(command["do"])")
@@ -103,23 +110,27 @@ final class Device {
 
     private func start(_ command: Command) throws -> Fields {
         let (ref, callees) = (command["ref"], command.list("callees"))
-        let (content, channel) = (command["content"], command["channelId"])
+        let (video, content, channel) = (command.flag("video"), command["content"], command["channelId"])
         let (expire, noResponse) = (command.time("expireMs"), command.time("noResponseMs"))
         switch command["do"] {
         case "invite":
             let invitation = try client.invite(
-                command["callee"], content: content, channelID: channel, expire: expire, noResponse: noResponse)
+                command["callee"], video: video, content: content, channelID: channel, expire: expire,
+                noResponse: noResponse)
             follow(invitation, as: ref)
         case "inviteGroup":
             let group = try client.inviteGroup(
-                callees, open: command.flag("open"), content: content, channelID: channel, expire: expire,
+                callees, open: command.flag("open"), video: video, content: content, channelID: channel, expire: expire,
                 noResponse: noResponse)
             follow(group, as: ref)
         default:
             let call =
                 try callees.count == 1
-                ? client.call(callees[0], content: content, channelID: channel, expire: expire, noResponse: noResponse)
-                : client.call(callees, content: content, channelID: channel, expire: expire, noResponse: noResponse)
+                ? client.call(
+                    callees[0], video: video, content: content, channelID: channel, expire: expire,
+                    noResponse: noResponse)
+                : client.call(
+                    callees, video: video, content: content, channelID: channel, expire: expire, noResponse: noResponse)
             if let same = calls.first(where: { $0.value == call }) { return ["same": same.key] }
             follow(call, as: ref)
         }
@@ -141,7 +152,7 @@ final class Device {
             [
                 "ref": ref, "id": invitation.invitationID, "callUuid": invitation.callUUID?.uuidString.lowercased(),
                 "peer": invitation.peer, "content": invitation.content, "channelId": invitation.channelID,
-            ])
+            ] + invitation.looks)
     }
 
     /// Returns the ref of something that has arrived.
@@ -162,7 +173,7 @@ final class Device {
         invitations[ref] = invitation
         var state: Invitation.State?
         read(invitation.updates) { device, status in
-            let about: Fields = ["ref": ref, "id": status.invitationID]
+            let about = status.looks + ["ref": ref, "id": status.invitationID]
             if status.state != state { device.tell("state", about + ["state": status.state.rawValue]) }
             state = status.state
             guard let outcome = status.outcome else { return }
@@ -179,7 +190,8 @@ final class Device {
             else {
                 return
             }
-            let about: Fields = ["ref": ref, "id": status.invitationID, "peer": status.peer, "direction": "outgoing"]
+            let about =
+                status.looks + ["ref": ref, "id": status.invitationID, "peer": status.peer, "direction": "outgoing"]
             tell("outcome", about + outcome.fields)
         }
     }
@@ -190,7 +202,7 @@ final class Device {
         var last: Call.Status?
         read(call.updates) { device, status in
             defer { last = status }
-            let about: Fields = ["ref": ref, "id": status.invitationID]
+            let about = status.looks + ["ref": ref, "id": status.invitationID]
             if status.state != last?.state { device.tell("state", about + ["state": status.state.rawValue]) }
             if let outcome = status.outcome, last?.outcome == nil {
                 let sides: Fields = ["peer": status.peer, "direction": status.direction.rawValue]
@@ -239,10 +251,10 @@ private final class Tokens {
         self.client = client
     }
 
-    func ask() async throws -> String {
+    func ask(refused: Bool) async throws -> String {
         Self.lastAsk += 1
         let ask = Self.lastAsk
-        emit("token", ["client": client, "ask": ask])
+        emit("token", ["client": client, "ask": ask, "refused": refused])
         return try await withCheckedThrowingContinuation { waiting[ask] = $0 }
     }
 

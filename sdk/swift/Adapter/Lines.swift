@@ -63,3 +63,28 @@ extension Fields {
         left = left + right
     }
 }
+
+/// A value that has the other user's name and picture.
+protocol Named {
+    var peerName: String? { get }
+    var peerPicture: URL? { get }
+    var isVideo: Bool { get }
+}
+
+extension Named {
+    var looks: Fields {
+        ["peerName": peerName ?? "", "peerPicture": peerPicture?.absoluteString ?? "", "video": isVideo]
+    }
+}
+
+extension Call.Status: Named {}
+
+extension Invitation.Status: Named {}
+
+extension MissedCall: Named {
+    var fields: Fields { looks + ["id": id, "caller": peer, "reason": reason?.rawValue ?? "", "seen": isSeen] }
+}
+
+extension PastCall: Named {
+    var fields: Fields { looks + ["id": id, "missed": isMissed, "talkMs": talkTime.milliseconds] }
+}

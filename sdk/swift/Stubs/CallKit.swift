@@ -14,10 +14,13 @@ open class CXHandle: NSObject {
 open class CXProviderConfiguration: NSObject {
     public var supportedHandleTypes: Set<CXHandle.HandleType> = []
     public var maximumCallsPerCallGroup = 5
+    public var supportsVideo = false
 }
 
 open class CXCallUpdate: NSObject {
     public var remoteHandle: CXHandle?
+    public var localizedCallerName: String?
+    public var hasVideo = false
     public var supportsHolding = true
 }
 
@@ -67,6 +70,7 @@ open class CXProvider: NSObject {
     public func setDelegate(_ delegate: (any CXProviderDelegate)?, queue: DispatchQueue?) {}
     public func reportNewIncomingCall(with id: UUID, update: CXCallUpdate, completion: @escaping ((any Error)?) -> Void)
     {}
+    public func reportCall(with id: UUID, updated update: CXCallUpdate) {}
     public func reportCall(with id: UUID, endedAt dateEnded: Date?, reason endedReason: CXCallEndedReason) {}
     public func reportOutgoingCall(with id: UUID, startedConnectingAt dateStartedConnecting: Date?) {}
     public func reportOutgoingCall(with id: UUID, connectedAt dateConnected: Date?) {}

@@ -88,6 +88,15 @@ struct AgoraRtmKitTests {
         #expect(try await node.welcome()["token"] as? String == "second")
     }
 
+    @Test func theAppIsAskedForANewTokenAfterItsKeyWasWithdrawn() async throws {
+        let app = try await appWithToken()
+        node.write(#"{"ending":{"code":4502,"cause":"TOKEN_KEY"}}"#)
+        try #require(app.kit.client.connection == .reconnecting)
+        try await app.hears("tokenDidExpire")
+        #expect(await app.kit.renewToken("second").1 == .ok)
+        #expect(try await node.welcome()["token"] as? String == "second")
+    }
+
     @Test func theOnlineStatusIsQueried() async throws {
         let (alice, bob) = (try await OldApp.loggedIn("alice"), try await OldApp.loggedIn("bob"))
         let (statuses, code) = await alice.kit.queryPeersOnlineStatus([bob.user])

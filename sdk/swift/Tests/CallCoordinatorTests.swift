@@ -14,6 +14,8 @@ private final class FakeSystem: SystemCalls {
 
     var refusesCalls = false
     private(set) var calls: [UUID: State] = [:]
+    private(set) var descriptions: [SystemCall] = []
+    private(set) var missed: [SystemCall] = []
     private var incomingReports = 0
 
     var states: [State] { Array(calls.values) }
@@ -47,6 +49,20 @@ private final class FakeSystem: SystemCalls {
 
     func reportOutgoing(_ id: UUID, to callee: String, completion: @escaping @MainActor @Sendable (Bool) -> Void) {
         add(id, as: .dialing, completion)
+    }
+
+    func reportIncoming(_ call: SystemCall, completion: @escaping @MainActor @Sendable (Bool) -> Void) {
+        descriptions.append(call)
+        reportIncoming(call.id, from: call.peer, completion: completion)
+    }
+
+    func reportUpdated(_ call: SystemCall) {
+        #expect(isLive(call.id) && calls[call.id] != .reported, "the system does not show this call")
+        descriptions.append(call)
+    }
+
+    func reportMissed(_ call: SystemCall) {
+        missed.append(call)
     }
 
     func reportConnected(_ id: UUID) {
@@ -110,6 +126,7 @@ struct CallCoordinatorTests {
     @Test func anAnswerBeforeTheConnectionIsFulfilledWhenBothSidesHaveTheCall() async throws {
         await push()
         system.userAnswers(id, coordinator)
+        try await node.respond(to: "/ringing", with: #"{"valid":true}"#)
         try await node.welcome()
         #expect(node.sent.isEmpty, "the accept waits for the offer")
         node.view("remote", "INVITATION_RECEIVED")
@@ -122,6 +139,7 @@ struct CallCoordinatorTests {
     @Test func anAnswerThatLosesAgainstACancelEndsTheCall() async throws {
         await push()
         system.userAnswers(id, coordinator)
+        try await node.respond(to: "/ringing", with: #"{"valid":true}"#)
         try await node.welcome()
         node.view("remote", "CANCELED", #","reason":"REASON_CALLER_CANCELED""#)
         try await screen(shows: .ended(.unanswered))
@@ -132,6 +150,7 @@ struct CallCoordinatorTests {
         #expect(system.states == [.ringing])
         try await node.respond(to: "/ringing", with: #"{"valid":false,"reason":"ANSWERED_ELSEWHERE"}"#)
         try await screen(shows: .ended(.answeredElsewhere))
+        #expect(system.missed.isEmpty)
     }
 
     @Test func aPushWithoutANodeEndsWhenItsTimeIsOver() async throws {
@@ -203,11 +222,61 @@ struct CallCoordinatorTests {
         #expect(client.calls.map(\.state) == [.ending])
     }
 
-    @Test func aCallThatTheSystemRefusesIsDeclined() async throws {
+    @Test func aCallThatTheSystemRefusesIsSilentHereAndThenMissed() async throws {
         system.refusesCalls = true
         await push()
-        try await node.respond(to: "/decline", with: "{}")
-        #expect(client.calls.isEmpty)
+        coordinator.reset()
+        try #require(client.calls.map(\.state) == [.ringing])
+        try await node.respond(to: "/ringing", with: #"{"valid":false,"reason":"CALLER_CANCELED"}"#)
+        try await until("the missed call") { system.missed.map(\.id) == [id] }
+        #expect(system.descriptions.count == 1)
+    }
+
+    @Test func anOutgoingCallThatTheSystemRefusesIsCanceled() async throws {
+        system.refusesCalls = true
+        try await logIn()
+        let call = try client.call("alice")
+        try await until("the cancel") { call.state == .ending }
+    }
+
+    @Test func aPushedCallAndItsOneMissedCallShowTheName() async throws {
+        await push()
+        let shown = try #require(system.descriptions.first)
+        #expect(shown.peerName == "Dr. Zoë Müller" && shown.isVideo)
+        #expect(shown.peerPicture?.absoluteString == "https://node.test/zoe.png")
+        node.advance(by: .seconds(30))
+        try await screen(shows: .ended(.unanswered))
+        await push()
+        #expect(system.missed == [shown])
+    }
+
+    @Test func theNameOfTheCalleeAppearsWhenItRings() async throws {
+        try await logIn()
+        _ = try client.call("alice", video: true)
+        try await until("the video") { system.descriptions.map(\.isVideo) == [true] }
+        let request = try await node.take("send")["requestId"] as? String ?? ""
+        node.write(#"{"answer":{"requestId":"\#(request)","invitationId":"\#(FakeNode.id)"}}"#)
+        node.view("local", "RECEIVED_BY_REMOTE", #","calleeName":"Dr. Zoë Müller""#)
+        try await until("the name") { system.descriptions.last?.peerName == "Dr. Zoë Müller" }
+    }
+
+    @Test func aCallThatIsRefusedForAnotherCallIsMissed() async throws {
+        try await logIn()
+        node.view("remote", "INVITATION_RECEIVED")
+        try await screen(shows: .ringing)
+        node.view("remote", "INVITATION_RECEIVED", id: "13q2g10vbs2no0l5kf2r32d3uk")
+        client.calls.last?.accept()
+        node.view("remote", "REFUSED")
+        try await until("the missed call") { system.missed.map(\.id) == [id] }
+        #expect(system.calls[id] == .ended(.unanswered))
+    }
+
+    @Test func aPushThatIsDeclinedWhileItsSocketOpensDoesNotLogIn() async throws {
+        await push()
+        try await node.respond(to: "/ringing", with: #"{"valid":true}"#)
+        system.userEnds(id, coordinator)
+        try await node.open()
+        #expect(node.sent.isEmpty && client.connection == .disconnected)
     }
 
     @Test func anAcceptInTheAppReachesTheSystem() async throws {

@@ -102,6 +102,7 @@ struct ClientTests {
     @Test func aLatePushDoesNotReviveACallThatTheAppHasReleased() async throws {
         let client = try await loggedIn()
         try client.expect(FakeNode.push).accept()
+        try await node.respond(to: "/ringing", with: #"{"valid":true}"#)
         node.view("remote", "INVITATION_RECEIVED")
         node.view("remote", "ACCEPTED", #","settled":true"#)
         let leg = try await node.take("leg")["legId"] as? NSNumber ?? 0

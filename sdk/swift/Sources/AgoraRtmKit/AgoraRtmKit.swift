@@ -37,10 +37,10 @@ public final class AgoraRtmKit: NSObject, @unchecked Sendable {
             }
         }
         let source = TokenSource(
-            fetch: { [tokens] in await tokens.current() },
+            fetch: { [tokens] _ in await tokens.current() },
             refused: { [tokens] error in
-                guard error.code == .tokenExpired || error.cause == "TOKEN_EXPIRED" else { return false }
-                if tokens.expire() { tell { $0.rtmKitTokenDidExpire($1) } }
+                let hasExpired = error.code == .tokenExpired || error.cause == "TOKEN_EXPIRED"
+                if hasExpired ? tokens.expire() : tokens.markRefused() { tell { $0.rtmKitTokenDidExpire($1) } }
                 return true
             },
             expiring: { tell { $0.rtmKitTokenPrivilegeWillExpire($1) } })

@@ -18,6 +18,7 @@ final class FakeNode: Transport, Socket, SessionClock {
     static var push: Push {
         Push([
             "kind": "ring", "invitation": id, "caller": "alice", "callee": "bob", "aps": ["alert": 1],
+            "caller_name": "Dr. Zoë Müller", "caller_picture": "https://node.test/zoe.png", "video": "true",
             "ringing_url": "https://node.test/ringing", "decline_url": "https://node.test/decline",
             "unregister_url": "https://node.test/unregister",
         ])
@@ -39,10 +40,15 @@ final class FakeNode: Transport, Socket, SessionClock {
     @MainActor
     @discardableResult
     func welcome(_ fields: String = "") async throws -> [String: Any] {
-        try await eventually("a socket") { state.withLock { $0.events } }(.opened)
+        try await open()
         let login = try await take("login")
         write(#"{"welcome":{"user":"bob","stamp":"1","callGraceMs":60000\#(fields)}}"#)
         return login
+    }
+
+    @MainActor
+    func open() async throws {
+        try await eventually("a socket") { state.withLock { $0.events } }(.opened)
     }
 
     func write(_ frame: String) {

@@ -44,6 +44,13 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         /// The outcome of the invitation.
         public let outcome: Outcome?
         public let end: End?
+        var isRefusedAsBusy = false
+        let appearance: Appearance
+
+        /// The other user's name, as plain text. A caller learns it when the call rings.
+        public var peerName: String? { appearance.name }
+        public var peerPicture: URL? { appearance.picture }
+        public var isVideo: Bool { appearance.isVideo }
 
         /// The `call_uuid` of events and of the API.
         public var callUUID: UUID? { invitationID.flatMap(UUID.init(invitationID:)) }
@@ -56,6 +63,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
             invitationID = invitation.invitationID
             direction = invitation.direction
             peer = invitation.peer
+            appearance = invitation.appearance
             content = invitation.content
             channelID = invitation.channelID
             isCalleeOffline = invitation.isCalleeOffline && state == .sending

@@ -44,9 +44,19 @@ extension Client {
         let calls = (answer.calls ?? []).map { call in
             MissedCall(
                 id: call.invitationId ?? "", peer: call.caller ?? "", channelID: call.channelId ?? "",
-                reason: call.reason?.name.map(Reason.init), endedAt: call.endDate)
+                reason: call.reason?.name.map(Reason.init), endedAt: call.endDate, isSeen: call.seen ?? false,
+                endedTimeMs: call.endMs,
+                appearance: Appearance(name: call.callerName, link: call.callerPicture, video: call.video))
         }
         return calls.filter { $0.reason?.isElsewhere != true }  // Older nodes ignore `by_user`.
+    }
+
+    /// Marks these missed calls and all older missed calls as seen, for all devices of the user.
+    ///
+    /// - Throws: ``RingfleetError`` with the code `unavailable` if the node is too old for that.
+    public func markMissedCallsSeen(_ calls: [MissedCall]) async throws {
+        guard let newest = calls.map(\.endedTimeMs).max() else { return }
+        try await ask(Query(kind: .queryMissed, frame: QueryFrame(byUser: true, markSeenMs: String(newest))))
     }
 
     /// Returns a page of the calls from and to the user, on all devices. It needs nodes that keep a history.
@@ -57,7 +67,8 @@ extension Client {
                 id: call.invitationId ?? "", direction: Direction(side: call.side), peer: call.peer ?? "",
                 channelID: call.channelId ?? "", group: call.group?.nonEmpty, isAccepted: call.accepted ?? false,
                 isMissed: call.missed ?? false, reason: call.reason?.name.map(Reason.init), endedAt: call.endDate,
-                talkTime: .milliseconds(call.talkMs ?? 0))
+                talkTime: .milliseconds(call.talkMs ?? 0),
+                appearance: Appearance(name: call.peerName, link: call.peerPicture, video: call.video))
         }
         return RecentCalls(calls: calls, next: answer.nextPageToken?.nonEmpty)
     }

@@ -28,7 +28,15 @@ public final class Client: Sendable {
         /// Fetches a token that your server has signed for the user. It is called for each login, when a token expires
         /// soon, and when a node has refused one. Leave it out for a node in development mode.
         public var token: TokenProvider?
-        /// Lets calls ring while the user is in a call. Without it the user is busy from the accept to the end.
+        /// Is called instead of ``token`` after a node has refused a token, until a node accepts a token. Set it if
+        /// ``token`` has a cache.
+        public var freshToken: TokenProvider?
+        /// The name that the other side of a call sees. Only a node in development mode uses it and ``picture``.
+        /// Other nodes take both from the token.
+        public var name: String?
+        public var picture: URL?
+        /// Lets calls ring while the user is in a call. Without it the user is busy from the accept to the end, and
+        /// the answer of one call ends the other calls.
         public var callWaiting = false
         public var transport: any Transport = SystemTransport()
         public var clock: any SessionClock = SystemClock()
@@ -46,8 +54,9 @@ public final class Client: Sendable {
 
     public convenience init(_ configuration: Configuration) throws {
         var tokens = TokenSource(fetch: nil, refused: { _ in false })
-        if let token = configuration.token {
-            tokens = TokenSource(fetch: { try await token() }, refused: { _ in true })
+        if let token = configuration.token ?? configuration.freshToken {
+            let fresh = configuration.freshToken ?? token
+            tokens = TokenSource(fetch: { try await $0 ? fresh() : token() }, refused: { _ in true })
         }
         try self.init(configuration, tokens: tokens)
     }
@@ -134,10 +143,19 @@ public final class Client: Sendable {
         _ callee: String, content: String = "", channelID: String = "", expire: Duration? = nil,
         noResponse: Duration? = nil
     ) throws -> Call {
-        let terms = try InvitationTerms(content: content, channelID: channelID, expire: expire, noResponse: noResponse)
+        try call(callee, video: false, content: content, channelID: channelID, expire: expire, noResponse: noResponse)
+    }
+
+    /// Does the same as the method without `video`, and tells the other side whether this is a video call.
+    public func call(
+        _ callee: String, video: Bool, content: String = "", channelID: String = "", expire: Duration? = nil,
+        noResponse: Duration? = nil
+    ) throws -> Call {
+        let terms = try InvitationTerms(
+            isVideo: video, content: content, channelID: channelID, expire: expire, noResponse: noResponse)
         return try core.run {
             try core.phone.checkCallee(callee)
-            return Call(core, core.phone.call([callee]) { [core.invitations.invite(callee, terms)] })
+            return Call(core, core.phone.call([callee], video: video) { [core.invitations.invite(callee, terms)] })
         }
     }
 
@@ -146,17 +164,29 @@ public final class Client: Sendable {
         _ team: [String], content: String = "", channelID: String = "", expire: Duration? = nil,
         noResponse: Duration? = nil
     ) throws -> Call {
-        let terms = try InvitationTerms(content: content, channelID: channelID, expire: expire, noResponse: noResponse)
+        try call(team, video: false, content: content, channelID: channelID, expire: expire, noResponse: noResponse)
+    }
+
+    /// Does the same as the method without `video`, and tells the other side whether this is a video call.
+    public func call(
+        _ team: [String], video: Bool, content: String = "", channelID: String = "", expire: Duration? = nil,
+        noResponse: Duration? = nil
+    ) throws -> Call {
+        let terms = try InvitationTerms(
+            isVideo: video, content: content, channelID: channelID, expire: expire, noResponse: noResponse)
         return try core.run {
             let callees = try core.phone.callees(of: team)
-            let call = core.phone.call(Set(callees)) { core.phone.inviteGroup(callees, terms, isOpen: false).members }
+            let call = core.phone.call(Set(callees), video: video) {
+                core.phone.inviteGroup(callees, terms, isOpen: false).members
+            }
             return Call(core, call)
         }
     }
 
     /// Returns the call that a push announces, at once. It can be accepted and hung up before there is a connection.
     ///
-    /// The client logs in or reconnects, tells the caller that it rings, and ends the call if it is already over.
+    /// The client tells the caller that it rings, and ends the call if it is already over. It reconnects at once.
+    /// Without a session it logs in if that logs no other device out, or when the user accepts.
     /// ``incomingCalls`` has each call once, whether its push or the connection was first.
     ///
     /// - Throws: ``RingfleetError`` if the push is not a ring.
@@ -184,7 +214,16 @@ public final class Client: Sendable {
         _ callee: String, content: String = "", channelID: String = "", expire: Duration? = nil,
         noResponse: Duration? = nil
     ) throws -> Invitation {
-        let terms = try InvitationTerms(content: content, channelID: channelID, expire: expire, noResponse: noResponse)
+        try invite(callee, video: false, content: content, channelID: channelID, expire: expire, noResponse: noResponse)
+    }
+
+    /// Does the same as the method without `video`, and tells the other side whether this is a video call.
+    public func invite(
+        _ callee: String, video: Bool, content: String = "", channelID: String = "", expire: Duration? = nil,
+        noResponse: Duration? = nil
+    ) throws -> Invitation {
+        let terms = try InvitationTerms(
+            isVideo: video, content: content, channelID: channelID, expire: expire, noResponse: noResponse)
         return try core.run {
             try core.phone.checkCallee(callee)
             return Invitation(core, core.invitations.invite(callee, terms))
@@ -197,7 +236,18 @@ public final class Client: Sendable {
         _ callees: [String], open: Bool = false, content: String = "", channelID: String = "", expire: Duration? = nil,
         noResponse: Duration? = nil
     ) throws -> GroupInvitation {
-        let terms = try InvitationTerms(content: content, channelID: channelID, expire: expire, noResponse: noResponse)
+        try inviteGroup(
+            callees, open: open, video: false, content: content, channelID: channelID, expire: expire,
+            noResponse: noResponse)
+    }
+
+    /// Does the same as the method without `video`, and tells the other side whether this is a video call.
+    public func inviteGroup(
+        _ callees: [String], open: Bool = false, video: Bool, content: String = "", channelID: String = "",
+        expire: Duration? = nil, noResponse: Duration? = nil
+    ) throws -> GroupInvitation {
+        let terms = try InvitationTerms(
+            isVideo: video, content: content, channelID: channelID, expire: expire, noResponse: noResponse)
         return try core.run {
             let group = core.phone.inviteGroup(try core.phone.callees(of: callees), terms, isOpen: open)
             return GroupInvitation(core: core, record: group)

@@ -32,6 +32,12 @@ public struct Invitation: Identifiable, Hashable, @unchecked Sendable {
         public let isCalleeOffline: Bool
         public let outcome: Outcome?
         package let phase: Phase
+        let appearance: Appearance
+
+        /// The other user's name, as plain text. A caller learns it when the call rings.
+        public var peerName: String? { appearance.name }
+        public var peerPicture: URL? { appearance.picture }
+        public var isVideo: Bool { appearance.isVideo }
 
         /// The `call_uuid` of events and of the API.
         public var callUUID: UUID? { invitationID.flatMap(UUID.init(invitationID:)) }

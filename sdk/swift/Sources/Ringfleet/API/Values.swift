@@ -31,6 +31,12 @@ public struct TurnedAway: Identifiable, Sendable, Hashable {
     public let peer: String
     public let content: String
     public let channelID: String
+    let appearance: Appearance
+
+    /// The other user's name, as plain text.
+    public var peerName: String? { appearance.name }
+    public var peerPicture: URL? { appearance.picture }
+    public var isVideo: Bool { appearance.isVideo }
 }
 
 /// Two invitations that have crossed, and have become one call.
@@ -56,6 +62,16 @@ public struct MissedCall: Identifiable, Sendable, Hashable {
     public let channelID: String
     public let reason: Reason?
     public let endedAt: Date
+    /// A device of the user has called ``Client/markMissedCallsSeen(_:)`` for this call or a newer call.
+    public let isSeen: Bool
+    /// The node's exact value of `endedAt`.
+    let endedTimeMs: UInt64
+    let appearance: Appearance
+
+    /// The other user's name, as plain text.
+    public var peerName: String? { appearance.name }
+    public var peerPicture: URL? { appearance.picture }
+    public var isVideo: Bool { appearance.isVideo }
 }
 
 /// A call from or to the user that no longer rings.
@@ -76,6 +92,12 @@ public struct PastCall: Identifiable, Sendable, Hashable {
     public let endedAt: Date
     /// Zero until the call has ended, and if neither app uses calls.
     public let talkTime: Duration
+    let appearance: Appearance
+
+    /// The other user's name, as plain text.
+    public var peerName: String? { appearance.name }
+    public var peerPicture: URL? { appearance.picture }
+    public var isVideo: Bool { appearance.isVideo }
 }
 
 /// A page of the user's history.

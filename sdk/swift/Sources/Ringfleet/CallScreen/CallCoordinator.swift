@@ -6,6 +6,8 @@ import Foundation
 ///   and in time stops delivering pushes. A call that is over is then ended.
 /// - The user may answer before there is a connection. The answer is fulfilled when both sides have the call.
 /// - Outgoing calls are reported, because the caller's app must run to confirm an accept.
+/// - An incoming call that the system refuses, for example during a Focus, stays silent. It is not declined, because the
+///   user's other devices may show it.
 ///
 /// The app goes on using ``Client`` and ``Call`` as usual: the coordinator sees every call by itself.
 @MainActor
@@ -21,19 +23,27 @@ public final class CallCoordinator {
         var isShown = true
         /// The system knows that the call is answered.
         var isAnswered = false
+        /// The user has accepted or declined here, so the call is not missed.
+        var isHandled = false
+        /// The description that the system has.
+        var reported: SystemCall
 
         init(_ call: Call) {
             self.call = call
             direction = call.direction
+            reported = direction == .incoming ? SystemCall(call.status) : SystemCall(id: call.id, peer: call.peer)
         }
     }
 
     /// How long a hang-up may keep the system waiting. A decline over HTTP takes at most that long.
     private static let endWait = Duration.seconds(4)
+    private static let maxOver = 512
 
     private let client: Client
     private let system: any SystemCalls
     private var entries: [UUID: Entry] = [:]
+    /// The latest calls that are over, so that a late push does not report a missed call again.
+    private var over: [UUID] = []
     private let tasks = TaskBag()
 
     /// Create it when the app starts, before PushKit can deliver a push, and keep it.
@@ -49,6 +59,12 @@ public final class CallCoordinator {
         tasks.add {
             for await _ in incomingCalls {}  // Calls ring only while this stream has a reader.
         }
+        tasks.add { [weak self, turnedAway = client.turnedAway] in
+            for await call in turnedAway {
+                guard let id = UUID(invitationID: call.id) else { continue }
+                self?.markOver(SystemCall(id: id, peer: call.peer, appearance: call.appearance), isMissed: true)
+            }
+        }
     }
 
     /// Handles a VoIP push. Call it from PushKit's delegate method, and not from a task that this method starts.
@@ -58,7 +74,7 @@ public final class CallCoordinator {
         }
         guard let entry = entries[call.id] else { return show(call, completion: completion) }
         // The system refuses a call that it already has, but the attempt still counts as a report.
-        system.reportIncoming(call.id, from: call.peer) { [system] isNew in
+        system.reportIncoming(entry.reported) { [system] isNew in
             if isNew && !entry.isShown { system.reportEnded(call.id, reason: SystemEndReason(call.status)) }
             completion()
         }
@@ -77,6 +93,7 @@ public final class CallCoordinator {
     public func answer(_ id: UUID, completion: @escaping @MainActor @Sendable (Bool) -> Void) {
         guard let entry = entries[id] else { return completion(false) }
         entry.isAnswered = true
+        entry.isHandled = true
         entry.call.accept()
         Task { completion(await entry.call.answered.isAccepted) }
     }
@@ -86,6 +103,7 @@ public final class CallCoordinator {
     public func end(_ id: UUID, completion: @escaping Completion) {
         guard let entry = entries[id] else { return completion() }
         entry.isShown = false
+        entry.isHandled = true
         entry.call.hangUp()
         let clock = client.core.scheduler.clock
         let done = Promise<Void>()
@@ -100,7 +118,7 @@ public final class CallCoordinator {
 
     /// The system has dropped all calls.
     public func reset() {
-        for id in entries.keys { end(id) {} }
+        for (id, entry) in entries where entry.isShown { end(id) {} }
     }
 
     private func showNewCalls() {
@@ -114,7 +132,7 @@ public final class CallCoordinator {
         let reported: @MainActor @Sendable (Bool) -> Void = { [self] isShown in
             if !isShown {
                 entry.isShown = false
-                call.hangUp()
+                if entry.direction == .outgoing { call.hangUp() }  // The system would give it no audio.
             }
             follow(entry, with: call.status)
             completion()
@@ -124,13 +142,29 @@ public final class CallCoordinator {
             }
         }
         switch entry.direction {
-        case .incoming: system.reportIncoming(call.id, from: call.peer, completion: reported)
+        case .incoming: system.reportIncoming(entry.reported, completion: reported)
         case .outgoing: system.reportOutgoing(call.id, to: call.peer, completion: reported)
         }
     }
 
     private func follow(_ entry: Entry, with status: Call.Status) {
-        guard entry.isShown else { return }
+        if status.state == .accepting || (status.state == .ending && !status.isRefusedAsBusy) { entry.isHandled = true }
+        if entry.isShown { updateScreen(entry, with: status) }
+        guard status.state == .ended, entry.direction == .incoming else { return }
+        markOver(SystemCall(status), isMissed: !entry.isHandled && SystemEndReason(status) == .unanswered)
+    }
+
+    private func markOver(_ call: SystemCall, isMissed: Bool) {
+        if over.contains(call.id) { return }
+        over = over.suffix(Self.maxOver - 1) + [call.id]
+        if isMissed { system.reportMissed(call) }
+    }
+
+    private func updateScreen(_ entry: Entry, with status: Call.Status) {
+        if entry.reported != SystemCall(status) {
+            entry.reported = SystemCall(status)
+            system.reportUpdated(entry.reported)
+        }
         if status.state == .ended {
             entry.isShown = false
             system.reportEnded(status.id, reason: SystemEndReason(status))

@@ -20,6 +20,51 @@ public protocol SystemCalls: AnyObject, Sendable {
 
     /// A call has ended, and the user has not ended it on the system's screen.
     func reportEnded(_ id: UUID, reason: SystemEndReason)
+
+    /// Shows an incoming call with its caller's name. By default it calls ``reportIncoming(_:from:completion:)``, and
+    /// it has the same rules.
+    func reportIncoming(_ call: SystemCall, completion: @escaping @MainActor @Sendable (Bool) -> Void)
+
+    /// The description of a call on the screen has changed. An outgoing call gets its name, picture and video this way.
+    /// By default it does nothing.
+    func reportUpdated(_ call: SystemCall)
+
+    /// The user has missed a call, which the system may never have shown. By default it does nothing.
+    func reportMissed(_ call: SystemCall)
+}
+
+extension SystemCalls {
+    public func reportIncoming(_ call: SystemCall, completion: @escaping @MainActor @Sendable (Bool) -> Void) {
+        reportIncoming(call.id, from: call.peer, completion: completion)
+    }
+
+    public func reportUpdated(_ call: SystemCall) {}
+
+    public func reportMissed(_ call: SystemCall) {}
+}
+
+/// What the system's screen shows of a call.
+public struct SystemCall: Identifiable, Sendable, Hashable {
+    /// The ``Call/id``.
+    public let id: UUID
+    public let peer: String
+    let appearance: Appearance
+
+    /// The other user's name, as plain text.
+    public var peerName: String? { appearance.name }
+    public var peerPicture: URL? { appearance.picture }
+    public var isVideo: Bool { appearance.isVideo }
+}
+
+extension SystemCall {
+    /// Describes an audio call without a name.
+    public init(id: UUID, peer: String) {
+        self.init(id: id, peer: peer, appearance: Appearance())
+    }
+
+    init(_ call: Call.Status) {
+        self.init(id: call.id, peer: call.peer, appearance: call.appearance)
+    }
 }
 
 /// The reasons of CallKit's `CXCallEndedReason`.
@@ -33,6 +78,8 @@ public enum SystemEndReason: Sendable {
         case .canceled(.rejectedElsewhere)?: self = .declinedElsewhere
         case .canceled?: self = call.direction == .incoming ? .unanswered : .remoteEnded
         case .failed(_, .expired?)?, .failed(_, .noResponse?)?, .failed(_, .calleeOffline?)?: self = .unanswered
+        case _ where call.direction == .incoming && (call.isRefusedAsBusy || call.outcome?.reason == .calleeBusy):
+            self = .unanswered
         case .failed?: self = .failed
         case .refused?, nil: self = .remoteEnded
         }

@@ -29,7 +29,7 @@ final class CallRecord {
     private var outbox: Outbox
     /// The pending results of `send`, the oldest first.
     private var deliveries: [(number: Int, promise: Promise<Bool>)] = []
-    private var hasHungUp = false
+    private(set) var hasHungUp = false
     private var outcome: Outcome?
 
     init(_ first: InvitationRecord, others: [InvitationRecord] = [], core: Core) {
@@ -46,6 +46,12 @@ final class CallRecord {
     private var now: Duration { core.scheduler.now }
 
     var isEngaged: Bool { status.state == .accepting || status.state == .active }
+
+    /// Whether the next tick makes the call engaged.
+    var isAboutToEngage: Bool {
+        guard !isEngaged, !hasHungUp, outcome == nil else { return false }
+        return legs.contains { $0.invitation.state == .accepting || $0.invitation.state == .accepted }
+    }
 
     /// Whether it has ended, and none of its legs must be reported any more.
     var isOver: Bool { status.end != nil && openLegs.isEmpty }
@@ -182,6 +188,7 @@ final class CallRecord {
         var new = Call.Status(
             id: key, main.invitation.status, state: state(hasEnded: end != nil), peerState: status.peerState,
             outcome: outcome, end: end)
+        new.isRefusedAsBusy = main.invitation.isRefusedAsBusy
         if main.answeredAt != nil, main.end == nil, let welcome = core.session.welcome {
             new.peerState = main.peerState(nodeKnowsCalls: welcome.callGrace != nil) ?? new.peerState
         }

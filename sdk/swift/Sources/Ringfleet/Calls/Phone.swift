@@ -1,5 +1,5 @@
 /// All calls and groups of one client, and the rules between calls (docs/protocol-calls.md, "Several calls on one
-/// device"): a double tap rings once, and a user who takes a call declines the others.
+/// device"): a double tap rings once, and the answer of one call ends the other calls.
 final class Phone: SessionPart {
     var allowsCallWaiting = false
     /// The statuses of the calls that have not ended, after each change.
@@ -23,6 +23,7 @@ final class Phone: SessionPart {
     var isInCall: Bool { isEngaged || isHangingUp }
     var isActive: Bool { all.contains(where: \.isWaiting) }
     var needsConnection: Bool { isActive || !calls.isEmpty }
+    var grace: Duration? { isEngaged ? core.session.lastWelcome?.callGrace : nil }
 
     private var legs: [Leg] { all.flatMap(\.openLegs) }
 
@@ -59,16 +60,29 @@ final class Phone: SessionPart {
     }
 
     /// Returns the call with these users. `invite` sends its invitations, unless there is such a call already.
-    func call(_ users: Set<String>, invite: () -> [InvitationRecord]) -> CallRecord {
+    func call(_ users: Set<String>, video: Bool, invite: () -> [InvitationRecord]) -> CallRecord {
+        let isFromUsers = { (offer: InvitationRecord) in users.contains(offer.peer) && !offer.isSeparate }
         let existing = calls.first { call in
             guard call.status.outcome == nil, call.status.state != .ending else { return false }
             return call.status.direction == .incoming
-                ? users.contains(call.status.peer) : Set(call.legs.map(\.invitation.peer)) == users
+                ? isFromUsers(call.main.invitation) : Set(call.legs.map(\.invitation.peer)) == users
         }
-        let ringing = core.invitations.live.first { $0.isRingingHere && users.contains($0.peer) }
+        let ringing = core.invitations.live.first { $0.isRingingHere && isFromUsers($0) }
         let call = existing ?? ringing.map(ring) ?? add(invite())
-        core.invitations.reply(to: call.main.invitation, accept: true)  // It has no effect on an outgoing call.
+        if call.main.invitation.isRingingHere {
+            call.main.invitation.limitVideo(to: video)
+            core.invitations.reply(to: call.main.invitation, accept: true)
+        }
         return call
+    }
+
+    /// The other calls are published first, so that the app never sees two engaged calls.
+    private func endAll(except kept: CallRecord) {
+        for call in calls where call !== kept && (call.isEngaged || call.status.direction == .outgoing) {
+            call.hangUp(text: "")
+            if call.tick() { changed() }
+        }
+        core.invitations.live.forEach(core.arrivals.decline)
     }
 
     private func add(_ invitations: [InvitationRecord]) -> CallRecord {
@@ -116,12 +130,8 @@ final class Phone: SessionPart {
         for group in groups { group.tick(core.invitations) }
         groups.removeAll(where: \.isOver)
         for call in all {
-            let wasEngaged = call.isEngaged
-            guard call.tick() else { continue }
-            changed()
-            if call.isEngaged && !wasEngaged && !allowsCallWaiting {
-                for other in core.invitations.live where other.isRingingHere { core.arrivals.decline(other) }
-            }
+            if call.isAboutToEngage && !allowsCallWaiting { endAll(except: call) }
+            if call.tick() { changed() }
         }
         past += all.filter { $0.isOver && $0.status.direction == .incoming }
         past.removeFirst(max(past.count - 2 * Invitations.maxSettled, 0))

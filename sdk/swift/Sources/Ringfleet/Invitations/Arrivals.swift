@@ -40,11 +40,15 @@ final class Arrivals: SessionPart {
     /// The invitations that ring. A new subscriber gets these first.
     var ringing: [InvitationRecord] { core.invitations.live.filter { $0.isAnnounced && $0.isRingingHere } }
 
-    /// Refuses an invitation because the user is in another call.
+    /// Refuses an invitation because the user is in another call, unless the invitation may interrupt that call.
     func decline(_ record: InvitationRecord) {
+        guard record.isRingingHere, !record.interrupts else { return }
+        record.isRefusedAsBusy = true
         core.invitations.reply(to: record, accept: false)
         guard record.call == nil else { return }
-        let call = TurnedAway(id: record.id, peer: record.peer, content: record.content, channelID: record.channelID)
+        let call = TurnedAway(
+            id: record.id, peer: record.peer, content: record.content, channelID: record.channelID,
+            appearance: record.appearance)
         turnedAway.send(call, on: core.scheduler)
     }
 
@@ -52,9 +56,10 @@ final class Arrivals: SessionPart {
         guard let view = frame.remote, view.settled == true, view.reason?.name == Reason.calleeBusy.rawValue else {
             return
         }
+        if core.invitations.known[view.invitationId ?? ""]?.isRefusedAsBusy == true { return }
         let call = TurnedAway(
             id: view.invitationId ?? "", peer: view.caller ?? "", content: view.content ?? "",
-            channelID: view.channelId ?? "")
+            channelID: view.channelId ?? "", appearance: view.appearance)
         turnedAway.send(call, on: core.scheduler)
     }
 
@@ -83,7 +88,7 @@ final class Arrivals: SessionPart {
         switch holds[index].hold {
         case .crossing(let until):
             guard core.scheduler.isDue(until) else { return true }
-        case .inCall(let until) where core.phone.isInCall:
+        case .inCall(let until) where core.phone.isInCall && !record.interrupts:
             guard core.scheduler.isDue(until) else { return true }
             if core.phone.isEngaged { decline(record) }
         case .inCall:
@@ -96,7 +101,7 @@ final class Arrivals: SessionPart {
     /// Returns whether a new invitation must wait.
     private func hold(_ record: InvitationRecord) -> Bool {
         let until = core.scheduler.now + Self.holdTime
-        if core.phone.isEngaged && !core.phone.allowsCallWaiting {
+        if core.phone.isEngaged && !core.phone.allowsCallWaiting && !record.interrupts {
             holds.append((record, .inCall(until: until)))
         } else if let own = crossedInvitation(by: record, ofCall: true) ?? crossedInvitation(by: record, ofCall: false)
         {
@@ -117,18 +122,18 @@ final class Arrivals: SessionPart {
 
     /// Calls are always joined, and plain invitations only if the app has asked for it.
     private func crossedInvitation(by incoming: InvitationRecord, ofCall: Bool) -> InvitationRecord? {
-        guard ofCall ? !incoming.isExpected : joined.hasSubscribers else { return nil }
+        guard !incoming.isSeparate, ofCall ? !incoming.isExpected : joined.hasSubscribers else { return nil }
         return core.invitations.live.first { own in
             let isUnanswered = own.state == .sending || own.state == .ringing
             return own.direction == .outgoing && own.peer == incoming.peer && isUnanswered
-                && (own.call != nil) == ofCall
+                && (own.call != nil) == ofCall && !own.isSeparate
         }
     }
 
-    /// Begins to join the crossing call if this side must give up its own invitation. A conference is never given up.
+    /// Begins to join the crossing call if this side must give up its own invitation.
     @discardableResult
     private func join(_ incoming: InvitationRecord, insteadOf own: InvitationRecord) -> Bool {
-        if sortsFirst(before: incoming.peer) || own.group?.isOpen == true { return false }
+        if sortsFirst(before: incoming.peer) { return false }
         if joins.contains(where: { $0.incoming === incoming }) { return true }
         let join = Join(incoming: incoming, own: own, members: own.group?.members ?? [own], call: own.call)
         joins.append(join)
@@ -149,6 +154,8 @@ final class Arrivals: SessionPart {
         guard join.members.allSatisfy({ $0.outcome != nil }) else { return join }
         join.call?.pendingJoins -= 1
         guard join.own.state == .canceled, !join.members.contains(where: { $0.state == .accepted }) else { return nil }
+        if join.call?.hasHungUp == true || !join.incoming.isRingingHere { return nil }
+        join.incoming.limitVideo(to: join.own.appearance.isVideo)
         // A push may have made the incoming invitation a call of its own meanwhile.
         if let call = join.call, join.incoming.call == nil {
             call.join(join.incoming)

@@ -2,16 +2,18 @@ import Foundation
 
 /// What all invitations of a call have in common.
 struct InvitationTerms {
+    let isVideo: Bool
     let content: String
     let channelID: String
     let expire: Duration?
     let noResponse: Duration?
 
-    init(content: String, channelID: String, expire: Duration?, noResponse: Duration?) throws {
+    init(isVideo: Bool, content: String, channelID: String, expire: Duration?, noResponse: Duration?) throws {
         try Check.text(content, named: "content")
         try Check.text(channelID, named: "channelID", maxBytes: Check.maxChannelID)
         try Check.timer(expire, named: "expire")
         try Check.timer(noResponse, named: "noResponse")
+        self.isVideo = isVideo
         self.content = content
         self.channelID = channelID
         self.expire = expire

@@ -11,6 +11,13 @@ final class InvitationRecord {
     /// The first Send, for repeating it.
     var terms = Request()
     var isCalleeOffline = false
+    var appearance = Appearance()
+    /// The invitation never merges with a crossing call, because it is for a conference or from the back end.
+    var isSeparate = false
+    /// The invitation rings even during a call.
+    var interrupts = false
+    /// The client has refused the invitation by itself, because the user is in a call.
+    var isRefusedAsBusy = false
     /// The Cancel says `answered_elsewhere`, so that the callee has no missed call.
     var isSuperseded = false
     /// Only a push has announced the invitation. The node may not know it, so nothing is sent about it.
@@ -39,6 +46,7 @@ final class InvitationRecord {
     let ended = Promise<Outcome>()
     let updates = Broadcast<Invitation.Status>()
     private var published: Invitation.Status?
+    private var allowsVideo = true
 
     init(_ direction: Direction, id: String = "", peer: String, content: String, channelID: String, now: Duration) {
         key = UUID(invitationID: id) ?? UUID()
@@ -70,7 +78,23 @@ final class InvitationRecord {
     var status: Invitation.Status {
         Invitation.Status(
             invitationID: id.nonEmpty, direction: direction, peer: peer, content: content, channelID: channelID,
-            state: state, isCalleeOffline: isCalleeOffline && state == .sending, outcome: outcome, phase: machine.phase)
+            state: state, isCalleeOffline: isCalleeOffline && state == .sending, outcome: outcome, phase: machine.phase,
+            appearance: appearance)
+    }
+
+    /// Takes what a view says about the call and the other user. A view that lacks a field does not clear it.
+    func describe(by view: View) {
+        guard outcome == nil else { return }
+        appearance.merge(view.appearance)
+        if !allowsVideo { appearance.isVideo = false }
+        if view.separate == true { isSeparate = true }
+        if view.interrupts == true { interrupts = true }
+    }
+
+    /// The user has accepted by dialling the caller, so the call has video only if both users have asked for it.
+    func limitVideo(to isWanted: Bool) {
+        allowsVideo = isWanted
+        if !isWanted { appearance.isVideo = false }
     }
 
     /// Whether the other side's outcome may depend on this device's report.

@@ -43,6 +43,7 @@ extension Invitations {
     }
 
     private func apply(_ update: Update, _ view: View, to record: InvitationRecord) {
+        record.describe(by: view)
         let output = record.machine.apply(update)
         record.isCalleeOffline = view.calleeOffline ?? false
         if update.phase == record.machine.phase {
@@ -78,6 +79,7 @@ extension Invitations {
         if update.phase > .ringing {
             // The invitation was never shown here, and must not be shown after this report.
             record.isExpected = true
+            record.describe(by: view)
             endUnshown(record, by: update)
         } else if live.count + keptOffers.count >= Self.maxLive {
             return
@@ -92,6 +94,7 @@ extension Invitations {
     /// The first view of an invitation that a push has announced.
     private func receiveExpected(_ update: Update, _ view: View, for record: InvitationRecord) {
         if record.machine.isEnding { return }  // The link is refusing it, and the node repeats the view.
+        record.describe(by: view)
         if update.phase > .ringing { return endUnshown(record, by: update) }
         record.isExpected = false
         record.deadline = nil

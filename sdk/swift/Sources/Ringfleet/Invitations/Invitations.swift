@@ -44,9 +44,11 @@ final class Invitations: SessionPart {
         let record = InvitationRecord(
             .outgoing, peer: callee, content: terms.content, channelID: terms.channelID, now: now)
         record.group = group
+        record.appearance.isVideo = terms.isVideo
+        record.isSeparate = group?.isOpen ?? false
         record.terms = Request(
             key: record.key.hex, callee: callee, content: terms.content.nonEmpty, channelId: terms.channelID.nonEmpty,
-            timers: terms.timers, group: group?.key.hex)
+            timers: terms.timers, group: group?.key.hex, video: terms.isVideo.ifSet, conference: group?.isOpen.ifSet)
         let nodeDefault = Duration(wire: session.lastWelcome?.timers?.noResponseMs)
         record.sendDeadline = now + (terms.noResponse ?? nodeDefault ?? .seconds(30))
         live.append(record)
@@ -90,9 +92,13 @@ final class Invitations: SessionPart {
 
     // MARK: Invitations of pushes
 
-    func expect(id: String, caller: String, content: String, channelID: String) -> InvitationRecord {
+    func expect(_ push: Push, id: String, caller: String) -> InvitationRecord {
         keptOffers.removeAll { $0.view.invitationId == id }  // The node repeats that offer.
-        let record = InvitationRecord(.incoming, id: id, peer: caller, content: content, channelID: channelID, now: now)
+        let record = InvitationRecord(
+            .incoming, id: id, peer: caller, content: push.content ?? "", channelID: push.channelID ?? "", now: now)
+        record.appearance = push.appearance
+        record.isSeparate = push.isSeparate
+        record.interrupts = push.interrupts
         record.machine.phase = .ringing
         record.isExpected = true
         live.append(record)
@@ -138,7 +144,7 @@ final class Invitations: SessionPart {
         if let kind = output.request, requests.find(kind, about: record) == nil {
             let body = Request(
                 invitationId: record.id, response: machine.response.nonEmpty,
-                answeredElsewhere: record.isSuperseded.ifSet)
+                answeredElsewhere: record.isSuperseded.ifSet, busy: record.isRefusedAsBusy.ifSet)
             requests.transmit(requests.add(kind, about: record, body))
         }
         if machine.phase.isFinal && record.outcome == nil {
@@ -168,6 +174,11 @@ final class Invitations: SessionPart {
 
     var isActive: Bool {
         !live.isEmpty || known.values.contains { !$0.machine.isSettled && now < ($0.endedAt ?? now) + Self.grace }
+    }
+
+    var grace: Duration? {
+        guard live.contains(where: { !$0.id.isEmpty }) else { return nil }
+        return Duration(wire: session.lastWelcome?.timers?.graceMs) ?? Self.grace
     }
 
     var logoutReadiness: LogoutReadiness {

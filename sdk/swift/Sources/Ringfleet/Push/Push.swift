@@ -30,6 +30,10 @@ public struct Push: Sendable, Hashable {
     /// The ``Call/id`` of the call.
     public var callUUID: UUID? { invitationID.flatMap(UUID.init(invitationID:)) }
     public var caller: String? { fields["caller"] }
+    /// The caller's name, as plain text.
+    public var callerName: String? { appearance.name }
+    public var callerPicture: URL? { appearance.picture }
+    public var isVideo: Bool { appearance.isVideo }
     public var callee: String? { fields["callee"] }
     public var channelID: String? { fields["channel_id"] }
     /// Only if the nodes are set to send it, and it fits into the push.
@@ -57,17 +61,26 @@ public struct Push: Sendable, Hashable {
         return await answer.value
     }
 
-    func declineRequest(response: String) -> HTTPRequest? {
-        request("POST", "decline_url", body: response)
+    var appearance: Appearance {
+        Appearance(name: fields["caller_name"], link: fields["caller_picture"], video: fields["video"] == "true")
+    }
+
+    var isSeparate: Bool { fields["separate"] == "true" }
+    var interrupts: Bool { fields["interrupts"] == "true" }
+
+    func declineRequest(response: String, asBusy: Bool = false) -> HTTPRequest? {
+        guard var link = fields["decline_url"] else { return nil }
+        if asBusy { link += link.contains("?") ? "&busy=true" : "?busy=true" }
+        return request("POST", link, body: response)
     }
 
     /// Tells the caller that it rings, if the push has that link. The answer says whether the call is still valid.
-    var ringingRequest: HTTPRequest? { request("POST", "ringing_url") ?? request("GET", "valid_url") }
+    var ringingRequest: HTTPRequest? { request("POST", fields["ringing_url"]) ?? request("GET", fields["valid_url"]) }
 
-    var unregisterRequest: HTTPRequest? { request("POST", "unregister_url") }
+    var unregisterRequest: HTTPRequest? { request("POST", fields["unregister_url"]) }
 
-    private func request(_ method: String, _ link: String, body: String = "") -> HTTPRequest? {
-        guard let url = fields[link].flatMap(URL.init(string:)), url.scheme == "https" || url.scheme == "http" else {
+    private func request(_ method: String, _ link: String?, body: String = "") -> HTTPRequest? {
+        guard let url = link.flatMap(URL.init(string:)), url.scheme == "https" || url.scheme == "http" else {
             return nil
         }
         return HTTPRequest(method: method, url: url, body: Data(body.utf8), timeout: .seconds(4))
@@ -79,10 +92,13 @@ struct Validity: Decodable {
     var valid: Bool?
     var remainingMs: UInt32?
     var reason: String?
+    /// A new login would log another device of the user out.
+    var loginDisplaces: Bool?
 
     private enum CodingKeys: String, CodingKey {
         case valid, reason
         case remainingMs = "remaining_ms"
+        case loginDisplaces = "login_displaces"
     }
 
     /// Nil if the request has failed.

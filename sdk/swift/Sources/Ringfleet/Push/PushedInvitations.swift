@@ -8,6 +8,7 @@ final class PushedInvitations: SessionPart {
         let record: InvitationRecord
         /// When a link is requested next.
         var next: Duration?
+        var isAccepted = false
         var isDeclining = false
         /// When the request that declines is given up.
         var declineDeadline: Duration?
@@ -40,6 +41,8 @@ final class PushedInvitations: SessionPart {
 
     private var scheduler: Scheduler { session.scheduler }
 
+    var wantsLogin: Bool { all.contains { $0.record.isExpected && !$0.record.machine.isEnding } }
+
     /// Returns the invitation of a push. It is a new one unless the client knows the id.
     func expect(_ push: Push) throws -> InvitationRecord {
         guard push.kind == .ring, let id = push.invitationID, push.callUUID != nil else {
@@ -52,8 +55,7 @@ final class PushedInvitations: SessionPart {
             if known.outcome == nil { session.reconnect() }
             return known
         }
-        let record = invitations.expect(
-            id: id, caller: caller, content: push.content ?? "", channelID: push.channelID ?? "")
+        let record = invitations.expect(push, id: id, caller: caller)
         let seconds = push.expiresAt?.timeIntervalSince(scheduler.clock.date) ?? Self.defaultRing
         record.deadline = scheduler.now + .milliseconds(Int(min(max(seconds, Self.minRing), Self.maxRing) * 1000))
         all.append(Pushed(push, record, now: scheduler.now))
@@ -79,6 +81,10 @@ final class PushedInvitations: SessionPart {
 
     private func watch(_ pushed: Pushed) {
         let record = pushed.record
+        if record.state == .accepting && !pushed.isAccepted {
+            pushed.isAccepted = true
+            if session.state == .disconnected { pushed.next = scheduler.now }
+        }
         if let callee = pushed.push.callee, let user = session.user, callee != user {
             // The device has changed hands, and the earlier user could not remove the registration.
             if let request = pushed.push.unregisterRequest { perform(request) { _ in } }
@@ -87,11 +93,18 @@ final class PushedInvitations: SessionPart {
             invitations.endExpected(record, as: .failed, .expired)
         } else if scheduler.isDue(pushed.next) {
             pushed.next = scheduler.now + Self.interval
-            if session.state == .disconnected { session.login() }
-            guard let request = pushed.push.ringingRequest else { return }
-            perform(request) { [self] validity in
-                if let validity, record.isExpected, !record.machine.isEnding { apply(validity, to: record) }
-            }
+            poll(pushed)
+        }
+    }
+
+    /// Logs in only for a call that is live and wanted, because a login may log out the device that has answered.
+    private func poll(_ pushed: Pushed) {
+        guard let request = pushed.push.ringingRequest else { return session.loginForPush() }
+        perform(request) { [self, record = pushed.record, wasAccepted = pushed.isAccepted] validity in
+            guard record.isExpected, !record.machine.isEnding else { return }
+            if let validity { apply(validity, to: record) }
+            let isHarmless = validity?.valid == true && validity?.loginDisplaces != true
+            if record.isExpected && (wasAccepted || isHarmless) { session.loginForPush() }
         }
     }
 
@@ -105,7 +118,8 @@ final class PushedInvitations: SessionPart {
     }
 
     private func decline(_ pushed: Pushed) {
-        guard let request = pushed.push.declineRequest(response: pushed.record.machine.response) else {
+        let (response, isBusy) = (pushed.record.machine.response, pushed.record.isRefusedAsBusy)
+        guard let request = pushed.push.declineRequest(response: response, asBusy: isBusy) else {
             return declined(pushed, hasArrived: true)
         }
         let deadline = scheduler.now + request.timeout
@@ -117,7 +131,7 @@ final class PushedInvitations: SessionPart {
 
     /// The invitation ends after the first attempt, and further attempts follow until its time is over.
     private func declined(_ pushed: Pushed, hasArrived: Bool) {
-        invitations.endExpected(pushed.record, as: .refused, nil)
+        invitations.endExpected(pushed.record, as: .refused, pushed.record.isRefusedAsBusy ? .calleeBusy : nil)
         pushed.declineDeadline = nil
         pushed.next = scheduler.now + Self.interval
         pushed.isOver = hasArrived || scheduler.now >= pushed.record.deadline ?? .zero

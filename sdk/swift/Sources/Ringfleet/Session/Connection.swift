@@ -118,7 +118,7 @@ final class Connection {
         let link = Link(url: session.addresses.next(at: scheduler.now), beganAt: scheduler.now)
         opening.append(link)
         tried += 1
-        openAnotherAt = tried < session.addresses.count || session.isActive ? scheduler.now + Self.openAnother : nil
+        openAnotherAt = tried < session.addresses.count || session.isUrgent ? scheduler.now + Self.openAnother : nil
         let events = scheduler.callback { [self] (event: SocketEvent) in handle(event, of: link) }
         scheduler.afterUnlock { [transport = session.transport] in
             let socket = transport.connect(to: link.url, subprotocol: "ringfleet.v1.json", events: events)

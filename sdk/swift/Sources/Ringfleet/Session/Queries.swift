@@ -19,6 +19,8 @@ struct Query {
         switch kind {
         case .queryPresence where welcome.maxPresenceUsers ?? 0 == 0: "this node cannot tell who is online"
         case .queryMissed where welcome.maxMissedCalls ?? 0 == 0: "this node keeps no calls"
+        case .queryMissed where frame.markSeenMs != nil && welcome.missedSeen != true:
+            "this node is too old to mark missed calls as seen"
         case .queryHistory where welcome.history != true: "this node keeps no history: it needs --history-retention"
         case .doNotDisturb where welcome.doNotDisturb != true: "this node is too old for do not disturb"
         case _ where lane == .push && welcome.pushApps?.isEmpty ?? true: "this node sends no pushes"

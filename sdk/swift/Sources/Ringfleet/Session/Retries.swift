@@ -2,6 +2,7 @@
 struct Retries {
     private static let firstBackoff = Duration.milliseconds(250)
     private static let maxBackoff = Duration.seconds(10)
+    private static let urgentBackoff = Duration.milliseconds(500)
     /// A connection that has lasted this long resets the backoff.
     private static let stable = Duration.seconds(10)
     /// How long after it was abandoned a Login may still reach the node, and replace a newer connection.
@@ -14,6 +15,7 @@ struct Retries {
     private var failures = 0
     private var refusals = 0
     private var welcomedAt: Duration?
+    private var lostAt: Duration?
     private var abandonedLoginAt: Duration?
 
     mutating func welcomed(at now: Duration) {
@@ -44,9 +46,15 @@ struct Retries {
         }
     }
 
-    mutating func schedule(after loss: Loss, at now: Duration, notBefore earliest: Duration) {
+    /// The wait shrinks while one of the `graces` runs out, so that several attempts fit into the rest of it.
+    mutating func schedule(after loss: Loss, at now: Duration, notBefore earliest: Duration, graces: [Duration]) {
+        if welcomedAt != nil { lostAt = now }
         if let welcomedAt = welcomedAt.takeValue(), now >= welcomedAt + Self.stable { failures = 0 }
-        let backoff = min(Self.firstBackoff * (1 << min(failures, 8)), Self.maxBackoff)
+        var backoff = min(Self.firstBackoff * (1 << min(failures, 8)), Self.maxBackoff)
+        for grace in graces {
+            guard let lostAt, now < lostAt + grace else { continue }
+            backoff = min(backoff, max((lostAt + grace - now) / 4, Self.urgentBackoff))
+        }
         failures += 1
         // The retry time of REPLACED is meant for another program, and the retry time of a refused upgrade applies to
         // only one address.

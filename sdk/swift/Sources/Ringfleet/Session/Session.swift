@@ -18,6 +18,8 @@ final class Session {
     let device: String
     let connectionChanges = Broadcast<ConnectionChange>()
     var parts: [any SessionPart] = []
+    /// A node has refused the last token. This outlasts the session, because the app's cache does, too.
+    var wasTokenRefused = false
 
     private(set) var state = ConnectionState.disconnected
     /// The Welcome of the current connection.
@@ -26,6 +28,10 @@ final class Session {
     private(set) var lastWelcome: Welcome?
     private(set) var isInBackground = false
     private var requestedUser: String?
+    private let name: String?
+    private let picture: String?
+    /// Only a push has asked for the login that is in progress.
+    private var isLoginForPush = false
     private var connection: Connection?
     private var liveness = Liveness()
     private var retries = Retries()
@@ -43,6 +49,8 @@ final class Session {
         transport = configuration.transport
         requestedUser = configuration.user
         device = configuration.device
+        name = configuration.name.map { Check.repaired($0, maxBytes: Check.maxName) }
+        picture = (configuration.picture?.absoluteString).flatMap { $0.utf8.count <= Check.maxPicture ? $0 : nil }
         self.tokens = tokens
         self.scheduler = scheduler
     }
@@ -55,6 +63,8 @@ final class Session {
     var isOpen: Bool { lastWelcome != nil && logout == nil }
     var mayShowOffers: Bool { logout == nil && !isInDoubt }
     var isActive: Bool { logout != nil || parts.contains { $0.isActive } }
+    /// Whether the client cannot afford to wait for a socket that does not open.
+    var isUrgent: Bool { isActive || parts.contains { $0.grace != nil } }
 
     private var now: Duration { scheduler.now }
     private var logoutReadiness: LogoutReadiness { parts.map(\.logoutReadiness).min() ?? .ready }
@@ -74,6 +84,7 @@ final class Session {
     /// If a logout is in progress, the login begins after it.
     @discardableResult
     func login(as user: String? = nil) -> Attempt<Void> {
+        isLoginForPush = false
         if let pendingLogin { return pendingLogin.attempt }
         if isOpen {
             reconnect()
@@ -83,6 +94,13 @@ final class Session {
         pendingLogin = (attempt, user)
         if logout == nil { beginLogin() }
         return attempt
+    }
+
+    /// Logs in unless there is a session. The login is given up if the call is over when the socket opens.
+    func loginForPush() {
+        guard state == .disconnected else { return }
+        login()
+        isLoginForPush = true
     }
 
     func logOut() -> Promise<Void> {
@@ -209,9 +227,13 @@ final class Session {
     }
 
     func opened(after time: Duration, token: String?) {
+        if isLoginForPush && state == .connecting && !parts.contains(where: \.wantsLogin) {
+            setState(.disconnected)  // The app gets no error, because it has not asked for this login.
+            return end(RingfleetError(.notLoggedIn, "the call of the push has ended before the login"))
+        }
         liveness.opened(after: time)
         tellDisconnected()
-        var login = Login(user: user, device: device, token: token)
+        var login = Login(user: user, device: device, token: token, name: name, picture: picture)
         if let lastWelcome {
             login.resume = true
             login.stamp = lastWelcome.stamp?.text
@@ -247,6 +269,7 @@ final class Session {
         missedWelcomes = 0
         guard welcome == nil else { return }
         welcome = new
+        wasTokenRefused = false
         retries.welcomed(at: now)
         liveness.welcomed(new, at: now)
         setState(.connected)
@@ -259,6 +282,7 @@ final class Session {
         let isFirstLogin = state == .connecting
         closeConnection()
         tellDisconnected()
+        if loss.error.code == .tokenExpired || loss.error.code == .unauthorized { wasTokenRefused = true }
         if loss.error.code == .tokenExpired { _ = tokens.refused(loss.error) }
         let mayFetch = isOpen
         let isFinal = retries.isFinal(loss, wasWelcomed: wasWelcomed, at: now) { [tokens] in
@@ -268,7 +292,7 @@ final class Session {
         if isFinal || hasLoggedOut || (isFirstLogin && loss.ending == nil) { return end(loss.error) }
 
         logout?.isSent = false
-        retries.schedule(after: loss, at: now, notBefore: addresses.freeAt)
+        retries.schedule(after: loss, at: now, notBefore: addresses.freeAt, graces: parts.compactMap(\.grace))
         scheduler.tickAgain()
         // After a shutdown another node usually takes the client at once. If not, the next error is reported.
         let isHandOver = wasWelcomed && loss.error.code == .shutdown && loss.error.retryAfter != nil

@@ -4,6 +4,10 @@ protocol SessionPart: AnyObject {
     var isActive: Bool { get }
     /// Whether the client must stay connected in the background.
     var needsConnection: Bool { get }
+    /// How long the nodes keep its calls or invitations without a connection; nil if it has none.
+    var grace: Duration? { get }
+    /// Whether it still needs the login that it has begun with `loginForPush`.
+    var wantsLogin: Bool { get }
     var logoutReadiness: LogoutReadiness { get }
 
     /// Adds its state to a Login.
@@ -26,6 +30,8 @@ protocol SessionPart: AnyObject {
 extension SessionPart {
     var isActive: Bool { false }
     var needsConnection: Bool { isActive }
+    var grace: Duration? { nil }
+    var wantsLogin: Bool { false }
     var logoutReadiness: LogoutReadiness { .ready }
 
     func prepare(_ login: inout Login) {}

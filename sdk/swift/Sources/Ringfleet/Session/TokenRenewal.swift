@@ -1,14 +1,15 @@
 /// Where a session gets its tokens. `refused` and `expiring` are called under the lock, and must return at once.
 package struct TokenSource: Sendable {
     /// Nil for a node in development mode.
-    let fetch: (@Sendable () async throws -> String?)?
+    let fetch: (@Sendable (_ wasRefused: Bool) async throws -> String?)?
     /// A node no longer takes the token. Returns whether `fetch` may have a better one.
     let refused: @Sendable (RingfleetError) -> Bool
     /// The token expires soon. Without this function the session fetches a token and sends it.
     let expiring: (@Sendable () -> Void)?
 
     package init(
-        fetch: (@Sendable () async throws -> String?)?, refused: @escaping @Sendable (RingfleetError) -> Bool,
+        fetch: (@Sendable (_ wasRefused: Bool) async throws -> String?)?,
+        refused: @escaping @Sendable (RingfleetError) -> Bool,
         expiring: (@Sendable () -> Void)? = nil
     ) {
         self.fetch = fetch
@@ -21,9 +22,9 @@ extension Session {
     /// Calls the app's token function in a task, and then `completion` under the lock.
     func fetchToken(_ completion: @escaping (Result<String?, RingfleetError>) -> Void) {
         let completion = scheduler.callback(completion)
-        Task.detached(priority: .userInitiated) { [fetch = tokens.fetch] in
+        Task.detached(priority: .userInitiated) { [fetch = tokens.fetch, wasTokenRefused] in
             do {
-                completion(.success(try await fetch?()?.nonEmpty))
+                completion(.success(try await fetch?(wasTokenRefused)?.nonEmpty))
             } catch {
                 completion(.failure(RingfleetError(.token, "the token function has thrown: \(error)")))
             }
@@ -61,6 +62,7 @@ final class TokenRenewal: SessionPart {
         if unanswered.isEmpty { return session.tokens.expiring?() ?? fetchAndSend() }
         let retryAfter = Duration(wire: state.retryAfterMs)
         guard let attempt = unanswered.removeFirst() else {
+            if retryAfter == nil { session.wasTokenRefused = state.refused?.nonEmpty != nil }
             retryAt = retryAfter.map { session.scheduler.now + $0 }
             return
         }

@@ -4,6 +4,8 @@ import Foundation
 package enum Check {
     static let maxText = 8192
     static let maxChannelID = 64
+    static let maxName = 128
+    static let maxPicture = 512
 
     static func text(_ text: String, named name: String, maxBytes: Int = maxText) throws {
         if text.utf8.count > maxBytes { throw invalid("\(name) has more than \(maxBytes) bytes of UTF-8") }

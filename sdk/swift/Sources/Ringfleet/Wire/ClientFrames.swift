@@ -31,6 +31,8 @@ struct Login: Encodable {
     var user: String?
     var device: String
     var token: String?
+    var name: String?
+    var picture: String?
     var resume: Bool?
     var stamp: String?
     var missedWelcomes: Int?
@@ -82,12 +84,15 @@ struct Request: Encodable {
     var invitationId: String?
     var response: String?
     var answeredElsewhere: Bool?
+    var busy: Bool?
     var key: String?
     var callee: String?
     var content: String?
     var channelId: String?
     var timers: Timers?
     var group: String?
+    var video: Bool?
+    var conference: Bool?
     var resumed: Resumed?
 }
 
@@ -95,6 +100,7 @@ struct Timers: Codable {
     var noResponseMs: UInt32?
     var expireMs: UInt32?
     var lingerMs: UInt32?
+    var graceMs: UInt32?
 }
 
 /// A request that concerns no invitation. Which fields it has depends on its kind.
@@ -102,6 +108,7 @@ struct QueryFrame: Encodable {
     var requestId = ""
     var users: [String]?
     var byUser: Bool?
+    var markSeenMs: String?
     var pageToken: String?
     var set: BusyFrame?
     var app: String?

@@ -65,6 +65,7 @@ struct Welcome: Decodable {
     var busy: Bool?
     var doNotDisturb: Bool?
     var maxMissedCalls: UInt32?
+    var missedSeen: Bool?
     var history: Bool?
     var callGraceMs: UInt32?
     var maxMessageBytes: UInt32?
@@ -111,6 +112,18 @@ struct View: Decodable {
     var settled: Bool?
     var remainingMs: UInt32?
     var calleeOffline: Bool?
+    var callerName: String?
+    var callerPicture: String?
+    var calleeName: String?
+    var calleePicture: String?
+    var video: Bool?
+    var separate: Bool?
+    var interrupts: Bool?
+
+    /// A view has only the other user's name and picture.
+    var appearance: Appearance {
+        Appearance(name: callerName ?? calleeName, link: callerPicture ?? calleePicture, video: video)
+    }
 }
 
 struct Answer: Decodable {
@@ -143,10 +156,15 @@ struct QueryAnswer: Decodable {
         var reason: Scalar?
         var endedTimeMs: Scalar?
         var talkMs: UInt32?
+        var callerName: String?
+        var callerPicture: String?
+        var peerName: String?
+        var peerPicture: String?
+        var video: Bool?
+        var seen: Bool?
 
-        var endDate: Date {
-            Date(timeIntervalSince1970: Double(endedTimeMs.flatMap { UInt64($0.text) } ?? 0) / 1000)
-        }
+        var endMs: UInt64 { endedTimeMs.flatMap { UInt64($0.text) } ?? 0 }
+        var endDate: Date { Date(timeIntervalSince1970: Double(endMs) / 1000) }
     }
 
     var requestId: Scalar?

@@ -1,0 +1,21 @@
+import Foundation
+
+/// What a screen shows of a call, apart from the other user's id.
+struct Appearance: Hashable {
+    var name: String?
+    var picture: URL?
+    var isVideo = false
+}
+
+extension Appearance {
+    init(name: String?, link: String?, video: Bool?) {
+        self.init(name: name?.nonEmpty, picture: link.flatMap(URL.init(string:)), isVideo: video ?? false)
+    }
+
+    /// A field that the newer value lacks is not cleared.
+    mutating func merge(_ newer: Appearance) {
+        name = newer.name ?? name
+        picture = newer.picture ?? picture
+        isVideo = isVideo || newer.isVideo
+    }
+}
