@@ -20,11 +20,11 @@ import kotlinx.coroutines.cancelChildren
 import kotlinx.coroutines.flow.collectLatest
 import kotlinx.coroutines.launch
 
-/** Calls a user, and shows the newest call. A real app joins the media when that call is active. */
+/** Calls a user, and shows the oldest call. A real app joins the media when that call is active. */
 class MainActivity : Activity() {
     private val scope = MainScope()
     private lateinit var status: TextView
-    private val call: Call? get() = ringApp.client.calls.value.lastOrNull()
+    private val call: Call? get() = ringApp.client.calls.value.firstOrNull()
 
     override fun onCreate(savedInstanceState: Bundle?) {
         super.onCreate(savedInstanceState)
@@ -34,7 +34,7 @@ class MainActivity : Activity() {
         val views = listOf(
             status,
             callee,
-            button("Call") { coordinator.start(ringApp.client.call(callee.text.toString())) },
+            button("Call") { dial(callee.text.toString()) },
             button("Answer") { call?.let { coordinator.answer(it.key) } },
             button("Hang up") { call?.let { coordinator.end(it.key) } },
         )
@@ -47,17 +47,19 @@ class MainActivity : Activity() {
 
     override fun onNewIntent(intent: Intent) {
         super.onNewIntent(intent)
+        this.intent = intent
         if (intent.action == ANSWER) ringApp.coordinator.answer(intent.data?.schemeSpecificPart.orEmpty())
     }
 
     override fun onStart() {
         super.onStart()
         ringApp.coordinator.setForeground(true)
-        scope.launch { showErrors { ringApp.client.login() } }
+        // If a push has opened this screen, the client decides when to log in, because a login may end another call.
+        if (call == null && intent.data == null) scope.launch { showErrors { ringApp.client.login() } }
         scope.launch {
             ringApp.client.calls.collectLatest { calls ->
                 status.text = "No call"
-                calls.lastOrNull()?.let { call -> call.state.collect { status.text = "${call.peer}: $it" } }
+                calls.firstOrNull()?.let { call -> call.changes.collect { status.text = "${call.displayName}: $it" } }
             }
         }
     }
@@ -66,6 +68,13 @@ class MainActivity : Activity() {
         scope.coroutineContext.cancelChildren()
         ringApp.coordinator.setForeground(false)
         super.onStop()
+    }
+
+    private fun dial(callee: String) = scope.launch {
+        showErrors {
+            ringApp.client.login()
+            ringApp.coordinator.start(ringApp.client.call(callee))
+        }
     }
 
     /** Without the full-screen intent a locked phone shows only a notification. */

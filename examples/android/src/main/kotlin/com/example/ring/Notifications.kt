@@ -31,7 +31,8 @@ class Notifications(private val context: Context) {
     }
 
     fun showCall(call: Call, ringing: Boolean) {
-        val person = Person.Builder().setName(call.peer).build()
+        // A real app also loads call.peerPicture with its image library, and sets it as the icon.
+        val person = Person.Builder().setName(call.displayName).build()
         val data = Uri.fromParts("call", call.key, null)
         val endIntent = Intent(END, data, context, CallService::class.java)
         val end = PendingIntent.getService(context, 0, endIntent, PendingIntent.FLAG_IMMUTABLE)
@@ -40,9 +41,9 @@ class Notifications(private val context: Context) {
             else -> Notification.CallStyle.forOngoingCall(person, end)
         }
         val notification = builder(if (ringing) RINGING else QUIET)
-            .setStyle(style)
+            .setStyle(style.setIsVideo(call.isVideo))
             .setOngoing(true)
-            .setFullScreenIntent(openApp(), ringing)
+            .setFullScreenIntent(openApp(data = data), ringing)
             .build()
         if (ringing) notification.flags = notification.flags or Notification.FLAG_INSISTENT
         manager.notify(call.key, CALL_ID, notification)

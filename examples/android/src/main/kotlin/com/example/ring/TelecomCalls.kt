@@ -11,8 +11,10 @@ import android.telecom.DisconnectCause
 import android.telecom.PhoneAccount
 import android.telecom.PhoneAccountHandle
 import android.telecom.TelecomManager
+import android.telecom.VideoProfile
 import com.ringfleet.Call
 import com.ringfleet.CallState
+import com.ringfleet.Direction
 import com.ringfleet.SystemCalls
 import com.ringfleet.SystemCalls.EndCause
 import java.util.concurrent.ConcurrentHashMap
@@ -37,7 +39,7 @@ class TelecomCalls(private val app: RingApp) : SystemCalls {
 
     override fun reportIncoming(call: Call) {
         connections[call.key] = CallConnection(app, call).apply { setRinging() }
-        notifications.showCall(call, ringing = call.state.value == CallState.RINGING)
+        notifications.showCall(call, ringing = call.ringsHere)
         manager.addNewIncomingCall(account, extrasOf(call))
     }
 
@@ -61,8 +63,15 @@ class TelecomCalls(private val app: RingApp) : SystemCalls {
         connections.remove(call.key)?.apply { setDisconnected(DisconnectCause(codeOf(cause))) }?.destroy()
     }
 
-    override fun showMissed(invitationId: String, caller: String) =
-        notifications.showText(invitationId, "Missed call from $caller")
+    override fun reportUpdated(call: Call) {
+        connections[call.key]?.describe(call)
+        notifications.showCall(call, ringing = call.ringsHere)
+    }
+
+    override fun showMissed(invitationId: String, caller: String) = showMissed(SystemCalls.Missed(invitationId, caller))
+
+    override fun showMissed(call: SystemCalls.Missed) =
+        notifications.showText(call.invitationId, "Missed call from ${call.peerName.ifEmpty { call.peer }}")
 
     private fun extrasOf(call: Call) = Bundle().apply { putString(CALL_KEY, call.key) }
 
@@ -77,6 +86,16 @@ class TelecomCalls(private val app: RingApp) : SystemCalls {
     }
 }
 
+val Call.displayName: String get() = peerName.ifEmpty { peer }
+
+private val Call.ringsHere: Boolean get() = direction == Direction.INCOMING && state.value == CallState.RINGING
+
+private fun Connection.describe(call: Call) {
+    setAddress(addressOf(call), TelecomManager.PRESENTATION_ALLOWED)
+    setCallerDisplayName(call.displayName, TelecomManager.PRESENTATION_ALLOWED)
+    setVideoState(if (call.isVideo) VideoProfile.STATE_BIDIRECTIONAL else VideoProfile.STATE_AUDIO_ONLY)
+}
+
 private fun addressOf(call: Call) = Uri.fromParts(PhoneAccount.SCHEME_SIP, call.peer, null)
 
 /** Passes on what the user does on a headset, a watch or in a car. */
@@ -84,10 +103,10 @@ private class CallConnection(private val context: Context, private val call: Cal
     init {
         connectionProperties = PROPERTY_SELF_MANAGED
         audioModeIsVoip = true
-        setAddress(addressOf(call), TelecomManager.PRESENTATION_ALLOWED)
+        describe(call)
     }
 
-    override fun onAnswer() = context.ringApp.coordinator.answer(call.key)
+    override fun onAnswer(videoState: Int) = context.ringApp.coordinator.answer(call.key)
 
     override fun onReject() = onDisconnect()
 
@@ -103,10 +122,10 @@ class TelecomService : ConnectionService() {
     override fun onCreateOutgoingConnection(account: PhoneAccountHandle?, request: ConnectionRequest) = find(request)
 
     override fun onCreateIncomingConnectionFailed(account: PhoneAccountHandle?, request: ConnectionRequest) =
-        ringApp.coordinator.end(keyOf(request))
+        ringApp.coordinator.notAllowed(keyOf(request))
 
     override fun onCreateOutgoingConnectionFailed(account: PhoneAccountHandle?, request: ConnectionRequest) =
-        ringApp.coordinator.end(keyOf(request))
+        ringApp.coordinator.notAllowed(keyOf(request))
 
     private fun find(request: ConnectionRequest): Connection =
         ringApp.telecom.connections[keyOf(request)] ?: Connection.createCanceledConnection()

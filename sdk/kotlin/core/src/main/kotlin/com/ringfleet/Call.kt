@@ -50,6 +50,13 @@ public class Call internal constructor(private val live: LiveCall) {
 
     /** The other user. In a call to a team it is the first member until one has accepted. */
     public val peer: String get() = invitation.peer
+
+    /** The other user's name as plain text, or empty. A caller learns it when the call rings. */
+    public val peerName: String get() = invitation.peerName
+
+    /** The URL of the other user's picture, or empty. */
+    public val peerPicture: String get() = invitation.peerPicture
+    public val isVideo: Boolean get() = invitation.isVideo
     public val content: String get() = invitation.content
     public val channelId: String get() = invitation.channelId
 

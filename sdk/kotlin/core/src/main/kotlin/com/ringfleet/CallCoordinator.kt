@@ -1,6 +1,7 @@
 package com.ringfleet
 
 import com.ringfleet.SystemCalls.EndCause
+import com.ringfleet.SystemCalls.Missed
 import com.ringfleet.internal.logFailure
 
 /**
@@ -13,6 +14,8 @@ import com.ringfleet.internal.logFailure
  *   [onPush], and runs until the last call has ended and its decline is sent.
  * - Telecom allows 5 s for its callbacks. So [answer] and [end] return at once, also without a connection, and a call
  *   whose accept fails is disconnected later.
+ * - The system may refuse an incoming call. The call then stays silent, and is not declined, because the user's other
+ *   devices may show it.
  *
  * Create one for the life of the client. It subscribes to [Client.incoming], and starts in the background. Any thread
  * may call it.
@@ -26,6 +29,18 @@ public class CallCoordinator(private val client: Client, private val system: Sys
 
         /** The user has accepted or declined here, so the call does not count as missed. */
         var handled = false
+        private var reported = description()
+
+        val isRefusedAsBusy: Boolean get() = call.invitation.run { loop.read { record.refusedAsBusy } }
+
+        /** Returns whether the description of the call has changed since the last time. */
+        fun takeChange(): Boolean {
+            val before = reported
+            reported = description()
+            return reported != before
+        }
+
+        private fun description() = with(call) { listOf(peer, peerName, peerPicture, isVideo) }
     }
 
     /** The calls that have not ended, by their keys. */
@@ -35,11 +50,14 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     private val over = LinkedHashSet<String>()
     private var registration: PushRegistration? = null
     private var registered = false
+    private var awake = false
 
     init {
         client.suspend()
         client.incoming.subscribe { show(it) }
-        client.turnedAway.subscribe { markOver(it.id, it.peer, missed = true) }
+        client.turnedAway.subscribe {
+            markOver(Missed(it.id, it.peer, it.peerName, it.peerPicture, it.isVideo), missed = true)
+        }
         client.connectionChanges.subscribe { connectionChanged(it.state) }
     }
 
@@ -75,12 +93,24 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         entry.call.accept()
     }
 
-    /** The user has declined or hung up, or the system does not allow the call. */
+    /** The user has declined or hung up. */
     @Synchronized
     public fun end(key: String) {
         val entry = entries[key] ?: return
         entry.call.hangUp()
         removeByUser(entry)
+    }
+
+    /**
+     * The system does not allow the call. An outgoing call is canceled. An incoming call that still rings becomes
+     * silent on this device, and is shown as missed if nobody takes it.
+     */
+    @Synchronized
+    public fun notAllowed(key: String) {
+        val entry = entries[key] ?: return
+        val rings = entry.call.invitation.run { loop.read { record.isRinging } }
+        if (!rings) entry.call.hangUp()
+        remove(entry, EndCause.ERROR)
     }
 
     @Synchronized
@@ -89,21 +119,19 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         val entry = Entry(call).also { it.callee = callee }
         if (call.end != null) return finish(entry)
         entries[call.key] = entry
-        entry.onScreen = true
         val shown = logFailure("SystemCalls") {
-            if (entries.size == 1) system.keepAwake(true)
+            if (!awake) system.keepAwake(true)
+            awake = true
+            entry.onScreen = true
             if (call.direction == Direction.INCOMING) system.reportIncoming(call) else system.reportOutgoing(call)
         }
         call.changes.subscribe { changed(entry, it) }
-        if (!shown) {
-            call.hangUp()
-            remove(entry, EndCause.ERROR)
-            if (call.direction == Direction.INCOMING) markOver(call.id, call.peer, missed = true)
-        }
+        if (!shown) notAllowed(call.key)
     }
 
     @Synchronized
     private fun changed(entry: Entry, state: CallState) {
+        if (entry.onScreen && entry.takeChange()) logFailure("SystemCalls") { system.reportUpdated(entry.call) }
         when (state) {
             CallState.SENDING, CallState.RINGING -> Unit
             CallState.ACCEPTING -> entry.handled = true
@@ -111,14 +139,20 @@ public class CallCoordinator(private val client: Client, private val system: Sys
                 entry.connected = true
                 system.reportConnected(entry.call)
             }
-            CallState.ENDING -> removeByUser(entry) // the app has called hangUp itself
+            CallState.ENDING -> if (entry.isRefusedAsBusy) remove(entry, EndCause.MISSED) else removeByUser(entry)
             CallState.ENDED -> try {
                 finish(entry)
             } finally {
-                entries.remove(entry.call.key)
-                if (entries.isEmpty()) system.keepAwake(false)
+                forget(entry)
             }
         }
+    }
+
+    private fun forget(entry: Entry) {
+        entries.remove(entry.call.key)
+        if (entries.isNotEmpty() || !awake) return
+        awake = false
+        system.keepAwake(false)
     }
 
     /** A close stops the ringing at once, even without a network. The client learns the end by itself. */
@@ -126,13 +160,15 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         val entry = entries[push.invitationId]
         if (entry != null && entry.call.state.value != CallState.RINGING) return
         if (entry != null) remove(entry, if (push.isMissed) EndCause.MISSED else EndCause.ANSWERED_ELSEWHERE)
-        markOver(push.invitationId, push.caller, missed = push.isMissed && isForUser(push.callee))
+        val notice = with(push) { Missed(invitationId, caller, callerName, callerPicture, isVideo) }
+        markOver(notice, missed = push.isMissed && isForUser(push.callee))
     }
 
     private fun finish(entry: Entry) {
         val cause = causeOf(entry)
         remove(entry, cause)
-        markOver(entry.call.key, entry.call.peer, missed = cause == EndCause.MISSED && isForUser(entry.callee))
+        val notice = with(entry.call) { Missed(key, peer, peerName, peerPicture, isVideo) }
+        markOver(notice, missed = cause == EndCause.MISSED && isForUser(entry.callee))
     }
 
     private fun causeOf(entry: Entry): EndCause {
@@ -140,7 +176,14 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         return when {
             outcome is Outcome.Accepted -> causeOf(entry.call.end)
             entry.call.direction == Direction.OUTGOING -> outgoingCauseOf(outcome)
-            outcome is Outcome.Refused -> EndCause.REJECTED
+            outcome is Outcome.Refused ->
+                if (entry.isRefusedAsBusy ||
+                    outcome.reason == Reason.CALLEE_BUSY
+                ) {
+                    EndCause.MISSED
+                } else {
+                    EndCause.REJECTED
+                }
             outcome is Outcome.Canceled && outcome.reason.isElsewhere -> EndCause.ANSWERED_ELSEWHERE
             !entry.handled -> EndCause.MISSED
             outcome is Outcome.Canceled -> EndCause.REMOTE
@@ -173,10 +216,10 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     }
 
     @Synchronized
-    private fun markOver(id: String, caller: String, missed: Boolean) {
-        if (!over.add(id)) return
+    private fun markOver(notice: Missed, missed: Boolean) {
+        if (!over.add(notice.invitationId)) return
         if (over.size > MAX_OVER) over.remove(over.first())
-        if (missed) system.showMissed(id, caller)
+        if (missed) system.showMissed(notice)
     }
 
     /** A push for an earlier user of the device must not show that user's callers. */

@@ -16,6 +16,7 @@ import com.ringfleet.internal.Terms
 import com.ringfleet.internal.checkArgument
 import com.ringfleet.internal.checkDevice
 import com.ringfleet.internal.checkUser
+import com.ringfleet.internal.profileFields
 import com.ringfleet.internal.randomKey
 import java.util.concurrent.CompletableFuture
 import kotlinx.coroutines.flow.StateFlow
@@ -32,7 +33,8 @@ import kotlinx.coroutines.flow.asStateFlow
  * @param user who logs in. It is needed without a token; with one it must be the token's subject.
  * @param device the id of this device, random by default. Store it if the app uses pushes. Two clients must not use
  * the same id at a time.
- * @param callWaiting lets calls ring during a call. Without it the user is busy from the accept to the end of a call.
+ * @param callWaiting lets calls ring during a call. Without it the user is busy from the accept to the end of a call,
+ * and the answer of one call ends the other calls.
  * @param token is asked for each connection, and when a token expires soon. A node in development mode needs none.
  */
 @Suppress("TooManyFunctions") // it is the entry to all features, and Java needs its own methods
@@ -102,6 +104,14 @@ public class Client(
     public val pushApps: List<PushApp> get() = loop.read { session.lastWelcome.pushApps }
 
     /**
+     * Sets the name and the URL of the picture that the other side of a call sees. Call it before [login]. Only a node
+     * in development mode uses them. Other nodes take both from the token.
+     */
+    @JvmOverloads
+    public fun setProfile(name: String, picture: String = ""): Unit =
+        loop.call { session.profile = profileFields(name, picture) }
+
+    /**
      * Logs in. It fails if the first connection fails or the node refuses. Afterwards the client reconnects by itself.
      * During a session it checks the connection, and ends a suspension.
      */
@@ -154,9 +164,20 @@ public class Client(
         channelId: String = "",
         expireMs: Long = 0,
         noResponseMs: Long = 0,
+    ): Call = call(callee, video = false, content, channelId, expireMs, noResponseMs)
+
+    /** Does the same as the method without [video], and tells the other side whether this is a video call. */
+    @JvmOverloads
+    public fun call(
+        callee: String,
+        video: Boolean,
+        content: String = "",
+        channelId: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
     ): Call = loop.call {
-        val terms = Terms(content, channelId, expireMs, noResponseMs)
-        phone.call(setOf(callee)) { listOf(send(callee, terms)) }.call
+        val terms = Terms(video, content, channelId, expireMs, noResponseMs)
+        phone.call(setOf(callee), video) { listOf(send(callee, terms)) }.call
     }
 
     /** Calls a team. The first member who accepts takes the call. Duplicates and the client's own user are left out. */
@@ -167,9 +188,20 @@ public class Client(
         channelId: String = "",
         expireMs: Long = 0,
         noResponseMs: Long = 0,
+    ): Call = call(callees, video = false, content, channelId, expireMs, noResponseMs)
+
+    /** Does the same as the method without [video], and tells the other side whether this is a video call. */
+    @JvmOverloads
+    public fun call(
+        callees: Collection<String>,
+        video: Boolean,
+        content: String = "",
+        channelId: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
     ): Call = loop.call {
-        val terms = Terms(content, channelId, expireMs, noResponseMs)
-        phone.call(callees.toSet() - session.user) { sendAll(callees, terms, open = false).members }.call
+        val terms = Terms(video, content, channelId, expireMs, noResponseMs)
+        phone.call(callees.toSet() - session.user, video) { sendAll(callees, terms, open = false).members }.call
     }
 
     /** Invites a user. It takes the same arguments as [call]. */
@@ -180,8 +212,20 @@ public class Client(
         channelId: String = "",
         expireMs: Long = 0,
         noResponseMs: Long = 0,
-    ): OutgoingInvitation =
-        loop.call { send(callee, Terms(content, channelId, expireMs, noResponseMs)).invitation as OutgoingInvitation }
+    ): OutgoingInvitation = invite(callee, video = false, content, channelId, expireMs, noResponseMs)
+
+    /** Does the same as the method without [video], and tells the other side whether this is a video call. */
+    @JvmOverloads
+    public fun invite(
+        callee: String,
+        video: Boolean,
+        content: String = "",
+        channelId: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
+    ): OutgoingInvitation = loop.call {
+        send(callee, Terms(video, content, channelId, expireMs, noResponseMs)).invitation as OutgoingInvitation
+    }
 
     /**
      * Invites several users. At most one accept counts, and the other invitations are canceled with
@@ -195,8 +239,19 @@ public class Client(
         channelId: String = "",
         expireMs: Long = 0,
         noResponseMs: Long = 0,
+    ): GroupInvitation = inviteGroup(callees, open, video = false, content, channelId, expireMs, noResponseMs)
+
+    /** Does the same as the method without [video], and tells the other side whether this is a video call. */
+    public fun inviteGroup(
+        callees: Collection<String>,
+        open: Boolean = false,
+        video: Boolean,
+        content: String = "",
+        channelId: String = "",
+        expireMs: Long = 0,
+        noResponseMs: Long = 0,
     ): GroupInvitation =
-        loop.call { GroupInvitation(sendAll(callees, Terms(content, channelId, expireMs, noResponseMs), open)) }
+        loop.call { GroupInvitation(sendAll(callees, Terms(video, content, channelId, expireMs, noResponseMs), open)) }
 
     /**
      * While the result is subscribed, two invitations that cross are merged into one. The invitation of the user whose
@@ -206,7 +261,8 @@ public class Client(
 
     /**
      * Returns the call that a push announces, at once. It can be accepted and hung up before there is a connection.
-     * The client logs in or reconnects, tells the caller that it rings, and ends the call if it is already over.
+     * The client tells the caller that it rings, and ends the call if it is already over. It reconnects at once.
+     * Without a session it logs in if that logs no other device out, or when the user accepts.
      * [incoming] gets each call once, whether its push or the connection was first.
      */
     public fun expect(push: Push): Call = loop.call {
@@ -293,6 +349,16 @@ public class Client(
     public suspend fun missedCalls(): List<MissedCall> = queries.missedCalls()
 
     public fun missedCallsAsync(): CompletableFuture<List<MissedCall>> = loop.future { missedCalls() }
+
+    /**
+     * Marks these missed calls and all older missed calls as seen, for all devices of the user. It fails with
+     * UNAVAILABLE if the node is too old for that.
+     */
+    @JvmSynthetic
+    public suspend fun markMissedCallsSeen(calls: Collection<MissedCall>): Unit = queries.markSeen(calls)
+
+    public fun markMissedCallsSeenAsync(calls: Collection<MissedCall>): CompletableFuture<Unit> =
+        loop.future { markMissedCallsSeen(calls) }
 
     /** Returns a page of the calls from and to the user. It fails with UNAVAILABLE if the nodes keep no history. */
     @JvmSynthetic

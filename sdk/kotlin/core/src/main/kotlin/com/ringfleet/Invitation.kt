@@ -47,6 +47,13 @@ public sealed class Invitation(internal val record: Record) {
 
     /** The other user. */
     public val peer: String get() = record.peer
+
+    /** The other user's name as plain text, or empty. A caller learns it when the call rings. */
+    public val peerName: String get() = loop.read { record.appearance.name }
+
+    /** The URL of the other user's picture, or empty. */
+    public val peerPicture: String get() = loop.read { record.appearance.picture }
+    public val isVideo: Boolean get() = loop.read { record.appearance.isVideo }
     public val content: String get() = loop.read { record.content }
     public val channelId: String get() = record.channelId
     public val state: StateFlow<InvitationState> get() = record.shown.flow

@@ -35,6 +35,13 @@ public class Push private constructor(data: Map<String, String>) {
     public val invitationId: String = data["invitation"].orEmpty()
     public val callUuid: UUID? = callUuidOf(invitationId)
     public val caller: String = data["caller"].orEmpty()
+
+    /** The caller's name as plain text, or empty. */
+    public val callerName: String = data["caller_name"].orEmpty()
+
+    /** The URL of the caller's picture, or empty. */
+    public val callerPicture: String = data["caller_picture"].orEmpty()
+    public val isVideo: Boolean = data["video"] == "true"
     public val callee: String = data["callee"].orEmpty()
     public val channelId: String = data["channel_id"].orEmpty()
 
@@ -57,6 +64,8 @@ public class Push private constructor(data: Map<String, String>) {
         else -> Kind.UNKNOWN
     }
 
+    internal val isSeparate = data["separate"] == "true"
+    internal val interrupts = data["interrupts"] == "true"
     internal val validUrl = data["valid_url"]?.ifEmpty { null }
     internal val ringingUrl = data["ringing_url"]?.ifEmpty { null }
     internal val declineUrl = data["decline_url"]?.ifEmpty { null }

@@ -12,11 +12,14 @@ public interface SystemCalls {
     /** Starts or stops the foreground service. It is started before the first call is reported. */
     public fun keepAwake(awake: Boolean)
 
-    /** Adds the call to the system and shows that it rings. An exception declines the call. */
+    /** Adds the call to the system and shows that it rings. After an exception the call is silent on this device. */
     public fun reportIncoming(call: Call)
 
     /** Adds the call to the system and shows it. An exception cancels the call. */
     public fun reportOutgoing(call: Call)
+
+    /** The user, the name, the picture or the video of a call on the screen has changed. */
+    public fun reportUpdated(call: Call): Unit = Unit
 
     /** Both sides know that the call is answered. */
     public fun reportConnected(call: Call)
@@ -26,6 +29,18 @@ public interface SystemCalls {
 
     /** Shows a missed call. It comes once for each invitation while the process lives. */
     public fun showMissed(invitationId: String, caller: String)
+
+    /** Shows a missed call with its caller's name. By default it calls the method with two arguments. */
+    public fun showMissed(call: Missed): Unit = showMissed(call.invitationId, call.peer)
+
+    /** What the notice of a missed call shows. The properties are the same as in [Call]. */
+    public class Missed @JvmOverloads constructor(
+        public val invitationId: String,
+        public val peer: String,
+        public val peerName: String = "",
+        public val peerPicture: String = "",
+        public val isVideo: Boolean = false,
+    )
 
     /** Why a call leaves the screen. These match Telecom's `DisconnectCause`. */
     public enum class EndCause {

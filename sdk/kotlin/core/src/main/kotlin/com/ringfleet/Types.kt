@@ -31,7 +31,7 @@ public enum class TokenRequest {
     /** The client is about to connect again, and the last token has expired. */
     EXPIRED,
 
-    /** The client is about to connect again, and a node has refused the last token. */
+    /** A node has refused the last token, perhaps in an earlier session. */
     REFUSED,
 }
 
@@ -42,7 +42,23 @@ public enum class Direction { OUTGOING, INCOMING }
 public data class Message(val text: String, val from: String)
 
 /** A call that was refused without ringing, because the user is busy or does not want to be disturbed. */
-public data class TurnedAway(val id: String, val peer: String, val content: String, val channelId: String)
+public data class TurnedAway @JvmOverloads constructor(
+    val id: String,
+    val peer: String,
+    val content: String,
+    val channelId: String,
+    val peerName: String = "",
+    val peerPicture: String = "",
+    val isVideo: Boolean = false,
+) {
+    /** Programs that were compiled before this class had [peerName] call this method. */
+    public fun copy(
+        id: String = this.id,
+        peer: String = this.peer,
+        content: String = this.content,
+        channelId: String = this.channelId,
+    ): TurnedAway = copy(id, peer, content, channelId, peerName)
+}
 
 /** Two invitations have crossed. The client has canceled [own], and [incoming] is accepted. */
 public data class Joined(val incoming: IncomingInvitation, val own: OutgoingInvitation)
@@ -50,14 +66,33 @@ public data class Joined(val incoming: IncomingInvitation, val own: OutgoingInvi
 /** The user's do-not-disturb, while it is on. Callers get the [response]. */
 public data class DoNotDisturb(val remainingMs: Long, val response: String)
 
-/** A call to the user that has ended without an answer. [endedAtMs] is in milliseconds since 1970. */
-public data class MissedCall(
+/**
+ * A call to the user that has ended without an answer.
+ *
+ * @property endedAtMs is in milliseconds since 1970.
+ * @property isSeen is set after a device of the user has passed this call or a newer call to
+ * [Client.markMissedCallsSeen].
+ */
+public data class MissedCall @JvmOverloads constructor(
     val id: String,
     val peer: String,
     val channelId: String,
     val reason: Reason,
     val endedAtMs: Long,
-)
+    val peerName: String = "",
+    val peerPicture: String = "",
+    val isVideo: Boolean = false,
+    val isSeen: Boolean = false,
+) {
+    /** Programs that were compiled before this class had [peerName] call this method. */
+    public fun copy(
+        id: String = this.id,
+        peer: String = this.peer,
+        channelId: String = this.channelId,
+        reason: Reason = this.reason,
+        endedAtMs: Long = this.endedAtMs,
+    ): MissedCall = copy(id, peer, channelId, reason, endedAtMs, peerName)
+}
 
 /**
  * A call from or to the user that no longer rings.
@@ -67,7 +102,7 @@ public data class MissedCall(
  * @property endedAtMs is when it stopped ringing, in milliseconds since 1970.
  * @property talkMs is 0 until the call has ended, and if neither app uses calls.
  */
-public data class PastCall(
+public data class PastCall @JvmOverloads constructor(
     val id: String,
     val direction: Direction,
     val peer: String,
@@ -78,7 +113,24 @@ public data class PastCall(
     val reason: Reason?,
     val endedAtMs: Long,
     val talkMs: Long,
-)
+    val peerName: String = "",
+    val peerPicture: String = "",
+    val isVideo: Boolean = false,
+) {
+    /** Programs that were compiled before this class had [peerName] call this method. */
+    public fun copy(
+        id: String = this.id,
+        direction: Direction = this.direction,
+        peer: String = this.peer,
+        channelId: String = this.channelId,
+        group: String = this.group,
+        isAccepted: Boolean = this.isAccepted,
+        isMissed: Boolean = this.isMissed,
+        reason: Reason? = this.reason,
+        endedAtMs: Long = this.endedAtMs,
+        talkMs: Long = this.talkMs,
+    ): PastCall = copy(id, direction, peer, channelId, group, isAccepted, isMissed, reason, endedAtMs, talkMs, peerName)
+}
 
 /** A page of the user's history, the newest call first. Pass [next] to [Client.recentCalls] for the older calls. */
 public data class RecentCalls(val calls: List<PastCall>, val next: String?)

@@ -7,6 +7,8 @@ import org.junit.Assert.assertNull
 import org.junit.Assert.assertTrue
 import org.junit.Test
 
+private const val OTHER_ID = "13q2g10vbs2no0l5kf2r32d3uk"
+
 class CallCoordinatorTest {
     private val world = FakeWorld()
     private val system = FakeSystem(world)
@@ -40,12 +42,22 @@ class CallCoordinatorTest {
         world.receive("""{"answer":{"requestId":"${world.last("send")?.string("requestId")}","invitationId":"$ID"}}""")
     }
 
+    private fun assertSilentUntilCanceled() {
+        system.advance(5_000)
+        assertEquals(setOf("https://ring.example/ringing"), world.requests.map { it.first.url }.toSet())
+        assertTrue(system.log.none { it.startsWith("missed") })
+        system.push(coordinator, ringPush(), mustShow = false)
+        world.respond("""{"valid":false,"reason":"CALLER_CANCELED"}""")
+        system.assertIdle()
+    }
+
     @Test
     fun `a call is answered on the lock screen before there is a connection`() {
         system.push(coordinator, ringPush())
         coordinator.answer(ID)
         system.advance(1_000)
         assertLog("incoming alice")
+        world.respond("""{"valid":true}""")
         world.welcome()
         world.remote()
         assertNotNull(world.last("accept"))
@@ -130,13 +142,82 @@ class CallCoordinatorTest {
     }
 
     @Test
-    fun `a call that the system does not allow is declined, and shown as missed`() {
+    fun `a call that the system does not allow is silent here, and then missed`() {
         system.allowsCalls = false
-        system.push(coordinator, ringPush())
-        assertEquals("https://ring.example/decline", world.requests.last().first.url)
-        world.respond("{}")
+        system.push(coordinator, ringPush(), mustShow = false)
+        assertSilentUntilCanceled()
         assertLog("ended ERROR", "missed alice")
-        system.assertIdle()
+    }
+
+    @Test
+    fun `a call that Telecom refuses after the report is silent here, and then missed`() {
+        system.push(coordinator, ringPush())
+        coordinator.notAllowed(ID)
+        assertSilentUntilCanceled()
+        assertLog("incoming alice", "ended ERROR", "missed alice")
+    }
+
+    @Test
+    fun `a call whose service does not start is silent here, and then missed`() {
+        system.allowsService = false
+        system.push(coordinator, ringPush(), mustShow = false)
+        assertSilentUntilCanceled()
+        assertLog("missed alice")
+    }
+
+    @Test
+    fun `the next call starts the service that a silent call could not start`() {
+        system.allowsService = false
+        system.push(coordinator, ringPush(), mustShow = false)
+        system.allowsService = true
+        system.push(coordinator, ringPush("invitation" to OTHER_ID))
+        assertTrue(system.awake)
+    }
+
+    @Test
+    fun `an outgoing call that the system does not allow is canceled`() {
+        system.allowsCalls = false
+        openApp()
+        callAlice()
+        assertNotNull(world.last("cancel"))
+    }
+
+    @Test
+    fun `a pushed call and its missed call show the name`() {
+        val zoe = arrayOf("caller_name" to "Dr. Zoë Müller", "caller_picture" to "https://a.test/z", "video" to "true")
+        system.push(coordinator, ringPush(*zoe))
+        system.advance(30_000)
+        system.push(coordinator, ringPush(*zoe, "invitation" to OTHER_ID, "kind" to "close", "missed" to "true"))
+        val label = "Dr. Zoë Müller https://a.test/z true"
+        assertLog("incoming $label", "ended MISSED", "missed $label", "missed $label")
+    }
+
+    @Test
+    fun `the name of the callee appears when it rings`() {
+        openApp()
+        callAlice()
+        local("RECEIVED_BY_REMOTE", ""","calleeName":"Dr. Zoë Müller","calleePicture":"https://a.test/z"""")
+        assertLog("outgoing alice", "updated Dr. Zoë Müller https://a.test/z false")
+    }
+
+    @Test
+    fun `a call that is refused for another call is missed`() {
+        openApp()
+        world.remote()
+        system.push(coordinator, ringPush("invitation" to OTHER_ID, "caller" to "carol"))
+        coordinator.answer(OTHER_ID)
+        world.remote("REFUSED")
+        assertLog("incoming alice", "incoming carol", "ended MISSED", "missed alice")
+    }
+
+    @Test
+    fun `a push that is declined while its socket opens does not log in`() {
+        system.push(coordinator, ringPush())
+        world.respond("""{"valid":true}""")
+        coordinator.end(ID)
+        checkNotNull(world.socket).onOpen()
+        assertNull(world.last("login"))
+        assertNull(world.socket)
     }
 
     @Test

@@ -14,6 +14,7 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
     val log = mutableListOf<String>()
     var visible = false
     var allowsCalls = true
+    var allowsService = true
     var awake = false
         private set
 
@@ -41,6 +42,7 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
     fun assertNoViolation() = assertEquals(emptyList<String>(), violations)
 
     override fun keepAwake(awake: Boolean) {
+        check(allowsService) { "this exception is part of the test" }
         rule(awake != this.awake, "the service is started or stopped twice")
         rule(!awake || visible || handlingPush, "the service is started from the background")
         rule(awake || onScreen.isEmpty(), "the service stops during a call")
@@ -66,12 +68,23 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
         log += "missed $caller"
     }
 
+    override fun showMissed(call: SystemCalls.Missed) = with(call) {
+        if (peerName.isEmpty()) super.showMissed(call) else showMissed(invitationId, "$peerName $peerPicture $isVideo")
+    }
+
+    override fun reportUpdated(call: Call) {
+        rule(call.key in onScreen, "a call that is not on the screen is updated")
+        log += "updated ${label(call)}"
+    }
+
+    private fun label(call: Call) = with(call) { if (peerName.isEmpty()) peer else "$peerName $peerPicture $isVideo" }
+
     private fun add(call: Call, direction: String) {
         rule(awake, "a call is added without the foreground service and its notification")
         rule(reported.add(call.key), "a call is added twice")
         onScreen += call.key
         if (!allowsCalls) throw SecurityException("this exception is part of the test")
-        log += "$direction ${call.peer}"
+        log += "$direction ${label(call)}"
     }
 
     private fun rule(kept: Boolean, violation: String) {

@@ -5,11 +5,13 @@ import com.ringfleet.Client
 import com.ringfleet.GroupInvitation
 import com.ringfleet.IncomingInvitation
 import com.ringfleet.Invitation
+import com.ringfleet.MissedCall
 import com.ringfleet.OutgoingInvitation
 import com.ringfleet.Platform
 import com.ringfleet.Push
 import com.ringfleet.PushRegistration
 import com.ringfleet.TokenProvider
+import com.ringfleet.TokenRequest
 import com.ringfleet.internal.Json
 import java.util.concurrent.ConcurrentHashMap
 import java.util.concurrent.atomic.AtomicLong
@@ -20,16 +22,18 @@ import kotlinx.coroutines.CoroutineScope
 class Device(options: Json, private val output: Output, platform: Platform, scope: CoroutineScope) {
     private val tokenAnswers = ConcurrentHashMap<Long, CompletableDeferred<Json>>()
     private val refs = Refs(output, scope)
+    private var missed = emptyList<MissedCall>()
     private val client = Client(
         urls = options.strings("urls"),
         user = options.string("user").ifEmpty { null },
         device = options.string("device").ifEmpty { null },
         callWaiting = options.boolean("callWaiting"),
         platform = platform,
-        token = TokenProvider { askForToken() }.takeIf { options.boolean("tokens") },
+        token = TokenProvider { askForToken(it) }.takeIf { options.boolean("tokens") },
     )
 
     init {
+        client.setProfile(options.string("name"), options.string("picture"))
         client.connectionChanges.subscribe {
             output.emit("connection", "state" to it.state.word, "code" to it.error?.code)
         }
@@ -66,6 +70,7 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
                 if (it is GroupInvitation) it.cancel() else (it as OutgoingInvitation).cancel()
             }
             "hangUp" -> (refs[ref] as Call).hangUp(command.string("text"))
+            "markMissedCallsSeen" -> client.markMissedCallsSeen(missed)
             "setBusy" -> client.setBusy(command.long("ms"), response)
             "setDoNotDisturb" -> client.setDoNotDisturb(command.long("ms"), response)
             "registerPush" -> client.registerPush(registration(command))
@@ -94,18 +99,20 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             )
         }
         "missedCalls" -> {
-            val calls = client.missedCalls().map {
-                Json.of(
-                    "id" to it.id,
-                    "caller" to it.peer,
-                    "reason" to it.reason.name,
-                )
+            missed = client.missedCalls()
+            val calls = missed.map {
+                Json.of("id" to it.id, "caller" to it.peer, "reason" to it.reason.name, "seen" to it.isSeen) +
+                    looks(it.peerName, it.peerPicture, it.isVideo)
             }
             Json.of("calls" to calls)
         }
         "recentCalls" -> {
             val page = client.recentCalls(command.string("next").ifEmpty { null })
-            Json.of("calls" to page.calls.map { Json.of("id" to it.id) }, "next" to page.next)
+            val calls = page.calls.map {
+                Json.of("id" to it.id, "missed" to it.isMissed, "talkMs" to it.talkMs) +
+                    looks(it.peerName, it.peerPicture, it.isVideo)
+            }
+            Json.of("calls" to calls, "next" to page.next)
         }
         else -> error("the adapter has no command $name")
     }
@@ -113,6 +120,8 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
     private fun start(command: Json): Json {
         val ref = command.string("ref")
         val callees = command.strings("callees")
+        val open = command.boolean("open")
+        val video = command.boolean("video")
         val content = command.string("content")
         val channelId = command.string("channelId")
         val expireMs = command.long("expireMs")
@@ -120,17 +129,17 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
         when (command.string("do")) {
             "invite" -> refs.add(
                 ref,
-                client.invite(command.string("callee"), content, channelId, expireMs, noResponseMs),
+                client.invite(command.string("callee"), video, content, channelId, expireMs, noResponseMs),
             )
             "inviteGroup" ->
                 refs.add(
                     ref,
-                    client.inviteGroup(callees, command.boolean("open"), content, channelId, expireMs, noResponseMs),
+                    client.inviteGroup(callees, open, video, content, channelId, expireMs, noResponseMs),
                 )
             else -> {
                 val call = when (val callee = callees.singleOrNull()) {
-                    null -> client.call(callees, content, channelId, expireMs, noResponseMs)
-                    else -> client.call(callee, content, channelId, expireMs, noResponseMs)
+                    null -> client.call(callees, video, content, channelId, expireMs, noResponseMs)
+                    else -> client.call(callee, video, content, channelId, expireMs, noResponseMs)
                 }
                 return Json.of("same" to refs.refOf(call)).also { refs.add(ref, call) }
             }
@@ -149,16 +158,17 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
     }
 
     private fun announce(invitation: Invitation): String = with(invitation) {
-        val fields = Json.of("ref" to "in:$id", "id" to id, "callUuid" to callUuid?.toString(), "peer" to peer)
+        val fields = Json.of("ref" to "in:$id", "id" to id, "callUuid" to callUuid?.toString(), "peer" to peer) +
+            looks(peerName, peerPicture, isVideo)
         output.emit("incoming", fields + Json.of("content" to content, "channelId" to channelId))
         "in:$id"
     }
 
-    private suspend fun askForToken(): String {
+    private suspend fun askForToken(request: TokenRequest): String {
         val ask = lastAsk.incrementAndGet()
         val pending = CompletableDeferred<Json>()
         tokenAnswers[ask] = pending
-        output.emit("token", "ask" to ask)
+        output.emit("token", "ask" to ask, "refused" to (request in setOf(TokenRequest.EXPIRED, TokenRequest.REFUSED)))
         val answer = pending.await()
         check(answer.string("error").isEmpty()) { answer.string("error") }
         return answer.string("token")

@@ -95,6 +95,9 @@ class Refs(private val output: Output, private val scope: CoroutineScope) {
         }
         val about =
             with(invitation) { Json.of("ref" to ref, "id" to id, "peer" to peer, "direction" to direction.word) }
-        output.emit("outcome", about + fields)
+        output.emit("outcome", about + fields + with(invitation) { looks(peerName, peerPicture, isVideo) })
     }
 }
+
+fun looks(name: String, picture: String, video: Boolean) =
+    Json.of("peerName" to name, "peerPicture" to picture, "video" to video)

@@ -6,6 +6,8 @@ internal const val MAX_TEXT_BYTES = 8_192
 internal const val MAX_CHANNEL_BYTES = 64
 internal const val MAX_TIMER_MS = 600_000L
 internal const val CONNECT_PATH = "/v1/connect"
+private const val MAX_NAME_BYTES = 128
+private const val MAX_PICTURE_BYTES = 512
 private const val DEVICE_PUNCTUATION = "_ !#$%&()+-:;<=.>?@[]^{}|~,"
 
 private val userPattern = Regex("[ -~]{1,255}")
@@ -52,6 +54,12 @@ internal fun repairText(text: String, maxBytes: Int): String = buildString {
         append(char)
     }
 }
+
+/** Returns the fields of a Login for a name and a picture. Neither may make the login fail. */
+internal fun profileFields(name: String, picture: String) = Json.of(
+    "name" to repairText(name, MAX_NAME_BYTES),
+    "picture" to picture.takeIf { textProblem(it, MAX_PICTURE_BYTES) == null },
+)
 
 /** The first half of a surrogate pair counts for the whole pair. */
 internal fun utf8Bytes(char: Char): Int = when {

@@ -34,12 +34,13 @@ internal class Crossing(private val session: Session) {
     /** Returns the unanswered outgoing invitation that an incoming one crosses. */
     private fun ownInvitation(incoming: Record) = invitations.records.live.find {
         val unanswered = it.state == InvitationState.SENDING || it.state == InvitationState.RINGING
-        it.isCaller && it.peer == incoming.peer && unanswered && (it.call != null || joined.hasSubscribers)
+        val mayMerge = !it.separate && !incoming.separate && (it.call != null || joined.hasSubscribers)
+        it.isCaller && it.peer == incoming.peer && unanswered && mayMerge
     }
 
-    /** The side whose user sorts last gives up its invitation, unless that is for a conference. */
+    /** The side whose user sorts last gives up its invitation. */
     private fun joinIfDue(incoming: Record, own: Record): Promise<Unit>? {
-        if (session.user <= incoming.peer || own.group?.isOpen == true) return null
+        if (session.user <= incoming.peer) return null
         return joins.getOrPut(incoming) {
             val decided = Promise<Unit>(loop)
             own.call?.holdUntil(decided)
@@ -62,6 +63,8 @@ internal class Crossing(private val session: Session) {
 
     private fun join(incoming: Record, own: Record) {
         val call = own.call
+        if (call?.hungUp == true || !incoming.isRinging) return
+        incoming.limitVideo(own.appearance.isVideo)
         if (call != null && incoming.call == null) return call.join(incoming)
         invitations.reply(incoming, accept = true)
         if (call != null) return // a push has made it a call of its own meanwhile

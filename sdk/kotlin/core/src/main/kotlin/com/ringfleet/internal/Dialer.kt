@@ -58,7 +58,7 @@ internal class Dialer(private val session: Session, urls: List<String>) {
         val index = order.find { addresses[it].notBefore <= timers.now } ?: order.first()
         nextIndex = index + 1
         opening += Line(index)
-        openAnotherAt = if (++tried < addresses.size || session.isActive) timers.wakeAfter(OPEN_ANOTHER_MS) else NEVER
+        openAnotherAt = if (++tried < addresses.size || session.isUrgent) timers.wakeAfter(OPEN_ANOTHER_MS) else NEVER
     }
 
     private inner class Line(private val index: Int) : Transport.Listener {

@@ -14,7 +14,7 @@ internal class ExpectedInvitation(private val record: Record, private val push: 
     private val loop = session.loop
     private val timers = session.timers
 
-    private val isWaiting: Boolean get() = record.expected === this && !record.machine.ending
+    val isWaiting: Boolean get() = record.expected === this && !record.machine.ending
 
     fun start() {
         val leftMs = push.expiresAtMs?.minus(loop.platform.clock.wallTimeMs())
@@ -23,16 +23,18 @@ internal class ExpectedInvitation(private val record: Record, private val push: 
         poll()
     }
 
+    /** The user has accepted. */
+    fun accepted() {
+        if (session.state == ConnectionState.DISCONNECTED) reportRinging()
+    }
+
     /** Refuses by the link. The invitation ends after the first attempt, and more follow until its time is over. */
     fun decline() {
-        request("POST", push.declineUrl, record.machine.response) { status ->
-            end(Phase.REFUSED)
-            if (status == null &&
-                push.declineUrl != null &&
-                timers.now < record.deadline
-            ) {
-                loop.after(POLL_MS, ::decline)
-            }
+        val busy = record.refusedAsBusy
+        val url = push.declineUrl?.let { if (busy) "$it${if ('?' in it) '&' else '?'}busy=true" else it }
+        request("POST", url, record.machine.response) { status ->
+            end(Phase.REFUSED, if (busy) "CALLEE_BUSY" else "")
+            if (status == null && url != null && timers.now < record.deadline) loop.after(POLL_MS, ::decline)
         }
     }
 
@@ -47,20 +49,20 @@ internal class ExpectedInvitation(private val record: Record, private val push: 
             }
             timers.now >= record.deadline -> end(Phase.FAILED, "EXPIRED")
             else -> {
-                if (session.state == ConnectionState.DISCONNECTED) session.login()
-                request(
-                    if (push.ringingUrl !=
-                        null
-                    ) {
-                        "POST"
-                    } else {
-                        "GET"
-                    },
-                    push.ringingUrl ?: push.validUrl,
-                    done = ::check,
-                )
+                reportRinging()
                 loop.after(minOf(POLL_MS, record.deadline - timers.now), ::poll)
             }
+        }
+    }
+
+    /** Also logs in, but only for a call that is live and wanted. A login may log out the device that has answered. */
+    private fun reportRinging() {
+        val url = push.ringingUrl ?: push.validUrl ?: return session.loginForPush()
+        val wasAccepted = record.machine.phase == Phase.ACCEPTING
+        request(if (push.ringingUrl != null) "POST" else "GET", url) { status ->
+            check(status)
+            val harmless = status != null && status.boolean("valid") && !status.boolean("login_displaces")
+            if (isWaiting && (wasAccepted || harmless)) session.loginForPush()
         }
     }
 

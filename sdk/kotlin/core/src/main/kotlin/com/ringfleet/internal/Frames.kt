@@ -56,6 +56,9 @@ internal data class View(
     val caller: String = "",
     val content: String = "",
     val channelId: String = "",
+    val appearance: Appearance = Appearance(),
+    val separate: Boolean = false,
+    val interrupts: Boolean = false,
 ) {
     val isOffer: Boolean get() = !forCaller && phase <= Phase.RINGING
 
@@ -80,6 +83,13 @@ internal data class View(
                 caller = json.string("caller"),
                 content = json.string("content"),
                 channelId = json.string("channelId"),
+                appearance = Appearance(
+                    json.string(if (forCaller) "calleeName" else "callerName"),
+                    json.string(if (forCaller) "calleePicture" else "callerPicture"),
+                    json.boolean("video"),
+                ),
+                separate = json.boolean("separate"),
+                interrupts = json.boolean("interrupts"),
             )
         }
     }
@@ -92,6 +102,7 @@ internal class Welcome(json: Json = Json.EMPTY) {
     val user = json.string("user")
     val stamp = json.fields["stamp"]
     val noResponseMs = timers.uint32("noResponseMs").ifZero(30_000)
+    val graceMs = timers.uint32("graceMs").ifZero(30_000)
     val lingerMs = timers.uint32("lingerMs").ifZero(300_000)
     val maxFrameBytes = json.uint32("maxFrameBytes").ifZero(131_072)
     val maxMessageBytes = json.uint32("maxMessageBytes").ifZero(32_768).coerceAtMost(Int.MAX_VALUE.toLong()).toInt()
@@ -104,6 +115,7 @@ internal class Welcome(json: Json = Json.EMPTY) {
     val tokenExpires = json.uint32("tokenRemainingMs") > 0
     val hasPresence = json.uint32("maxPresenceUsers") > 0
     val hasMissedCalls = json.uint32("maxMissedCalls") > 0
+    val hasMissedSeen = json.boolean("missedSeen")
     val hasBusy = json.boolean("busy")
     val hasDoNotDisturb = json.boolean("doNotDisturb")
     val hasHistory = json.boolean("history")

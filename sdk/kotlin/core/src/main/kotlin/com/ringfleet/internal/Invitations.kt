@@ -32,7 +32,7 @@ internal class Invitations(private val session: Session) {
     /** The Send goes out at the end of the step, or when [after] resolves. Until then a cancel leaves no trace. */
     fun invite(callee: String, terms: Terms, group: Group?, after: Promise<Unit>): Record {
         session.checkSleep() // a sleep before the invitation must not count for it
-        val body = terms.sendBody(callee, group?.id)
+        val body = terms.sendBody(callee, group)
         val record = Record(session, Machine(isCaller = true), callee, terms.content, terms.channelId, body)
         val error = when {
             !session.isOpen -> "NOT_LOGGED_IN"
@@ -40,6 +40,7 @@ internal class Invitations(private val session: Session) {
             else -> null
         }
         record.group = group
+        record.describe(Appearance(isVideo = terms.video), separate = group?.isOpen == true)
         record.machine.send()
         record.sendUntil = timers.wakeAfter(terms.noResponseMs.ifZero(session.lastWelcome.noResponseMs))
         records.add(record)
@@ -58,6 +59,7 @@ internal class Invitations(private val session: Session) {
         waitingOffers.remove(push.invitationId) // the node repeats that offer
         val machine = Machine(isCaller = false, id = push.invitationId, phase = Phase.RINGING)
         val record = Record(session, machine, push.caller, push.content, push.channelId)
+        with(push) { record.describe(Appearance(callerName, callerPicture, isVideo), isSeparate, interrupts) }
         record.expected = ExpectedInvitation(record, push)
         records.add(record)
         apply(record)
@@ -89,7 +91,7 @@ internal class Invitations(private val session: Session) {
         record.machine.response = response
         if (accept && expected == null) record.deadline = NEVER // the node's answer has the deadline of the accept
         apply(record, if (expected == null) output else Output())
-        if (!accept) expected?.decline()
+        if (accept) expected?.accepted() else expected?.decline()
         return true
     }
 
@@ -111,7 +113,8 @@ internal class Invitations(private val session: Session) {
         frame.child("answer")?.let(::receiveAnswer)
         frame.child("retell")?.let { receiveRetell(it.string("invitationId"), it.string("side") == sideName(true)) }
         View.find(frame)?.let { view ->
-            if (!view.forCaller && view.settled && view.reason == "CALLEE_BUSY") listener.turnedAway(view)
+            val busy = !view.forCaller && view.settled && view.reason == "CALLEE_BUSY"
+            if (busy && records[view.id]?.refusedAsBusy != true) listener.turnedAway(view)
             receiveView(view)
         }
     }
@@ -196,6 +199,7 @@ internal class Invitations(private val session: Session) {
                     "invitationId" to record.id,
                     "response" to machine.response,
                     "answeredElsewhere" to record.superseded,
+                    "busy" to record.refusedAsBusy,
                 )
             requests.add(output.request, record, fields).transmit()
         }
@@ -209,6 +213,7 @@ internal class Invitations(private val session: Session) {
     }
 
     private fun applyView(record: Record, view: View) {
+        record.describe(view)
         val output = record.machine.update(view)
         record.calleeOffline = view.calleeOffline
         record.noteRemaining(view)
@@ -249,6 +254,7 @@ internal class Invitations(private val session: Session) {
             // The invitation was never shown here, and must not be shown after this report.
             session.report(record.machine.update(view).report)
             endUnshown(view) { end, reason, code -> record.machine.endHere(end, code, reason) }
+            record.describe(view)
             record.show()
             records.retire(record)
         } else if (!records.isFull) {
@@ -260,6 +266,7 @@ internal class Invitations(private val session: Session) {
     /** The node has sent the first view of an invitation that a push has announced. */
     private fun receiveExpected(record: Record, view: View) {
         if (record.machine.ending) return // the link is refusing it, and the node repeats the view
+        record.describe(view)
         if (!view.isOffer) {
             session.report(Machine(isCaller = false).update(view).report)
             endUnshown(view) { end, reason, code -> endExpected(record, end, reason, code) }

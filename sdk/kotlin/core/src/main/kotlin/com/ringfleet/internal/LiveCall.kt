@@ -31,7 +31,8 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
      * invitations.
      */
     private var holds = 0
-    private var hungUp = false
+    var hungUp = false
+        private set
     private var shownProperties: List<Any?>? = null
 
     val messages = CallMessages(session, phone.limits, main.record.isCaller)
@@ -44,7 +45,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     val call = Call(this)
 
     val state: CallState get() = shown.value
-    val isEngaged: Boolean get() = state == CallState.ACCEPTING || state == CallState.ACTIVE
+    val isEngaged: Boolean get() = state in engagedStates
 
     private val isDecided: Boolean get() = answered.value != null
     private val hasEnded: Boolean get() = ended.value != null
@@ -135,10 +136,12 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         val outcome = answered.value
         val end = main.finalEnd?.let { legEnd -> outcome?.let { callEnd(legEnd, it) } }
         val next = if (end != null) CallState.ENDED else liveState()
-        val properties = listOf(next, peerState, main, main.record.id, main.record.content, outcome)
+        val properties =
+            listOf(next, peerState, main, main.record.id, main.record.content, main.record.appearance, outcome)
         if (properties == shownProperties) return
         shownProperties = properties
         val wasEngaged = isEngaged
+        if (next in engagedStates && !wasEngaged) phone.aboutToEngage(this)
         shown.set(next, last = end != null)
         if (end != null) {
             messages.finish()
@@ -192,5 +195,6 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
 
     private companion object {
         const val MAX_END_TEXT_BYTES = 256
+        val engagedStates = setOf(CallState.ACCEPTING, CallState.ACTIVE)
     }
 }

@@ -21,6 +21,7 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
 
     override val isActive: Boolean get() = all.any { it.main.awaitsNode }
     override val needsConnection: Boolean get() = all.any { it.state != CallState.ENDED } || isActive
+    override val graceMs: Long? get() = session.lastWelcome.callGraceMs.takeIf { all.any(LiveCall::isEngaged) }
 
     fun afterHangUps(): Promise<Unit> = loop.whenAll(hangUps)
 
@@ -28,16 +29,20 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
     fun callOf(incoming: Record): LiveCall = incoming.call ?: add(listOf(incoming))
 
     /** Returns the call with these users. [invite] sends its invitations, unless there is such a call already. */
-    fun call(users: Set<String>, invite: () -> List<Record>): LiveCall {
+    fun call(users: Set<String>, video: Boolean, invite: () -> List<Record>): LiveCall {
+        fun isFromUsers(offer: Record) = offer.peer in users && !offer.separate
         val unanswered = all.find { call ->
             val peers = call.legs.map { it.record.peer }.toSet()
-            val same = if (call.main.record.isCaller) peers == users else users.containsAll(peers)
+            val same = if (call.main.record.isCaller) peers == users else isFromUsers(call.main.record)
             same && call.answered.value == null && call.state != CallState.ENDING
         }
         val call = unanswered
-            ?: invitations.records.live.find { it.isRinging && it.peer in users }?.let(::callOf)
+            ?: invitations.records.live.find { it.isRinging && isFromUsers(it) }?.let(::callOf)
             ?: add(invite())
-        call.accept() // has no effect on an outgoing call
+        if (call.main.record.isRinging) {
+            call.main.record.limitVideo(video)
+            call.accept()
+        }
         return call
     }
 
@@ -45,12 +50,13 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
      * Holds back an invitation that arrives during a call, and declines it if the call goes on. The node refuses
      * invitations to a busy user without offering them, so an offer suggests that the call is already over. The device
      * may not know that yet, because after a reconnect it gets offers before it learns that the call has ended. Returns
-     * null if the user is not in a call.
+     * null if the user is not in a call, or if the invitation may interrupt the call.
      */
     fun holdDuringCall(incoming: Record): Promise<Unit>? {
         val engaged = all.filter { it.isEngaged }
-        if (callWaiting || engaged.isEmpty()) return null
+        if (callWaiting || engaged.isEmpty() || incoming.interrupts) return null
         return loop.whenAll(engaged.map { it.ended }, DECLINE_AFTER_MS).apply {
+            incoming.interrupting.then { resolve(Unit) }
             then { if (all.any { it.isEngaged }) decline(incoming) }
         }
     }
@@ -62,7 +68,13 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
             hangUps += wait
             wait.then { hangUps -= wait }
         }
-        if (call.isEngaged && !wasEngaged && !callWaiting) invitations.records.live.toList().forEach(::decline)
+    }
+
+    /** Ends the other calls before [kept] changes its state, so that the app never sees two engaged calls. */
+    fun aboutToEngage(kept: LiveCall) {
+        if (callWaiting) return
+        all.filter { it !== kept && (it.isEngaged || it.main.record.isCaller) }.forEach { it.hangUp("") }
+        invitations.records.live.toList().forEach(::decline)
     }
 
     fun forget(call: LiveCall) {
@@ -105,9 +117,12 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
     }
 
     private fun decline(record: Record) {
-        if (!record.isRinging) return
+        if (!record.isRinging || record.interrupts) return
+        record.refusedAsBusy = true
         invitations.reply(record, accept = false)
-        if (record.call == null) turnedAway.emit(TurnedAway(record.id, record.peer, record.content, record.channelId))
+        if (record.call != null) return
+        val (name, picture, video) = record.appearance
+        turnedAway.emit(TurnedAway(record.id, record.peer, record.content, record.channelId, name, picture, video))
     }
 
     private companion object {

@@ -54,9 +54,19 @@ internal class Queries(private val session: Session) : SessionPart {
                 it.string("channelId"),
                 reason,
                 it.long("endedTimeMs"),
+                it.string("callerName"),
+                it.string("callerPicture"),
+                it.boolean("video"),
+                it.boolean("seen"),
             )
         }
         .filterNot { it.reason.isElsewhere } // older nodes ignore byUser
+
+    suspend fun markSeen(calls: Collection<MissedCall>) {
+        val newest = calls.maxOfOrNull { it.endedAtMs } ?: return
+        checkArgument(newest >= 0) { "endedAtMs must not be negative" }
+        ask("queryMissed", seen) { Json.of("byUser" to true, "markSeenMs" to newest.toString()) }
+    }
 
     suspend fun recentCalls(next: String?): RecentCalls {
         val answer = ask("queryHistory", history) { Json.of("pageToken" to next) }
@@ -143,6 +153,7 @@ internal class Queries(private val session: Session) : SessionPart {
         val answerNames = listOf("presence", "missed", "history", "doNotDisturb", "pushAnswer")
         val presence = Kind("the online status", Welcome::hasPresence, timeoutMs = 10_000, patient = false)
         val missed = Kind("the list of missed calls", Welcome::hasMissedCalls)
+        val seen = Kind("marking missed calls as seen", Welcome::hasMissedSeen)
         val history = Kind("the history of calls", Welcome::hasHistory)
         val doNotDisturb = Kind("do not disturb", Welcome::hasDoNotDisturb, Lane.DO_NOT_DISTURB)
         val push = Kind("the registration for pushes", { it.pushApps.isNotEmpty() }, Lane.PUSH)
@@ -160,4 +171,7 @@ private fun pastCallOf(json: Json) = PastCall(
     reason = reasonOf(json.enumName("reason")),
     endedAtMs = json.long("endedTimeMs"),
     talkMs = json.uint32("talkMs"),
+    peerName = json.string("peerName"),
+    peerPicture = json.string("peerPicture"),
+    isVideo = json.boolean("video"),
 )

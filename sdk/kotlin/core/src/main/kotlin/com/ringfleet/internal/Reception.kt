@@ -34,8 +34,10 @@ internal class Reception(private val session: Session, private val phone: Phone,
         updateList()
     }
 
-    override fun turnedAway(view: View) =
-        phone.turnedAway.emit(TurnedAway(view.id, view.caller, view.content, view.channelId))
+    override fun turnedAway(view: View) {
+        val (name, picture, video) = view.appearance
+        phone.turnedAway.emit(TurnedAway(view.id, view.caller, view.content, view.channelId, name, picture, video))
+    }
 
     private fun announce(record: Record) {
         if (!withheld.remove(record)) return

@@ -9,7 +9,13 @@ import com.ringfleet.OutgoingInvitation
 import com.ringfleet.Reason
 
 /** What a caller chooses for an invitation. A timer of 0 selects the deployment's default. */
-internal class Terms(val content: String, val channelId: String, val expireMs: Long, val noResponseMs: Long) {
+internal class Terms(
+    val video: Boolean,
+    val content: String,
+    val channelId: String,
+    val expireMs: Long,
+    val noResponseMs: Long,
+) {
     init {
         checkText("content", content, MAX_TEXT_BYTES)
         checkText("channelId", channelId, MAX_CHANNEL_BYTES)
@@ -17,13 +23,15 @@ internal class Terms(val content: String, val channelId: String, val expireMs: L
         checkTimer("noResponseMs", noResponseMs)
     }
 
-    fun sendBody(callee: String, group: String?) = Json.of(
+    fun sendBody(callee: String, group: Group?) = Json.of(
         "key" to randomKey(),
         "callee" to callee,
         "content" to content,
         "channelId" to channelId,
         "timers" to Json.of("expireMs" to expireMs, "noResponseMs" to noResponseMs),
-        "group" to group,
+        "video" to video,
+        "group" to group?.id,
+        "conference" to group?.isOpen,
     )
 }
 
@@ -61,6 +69,20 @@ internal class Record(
     /** NOT_FOUND is not final before this time, because the node has asked for the invitation and is restoring it. */
     var recoveringUntil = Long.MIN_VALUE
     var calleeOffline = false
+    var appearance = Appearance()
+        private set
+    private var allowsVideo = true
+
+    /** The invitation never merges with a crossing call, because it is for a conference or from the back end. */
+    var separate = false
+        private set
+
+    /** Resolves when the client learns that the invitation rings even during a call. */
+    val interrupting = Promise<Unit>(session.loop)
+    val interrupts: Boolean get() = interrupting.value != null
+
+    /** The client has refused the invitation by itself, because the user is in a call. */
+    var refusedAsBusy = false
 
     /** The Cancel says that the call was answered elsewhere, so it does not count as missed. */
     var superseded = false
@@ -105,6 +127,22 @@ internal class Record(
         else -> machine.resumed(remainingMs)
     }
 
+    fun describe(view: View) = describe(view.appearance, view.separate, view.interrupts)
+
+    /** Adds to the description of the call. An empty or false argument clears nothing. */
+    fun describe(newer: Appearance, separate: Boolean, interrupts: Boolean = false) {
+        if (outcome != null) return
+        appearance += newer.copy(isVideo = newer.isVideo && allowsVideo)
+        if (separate) this.separate = true
+        if (interrupts) interrupting.resolve(Unit)
+    }
+
+    /** The user has accepted by dialling the caller, so the call has video only if both users have asked for it. */
+    fun limitVideo(wanted: Boolean) {
+        allowsVideo = wanted
+        if (!wanted) appearance = appearance.copy(isVideo = false)
+    }
+
     fun noteRemaining(view: View) {
         val now = session.timers.now
         when {
@@ -125,7 +163,7 @@ internal class Record(
 
     /** Tells the app what has changed, and returns whether anything has. [answer] is the Answer that caused it. */
     fun show(answer: Json = Json.EMPTY): Boolean {
-        val properties = listOf(state, id, content, calleeOffline && state == InvitationState.SENDING)
+        val properties = listOf(state, id, content, appearance, calleeOffline && state == InvitationState.SENDING)
         if (properties == shownProperties) return false
         shownProperties = properties
         shown.set(state, last = machine.hasEnded)

@@ -14,6 +14,9 @@ internal interface SessionPart {
     /** Whether it keeps the client connected in the background. */
     val needsConnection: Boolean get() = isActive
 
+    /** How long the nodes keep its calls without a connection, or null if it has none. */
+    val graceMs: Long? get() = null
+
     fun receive(frame: Json) = Unit
 
     /** A tick follows. */
@@ -68,6 +71,12 @@ internal class Session(
     private var loggingOut: Promise<Unit>? = null
     private var logoutSent = false
 
+    /** Only a push has asked for the login that is in progress. */
+    private var loginIsForPush = false
+
+    /** The fields of each Login that describe the user. */
+    var profile = Json.EMPTY
+
     /** The app has called `suspend`. */
     private var inBackground = false
 
@@ -93,6 +102,16 @@ internal class Session(
     val isActive: Boolean get() = loggingOut != null || invitations.records.isActive || parts.any { it.isActive }
     val mayShowOffers: Boolean get() = loggingOut == null && sleptMs == 0L
 
+    /** Whether the client cannot afford to wait for a socket that does not open. */
+    val isUrgent: Boolean get() = isActive || gracesMs.isNotEmpty()
+
+    /** How long the nodes keep the calls and the invitations of this device without a connection. */
+    private val gracesMs: List<Long>
+        get() {
+            val hasInvitation = invitations.records.live.any { it.id.isNotEmpty() }
+            return parts.mapNotNull { it.graceMs } + listOfNotNull(lastWelcome.graceMs.takeIf { hasInvitation })
+        }
+
     fun checkOpen(what: String) {
         if (!isOpen) throw RingfleetException(RingfleetException.NOT_LOGGED_IN, "$what needs a login")
     }
@@ -105,6 +124,7 @@ internal class Session(
     }
 
     fun login(): Promise<Unit> {
+        loginIsForPush = false
         loggingIn?.let { return it }
         val done = Promise<Unit>(loop)
         val leaving = loggingOut
@@ -121,6 +141,13 @@ internal class Session(
             }
         }
         return done
+    }
+
+    /** Logs in unless there is a session. The login is given up if the call is over when the socket opens. */
+    fun loginForPush() {
+        if (state != ConnectionState.DISCONNECTED) return
+        login()
+        loginIsForPush = true
     }
 
     fun logout(): Promise<Unit> {
@@ -166,10 +193,15 @@ internal class Session(
 
     /** A socket has opened. From the first Welcome on the Login names the user, so that no token can change it. */
     fun opened(afterMs: Long) {
+        if (loginIsForPush && isLoggingIn && invitations.records.live.none { it.expected?.isWaiting == true }) {
+            setState(ConnectionState.DISCONNECTED) // the app gets no error, because it has not asked for this login
+            val message = "the call of the push has ended before the login"
+            return endSession(Ending.NONE, RingfleetException(RingfleetException.NOT_LOGGED_IN, message))
+        }
         liveness.opened(afterMs)
         checkSleep()
         var login = Json.of("minVersion" to 1, "maxVersion" to 1, "user" to user, "device" to device) +
-            Json.of("token" to token, "heartbeat" to true, "busy" to busy.remaining())
+            Json.of("token" to token, "heartbeat" to true, "busy" to busy.remaining()) + profile
         resumable?.let { last ->
             login += Json.of("resume" to true, "stamp" to last.stamp, "missedWelcomes" to missedWelcomes++)
             val room = last.maxFrameBytes - login.toString().sumOf(::utf8Bytes) - LOGIN_SLACK_BYTES
@@ -202,7 +234,7 @@ internal class Session(
         logoutSent = false
         if (wasConnected) forgetAt = timers.wakeAfter(lastWelcome.lingerMs)
         val handedOver = code == Ending.SHUTDOWN && error.retryAfterMs > 0
-        backoff.failed(wasConnected, if (code == Ending.REPLACED) 0 else error.retryAfterMs, spread = handedOver)
+        backoff.failed(wasConnected, if (code == Ending.REPLACED) 0 else error.retryAfterMs, handedOver, gracesMs)
         // After a shutdown another node usually accepts the client at once. If not, the next error is reported.
         if (!isLoggingIn && !(wasConnected && handedOver)) setState(ConnectionState.RECONNECTING, error)
     }
@@ -232,7 +264,7 @@ internal class Session(
         }
         resumable = next
         missedWelcomes = 0
-        tokens.reset()
+        tokens.accepted()
         if (welcome == null) {
             welcome = next
             attemptUntil = NEVER
@@ -285,7 +317,7 @@ internal class Session(
         forgetAt = NEVER
         sleptMs = 0
         backoff.reset()
-        tokens.reset()
+        tokens.sessionEnded()
         val loggedOut = leaving != null || code == Ending.REMOTE_LOGIN || code == Ending.LOGGED_OUT
         invitations.endAll(if (loggedOut) "CALLER_LOGGED_OUT" else "CALLER_GONE")
         parts.forEach { it.ended(error) }

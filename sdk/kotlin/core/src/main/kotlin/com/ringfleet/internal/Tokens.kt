@@ -29,7 +29,12 @@ internal class Tokens(private val session: Session, private val provider: TokenP
         return provider != null && error.rule != "TOKEN_OTHER_USER" && ++refusals < MAX_REFUSALS
     }
 
-    fun reset() {
+    /** A later login still tells the provider about a refusal, because the provider's cache outlasts the session. */
+    fun sessionEnded() {
+        refusals = 0
+    }
+
+    fun accepted() {
         refusals = 0
         nextRequest = TokenRequest.LOGIN
     }
@@ -42,9 +47,8 @@ internal class Tokens(private val session: Session, private val provider: TokenP
         val renewal = renewals.removeFirstOrNull() ?: return fetchAndRenew()
         val refused = state.string("refused")
         if (refused.isEmpty()) {
-            renewal.resolve(
-                Unit,
-            )
+            accepted()
+            renewal.resolve(Unit)
         } else {
             renewal.reject(errorOf(RingfleetException.UNAUTHORIZED, state, refused))
         }
@@ -72,12 +76,16 @@ internal class Tokens(private val session: Session, private val provider: TokenP
 
     private fun fetchAndRenew() {
         renewAt = NEVER
-        fetch(TokenRequest.EXPIRING) { result ->
+        fetch(if (nextRequest == TokenRequest.REFUSED) nextRequest else TokenRequest.EXPIRING) { result ->
             if (result.isFailure) renewAt = session.timers.wakeAfter(RETRY_MS)
             val answer = renew(result.getOrNull() ?: return@fetch)
             answer.then {
-                val retryAfterMs = answer.error?.retryAfterMs ?: 0
-                if (retryAfterMs > 0) renewAt = session.timers.wakeAfter(retryAfterMs)
+                val retryAfterMs = answer.error?.retryAfterMs ?: return@then
+                if (retryAfterMs > 0) {
+                    renewAt = session.timers.wakeAfter(retryAfterMs)
+                } else {
+                    nextRequest = TokenRequest.REFUSED
+                }
             }
         }
     }

@@ -143,6 +143,9 @@ internal class RtmClientImpl(private val url: String, @Volatile private var list
         /** Whether the app has replaced [token] since the last connection, so that the token is worth a try. */
         private var tokenIsFresh = false
 
+        /** Whether the app was asked for a new token since the last connection, because a node refused the token. */
+        private var toldOfRefusal = false
+
         suspend fun login() {
             leaving?.await()
             if (session !== this) fail(LoginError.LOGIN_ERR_UNKNOWN, "logout() was called")
@@ -175,6 +178,11 @@ internal class RtmClientImpl(private val url: String, @Volatile private var list
                 callbacks.notify { listener?.onTokenPrivilegeWillExpire() }
             }
             request == TokenRequest.EXPIRED && !tokenIsFresh -> awaitToken()
+            // Perhaps its key was withdrawn. Reconnects go on with it, so the session ends unless the app renews it.
+            request == TokenRequest.REFUSED && !toldOfRefusal -> token.also {
+                toldOfRefusal = true
+                callbacks.notify { listener?.onTokenExpired() }
+            }
             else -> token
         }
 
@@ -192,6 +200,7 @@ internal class RtmClientImpl(private val url: String, @Volatile private var list
             ConnectionState.CONNECTED -> {
                 loggedIn = true
                 tokenIsFresh = false
+                toldOfRefusal = false
                 notifyState(State.CONNECTION_STATE_CONNECTED, Why.CONNECTION_CHANGE_REASON_LOGIN_SUCCESS)
             }
             ConnectionState.RECONNECTING, ConnectionState.SUSPENDED ->

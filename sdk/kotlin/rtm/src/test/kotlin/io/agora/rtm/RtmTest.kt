@@ -139,6 +139,15 @@ class RtmTest {
     }
 
     @Test
+    fun `the app is asked for a new token after its key was withdrawn`() {
+        val alice = loggedIn(hastyNode)
+        hastyNode.replaceKey()
+        alice.expect("connection 4 5", "token expired")
+        assertCode(0) { alice.client.renewToken(hastyNode.token(alice.user), it) }
+        alice.expect("connection 3 2")
+    }
+
+    @Test
     fun `the online status is queried and subscribed`() {
         val (alice, bob) = List(2) { loggedIn() }
         alice.client.subscribePeersOnlineStatus(setOf(bob.user), null)

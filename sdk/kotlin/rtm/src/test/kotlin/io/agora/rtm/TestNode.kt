@@ -18,6 +18,7 @@ class TestNode(private vararg val flags: String) : ExternalResource() {
     private val ports = List(3) { ServerSocket(0, 1, InetAddress.getLoopbackAddress()) }.onEach { it.close() }
         .map { "127.0.0.1:${it.localPort}" }
     private lateinit var process: Process
+    private var key = "0123456789abcdef0123456789abcdef"
 
     val url = "ws://${ports[0]}"
 
@@ -25,12 +26,19 @@ class TestNode(private vararg val flags: String) : ExternalResource() {
         fun encode(bytes: ByteArray) = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes)
         val claims = """{"sub":"$user","exp":${System.currentTimeMillis() / 1_000 + seconds}}"""
         val text = listOf("""{"alg":"HS256"}""", claims).joinToString(".") { encode(it.toByteArray()) }
-        val mac = Mac.getInstance("HmacSHA256").apply { init(SecretKeySpec(SECRET.toByteArray(), algorithm)) }
+        val mac = Mac.getInstance("HmacSHA256").apply { init(SecretKeySpec(key.toByteArray(), algorithm)) }
         return "$text.${encode(mac.doFinal(text.toByteArray()))}"
     }
 
+    /** Restarts the node with another key, so that it refuses all earlier tokens. */
+    fun replaceKey() {
+        process.destroyForcibly().waitFor()
+        key += "0"
+        before()
+    }
+
     override fun before() {
-        val secret = File(folder, "secret").apply { writeText(SECRET) }
+        val secret = File(folder, "secret").apply { writeText(key) }
         val command = listOf(binary, "--client-address", ports[0], "--admin-address", ports[1]) +
             listOf("--peer-address", ports[2], "--gossip-address", "off", "--api-address", "off") +
             listOf("--auth", "jwt", "--token-secret-file", secret.path) + flags
@@ -56,8 +64,6 @@ class TestNode(private vararg val flags: String) : ExternalResource() {
     }
 
     private companion object {
-        const val SECRET = "0123456789abcdef0123456789abcdef"
-
         val binary: String by lazy {
             System.getenv("TEST_NODE") ?: File("target/node").absolutePath.also {
                 val build = ProcessBuilder("go", "build", "-o", it, "./cmd/node").directory(File("../../.."))
