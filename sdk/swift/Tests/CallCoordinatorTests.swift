@@ -271,6 +271,15 @@ struct CallCoordinatorTests {
         #expect(system.calls[id] == .ended(.unanswered))
     }
 
+    @Test func anUnsentAcceptThatAnotherCallReplacesIsDeclinedAsBusy() async throws {
+        let first = try client.expect(FakeNode.push)
+        first.accept()
+        let second = Push(["invitation": "13q2g10vbs2no0l5kf2r32d3uk", "caller": "carol", "interrupts": "true"])
+        try client.expect(second).accept()
+        try await node.respond(to: "/decline", with: "{}")
+        #expect(first.outcome?.reason == .calleeBusy)
+    }
+
     @Test func aPushThatIsDeclinedWhileItsSocketOpensDoesNotLogIn() async throws {
         await push()
         try await node.respond(to: "/ringing", with: #"{"valid":true}"#)

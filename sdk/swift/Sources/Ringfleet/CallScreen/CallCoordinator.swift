@@ -6,8 +6,8 @@ import Foundation
 ///   and in time stops delivering pushes. A call that is over is then ended.
 /// - The user may answer before there is a connection. The answer is fulfilled when both sides have the call.
 /// - Outgoing calls are reported, because the caller's app must run to confirm an accept.
-/// - An incoming call that the system refuses, for example during a Focus, stays silent. It is not declined, because the
-///   user's other devices may show it.
+/// - An incoming call that the system refuses, for example during a Focus, stays silent. It is not declined, because
+///   the user's other devices may show it.
 ///
 /// The app goes on using ``Client`` and ``Call`` as usual: the coordinator sees every call by itself.
 @MainActor
@@ -23,7 +23,7 @@ public final class CallCoordinator {
         var isShown = true
         /// The system knows that the call is answered.
         var isAnswered = false
-        /// The user has accepted or declined here, so the call is not missed.
+        /// This device has accepted or refused the call.
         var isHandled = false
         /// The description that the system has.
         var reported: SystemCall
@@ -148,10 +148,11 @@ public final class CallCoordinator {
     }
 
     private func follow(_ entry: Entry, with status: Call.Status) {
-        if status.state == .accepting || (status.state == .ending && !status.isRefusedAsBusy) { entry.isHandled = true }
+        if status.state == .accepting || status.state == .ending { entry.isHandled = true }
         if entry.isShown { updateScreen(entry, with: status) }
         guard status.state == .ended, entry.direction == .incoming else { return }
-        markOver(SystemCall(status), isMissed: !entry.isHandled && SystemEndReason(status) == .unanswered)
+        let mayBeMissed = !entry.isHandled || status.isRefusedAsBusy
+        markOver(SystemCall(status), isMissed: mayBeMissed && SystemEndReason(status) == .unanswered)
     }
 
     private func markOver(_ call: SystemCall, isMissed: Bool) {

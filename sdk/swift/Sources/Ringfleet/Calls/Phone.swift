@@ -79,6 +79,8 @@ final class Phone: SessionPart {
     /// The other calls are published first, so that the app never sees two engaged calls.
     private func endAll(except kept: CallRecord) {
         for call in calls where call !== kept && (call.isEngaged || call.status.direction == .outgoing) {
+            // An accept that still waits for its offer becomes a refusal, which the user has not chosen.
+            if call.main.invitation.isExpected { call.main.invitation.isRefusedAsBusy = true }
             call.hangUp(text: "")
             if call.tick() { changed() }
         }

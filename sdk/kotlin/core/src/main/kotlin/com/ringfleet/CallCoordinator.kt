@@ -46,8 +46,8 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     /** The calls that have not ended, by their keys. */
     private val entries = mutableMapOf<String, Entry>()
 
-    /** The latest invitations that are over, so that a late push neither rings nor shows a second missed call. */
-    private val over = LinkedHashSet<String>()
+    /** The latest invitations that are over, and whether each was shown as missed. Late pushes need both. */
+    private val over = LinkedHashMap<String, Boolean>()
     private var registration: PushRegistration? = null
     private var registered = false
     private var awake = false
@@ -158,8 +158,13 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     /** A close stops the ringing at once, even without a network. The client learns the end by itself. */
     private fun close(push: Push) {
         val entry = entries[push.invitationId]
-        if (entry != null && entry.call.state.value != CallState.RINGING) return
-        if (entry != null) remove(entry, if (push.isMissed) EndCause.MISSED else EndCause.ANSWERED_ELSEWHERE)
+        if (entry?.call?.state?.value == CallState.RINGING) {
+            remove(entry, if (push.isMissed) EndCause.MISSED else EndCause.ANSWERED_ELSEWHERE)
+        } else if (entry != null && !push.isMissed) {
+            return
+        }
+        // Only the node knows that a call which seemed answered is missed, for example because voicemail has taken it.
+        if (over[push.invitationId] == false) over -= push.invitationId
         val notice = with(push) { Missed(invitationId, caller, callerName, callerPicture, isVideo) }
         markOver(notice, missed = push.isMissed && isForUser(push.callee))
     }
@@ -217,8 +222,8 @@ public class CallCoordinator(private val client: Client, private val system: Sys
 
     @Synchronized
     private fun markOver(notice: Missed, missed: Boolean) {
-        if (!over.add(notice.invitationId)) return
-        if (over.size > MAX_OVER) over.remove(over.first())
+        if (over.putIfAbsent(notice.invitationId, missed) != null) return
+        if (over.size > MAX_OVER) over.remove(over.keys.first())
         if (missed) system.showMissed(notice)
     }
 

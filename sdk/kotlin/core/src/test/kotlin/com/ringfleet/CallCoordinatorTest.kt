@@ -211,6 +211,23 @@ class CallCoordinatorTest {
     }
 
     @Test
+    fun `a call that seemed answered elsewhere is missed once if a close says so`() {
+        system.push(coordinator, ringPush())
+        world.respond("""{"valid":false,"reason":"ANSWERED_ELSEWHERE"}""")
+        repeat(2) { system.push(coordinator, missedClose, mustShow = false) }
+        assertLog("incoming alice", "ended ANSWERED_ELSEWHERE", "missed alice")
+    }
+
+    @Test
+    fun `an unsent accept that another call replaces is declined as busy`() {
+        system.push(coordinator, ringPush())
+        coordinator.answer(ID)
+        system.push(coordinator, ringPush("invitation" to OTHER_ID, "interrupts" to "true"))
+        coordinator.answer(OTHER_ID)
+        assertTrue(world.requests.any { it.first.url.endsWith("/decline?busy=true") })
+    }
+
+    @Test
     fun `a push that is declined while its socket opens does not log in`() {
         system.push(coordinator, ringPush())
         world.respond("""{"valid":true}""")

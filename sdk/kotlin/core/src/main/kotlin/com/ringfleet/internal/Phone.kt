@@ -73,7 +73,11 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
     /** Ends the other calls before [kept] changes its state, so that the app never sees two engaged calls. */
     fun aboutToEngage(kept: LiveCall) {
         if (callWaiting) return
-        all.filter { it !== kept && (it.isEngaged || it.main.record.isCaller) }.forEach { it.hangUp("") }
+        all.filter { it !== kept && (it.isEngaged || it.main.record.isCaller) }.forEach {
+            // An accept that still waits for its offer becomes a refusal, which the user has not chosen.
+            if (it.main.record.expected != null) it.main.record.refusedAsBusy = true
+            it.hangUp("")
+        }
         invitations.records.live.toList().forEach(::decline)
     }
 
