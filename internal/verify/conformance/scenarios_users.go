@@ -62,7 +62,10 @@ func missedCalls(s *scene) {
 	alice.outcome("declined", refused)
 	alice.invite("missed", tablet)
 	alice.do(command{Do: "cancel", Ref: "missed"})
-	want := []adapter.Listed{{ID: alice.outcome("missed", canceled).ID, Caller: alice.user, Reason: "CALLER_CANCELED"}}
+	want := []adapter.Listed{{
+		ID: alice.outcome("missed", canceled).ID, Caller: alice.user, Reason: "CALLER_CANCELED",
+		PeerName: nameOf(alice.user), PeerPicture: pictureOf(alice.user),
+	}}
 	bob := s.login(s.tested, "bob", invitations)
 	var got event
 	s.until("a missed call", func() bool {

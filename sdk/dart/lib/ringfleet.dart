@@ -13,6 +13,7 @@ export 'src/connection.dart';
 export 'src/exception.dart';
 export 'src/history.dart';
 export 'src/invitation.dart';
+export 'src/lasting.dart';
 export 'src/outcome.dart';
 export 'src/push.dart' show Push, PushApp, PushKind, PushStatus;
 export 'src/screen/background_calls.dart';

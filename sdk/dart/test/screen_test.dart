@@ -14,7 +14,7 @@ const _canceled = {'valid': false, 'reason': 'CALLER_CANCELED'};
 final class _Phone {
   final node = ScriptedNode();
   final system = FakeSystem();
-  late final client = Client('ws://node.test', user: 'bob', network: node, clock: node.clock);
+  late final client = Client('ws://node.test', user: 'bob', network: node, clock: node.clock, joinable: true);
   late final coordinator = CallCoordinator(client, system, network: node, clock: node.clock);
   late final background = BackgroundCalls(system, user: 'bob', network: node, clock: node.clock);
 
@@ -75,11 +75,50 @@ void _coordinatorTests() {
       await phone.node.remote('INVITATION_RECEIVED');
       expect(phone.system.screen[callUuid]?.push, push());
       await phone.node.remote('CANCELED', {'reason': 'REASON_$reason'});
-      await phone.coordinator.handlePush(push({'kind': 'close', 'missed': 'true'}));
+      await phone.coordinator.handlePush(push({'kind': 'close', 'missed': '${reason == 'CALLER_CANCELED'}'}));
       expect(phone.system.log, ['incoming alice', ...reports]);
       expect(phone.node.requests, ['POST /ringing']);
     });
   }
+
+  _test('coordinator: a call that voicemail has taken is missed', (phone) async {
+    await phone.ring();
+    await phone.node.remote('CANCELED', {'reason': 'REASON_ANSWERED_ELSEWHERE'});
+    await phone.coordinator.handlePush(push({'kind': 'close', 'missed': 'true'}));
+    expect(phone.system.log.last, 'missed alice');
+  });
+
+  _test('coordinator: a push does not log in if its call ends while the socket opens', (phone) async {
+    await phone.coordinator.start();
+    phone.node.responses['/ringing'] = {'valid': true};
+    await phone.coordinator.handlePush(push());
+    await phone.settle();
+    expect(phone.client.connection, ConnectionStatus.connecting);
+    await phone.client.calls.single.hangUp();
+    await phone.node.open();
+    expect((phone.client.connection, phone.node.sent('login').length), (ConnectionStatus.disconnected, 0));
+  });
+
+  _test('coordinator: a joined call does not ring, and a moved one was answered elsewhere', (phone) async {
+    const call = {'invitationId': invitationId, 'side': 'SIDE_CALLEE', 'legId': 5, 'peer': 'alice'};
+    final node = phone.node;
+    await phone.coordinator.start();
+    phone.client.login().ignore();
+    await node.welcome({'maxAbsenceMs': 1800000});
+    unawaited(phone.client.join(invitationId));
+    await node.say('ongoingCalls', {
+      ...node.sent('queryCalls').last,
+      'calls': [call],
+    });
+    final view = {'invitationId': invitationId, 'legId': node.sent('leg').last['legId']};
+    await node.say('leg', {...view, 'joined': call});
+    await node.say('leg', {
+      ...view,
+      'settled': true,
+      'end': {'reason': 'CALL_END_REASON_HUNG_UP', 'by': 'SIDE_CALLEE', 'moved': true},
+    });
+    expect(phone.system.log, ['outgoing alice', 'connected', 'ended answeredElsewhere']);
+  });
 
   _test('coordinator: an outgoing call is on the screen before it has an id', (phone) async {
     await phone.logIn();

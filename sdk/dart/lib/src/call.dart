@@ -50,7 +50,14 @@ enum EndedBy {
 
 /// How a call has ended.
 final class CallEnd {
-  const CallEnd(this.reason, {required this.by, this.text = '', this.talkTime = Duration.zero});
+  const CallEnd(
+    this.reason, {
+    required this.by,
+    this.text = '',
+    this.talkTime = Duration.zero,
+    this.moved = false,
+    this.timeLimit = false,
+  });
 
   final CallEndReason reason;
   final EndedBy by;
@@ -60,6 +67,12 @@ final class CallEnd {
 
   /// The time from the answer to the end, not counting a final period in which a device was disconnected.
   final Duration talkTime;
+
+  /// Whether the call continues on another device of this user.
+  final bool moved;
+
+  /// Whether the call has reached the time limit that the back end has set.
+  final bool timeLimit;
 
   @override
   String toString() => 'CallEnd(${reason.name} by ${by.name} after $talkTime)';

@@ -2,6 +2,7 @@ import 'dart:async';
 import 'dart:math';
 
 import 'call.dart';
+import 'calls/joins.dart';
 import 'calls/limits.dart';
 import 'calls/peer_messages.dart';
 import 'connection.dart';
@@ -12,6 +13,7 @@ import 'invitation.dart';
 import 'invitations/invitations.dart';
 import 'invitations/pushed.dart';
 import 'invitations/record.dart';
+import 'lasting.dart';
 import 'outcome.dart';
 import 'platform/clock.dart';
 import 'platform/network.dart';
@@ -49,6 +51,9 @@ interface class Client {
   ///
   /// With [callWaiting] the user never becomes busy, so other calls ring during a call. Without it, the answer of
   /// one call ends the others.
+  ///
+  /// With [joinable] in both apps, a call can outlive a restart and move to another device. The app must then connect
+  /// its media anew after each event of [LastingCall.peerJoins].
   Client(
     String url, {
     Iterable<String> moreUrls = const [],
@@ -62,6 +67,7 @@ interface class Client {
     FutureOr<String> Function()? freshToken,
     String name = '',
     String picture = '',
+    bool joinable = false,
   }) {
     if (user != null) checkUser('user', user);
     if (device != null) checkDevice(device);
@@ -79,11 +85,11 @@ interface class Client {
       },
     );
     final limits = MessageLimits(_session);
-    _board = Switchboard(_invitations, limits, callWaiting: callWaiting, changes: _changes);
+    _board = Switchboard(_invitations, limits, callWaiting: callWaiting, joinable: joinable, changes: _changes);
     _messages = PeerMessages(_session, limits);
     _renewal = Renewal(_session, onTokenExpiring);
     // The phone comes after the invitations in this list, because a leg ends only after its invitation.
-    _session.parts.addAll([_renewal, _busy, _invitations, _queries, _board.phone, _messages]);
+    _session.parts.addAll([_renewal, _busy, _invitations, _queries, _board.phone, _joins, _messages]);
   }
 
   final _connectionChanges = Events<ConnectionChange>();
@@ -95,6 +101,7 @@ interface class Client {
   late final _invitations = Invitations(_session);
   late final _queries = Queries(_session);
   late final _dialing = Dialing._(_board, video: false);
+  late final _joins = Joins(_board.phone, _invitations, _queries);
   late final _busy = Busy(_session);
 
   /// The user's id. From the login on, it is the id that the node has confirmed.
@@ -347,4 +354,12 @@ extension ClientExtensions on Client {
     final newest = calls.map((call) => call.endedAt.millisecondsSinceEpoch).reduce(max);
     await _queries.ask(QueryKind.markSeen, () => {'byUser': true, 'markSeenMs': '$newest'});
   }
+
+  /// Returns the user's calls that this device can [join]: those on other devices, and those from before a restart.
+  Future<List<OngoingCall>> ongoingCalls() => _joins.list();
+
+  /// Takes over one of the [ongoingCalls]. On the device that had it, it ends with [CallEnd.moved].
+  ///
+  /// Fails with the cause `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED` or `SEND_RATE`.
+  Future<Call> join(String id) => _joins.join(id);
 }

@@ -14,12 +14,19 @@ import 'wire/checks.dart';
 
 /// Stands between the app and the invitations: it places outgoing invitations, and decides when the app sees an offer.
 final class Switchboard implements InvitationObserver {
-  Switchboard(this._invitations, MessageLimits limits, {required bool callWaiting, required this.changes}) {
+  Switchboard(
+    this._invitations,
+    MessageLimits limits, {
+    required bool callWaiting,
+    required bool joinable,
+    required this.changes,
+  }) {
     _invitations.observer = this;
     phone = Phone(
       _invitations,
       limits,
       callWaiting: callWaiting,
+      joinable: joinable,
       onChange: () => changes.add(null),
       onTurnedAway: turnedAway,
     );

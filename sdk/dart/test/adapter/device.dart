@@ -10,7 +10,7 @@ var _lastAsk = 0;
 
 /// One client, and the commands of its app.
 final class Device {
-  Device(Command create, this._emit, Network? network, Clock? clock) : _refs = Refs(_emit) {
+  Device(Command create, this._emit, Network? network, Clock? clock) : _refs = Refs(_emit, clock ?? Clock.system()) {
     _client = Client(
       create.texts('urls').firstOrNull ?? '',
       moreUrls: create.texts('urls').skip(1),
@@ -21,6 +21,7 @@ final class Device {
       name: create.text('name'),
       picture: create.text('picture'),
       callWaiting: create.flag('callWaiting'),
+      joinable: create.flag('joinable'),
       network: network,
       clock: clock,
     );
@@ -85,6 +86,16 @@ final class Device {
         unawaited((_refs[ref] as Call).hangUp(text));
       case 'send':
         return {'delivered': await (_refs[ref] as Call).send(text)};
+      case 'reportMedia':
+        (_refs[ref] as Call).reportMedia(connected: command.flag('on'));
+      case 'hold':
+        (_refs[ref] as Call).hold(on: command.flag('on'));
+      case 'join':
+        _refs.addCall(ref, await _client.join(command.text('id')));
+      case 'ongoingCalls':
+        return {
+          'calls': [...(await _client.ongoingCalls()).map(_ongoing)],
+        };
       case 'sendMessage':
         return {'delivered': await _client.sendMessage(command.text('user'), text)};
       case 'online':
@@ -124,6 +135,14 @@ final class Device {
     }
     return null;
   }
+
+  static Fields _ongoing(OngoingCall call) => {
+    'id': call.id,
+    'peerName': call.peerName,
+    'peerPicture': call.peerPicture,
+    'video': call.video,
+    'talkMs': call.talkTime.inMilliseconds,
+  };
 
   static Fields _listed(PastCall call) => {
     'id': call.id,

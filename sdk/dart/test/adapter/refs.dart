@@ -1,12 +1,14 @@
+import 'package:ringfleet/platform.dart';
 import 'package:ringfleet/ringfleet.dart';
 
 import 'lines.dart';
 
 /// The invitations, groups and calls of one client by their refs, and the events about them.
 final class Refs {
-  Refs(this._emit);
+  Refs(this._emit, this._clock);
 
   final Emit _emit;
+  final Clock _clock;
   final _targets = <String, Object>{};
   final _refs = Expando<String>();
 
@@ -36,6 +38,17 @@ final class Refs {
     if (refOf(call.invitation) != ref) _watch(ref, call.state, call.changes, call.answered, () => call.invitation);
     _refs[call.invitation] = ref;
     call
+      ..changes.listen(
+        (_) => _emit('changed', {
+          'ref': ref,
+          'media': call.media?.name,
+          'held': call.held,
+          'peerHeld': call.peerHeld,
+          'joinable': call.joinable,
+          'remainingMs': call.endsAt?.difference(_clock.now).inMilliseconds,
+        }),
+      )
+      ..peerJoins.listen((_) => _emit('peerJoined', {'ref': ref}))
       ..peerChanges.listen((state) => _emit('peer', {'ref': ref, 'state': state.name}))
       ..messages.listen((message) => _emit('message', {'ref': ref, 'from': message.from, 'text': message.text}));
     call.answered.then((_) => call.ended).then((end) {
@@ -46,6 +59,8 @@ final class Refs {
         'by': by.name,
         'text': text,
         'talkMs': talkTime.inMilliseconds,
+        'moved': end.moved,
+        'timeLimit': end.timeLimit,
       });
     });
   }

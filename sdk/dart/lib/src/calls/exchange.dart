@@ -38,6 +38,13 @@ final class Outbox {
 
   void clear() => _dropThrough(lastSeq);
 
+  /// Gives up all messages, and numbers the next one 1.
+  void restart() {
+    giveUp();
+    _messages.clear();
+    keepThrough = _dropped = 0;
+  }
+
   void _acknowledged(int seq) {
     _settle(seq, delivered: true);
     if (keepThrough case final kept? when seq > kept) _dropThrough(seq);

@@ -3,21 +3,24 @@ import 'dart:math';
 import '../call.dart';
 import '../invitation.dart';
 import '../invitations/record.dart';
+import '../lasting.dart';
 import '../outcome.dart';
 import '../wire/ids.dart';
 import '../wire/json.dart';
 import '../wire/view.dart';
+import '../wire/welcome.dart';
 import 'exchange.dart';
+import 'media.dart';
 
 /// How long the device waits for the node's view after it has hung up. That view has the talk time of both sides.
 const hangUpWaitMs = 1000;
 
 /// The end of a leg. `by` is the wire name of a side, and is empty if the back end has hung up.
-typedef LegEnd = ({CallEndReason reason, String by, String text, int talkMs});
+typedef LegEnd = ({CallEndReason reason, String by, String text, int talkMs, bool moved, bool timeLimit});
 
 /// This device's part in a call for one invitation (docs/protocol-calls.md, "Legs"). It has no clock and no socket.
 final class Leg {
-  Leg(this.record, {required this.callWaiting});
+  Leg(this.record, this.media, {required this.callWaiting, required this.onPeerJoined});
 
   /// The maximum time for which an ended leg is reported.
   static const _lingerMs = 300000;
@@ -27,7 +30,18 @@ final class Leg {
 
   final InvitationRecord record;
   final bool callWaiting;
-  final int legId = randomId();
+  final Media media;
+  final void Function() onPeerJoined;
+  int legId = randomId();
+
+  /// Whether the leg has taken over the call from another one.
+  bool hasJoined = false;
+
+  /// Whether the apps of both sides are joinable.
+  bool isOpen = false;
+  bool peerHeld = false;
+  int? _maxTalkMs;
+  String? _ticket;
 
   /// The legs of the other side that views have listed, by device.
   final exchanges = <String, Exchange>{};
@@ -56,11 +70,19 @@ final class Leg {
   /// After this device hangs up, it waits for the node's view until this time.
   int? _waitUntil;
 
-  /// The call grace of the last node to which the leg was sent.
-  int? _graceMs;
+  /// The last node to which the leg was sent.
+  Welcome? _node;
 
-  /// The time since which the leg cannot be sent to a node, and the time at which it ends as lost for that reason.
-  ({int since, int lostAt})? _away;
+  /// The time since which the leg cannot be sent to a node, and for how long the device has slept meanwhile.
+  ({int since, int slept})? _away;
+
+  int? get _graceMs => _node?.callGrace;
+
+  /// When the call reaches its time limit.
+  int? get endsAt => switch ((answeredAt, _maxTalkMs)) {
+    (final start?, final limit?) => start + limit,
+    _ => null,
+  };
 
   Side get side => record.machine.side;
 
@@ -79,6 +101,17 @@ final class Leg {
     Exchange(:final connected) => connected && nodeKnowsCalls ? PeerState.connected : PeerState.reconnecting,
     null => _peerUnsupported || !nodeKnowsCalls ? PeerState.unsupported : null,
   };
+
+  /// Starts the leg with the view in which the node has given it the call.
+  void takeSeat(Json view, Welcome? node, int now) {
+    hasJoined = true;
+    id = record.id;
+    legId = view.integer('legId');
+    answeredAt = now - (view.object('joined')?.integer('talkMs') ?? 0);
+    _busy = !callWaiting;
+    _node = node;
+    applyView(view, now);
+  }
 
   /// Applies the state of the invitation.
   void followInvitation(int now) {
@@ -118,20 +151,38 @@ final class Leg {
     }
     view.objects('peers').forEach(_notePeer);
     final json = view.object('end');
-    if (json == null) return;
+    if (json == null) {
+      _ticket = view.optionalString('ticket') ?? _ticket;
+      isOpen = view.flag('joinable');
+      if (_node?.maxAbsence != null) _maxTalkMs = view.optionalInteger('maxTalkMs');
+      return;
+    }
     final talkMs = json.integer('talkMs');
     if (end case final own? when _waitUntil != null) {
-      end = (reason: own.reason, by: own.by, text: own.text, talkMs: talkMs);
+      end = (reason: own.reason, by: own.by, text: own.text, talkMs: talkMs, moved: false, timeLimit: false);
     }
     _waitUntil = null;
     settled = view.flag('settled');
     final reason = CallEndReason(json.enumeration('reason') ?? 'UNSPECIFIED');
-    _endAfterInvitation((reason: reason, by: json.string('by'), text: json.string('text'), talkMs: talkMs), now);
+    _endAfterInvitation((
+      reason: reason,
+      by: json.string('by'),
+      text: json.string('text'),
+      talkMs: talkMs,
+      moved: json.flag('moved'),
+      timeLimit: json.flag('timeLimit'),
+    ), now);
   }
 
   void _notePeer(Json peer) {
     final (device, peerLegId) = (peer.string('device'), peer.integer('legId'));
-    if (side == Side.callee) _peerDevice ??= device;
+    if (peer.flag('joined') && answeredAt != null && end == null && peerExchange?.legId != peerLegId) {
+      if (exchanges.isNotEmpty) onPeerJoined();
+      exchanges.clear();
+      _peerDevice = device;
+    }
+    if (side == Side.callee || hasJoined) _peerDevice ??= device;
+    if (device == _peerDevice) peerHeld = peer.flag('hold');
     if (_peerDevice != null && device != _peerDevice) return;
     final known = exchanges[device];
     if (known == null && exchanges.length >= _maxExchanges) return;
@@ -142,10 +193,17 @@ final class Leg {
 
   /// The leg cannot be sent, because there is no connection or because its node does not know calls.
   void markAway(int since, {int sleptMs = 0}) {
-    final graceMs = _graceMs;
-    if (graceMs == null) return;
-    final away = _away ?? (since: since, lostAt: since + 2 * graceMs);
-    _away = (since: away.since, lostAt: away.lostAt - sleptMs);
+    if (_node != null) _away = (since: _away?.since ?? since, slept: (_away?.slept ?? 0) + sleptMs);
+  }
+
+  /// When a leg that cannot be sent ends as lost, and until when it has had a node or media by then.
+  ({int at, int contact})? get _loss {
+    final (away, grace, longest) = (_away, _graceMs ?? 0, _node?.maxAbsence);
+    if (away == null) return null;
+    if (longest == null || !media.hasConnected) return (at: away.since + 2 * grace - away.slept, contact: away.since);
+    final latest = away.since + longest - away.slept;
+    final contact = max(away.since, media.state == CallMedia.connected ? latest : media.since);
+    return (at: min(contact + grace, latest), contact: contact);
   }
 
   /// Ends the leg because the session has ended. The invitations have already ended, and the node tells the other side.
@@ -158,21 +216,39 @@ final class Leg {
   /// Applies the time limits that have passed, and returns the next deadline.
   int? advance(int now) {
     if (end == null) {
-      final away = _away;
-      if (answeredAt == null || away == null) return null;
-      if (now < away.lostAt) return away.lostAt;
-      _setEnd(_ownEnd(CallEndReason.lost, away.since), now);
+      final next = _advanceCall(now);
+      if (end == null) return next;
     }
+    // The record of the call needs this end, even after a long outage.
+    final forgetAt = endedAt + max<int>(_lingerMs, _ticket == null ? 0 : _node?.maxAbsence ?? 0);
     if (now >= (_waitUntil ?? now)) _waitUntil = null;
-    if (now >= endedAt + _lingerMs) settled = true;
-    return _waitUntil ?? (settled ? null : endedAt + _lingerMs);
+    if (now >= forgetAt) settled = true;
+    return _waitUntil ?? (settled ? null : forgetAt);
   }
 
-  /// Returns the Leg frame that must be sent now, if any. [graceMs] is the call grace of the connected node.
-  Frame? takeFrame(int graceMs, int now) {
+  int? _advanceCall(int now) {
+    final (start, limit, loss) = (answeredAt, _maxTalkMs, _loss);
+    if (start == null) return null;
+    final timeIsUpAt = limit == null ? null : start + limit + hangUpWaitMs;
+    if (timeIsUpAt != null && timeIsUpAt <= min(now, loss?.at ?? now)) {
+      _setEnd((reason: CallEndReason.hungUp, by: '', text: '', talkMs: limit ?? 0, moved: false, timeLimit: true), now);
+    } else if (loss != null && loss.at <= now) {
+      _setEnd(_ownEnd(CallEndReason.lost, loss.contact), now);
+    }
+    final deadlines = [?timeIsUpAt, ?loss?.at, ?media.advance(now, start)];
+    return deadlines.isEmpty ? null : deadlines.reduce(min);
+  }
+
+  /// Ends an answered leg, because a Logout alone would make its seat wait for a new leg.
+  void logOut(int now) {
+    if (answeredAt != null && end == null) _setEnd(_ownEnd(CallEndReason.loggedOut, now), now);
+  }
+
+  /// Returns the Leg frame that must be sent to [node] now, if any. [seat] has the fields of a joinable leg.
+  Frame? takeFrame(Welcome node, Frame seat, int now) {
     if (!changed || id.isEmpty || settled) return null;
     changed = false;
-    _graceMs = graceMs;
+    _node = node;
     _away = null;
     return {
       'invitationId': id,
@@ -184,13 +260,25 @@ final class Leg {
       'answered': answeredAt != null,
       'busy': _busy,
       'talkMs': talkMs(now),
-      if (end case (:final reason, :final by, :final text, :final talkMs))
-        'end': {'reason': 'CALL_END_REASON_${reason.name}', 'by': by, 'text': text, 'talkMs': talkMs},
+      if (answeredAt case final start? when node.maxAbsence != null) ...{
+        'keepsTicket': true,
+        'ticket': _ticket,
+        ...media.fields(start),
+        ...seat,
+      },
+      if (end case (:final reason, :final by, :final text, :final talkMs, :final timeLimit, moved: _))
+        'end': {
+          'reason': 'CALL_END_REASON_${reason.name}',
+          'by': by,
+          'text': text,
+          'talkMs': talkMs,
+          'timeLimit': timeLimit,
+        },
     };
   }
 
   LegEnd _ownEnd(CallEndReason reason, int until, [String text = '']) =>
-      (reason: reason, by: side.wireName, text: text, talkMs: talkMs(until));
+      (reason: reason, by: side.wireName, text: text, talkMs: talkMs(until), moved: false, timeLimit: false);
 
   /// A leg ends only after its invitation, so that both sides agree on whether the call was answered.
   void _endAfterInvitation(LegEnd next, int now) {

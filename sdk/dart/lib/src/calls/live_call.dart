@@ -11,6 +11,7 @@ import '../wire/json.dart';
 import '../wire/view.dart';
 import 'exchange.dart';
 import 'leg.dart';
+import 'media.dart';
 import 'phone.dart';
 
 /// One call on this device. It connects the call's invitations, legs and messages to the session and to the app.
@@ -28,6 +29,8 @@ final class LiveCall implements Call {
   final Phone _phone;
   final Session _session;
   final Outbox _outbox;
+  final peerJoined = Events<void>();
+  final _media = Media();
   final _inbox = Inbox();
   final _changes = Events<CallState>();
   final _peerChanges = Events<PeerState>();
@@ -66,6 +69,13 @@ final class LiveCall implements Call {
 
   @override
   CallEnd? end;
+
+  Leg get leg => _main;
+
+  DateTime? get limitTime => switch (_main.endsAt) {
+    final at? => _session.scheduler.clock.now.add(Duration(milliseconds: at - _now)),
+    null => null,
+  };
 
   InvitationRecord get record => _main.record;
 
@@ -182,10 +192,26 @@ final class LiveCall implements Call {
   }
 
   void _use(List<InvitationRecord> records) {
-    _legs = [for (final record in records) Leg(record..onStep = update, callWaiting: _phone.callWaiting)];
+    _legs = [
+      for (final record in records)
+        Leg(record..onStep = update, _media, callWaiting: _phone.callWaiting, onPeerJoined: _followPeer),
+    ];
     _main = _legs.first;
     _open.addAll(_legs);
     _phone.own(records, this);
+  }
+
+  void _followPeer() {
+    _outbox.restart();
+    peerJoined.add(null);
+  }
+
+  void changeMedia(void Function(Media media, int now) change) {
+    if (_hungUp || end != null) return;
+    final before = (_media.state, _media.held);
+    change(_media, _now);
+    _main.changed |= before != (_media.state, _media.held) && outcome != null && _session.limits.maxAbsence != null;
+    update();
   }
 
   Leg? legOf(String id) => _open.where((leg) => leg.id == id).firstOrNull;
@@ -226,8 +252,11 @@ final class LiveCall implements Call {
   void _updateLeg(Leg leg) {
     leg.followInvitation(_now);
     if (leg.advance(_now) case final next?) _session.scheduler.wakeAt(next);
-    if (_graceMs case final graceMs?) {
-      if (leg.takeFrame(graceMs, _now) case final frame?) _session.send({'leg': frame});
+    if (_session.welcome case final node? when leg.changed && _graceMs != null) {
+      final seat = {
+        if (_phone.joinable) ...{'joinable': true, 'video': video, 'channelId': channelId},
+      };
+      if (leg.takeFrame(node, seat, _now) case final frame?) _session.send({'leg': frame});
     }
     if (leg.end != null && leg.settled) _open.remove(leg);
   }
@@ -269,7 +298,8 @@ final class LiveCall implements Call {
     if (end != null || peerState == PeerState.unsupported) _outbox.giveUp();
     final before = state;
     state = _currentState;
-    final properties = (state, peerState, _main, id, content, outcome, peerName, peerPicture, video);
+    final lasting = (_media.state, _media.held, _main.peerHeld, _main.isOpen, _main.endsAt);
+    final properties = (state, peerState, _main, id, content, outcome, peerName, peerPicture, video, lasting);
     if (properties == _published) return;
     _published = properties;
     _changes.add(state);
@@ -278,6 +308,7 @@ final class LiveCall implements Call {
       _inbox.close();
       _changes.close();
       _peerChanges.close();
+      peerJoined.close();
       _ended.complete(end);
     }
     _phone.callChanged(this, before);
@@ -302,6 +333,8 @@ final class LiveCall implements Call {
         by: {Side.caller.wireName: caller, Side.callee.wireName: callee}[end.by] ?? EndedBy.server,
         text: end.text,
         talkTime: Duration(milliseconds: end.talkMs),
+        moved: end.moved,
+        timeLimit: end.timeLimit,
       ),
       Refused(:final response) => CallEnd(end.reason, by: callee, text: response),
       Canceled(reason: Reason(isElsewhere: true)) when record is Incoming => CallEnd(end.reason, by: EndedBy.server),

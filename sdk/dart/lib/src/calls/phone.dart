@@ -17,8 +17,14 @@ import 'live_call.dart';
 
 /// All calls of one client, and the rules between them (docs/protocol-calls.md, "Several calls on one device").
 final class Phone extends SessionPart {
-  Phone(this._invitations, this.limits, {required this.callWaiting, required this.onChange, required this.onTurnedAway})
-    : session = _invitations.session;
+  Phone(
+    this._invitations,
+    this.limits, {
+    required this.callWaiting,
+    required this.joinable,
+    required this.onChange,
+    required this.onTurnedAway,
+  }) : session = _invitations.session;
 
   /// How long an offer that arrives during a call waits before it is declined. The node refuses invitations to a busy
   /// user without offering them, so an offer suggests that the call is already over. The device may not know that yet,
@@ -29,6 +35,7 @@ final class Phone extends SessionPart {
   final Session session;
   final MessageLimits limits;
   final bool callWaiting;
+  final bool joinable;
   final void Function() onChange;
   final void Function(TurnedAway call) onTurnedAway;
 
@@ -119,7 +126,10 @@ final class Phone extends SessionPart {
 
   void _endAllExcept(LiveCall kept) {
     for (final call in calls.toList()) {
-      if (call != kept && (call.record is Outgoing || _isEngaged(call.state))) unawaited(call.hangUp());
+      if (call == kept || (call.record is Incoming && !_isEngaged(call.state))) continue;
+      // The accept of a pushed call was not sent yet, and the user has not declined that call.
+      if (call.record case final Incoming offer when offer.isExpected) offer.refusedAsBusy = true;
+      unawaited(call.hangUp());
     }
     _ringing.toList().forEach(_decline);
   }
@@ -132,6 +142,15 @@ final class Phone extends SessionPart {
   LiveCall _add(List<InvitationRecord> records) {
     final call = LiveCall(this, records);
     _all.add(call);
+    return call..update();
+  }
+
+  /// Adds the call that the node has given to a new leg with [view].
+  LiveCall addJoined(InvitationRecord record, Json view) {
+    final call = LiveCall(this, [record])..leg.takeSeat(view, session.welcome, session.scheduler.now);
+    _all
+      ..removeWhere((earlier) => earlier.id == call.id && earlier.end != null)
+      ..add(call);
     return call..update();
   }
 
@@ -153,6 +172,14 @@ final class Phone extends SessionPart {
 
   @override
   int? get graceMs => _engaged.isEmpty ? null : session.limits.callGrace;
+
+  @override
+  bool get hasMedia => _engaged.any((call) => call.leg.media.hasConnected);
+
+  @override
+  void loggingOut() {
+    if (joinable && session.welcome?.maxAbsence != null) _changeLegs((leg) => leg.logOut(session.scheduler.now));
+  }
 
   @override
   bool get needsConnection => _all.isNotEmpty;

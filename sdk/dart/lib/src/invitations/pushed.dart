@@ -83,7 +83,9 @@ final class _Pushed {
 
   /// The app learns of a failed login from the status of the connection.
   void _logIn() {
-    if (_session.status == ConnectionStatus.disconnected) _session.login().ignore();
+    if (_session.status == ConnectionStatus.disconnected) {
+      _session.loginWhile(() => _invitations.live.any((record) => !record.machine.ending));
+    }
   }
 
   void _accepted() {
@@ -95,11 +97,11 @@ final class _Pushed {
     final afterAccept = _record.isDecisive;
     final status = await _push.requestStatus();
     if (!_waits) return;
-    if (status != null && !status.flag('valid')) return _end(status.reason);
+    if (status != null && status.has('valid') && !status.flag('valid')) return _end(status.reason);
     if (status?.optionalInteger('remaining_ms') case final ms?) {
       _record.deadline = _invitations.now + min(ms, maxTimerMs);
     }
-    if (afterAccept || (status != null && !status.flag('login_displaces'))) _logIn();
+    if (afterAccept || (status != null && status.flag('valid') && !status.flag('login_displaces'))) _logIn();
   }
 
   void _end(Reason? reason) {
@@ -114,7 +116,7 @@ final class _Pushed {
   /// The invitation ends after the first attempt. Further attempts follow until its time is over.
   Future<void> _decline() async {
     final done = await (_record.refusedAsBusy ? _push.declineAsBusy() : _push.decline(_record.machine.response));
-    _invitations.endExpected(_record, Stage.refused);
+    _invitations.endExpected(_record, Stage.refused, _record.refusedAsBusy ? Reason.calleeBusy : null);
     if (!done && _push.data.containsKey('decline_url') && _remainingMs > 0) _session.scheduler.after(_pollMs, _decline);
   }
 }

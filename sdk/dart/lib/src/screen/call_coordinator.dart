@@ -1,6 +1,7 @@
 import 'dart:async';
 
 import '../call.dart';
+import '../calls/live_call.dart';
 import '../client.dart';
 import '../exception.dart';
 import '../invitations/record.dart';
@@ -33,6 +34,9 @@ final class CallCoordinator {
   final _pushOf = Expando<Map<String, String>>();
   final _finished = <String>{};
 
+  /// The finished calls that were reported as missed.
+  final _missed = <String>{};
+
   /// The last report that is in progress for each UUID.
   final _reports = <String, Future<void>>{};
 
@@ -60,10 +64,13 @@ final class CallCoordinator {
     final push = Push.parse(data);
     if (push.kind == PushKind.ring) {
       if (_expect(data) case final call?) _pushOf[call] = push.data;
-    } else if (!_entries.containsKey(push.callUuid) && !_finished.contains(push.callUuid)) {
+    } else if (!_entries.containsKey(push.callUuid) && (_mayBeMissed(push) || !_finished.contains(push.callUuid))) {
       await _background.handlePush(data);
     }
   }
+
+  /// Whether a close says that a call which seemed answered was missed, for example because voicemail has taken it.
+  bool _mayBeMissed(Push push) => push.missed && !_missed.contains(push.callUuid);
 
   /// Stops following new calls. The calls that are on the screen are still reported until they end.
   Future<void> close() => Future.wait(_subscriptions.map((subscription) => subscription.cancel()));
@@ -115,14 +122,19 @@ final class CallCoordinator {
     }
   }
 
-  void _followOutgoing() => _client.calls.where((call) => call.direction == CallDirection.outgoing).forEach(_follow);
+  void _followOutgoing() => _client.calls.where(_startsHere).forEach(_follow);
+
+  /// Whether the user has started the call on this device, so that it does not ring.
+  static bool _startsHere(Call call) =>
+      call.direction == CallDirection.outgoing || (call is LiveCall && call.leg.hasJoined);
 
   /// Puts a call of the client on the screen.
   void _follow(Call call) {
     if (_entryOf[call] != null) return;
     // An outgoing call gets its id only after it must be on the screen.
-    final isOutgoing = call.direction == CallDirection.outgoing;
-    final entry = _add(call, isOutgoing ? uuidOf(call.key) : call.callUuid, onScreen: false);
+    final isOutgoing = _startsHere(call);
+    final key = call.direction == CallDirection.outgoing ? call.key : randomKey();
+    final entry = _add(call, isOutgoing ? uuidOf(key) : call.callUuid, onScreen: false);
     _enqueue(entry.uuid, () => isOutgoing ? _report(entry, _system.reportOutgoing) : _ring(entry));
   }
 
@@ -147,7 +159,7 @@ final class CallCoordinator {
       // The system has refused the call, for example because of a Focus. It would give an outgoing call no audio. An
       // incoming call is not declined, because the user's other devices may show it.
       entry.onScreen = false;
-      if (call.direction == CallDirection.outgoing) call.hangUp().ignore();
+      if (_startsHere(call)) call.hangUp().ignore();
     }
   }
 
@@ -169,23 +181,26 @@ final class CallCoordinator {
     if (call.state == CallState.active && !entry.isConnected) {
       entry.isConnected = true;
       _enqueue(uuid, () async {
+        // A call that the system has refused needs the screen for its audio, now that the user has taken it in the app.
+        await _report(entry, _system.reportOutgoing);
         if (entry.onScreen) await _system.reportConnected(uuid);
       });
     }
     // The screen closes at the user's hang-up, because the end of the call may need a connection.
     if (call.state != CallState.ending && call.state != CallState.ended) return;
     final reason = _endReason(call);
+    final missed = reason == SystemEndReason.unanswered && call.direction == CallDirection.incoming;
+    if (missed) _missed.add(uuid);
     _finish(entry);
     _enqueue(uuid, () async {
       if (entry.onScreen) await _system.reportEnded(uuid, reason);
-      if (reason == SystemEndReason.unanswered && call.direction == CallDirection.incoming) {
-        await _system.reportMissed(entry.describe());
-      }
+      if (missed) await _system.reportMissed(entry.describe());
     });
   }
 
   static SystemEndReason _endReason(Call call) => switch ((call.outcome, call.end)) {
     _ when _wasBusy(call) => SystemEndReason.unanswered,
+    (_, CallEnd(moved: true)) => SystemEndReason.answeredElsewhere,
     (_, CallEnd(reason: CallEndReason.lost)) => SystemEndReason.failed,
     (_, null || CallEnd(by: EndedBy.self)) => SystemEndReason.localEnded,
     (Accepted() || Refused(), _) => SystemEndReason.remoteEnded,
@@ -215,7 +230,9 @@ final class CallCoordinator {
 
   void _remember(String uuid) {
     _finished.add(uuid);
-    if (_finished.length > _maxFinished) _finished.remove(_finished.first);
+    if (_finished.length <= _maxFinished) return;
+    _missed.remove(_finished.first);
+    _finished.remove(_finished.first);
   }
 }
 

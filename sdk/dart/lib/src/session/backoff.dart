@@ -25,6 +25,8 @@ final class Backoff {
 
   void reset() => _failures = _refusals = 0;
 
+  void forgetRefusals() => _refusals = 0;
+
   /// The app has asked for an attempt without a wait.
   void hurry() => _failures = 0;
 

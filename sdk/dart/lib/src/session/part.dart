@@ -13,6 +13,12 @@ abstract base class SessionPart {
   /// How long the nodes keep the part's calls or invitations without a connection; null if it has none.
   int? get graceMs => null;
 
+  /// Whether people may still talk, so that refused tokens must not end the session.
+  bool get hasMedia => false;
+
+  /// The Logout is about to be sent.
+  void loggingOut() {}
+
   /// Whether the Logout has to wait.
   bool get delaysLogout => false;
 

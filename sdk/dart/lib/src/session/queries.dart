@@ -14,6 +14,7 @@ enum QueryKind {
   missed('queryMissed', 'list missed calls'),
   markSeen('queryMissed', 'mark missed calls as seen'),
   history('queryHistory', 'list recent calls without --history-retention'),
+  calls('queryCalls', 'list ongoing calls'),
   doNotDisturb('doNotDisturb', 'keep do not disturb', lane: #doNotDisturb),
   registerPush('registerPush', 'send pushes', lane: #push),
   unregisterPush('unregisterPush', 'send pushes', lane: #push);
@@ -35,6 +36,7 @@ enum QueryKind {
     missed => node.hasMissedCalls,
     markSeen => node.hasMissedSeen,
     history => node.hasHistory,
+    calls => node.maxAbsence != null,
     doNotDisturb => node.hasDoNotDisturb,
     registerPush || unregisterPush => node.pushApps.isNotEmpty,
   };
@@ -44,7 +46,7 @@ enum QueryKind {
 final class Queries extends SessionPart {
   Queries(this._session);
 
-  static const _answers = ['presence', 'missed', 'history', 'doNotDisturb', 'pushAnswer'];
+  static const _answers = ['presence', 'missed', 'history', 'ongoingCalls', 'doNotDisturb', 'pushAnswer'];
   static const _repeatMs = 3000;
 
   final Session _session;

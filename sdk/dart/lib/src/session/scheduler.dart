@@ -15,6 +15,9 @@ final class Scheduler {
   /// The wall clock may gain this much between two readings without counting as sleep.
   static const _maxDrift = 2000;
 
+  /// Browsers fire a longer timer at once.
+  static const _maxTimerMs = 0x7fffffff;
+
   final Clock clock;
   final void Function() _tick;
   Timer? _timer;
@@ -30,7 +33,7 @@ final class Scheduler {
     if (_timerAt case final planned? when planned <= time) return time;
     stop();
     _timerAt = time;
-    _timer = after(time - now, () {
+    _timer = after(min(time - now, _maxTimerMs), () {
       _timerAt = null;
       _tick();
     });

@@ -68,6 +68,7 @@ final class Session {
   Dialer? _dialer;
   Completer<void>? _login;
   Completer<void>? _logout;
+  bool Function()? _isWanted;
   Timer? _attemptTimer;
   Timer? _retryTimer;
   Timer? _lingerTimer;
@@ -98,7 +99,14 @@ final class Session {
     return welcome != null;
   }
 
+  /// Logs in, unless [isWanted] is false by the time that the socket opens. A login may log out another device.
+  void loginWhile(bool Function() isWanted) {
+    login().ignore();
+    _isWanted = isWanted;
+  }
+
   Future<void> login() {
+    _isWanted = null;
     if (_logout case final logout?) return logout.future.then((_) => login());
     if (status != ConnectionStatus.disconnected) {
       reconnect();
@@ -160,6 +168,8 @@ final class Session {
   void changed() {
     if (status == ConnectionStatus.disconnected || status == ConnectionStatus.suspended) return;
     if (_logout != null && !_logoutSent && !parts.any((part) => part.delaysLogout)) {
+      _logoutSent = true; // A part may call this method again.
+      _each((part) => part.loggingOut());
       _logoutSent = send({'logout': <String, Object?>{}});
     }
     scheduler.wakeIn(0);
@@ -232,6 +242,7 @@ final class Session {
   void _sendLogin(String token) {
     checkSleep();
     final resume = _lastWelcome != null;
+    if (!resume && !(_isWanted?.call() ?? true)) return logout().ignore();
     final login = <String, Object?>{
       'minVersion': 1,
       'maxVersion': 1,
@@ -310,6 +321,7 @@ final class Session {
     _disconnect();
     tokens.wasRefused |= error.code == ErrorCode.unauthorized || error.code == ErrorCode.tokenExpired;
     final hasOtherToken = tokens.exist && _login == null && _logout == null;
+    if (parts.any((part) => part.hasMedia)) _backoff.forgetRefusals();
     final refused = ending == null
         ? _login != null
         : _backoff.endsSession(ending, error, now, wasWelcomed: wasWelcomed, hasOtherToken: hasOtherToken);

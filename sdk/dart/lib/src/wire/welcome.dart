@@ -19,6 +19,9 @@ extension type const Welcome(Json _json) {
   /// Null if the node knows neither calls nor messages.
   int? get callGrace => _json.optionalInteger('callGraceMs');
 
+  /// How long a call with media outlasts the connection. Null if the node knows neither media, hold nor joins.
+  int? get maxAbsence => _json.optionalInteger('maxAbsenceMs');
+
   bool get tokenExpires => _json.integer('tokenRemainingMs') > 0;
   bool get hasPresence => _json.integer('maxPresenceUsers') > 0;
   bool get hasMissedCalls => _json.integer('maxMissedCalls') > 0;
