@@ -36,6 +36,8 @@ type Config struct {
 	// [*invitation.Refusal] with a reason for the caller. For any other error the caller receives UNAVAILABLE. By default
 	// every user may invite every other user.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
+	// Decide replaces MayInvite. It also learns whether the call is already in progress, and can give it a time limit.
+	Decide func(context.Context, invitation.Question) (invitation.Decision, error)
 	// MultiDevice allows a user several devices: all of them ring, and the first one to accept gets the call. By default a
 	// new login logs the user's other device out.
 	MultiDevice bool
@@ -44,6 +46,10 @@ type Config struct {
 	// CallGrace is how long an answered call waits for a disconnected device before it ends as lost: 1 s to 10 min. The
 	// default is [invitation.DefaultCallGrace]. All nodes of a cluster need the same value.
 	CallGrace time.Duration
+	// TicketKeys sign the tickets with which devices prove their calls to another node, or after a restart: 16 bytes or
+	// more each. The first one signs, and all are accepted. All nodes of a cluster need the same keys. By default they
+	// are derived from Cluster.GossipKeys, or else from the key of Events.Links; without those the key is random.
+	TicketKeys [][]byte
 	// PeerMessages lets users send each other texts without a call, if one of them may invite the other. By default only
 	// the two sides of a call can exchange texts.
 	PeerMessages bool
@@ -147,7 +153,10 @@ type TraceConfig struct {
 	Ratio float64
 }
 
-const defaultTraceRatio = 0.01
+const (
+	defaultTraceRatio = 0.01
+	minTicketKey      = 16 // bytes
+)
 
 // Outcome is the outcome of an invitation, for [Config.OnOutcome].
 type Outcome struct {
@@ -214,6 +223,9 @@ func (c Config) Check() error {
 	}
 	want(c.CallGrace >= invitation.MinTimer && c.CallGrace <= invitation.MaxTimer, "CallGrace is %v: want %v to %v",
 		c.CallGrace, invitation.MinTimer, invitation.MaxTimer)
+	for i, key := range c.TicketKeys {
+		want(len(key) >= minTicketKey, "TicketKeys[%d] has %d bytes: want %d or more", i, len(key), minTicketKey)
+	}
 	if _, development := c.Authenticator.(auth.Development); c.DemoPage {
 		want(development, "DemoPage is for nodes with auth.Development only: its phones log in without tokens")
 	}

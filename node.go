@@ -198,5 +198,9 @@ func (n *Node) SetGossipKeys(keys [][]byte) error {
 	if g == nil {
 		return errNoGossip
 	}
-	return g.SetKeys(keys)
+	if err := g.SetKeys(keys); err != nil {
+		return err
+	}
+	n.node.GossipKeysChanged(keys)
+	return nil
 }

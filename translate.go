@@ -22,6 +22,7 @@ func (c Config) resolve() (Config, error) {
 	errs := []error{
 		same("Authenticator", &c.Authenticator, "Gateway.Authenticator", &c.Gateway.Authenticator),
 		same("MayInvite", &c.MayInvite, "Gateway.MayInvite", &c.Gateway.MayInvite),
+		same("Decide", &c.Decide, "Gateway.Decide", &c.Gateway.Decide),
 		same("PeerMessages", &c.PeerMessages, "Gateway.PeerMessages", &c.Gateway.PeerMessages),
 		same("Origins", &c.Origins, "Gateway.Origins", &c.Gateway.Origins),
 		same("Timers", &c.Timers, "Session.Timers", &c.Session.Timers),
@@ -68,7 +69,9 @@ func (c Config) node() node.Config {
 	}
 	out.Store, out.HistoryRetention, out.Push = c.Store, c.HistoryRetention, c.Push
 	out.HistoryOwner, out.HistoryConfirm = c.historyOwner(), c.HistoryConfirm
+	out.TicketKeys = c.TicketKeys
 	if c.Cluster != nil {
+		out.GossipKeys = c.Cluster.GossipKeys
 		out.Cluster, out.Balance = c.Cluster.peers(c.Name, boot), !c.Cluster.NoBalance
 	}
 	if a := c.API; a != nil {

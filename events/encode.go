@@ -45,7 +45,7 @@ func (c *Config) encode(e *invitation.Event) Encoded {
 		revision = groupRevision(d)
 	case invitation.EventCallEnded:
 		d.setCallEnd(e)
-		revision = hash(fmt.Appendf(nil, "%s %s %t", d.Reason, d.EndedBy, d.OneSided))
+		revision = callRevision(d)
 	default:
 		expires := encodable(m.Time.Add(e.Remaining))
 		d.RemainingMs, d.ExpiresAt = e.Remaining.Milliseconds(), &expires
@@ -84,6 +84,11 @@ func (d *Data) setCallEnd(e *invitation.Event) {
 	}
 	d.Reason, d.TalkMs = e.CallEnd.Reason.String(), new(e.CallEnd.Talk.Milliseconds())
 	d.Text, d.OneSided = e.CallEnd.Text, e.OneSided
+	d.Estimated, d.Correction, d.TimeLimit = e.Estimated, e.Correction, e.CallEnd.TimeLimit
+	d.UnconfirmedMs = e.Unconfirmed.Milliseconds()
+	if e.Media != invitation.MediaResultUnknown {
+		d.Media = e.Media.String()
+	}
 	switch e.CallEnd.By {
 	case invitation.Caller:
 		d.EndedBy = "caller"
@@ -116,6 +121,16 @@ func endedRevision(d *Data) string {
 	var b []byte
 	for _, text := range []string{d.Outcome, d.State, d.Code, d.Reason, d.CalleeDevice} {
 		b = append(append(b, text...), 0)
+	}
+	return hash(b)
+}
+
+// callRevision is endedRevision for a call_ended event. Two exact events are duplicates, whereas an estimate must not
+// hide a better event.
+func callRevision(d *Data) string {
+	b := fmt.Appendf(nil, "%s %s %t", d.Reason, d.EndedBy, d.OneSided)
+	if d.Estimated || d.Correction {
+		b = fmt.Appendf(b, " %t %t %d", d.Estimated, d.Correction, *d.TalkMs)
 	}
 	return hash(b)
 }

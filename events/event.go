@@ -84,6 +84,17 @@ type Data struct {
 	// OneSided is set in a call_ended event if only one device has reported that the call was answered. Either the other
 	// device uses only invitations, it was lost with its node, or the first device made the call up.
 	OneSided bool `json:"one_sided,omitempty"`
+	// Estimated is set unless the call was ended on purpose, and both devices have confirmed TalkMs.
+	Estimated bool `json:"estimated,omitempty"`
+	// Correction is set if the event replaces an estimate with the same id.
+	Correction bool `json:"correction,omitempty"`
+	// UnconfirmedMs is the time beyond TalkMs that only one side has reported.
+	UnconfirmedMs int64 `json:"unconfirmed_ms,omitempty"`
+	// Media says whether media has ever connected: "connected", "never", or "one_sided" if the apps disagree. It is "" if
+	// no app has reported its media.
+	Media string `json:"media,omitempty"`
+	// TimeLimit is set if the call has reached its time limit.
+	TimeLimit bool `json:"time_limit,omitempty"`
 
 	// Callees has the outcome for each callee of a group_ended event, and is nil for other events. The fields above
 	// describe the invitation that was accepted or, if none was, the last one to end. It is a pointer, so that Data stays

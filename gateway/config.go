@@ -48,6 +48,9 @@ type Config struct {
 	// an [*invitation.Refusal] also rejects the Send, and the caller receives its cause and message. For any other error
 	// the caller receives UNAVAILABLE, unless AllowUndecided is set.
 	MayInvite func(ctx context.Context, caller, callee invitation.User) (bool, error)
+	// Decide replaces MayInvite, and all that is said about MayInvite applies to it. It also learns whether the call is
+	// already in progress, and can give it a time limit.
+	Decide func(context.Context, invitation.Question) (invitation.Decision, error)
 	// AllowUndecided allows a Send for which MayInvite has failed. It does not apply to presence queries, nor to a
 	// question that has used up its time in the queue of package permission while the back end works.
 	AllowUndecided bool
@@ -279,6 +282,7 @@ func (c Config) Check() error {
 			errs = append(errs, fmt.Errorf("gateway: "+format, args...))
 		}
 	}
+	want(c.MayInvite == nil || c.Decide == nil, "MayInvite and Decide are both set: set only one of them")
 	want(c.Authenticator != nil, "no Authenticator: use auth.NewJWT, or auth.Development on loopback")
 	for _, d := range []struct {
 		name  string

@@ -184,7 +184,7 @@ func (c *conn) handleUp(up invitation.Up, over time.Duration) func() {
 		c.answer(call, c.g.unavailable(nil))
 		return nil
 	}
-	if call.Request == invitation.Send && c.g.config.MayInvite != nil {
+	if call.Request == invitation.Send && c.g.Restricted() {
 		return c.checkPermission(up)
 	}
 	c.forward(up)
@@ -199,7 +199,7 @@ const maxPendingHooks = 32
 // goroutine, and returns the check as a function for the reader to call.
 func (c *conn) checkPermission(up invitation.Up) func() {
 	judge := func() {
-		if a := c.g.mayInvite(c.user, up.Call.Callee); a.Error != invitation.OK {
+		if a := c.g.maySend(c.user, &up); a.Error != invitation.OK {
 			c.answer(up.Call, a)
 			return
 		}

@@ -111,7 +111,7 @@ func (l *Local) Say(up invitation.Up) error {
 	if up.Call != nil {
 		l.g.timing.begin(l.id, up.Call.RequestID, l.g.now())
 	}
-	if l.g.config.MayInvite != nil && up.Call != nil && up.Call.Request == invitation.Send {
+	if l.g.Restricted() && up.Call != nil && up.Call.Request == invitation.Send {
 		l.sendAfterHook(up)
 		return nil
 	}
@@ -136,7 +136,7 @@ func (l *Local) sendAfterHook(up invitation.Up) {
 
 func (l *Local) send(up invitation.Up) error {
 	if call := up.Call; call != nil {
-		if a := l.check(call); a.Error != invitation.OK {
+		if a := l.check(&up); a.Error != invitation.OK {
 			l.answer(call, a)
 			return nil
 		}
@@ -160,7 +160,8 @@ func (l *Local) rejected(up invitation.Up, cause error) error {
 }
 
 // check returns the gateway's answer to a request. Its Error is OK if the request may be passed to the backend.
-func (l *Local) check(call *invitation.Call) invitation.Answer {
+func (l *Local) check(up *invitation.Up) invitation.Answer {
+	call := up.Call
 	if rate := l.g.config.LocalRate; rate > 0 {
 		if over := l.countCall(rate); over > 0 {
 			l.g.stats.overRate.Add(1)
@@ -175,8 +176,10 @@ func (l *Local) check(call *invitation.Call) invitation.Answer {
 	}
 	// The API resumes only calls that another node has permitted. A rejection would leave such a call without an outcome.
 	permitted := l.device == invitation.Agent && call.Resumed != nil && call.Resumed.Local != invitation.LocalIdle
-	if call.Request == invitation.Send && l.g.config.MayInvite != nil && !permitted {
-		return l.g.mayInvite(l.user, call.Callee)
+	if call.Request == invitation.Send && l.g.Restricted() {
+		if a := l.g.maySend(l.user, up); !permitted { // a permitted call still needs its time limit
+			return a
+		}
 	}
 	return invitation.Answer{}
 }

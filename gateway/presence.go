@@ -67,7 +67,7 @@ func (g *Gateway) invitable(
 	may := make([]invitation.User, 0, len(answer))
 	pending := make(chan invitation.User, len(answer))
 	for u := range answer {
-		if u == user || g.config.MayInvite == nil {
+		if u == user || !g.Restricted() {
 			may = append(may, u)
 		} else {
 			pending <- u
@@ -124,7 +124,8 @@ func (g *Gateway) maySee(ctx context.Context, user, other invitation.User) (resu
 	ctx, cancel := context.WithTimeout(ctx, min(g.config.HookTimeout, hookTimeout))
 	defer cancel()
 	g.recoverHooks(func() {
-		may, _, err := g.askHook(ctx, user, other)
+		d, _, err := g.askHook(ctx, invitation.Question{Caller: user, Callee: other})
+		may := d.Allow
 		switch {
 		case err == nil && !may:
 			result = hookRefused

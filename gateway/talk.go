@@ -62,7 +62,7 @@ func (g *Gateway) talk(c talker, user invitation.User, t *invitation.Talk, hooks
 		c.rejectMessage(t, why)
 		return
 	}
-	if t.Peer == nil || g.config.MayInvite == nil {
+	if t.Peer == nil || !g.Restricted() {
 		c.forwardTalk(t)
 		return
 	}
@@ -102,11 +102,11 @@ func (g *Gateway) checkMessage(user invitation.User, t *invitation.Talk) invitat
 // mayMessage asks MayInvite whether one of two users may invite the other. Either direction suffices, because a callee
 // must be able to reply to a caller whom the callee may not call.
 func (g *Gateway) mayMessage(from, to invitation.User) invitation.Answer {
-	a := g.mayInvite(from, to)
+	a, _ := g.mayInvite(invitation.Question{Caller: from, Callee: to})
 	if a.Error != invitation.Forbidden {
 		return a
 	}
-	if back := g.mayInvite(to, from); back.Error != invitation.Forbidden {
+	if back, _ := g.mayInvite(invitation.Question{Caller: to, Callee: from}); back.Error != invitation.Forbidden {
 		return back
 	}
 	return a
@@ -116,6 +116,11 @@ func (g *Gateway) mayMessage(from, to invitation.User) invitation.Answer {
 // is for a call whose invitation the backend no longer has. It does not block. If MayInvite fails, or too many checks
 // are waiting, done is not called.
 func (g *Gateway) CheckCall(caller, callee invitation.User, done func(permitted bool)) {
+	g.DecideCall(invitation.Question{Caller: caller, Callee: callee}, func(d invitation.Decision) { done(d.Allow) })
+}
+
+// DecideCall is like CheckCall, with the question and the result of Config.Decide.
+func (g *Gateway) DecideCall(q invitation.Question, done func(invitation.Decision)) {
 	if g.callChecks.Add(1) > maxCallChecks {
 		g.callChecks.Add(-1)
 		return
@@ -123,11 +128,13 @@ func (g *Gateway) CheckCall(caller, callee invitation.User, done func(permitted 
 	go g.recoverHooks(func() {
 		defer g.callChecks.Add(-1)
 		var a invitation.Answer
-		if g.config.MayInvite != nil {
-			a = g.mayInvite(caller, callee)
+		var d invitation.Decision
+		if g.Restricted() {
+			a, d.MaxTalk = g.mayCall(q)
 		}
 		if a.Error != invitation.Unavailable {
-			done(a.Error == invitation.OK)
+			d.Allow = a.Error == invitation.OK
+			done(d)
 		}
 	})
 }

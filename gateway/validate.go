@@ -1,12 +1,8 @@
 package gateway
 
 import (
-	"context"
-	"errors"
-	"log/slog"
 	"time"
 
-	"github.com/ringfleet/ringfleet/internal/sys/fair"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -37,39 +33,6 @@ func checkCall(user invitation.User, call *invitation.Call) *invitation.Refusal 
 func validResumed(r *invitation.Resumed) bool {
 	return r.Local <= invitation.LocalReceivedByRemote && r.Remaining >= 0 && r.Remaining <= invitation.MaxTimer &&
 		(r.Confirmed == "" || r.Confirmed.Valid())
-}
-
-// mayInvite calls Config.MayInvite, and returns the answer to the Send; its Error is OK if the Send may go on.
-func (g *Gateway) mayInvite(caller, callee invitation.User) invitation.Answer {
-	ctx, cancel := context.WithTimeout(context.Background(), g.config.HookTimeout)
-	defer cancel()
-	may, why, err := g.askHook(ctx, caller, callee)
-	switch {
-	case err != nil:
-		g.stats.hookErrors.Add(1)
-		g.sampledLog.Log(slog.LevelWarn, "may_invite", "MayInvite failed", slog.Any("error", err))
-		if g.config.AllowUndecided && !errors.Is(err, fair.ErrCrowded) { // a caller can crowd the queue on purpose
-			return invitation.Answer{}
-		}
-		a := g.unavailable(nil)
-		a.Refusal = invitation.HookUndecided.Refusal()
-		return a
-	case !may:
-		g.stats.forbidden.Add(1)
-		return invitation.Answer{Error: invitation.Forbidden, Refusal: why}
-	}
-	return invitation.Answer{}
-}
-
-// askHook calls MayInvite. If MayInvite's error is a rejection, askHook returns it as why.
-func (g *Gateway) askHook(
-	ctx context.Context, caller, callee invitation.User,
-) (may bool, why *invitation.Refusal, err error) {
-	may, err = g.config.MayInvite(ctx, caller, callee)
-	if refusal, ok := errors.AsType[*invitation.Refusal](err); ok {
-		return false, truncated(refusal), nil
-	}
-	return may, nil, err
 }
 
 // unavailable returns the answer to a call that the backend has rejected with err, or that was not passed to it.

@@ -88,6 +88,14 @@ type Event struct {
 	CallEnd *CallEnd
 	// OneSided is set for a call_ended if only one device has said that the call was answered.
 	OneSided bool
+	// Estimated is set for a call_ended unless the call was ended on purpose, and both devices have confirmed its time.
+	Estimated bool
+	// Correction is set for a call_ended that replaces an estimate.
+	Correction bool
+	// Media says for a call_ended whether media has ever connected.
+	Media MediaResult
+	// Unconfirmed is the time beyond CallEnd.Talk that only one side has reported.
+	Unconfirmed time.Duration
 }
 
 // GroupResult is the result of a call to several users.

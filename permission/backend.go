@@ -65,21 +65,32 @@ func New(config Config) (*Backend, error) {
 
 // question is the body of a request.
 type question struct {
-	Caller invitation.User `json:"caller"`
-	Callee invitation.User `json:"callee"`
+	Caller     invitation.User `json:"caller"`
+	Callee     invitation.User `json:"callee"`
+	InProgress bool            `json:"in_progress,omitempty"`
 }
 
-// MayInvite implements gateway.Config.MayInvite. If the back end refuses with a cause or a message, the error is an
-// [*invitation.Refusal], which the caller receives. Any other error means that the back end has not answered before ctx
-// was done, or that the answer is malformed.
+// MayInvite is [Backend.Decide] for gateway.Config.MayInvite. It cannot pass a time limit on, so it refuses a call that
+// has one.
 func (b *Backend) MayInvite(ctx context.Context, caller, callee invitation.User) (bool, error) {
-	q := question{caller, callee}
+	d, err := b.Decide(ctx, invitation.Question{Caller: caller, Callee: callee})
+	if d.MaxTalk != 0 {
+		return false, &invitation.Refusal{Message: "max_talk_ms needs a node with Config.Decide instead of MayInvite"}
+	}
+	return d.Allow, err
+}
+
+// Decide implements gateway.Config.Decide. If the back end refuses with a cause or a message, the error is an
+// [*invitation.Refusal], which the caller receives. Any other error means that the back end has not answered before ctx
+// was done, or that the answer is malformed. A malformed time limit is returned as a negative one.
+func (b *Backend) Decide(ctx context.Context, about invitation.Question) (invitation.Decision, error) {
+	q := question(about)
 	if a, ok := b.answers.get(q, time.Now()); ok {
 		return a.verdict()
 	}
 	a, age, err := b.askInTurn(ctx, q)
 	if err != nil {
-		return false, fmt.Errorf("permission: %w", err)
+		return invitation.Decision{}, fmt.Errorf("permission: %w", err)
 	}
 	if age > 0 {
 		b.answers.put(q, a, time.Now().Add(age))

@@ -72,6 +72,34 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
+func TestTimeLimits(t *testing.T) {
+	const invalid = -1
+	for field, want := range map[string]time.Duration{
+		`"max_talk_ms": 90000`: 90 * time.Second, `"maxTalkMs": 0.2`: time.Millisecond, `"max_talk_ms": null`: 0,
+		`"max_talk_ms": 1e30`: invitation.MaxTimeLimit, `"max_talk_ms": 0`: invalid, `"max_talk_ms": -5`: invalid,
+		`"max_talk_ms": "90s"`: invalid, `"max_talk_seconds": 90`: invalid,
+	} {
+		b, asked := backend(t, func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			w.Header().Set("Cache-Control", "max-age=600")
+			fmt.Fprintf(w, `{"allow": %t, %s}`, !strings.Contains(string(body), `"in_progress":true`), field)
+		}, permission.Config{})
+		q := invitation.Question{Caller: "alice", Callee: "bob"}
+		for range 2 {
+			if d, err := b.Decide(t.Context(), q); err != nil || !d.Allow || d.MaxTalk != want || asked.Load() != 1 {
+				t.Errorf("%s: got %+v, %v after %d requests", field, d, err, asked.Load())
+			}
+		}
+		if may, _ := b.MayInvite(t.Context(), "alice", "bob"); may != (want == 0) {
+			t.Errorf("%s: MayInvite, which has no limits, returns %t", field, may)
+		}
+		q.InProgress = true
+		if d, err := b.Decide(t.Context(), q); err != nil || d.Allow {
+			t.Errorf("%s: a call in progress got %+v, %v", field, d, err)
+		}
+	}
+}
+
 // TestRealBackEnds: every 2xx status can allow a call, and a denial is honored in any form and with any status. The
 // setting gateway.Config.AllowUndecided overrules errors, but never a denial.
 func TestRealBackEnds(t *testing.T) {

@@ -2,7 +2,7 @@
 // the response.
 //
 //	backend, err := permission.New(permission.Config{URL: "https://api.example.com/may-ring", Secrets: secrets})
-//	config.Gateway.MayInvite = backend.MayInvite
+//	config.Decide = backend.Decide
 //
 // Requests are signed like events (package events). An answer is cached for the max-age of its Cache-Control.
 package permission

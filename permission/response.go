@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
+	"regexp"
 	"strings"
+	"time"
 
 	"github.com/ringfleet/ringfleet/invitation"
 )
@@ -17,14 +20,15 @@ type answer struct {
 	allow   bool
 	cause   invitation.Cause
 	message string
+	maxTalk time.Duration
 }
 
-// verdict converts an answer to the results of MayInvite.
-func (a answer) verdict() (bool, error) {
+// verdict converts an answer to the results of Decide.
+func (a answer) verdict() (invitation.Decision, error) {
 	if !a.allow && (a.cause != "" || a.message != "") {
-		return false, &invitation.Refusal{Cause: a.cause, Message: a.message}
+		return invitation.Decision{}, &invitation.Refusal{Cause: a.cause, Message: a.message}
 	}
-	return a.allow, nil
+	return invitation.Decision{Allow: a.allow, MaxTalk: a.maxTalk}, nil
 }
 
 // read reads and parses a response. A response that allows the call must be well-formed and have a 2xx status. A
@@ -52,13 +56,14 @@ func read(response *http.Response) (answer, error) {
 	case !b.yes || !json.Valid(text):
 		return answer{}, errors.New(`the answer: want {"allow": true} or {"allow": false}`)
 	}
-	return answer{allow: true}, nil
+	return answer{allow: true, maxTalk: b.maxTalk}, nil
 }
 
 // body has what [scan] has found in a response.
 type body struct {
 	yes, no        bool
 	cause, message string
+	maxTalk        time.Duration
 }
 
 // scan reads the fields of a JSON object up to the first error. It skips a cause or a message that is not a string.
@@ -81,9 +86,32 @@ func scan(text []byte) (b body) {
 			b.cause, _ = value.(string)
 		case "message":
 			b.message, _ = value.(string)
+		case "max_talk_ms", "maxtalkms":
+			b.maxTalk = limitOf(value)
+		default:
+			if limitName.MatchString(name) {
+				b.maxTalk = invalidLimit
+			}
 		}
 	}
 	return b
+}
+
+const invalidLimit time.Duration = -1
+
+// limitName matches the names of fields that were probably meant to be max_talk_ms.
+var limitName = regexp.MustCompile(`(?i)^max[_-]?talk[_-]?(ms|s|secs?|seconds|time)?$`)
+
+// limitOf converts the value of max_talk_ms. 0 is invalid, because it could mean either no limit or no credit.
+func limitOf(value any) time.Duration {
+	ms, _ := value.(float64)
+	switch {
+	case value == nil:
+		return 0
+	case ms <= 0:
+		return invalidLimit
+	}
+	return time.Duration(min(math.Ceil(ms), float64(invitation.MaxTimeLimit.Milliseconds()))) * time.Millisecond
 }
 
 // isNo reports whether a JSON value is false, or a value that databases and scripting languages write for false.

@@ -50,6 +50,9 @@ func (s *Store) EraseUser(ctx context.Context, user invitation.User, now time.Ti
 		if _, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_do_not_disturb WHERE user_id = $1`, string(user)); err != nil {
 			return err
 		}
+		if _, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_orders WHERE user_id = $1`, string(user)); err != nil {
+			return err
+		}
 		if _, err = tx.ExecContext(ctx, `DELETE FROM ringfleet_seen WHERE user_hash = $1`, hashOf(user)); err != nil {
 			return err
 		}

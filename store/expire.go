@@ -32,6 +32,7 @@ func (s *Store) Expire(ctx context.Context, now time.Time, retention time.Durati
 	rules := []rule{
 		{"ringfleet_registrations", "id", "registered_at < $1", []any{now.Add(-push.Lifetime).UnixMilli()}},
 		{"ringfleet_do_not_disturb", "user_id", "until_at < $1 AND changed_ns < $2", []any{nowMs, settled.UnixNano()}},
+		{"ringfleet_orders", "user_id, device, invitation", "ordered_at < $1", []any{now.Add(-orderKeep).UnixMilli()}},
 		{"ringfleet_erasures", "user_hash", "erased_at < $1", []any{settled.UnixMilli()}},
 	}
 	if retention > 0 {

@@ -52,6 +52,29 @@ func testGuessedCallEnds(t *testing.T, d database) {
 	}
 }
 
+func testEstimatedCallEnds(t *testing.T, d database) {
+	s := d.open(t)
+	type end struct {
+		talk                            int
+		estimated, correction, oneSided bool
+	}
+	for name, pair := range map[invitation.User][2]end{ // the first end wins
+		"exact":      {{talk: 30}, {talk: 20, estimated: true, correction: true}},
+		"correction": {{talk: 20, estimated: true, correction: true}, {talk: 30, estimated: true}},
+		"longer":     {{talk: 30, estimated: true}, {talk: 20, estimated: true}},
+		"alone":      {{talk: 20, estimated: true, oneSided: true}, {talk: 30, estimated: true, oneSided: true}},
+	} {
+		accepted := ended("x", name, "bob", invitation.Accepted, 0)
+		for _, c := range []end{pair[1], pair[0], pair[1]} {
+			e := callEnded(accepted, c.talk, c.oneSided)
+			e.CallEnd.Reason, e.Estimated, e.Correction = invitation.CallHungUp, c.estimated, c.correction
+			add(t, s, accepted, e)
+		}
+		r := onlyRecord(t, s, name)
+		same(t, string(name), []any{int(r.Call.Talk.Seconds()), r.Estimated}, []any{pair[0].talk, pair[0].estimated})
+	}
+}
+
 func testClaimedCalls(t *testing.T, d database) {
 	s := d.open(t)
 	accepted := ended("x", "mallory", "alice", invitation.Accepted, 0)

@@ -44,6 +44,11 @@ type Record struct {
 	Video                        bool
 	// Merged means that the caller gave this call up for a crossing call of the callee, which has its own record.
 	Merged bool
+
+	// These fields belong to Call. [invitation.Event] describes them.
+	Estimated   bool
+	Unconfirmed time.Duration
+	Media       invitation.MediaResult
 }
 
 // Position is the place of a record in the history.
@@ -78,6 +83,7 @@ const defaultLimit = 100
 var historyColumns = `invitation, caller, callee, ended_at, caller_device, callee_device, channel_id, group_key,
 	outcome, local_state, local_error, reason, unanswered, sent_at, ring_ms,
 	call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
+	call_estimated, call_time_limit, unconfirmed_ms, call_media,
 	caller_name, caller_picture, callee_name, callee_picture, video, ` + isMerged + ` AS merged`
 
 // History returns the records that q selects, the newest first.
@@ -138,12 +144,13 @@ func (q Query) sql(d Dialect) (query string, args arguments) {
 
 func scanRecord(rows *sql.Rows) (r Record, err error) {
 	var id string
-	var ended, sent, ring, callEnded, talk int64
+	var ended, sent, ring, callEnded, talk, unconfirmed int64
 	var call invitation.CallEnd
-	var oneSided bool
+	var oneSided, estimated bool
+	var media invitation.MediaResult
 	err = rows.Scan(&id, &r.Caller, &r.Callee, &ended, &r.CallerDevice, &r.CalleeDevice, &r.ChannelID, &r.Group,
 		&r.Outcome, &r.Local, &r.LocalCode, &r.Reason, &r.Unanswered, &sent, &ring,
-		&callEnded, &call.Reason, &call.By, &oneSided, &talk,
+		&callEnded, &call.Reason, &call.By, &oneSided, &talk, &estimated, &call.TimeLimit, &unconfirmed, &media,
 		&r.CallerProfile.Name, &r.CallerProfile.Picture, &r.CalleeProfile.Name, &r.CalleeProfile.Picture,
 		&r.Video, &r.Merged)
 	if err != nil {
@@ -153,6 +160,7 @@ func scanRecord(rows *sql.Rows) (r Record, err error) {
 	if callEnded != 0 && (!oneSided || r.Outcome == invitation.Accepted) {
 		call.Talk = time.Duration(talk) * time.Millisecond
 		r.Call, r.CallEnded = &call, fromMillis(callEnded)
+		r.Estimated, r.Unconfirmed, r.Media = estimated, time.Duration(unconfirmed)*time.Millisecond, media
 	}
 	r.ID, err = invitation.ParseID(id)
 	return r, err
@@ -265,21 +273,31 @@ func callRank(row string) string {
 		row, invitation.CallHungUp, invitation.CallLoggedOut)
 }
 
-// upsertCall stores the end of a call. Of two ends with the same rank the first one stays, because the second one comes
-// from a node that has learned of the end late.
+// callOrder is a row value that orders the ends of one call completely. After callRank come an exact time, a
+// correction, the longer estimate, and the earlier event. A loss is an estimate even if an older node has not marked
+// it. The length of a one-sided end does not count, because one device must not lengthen a record.
+func callOrder(row string) string {
+	return fmt.Sprintf(`(%[2]s, NOT %[1]s.call_estimated AND %[1]s.call_reason <> %[3]d, %[1]s.call_corrected,
+		CASE WHEN %[1]s.call_estimated AND NOT %[1]s.call_one_sided THEN %[1]s.talk_ms ELSE 0 END, -%[1]s.call_ended_at)`,
+		row, callRank(row), invitation.CallLost)
+}
+
 var upsertCall = `INSERT INTO ringfleet_history AS h (invitation, caller, callee, ended_at,
-		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms)
+		call_ended_at, call_reason, call_ended_by, call_one_sided, talk_ms,
+		call_estimated, call_corrected, call_time_limit, unconfirmed_ms, call_media)
 	VALUES {rows}
 	ON CONFLICT (invitation, caller, callee) DO UPDATE SET call_ended_at = excluded.call_ended_at,
 		call_reason = excluded.call_reason, call_ended_by = excluded.call_ended_by,
-		call_one_sided = excluded.call_one_sided, talk_ms = excluded.talk_ms
-	WHERE h.call_ended_at = 0 OR ` + callRank("excluded") + ` > ` + callRank("h") + `
-		OR ` + callRank("excluded") + ` = ` + callRank("h") + ` AND excluded.call_ended_at < h.call_ended_at`
+		call_one_sided = excluded.call_one_sided, talk_ms = excluded.talk_ms, call_estimated = excluded.call_estimated,
+		call_corrected = excluded.call_corrected, call_time_limit = excluded.call_time_limit,
+		unconfirmed_ms = excluded.unconfirmed_ms, call_media = excluded.call_media
+	WHERE h.call_ended_at = 0 OR ` + callOrder("excluded") + ` > ` + callOrder("h")
 
 func callRow(e *invitation.Event) []any {
 	return []any{
 		e.ID.String(), string(e.Caller), string(e.Callee), millisOf(e), millisOf(e), int(e.CallEnd.Reason),
 		int(e.CallEnd.By), e.OneSided, e.CallEnd.Talk.Milliseconds(),
+		e.Estimated, e.Correction, e.CallEnd.TimeLimit, e.Unconfirmed.Milliseconds(), int(e.Media),
 	}
 }
 
@@ -290,10 +308,12 @@ const claimSlackMs = 5_000
 // device may have made it up, so it never adds a row, and it cannot have begun before the send. If that time is lost,
 // the bound is one linger before the outcome. The values are texts, because PostgreSQL cannot infer their types here.
 var updateClaim = fmt.Sprintf(`UPDATE ringfleet_history AS h SET call_ended_at = c.call_ended_at,
-		call_reason = c.call_reason, call_ended_by = c.call_ended_by, call_one_sided = TRUE, talk_ms = c.talk_ms
+		call_reason = c.call_reason, call_ended_by = c.call_ended_by, call_one_sided = TRUE, talk_ms = c.talk_ms,
+		call_estimated = TRUE, call_time_limit = c.time_limit, unconfirmed_ms = c.unconfirmed_ms, call_media = c.media
 	FROM (SELECT column1 AS invitation, column2 AS caller, column3 AS callee, CAST(column4 AS BIGINT) AS call_ended_at,
 		CAST(column5 AS INTEGER) AS call_reason, CAST(column6 AS INTEGER) AS call_ended_by,
-		CAST(column7 AS BIGINT) AS talk_ms, TRUE AS call_one_sided FROM (VALUES {rows}) AS v) AS c
+		CAST(column7 AS BIGINT) AS talk_ms, CAST(column8 AS BIGINT) AS unconfirmed_ms, CAST(column9 AS INTEGER) AS media,
+		column10 = 'true' AS time_limit, TRUE AS call_one_sided FROM (VALUES {rows}) AS v) AS c
 	WHERE h.invitation = c.invitation AND h.caller = c.caller AND h.callee = c.callee
 		AND c.talk_ms <= c.call_ended_at - CASE h.sent_at WHEN 0 THEN h.ended_at - %d ELSE h.sent_at END + %d
 		AND (h.call_ended_at = 0 OR %s > %s)`,
@@ -301,8 +321,11 @@ var updateClaim = fmt.Sprintf(`UPDATE ringfleet_history AS h SET call_ended_at =
 
 func claimRow(e *invitation.Event) []any {
 	row := []any{e.ID.String(), string(e.Caller), string(e.Callee)}
-	for _, n := range []int64{millisOf(e), int64(e.CallEnd.Reason), int64(e.CallEnd.By), e.CallEnd.Talk.Milliseconds()} {
+	for _, n := range []int64{
+		millisOf(e), int64(e.CallEnd.Reason), int64(e.CallEnd.By), e.CallEnd.Talk.Milliseconds(),
+		e.Unconfirmed.Milliseconds(), int64(e.Media),
+	} {
 		row = append(row, strconv.FormatInt(n, 10))
 	}
-	return row
+	return append(row, strconv.FormatBool(e.CallEnd.TimeLimit))
 }

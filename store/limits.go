@@ -21,6 +21,7 @@ func newLimits() limits {
 		opReadHistory:       {fair.New(3), bulk, limited},
 		opWriteHistory:      {bulk, limited},
 		opDoNotDisturb:      {bulk, limited},
+		opOrders:            {bulk, limited},
 		opMarkSeen:          {fair.New(2), bulk, limited},
 		opErase:             {deletes, bulk, limited},
 		opExpire:            {deletes, bulk, limited},

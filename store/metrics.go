@@ -17,6 +17,7 @@ const (
 	opWriteRegistration operation = "write_registration"
 	opReadHistory       operation = "read_history"
 	opWriteHistory      operation = "write_history"
+	opOrders            operation = "orders"
 	opDoNotDisturb      operation = "do_not_disturb"
 	opMarkSeen          operation = "mark_seen"
 	opErase             operation = "erase"
@@ -42,6 +43,7 @@ func newMetrics() *metrics {
 	}
 	for _, op := range []operation{
 		opCheck, opReadRegistrations, opWriteRegistration, opReadHistory, opWriteHistory, opDoNotDisturb, opErase, opExpire,
+		opOrders,
 		opMarkSeen,
 	} {
 		m.duration.WithLabelValues(string(op))

@@ -57,6 +57,15 @@ var (
 		CallerProfile: invitation.Profile{Name: "Dr. Zoë Müller", Picture: "https://example.com/zoe.png"},
 		CalleeProfile: invitation.Profile{Name: "Erin O'Hara", Picture: "https://example.com/erin.png"}, Video: true,
 	}
+	// sampleLimited and sampleOrder are in the samples from format 3 on.
+	sampleLimited = store.Record{
+		ID: invitation.ID{0, 5, 5}, Caller: "zoe", Callee: "fred", CalleeDevice: "phone", Outcome: 1, Ended: sampleTime(260),
+		Call: &invitation.CallEnd{Reason: 1, Talk: 20 * time.Second, TimeLimit: true}, CallEnded: sampleTime(290),
+		Estimated: true, Unconfirmed: 10 * time.Second, Media: 3,
+	}
+	sampleOrder = store.Order{
+		User: "fred", Device: "phone", ID: invitation.ID{0, 5, 5}, LoggedOut: true, Text: "余额", At: sampleTime(290),
+	}
 	// sampleEarlyCall has arrived before the event of its invitation.
 	sampleEarlyCall = &invitation.Event{
 		Kind: invitation.EventCallEnded, ID: invitation.ID{0, 3, 3}, At: sampleTime(330).UnixMicro(), Caller: "alice",
@@ -72,7 +81,8 @@ func fillSample(t *testing.T, s *store.Store) {
 	}
 	must(t, s.PutDoNotDisturb(ctx, []store.DoNotDisturb{sampleOn, sampleOff}))
 	must(t, s.MarkSeen(ctx, "erin", sampleNamed.Ended))
-	for _, r := range append([]store.Record{sampleNamed}, sampleRecords...) {
+	must(t, s.PutOrders(ctx, []store.Order{sampleOrder}))
+	for _, r := range append([]store.Record{sampleNamed, sampleLimited}, sampleRecords...) {
 		add(t, s, &invitation.Event{
 			Kind: invitation.EventEnded, ID: r.ID, At: r.Ended.UnixMicro(), Caller: r.Caller, CallerDevice: r.CallerDevice,
 			Callee: r.Callee, CalleeDevice: r.CalleeDevice, ChannelID: r.ChannelID, Group: r.Group, Outcome: r.Outcome,
@@ -80,7 +90,7 @@ func fillSample(t *testing.T, s *store.Store) {
 			Recovered: r.Sent.IsZero(), CallerProfile: r.CallerProfile, CalleeProfile: r.CalleeProfile, Video: r.Video,
 		}, &invitation.Event{
 			Kind: invitation.EventCallEnded, ID: r.ID, At: r.CallEnded.UnixMicro(), Caller: r.Caller, Callee: r.Callee,
-			CallEnd: r.Call,
+			CallEnd: r.Call, Estimated: r.Estimated, Unconfirmed: r.Unconfirmed, Media: r.Media,
 		})
 	}
 	add(t, s, sampleEarlyCall)
@@ -184,6 +194,15 @@ func testSamples(t *testing.T, fresh database) {
 			must(t, err)
 			same(t, "names", records, []store.Record{sampleNamed})
 			same(t, "seen", seenUntil(t, d.open(t), "erin"), sampleNamed.Ended)
+			records, err = d.open(t).History(t.Context(), store.Query{User: "fred"})
+			must(t, err)
+			same(t, "an estimate", records, []store.Record{sampleLimited})
+			orders, err := d.open(t).Orders(t.Context(), 10)
+			if err != nil || len(orders) != 1 || orders[0].At.After(time.Now()) {
+				t.Fatalf("an order from the future: %+v, %v", orders, err)
+			}
+			orders[0].At = sampleOrder.At
+			same(t, "the order", orders[0], sampleOrder)
 		}
 		if format >= 2 {
 			same(t, "retention", request(t, d.open(t), sampleTime(9), "other", day),

@@ -120,6 +120,23 @@ var migrations = []migration{{
 		`ALTER TABLE ringfleet_history ADD COLUMN callee_name TEXT NOT NULL DEFAULT ''`,
 		`ALTER TABLE ringfleet_history ADD COLUMN callee_picture TEXT NOT NULL DEFAULT ''`,
 		`ALTER TABLE ringfleet_history ADD COLUMN video BOOLEAN NOT NULL DEFAULT FALSE`,
+		`ALTER TABLE ringfleet_history ADD COLUMN call_estimated BOOLEAN NOT NULL DEFAULT FALSE`,
+		`ALTER TABLE ringfleet_history ADD COLUMN call_corrected BOOLEAN NOT NULL DEFAULT FALSE`,
+		`ALTER TABLE ringfleet_history ADD COLUMN call_time_limit BOOLEAN NOT NULL DEFAULT FALSE`,
+		`ALTER TABLE ringfleet_history ADD COLUMN unconfirmed_ms BIGINT NOT NULL DEFAULT 0`,
+		// The values are those of invitation.MediaResult.
+		`ALTER TABLE ringfleet_history ADD COLUMN call_media INTEGER NOT NULL DEFAULT 0`,
+
+		// A row is an [Order].
+		`CREATE TABLE IF NOT EXISTS ringfleet_orders (
+			user_id    {key} NOT NULL,
+			device     {key} NOT NULL,
+			invitation {key} NOT NULL,
+			logged_out BOOLEAN NOT NULL,
+			end_text   TEXT NOT NULL,
+			ordered_at BIGINT NOT NULL,
+			PRIMARY KEY (user_id, device, invitation)
+		)`,
 
 		// The user has seen the missed calls that ended up to until_at. The key is the hash of the user id, because an
 		// erasure by a node of an earlier version leaves this row behind.
@@ -135,7 +152,8 @@ var migrations = []migration{{
 var probes = []string{
 	`SELECT id, ` + registrationColumns + ` FROM ringfleet_registrations LIMIT 0`,
 	`SELECT ` + doNotDisturbColumns + ` FROM ringfleet_do_not_disturb LIMIT 0`,
-	`SELECT ` + historyColumns + ` FROM ringfleet_history LIMIT 0`,
+	`SELECT ` + historyColumns + `, call_corrected FROM ringfleet_history LIMIT 0`,
+	`SELECT ` + orderColumns + ` FROM ringfleet_orders LIMIT 0`,
 	`SELECT user_hash, until_at FROM ringfleet_seen LIMIT 0`,
 	`SELECT user_hash, erased_at FROM ringfleet_erasures LIMIT 0`,
 	`SELECT id, ` + retentionColumns + ` FROM ringfleet_retention LIMIT 0`,

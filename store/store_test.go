@@ -79,6 +79,8 @@ var tests = []struct {
 	{"HistoryCorrections", testHistoryCorrections},
 	{"TalkTime", testTalkTime},
 	{"GuessedOutcomes", testGuessedOutcomes},
+	{"EstimatedCallEnds", testEstimatedCallEnds},
+	{"Orders", testOrders},
 	{"GuessedCallEnds", testGuessedCallEnds},
 	{"ClaimedCalls", testClaimedCalls},
 	{"Seen", testSeen},

@@ -1,6 +1,7 @@
 package homes
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -65,6 +66,15 @@ func (t *talking) change(before, now call.Counts) {
 // Talking returns how many calls in progress have their caller on this node, and how many have their callee here. O(1).
 func (h *Host) Talking() (callers, callees int) {
 	return int(h.talking.callers.Load()), int(h.talking.callees.Load())
+}
+
+// SetTicketKeys replaces the keys in [CallOptions.Config]. There must be at least one.
+func (h *Host) SetTicketKeys(keys [][]byte) {
+	if o := h.options.Calls; o != nil {
+		config := o.Config
+		config.Keys = keys
+		h.rekeyed.Store(&config)
+	}
 }
 
 // Calls returns the calls in progress of a device on this node. An actor must not call it. It fails only when
@@ -157,7 +167,8 @@ func (a *homeActor) step(now invitation.Time, input func(*home.Step), msg any) {
 	var effects []call.Effect
 	a.host.step(now, func(step *home.Step) {
 		s := &call.Step{
-			Step: step, Config: &options.Config, Home: &a.machine, PausedAt: a.host.system.PausedAt(now),
+			Step: step, Config: cmp.Or(a.host.rekeyed.Load(), &options.Config), Home: &a.machine,
+			PausedAt:  a.host.system.PausedAt(now),
 			WallClock: uint64(max(a.host.options.WallClock().UnixMilli(), 1)), Silence: options.Silence,
 		}
 		if m, ok := msg.(disconnect); ok && m.conn == a.machine.Conn() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/engine"
 	"github.com/ringfleet/ringfleet/cluster/directory"
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -79,8 +80,9 @@ type Host struct {
 	senders     *home.Senders
 	directory   directoryParts
 	talking     talking
-	steps       sync.Pool // of *home.Step
-	connects    sync.Pool // of *connect
+	rekeyed     atomic.Pointer[call.Config] // replaces CallOptions.Config after SetTicketKeys
+	steps       sync.Pool                   // of *home.Step
+	connects    sync.Pool                   // of *connect
 	halted      chan struct{}
 	halt        sync.Once
 }

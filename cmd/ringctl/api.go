@@ -33,7 +33,7 @@ import (
 var apiCommands = map[string]struct{ least, most int }{
 	"get": {2, 3}, "send": {0, 0}, "cancel": {1, 3}, "accept": {1, 1}, "refuse": {1, 1}, "end": {1, 2}, "cluster": {0, 0},
 	"watch": {0, 0}, "drain": {1, 1}, "accept-members": {0, 0}, "hang-up": {1, 2}, "why": {1, 1},
-	"push": {2, 2},
+	"push": {2, 2}, "limit": {3, 3},
 }
 
 // The defaults of the API's commands.
@@ -188,7 +188,7 @@ func (o *apiOptions) validate(words []string) error {
 		return fmt.Errorf("%s: want %s", command, map[string]string{
 			"get": things, "cancel": anID + ", or \"group USER KEY\"", "hang-up": "a user, and maybe " + anID,
 			"accept": anID, "refuse": anID, "end": "a user, and maybe a device", "drain": "a node",
-			"why": "a user, or " + anID, "push": `"test USER"`,
+			"why": "a user, or " + anID, "push": `"test USER"`, "limit": "a user, " + anID + ", and a time",
 		}[command])
 	case command == "get" && !slices.Contains([]string{"invitation", "user", "calls", "group"}, rest[0]):
 		return fmt.Errorf("get %s: want %s", rest[0], things)
@@ -281,6 +281,7 @@ type apiClient struct {
 	answers     apipbconnect.AnswerServiceClient
 	groups      apipbconnect.GroupServiceClient
 	calls       apipbconnect.CallServiceClient
+	limits      apipbconnect.CallLimitServiceClient
 	pushes      apipbconnect.PushServiceClient
 	diagnosis   apipbconnect.DiagnosisServiceClient
 	users       apipbconnect.UserServiceClient
@@ -300,6 +301,7 @@ func newAPIClient(o *apiOptions, token string, out io.Writer) *apiClient {
 		answers: apipbconnect.NewAnswerServiceClient(h, url), groups: apipbconnect.NewGroupServiceClient(h, url),
 		users: apipbconnect.NewUserServiceClient(h, url), nodes: apipbconnect.NewClusterServiceClient(h, url),
 		calls: apipbconnect.NewCallServiceClient(h, url), pushes: apipbconnect.NewPushServiceClient(h, url),
+		limits:    apipbconnect.NewCallLimitServiceClient(h, url),
 		diagnosis: apipbconnect.NewDiagnosisServiceClient(h, url), history: apipbconnect.NewHistoryServiceClient(h, url),
 	}
 }
@@ -366,6 +368,8 @@ func (c *apiClient) runCommand(ctx context.Context, words []string) error {
 		return c.why(ctx, words[1])
 	case "push":
 		return c.testPush(ctx, words[2])
+	case "limit":
+		return c.limit(ctx, words[1], words[2], words[3])
 	case "hang-up":
 		return c.hangUp(ctx, words[1:])
 	case "end":

@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringfleet/ringfleet/internal/command/printable"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 )
@@ -29,6 +30,18 @@ func (c *apiClient) hangUp(ctx context.Context, words []string) error {
 	return show(c, r, err, func(m *apipb.HangUpResponse) { c.callTable("HUNG UP", words[0], m.GetCalls()) })
 }
 
+// limit sets the time limit of a call.
+func (c *apiClient) limit(ctx context.Context, user, id, text string) error {
+	d, err := time.ParseDuration(text)
+	if err != nil || d != 0 && d < time.Millisecond || d > invitation.MaxTimeLimit {
+		return fmt.Errorf("limit %q: want a time of at most 720h, such as 30m, or 0 to remove the limit", text)
+	}
+	r, err := c.limits.SetCallLimit(ctx, connect.NewRequest(&apipb.SetCallLimitRequest{
+		User: user, InvitationId: id, MaxTalkMs: new(uint32(d.Milliseconds())),
+	}))
+	return show(c, r, err, func(m *apipb.SetCallLimitResponse) { c.callTable("CALL", user, []*apipb.Call{m.GetCall()}) })
+}
+
 func (c *apiClient) callTable(title, user string, calls []*apipb.Call) {
 	if len(calls) == 0 {
 		fmt.Fprintf(c.out, "found no call of %s\n", printable.Text(user))
@@ -47,10 +60,13 @@ func (c *apiClient) callTable(title, user string, calls []*apipb.Call) {
 			peer = "from "
 		}
 		peer += call.GetPeer() + on(call.GetPeerDevice()) + away(call.GetPeerConnected() || call.GetPeerUnsupported())
-		talk := (time.Duration(call.GetTalkMs()) * time.Millisecond).Round(time.Second)
+		talk := (time.Duration(call.GetTalkMs()) * time.Millisecond).Round(time.Second).String()
+		if ms := call.GetMaxTalkMs(); ms != 0 {
+			talk += " of " + (time.Duration(ms) * time.Millisecond).String()
+		}
 		lines = append(lines, strings.Join([]string{
 			call.GetInvitationId(), printable.Text(call.GetDevice()) + away(call.GetConnected()), printable.Text(peer),
-			talk.String(),
+			talk,
 		}, "\t"))
 	}
 	c.table(lines...)

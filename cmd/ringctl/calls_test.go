@@ -35,6 +35,8 @@ func TestGetCallsAndHangUp(t *testing.T) {
 	}
 	row := ` +DEVICE +PEER +TALK\n` + call.ID().String() + ` +phone +to bob on tablet +\w+\n$`
 	prints("^CALL"+row, "get", "calls", "alice")
+	prints(` of 30m0s\n$`, "limit", "alice", call.ID().String(), "30m")
+	prints("^CALL"+row, "limit", "alice", call.ID().String(), "0")
 	prints("^HUNG UP"+row, "hang-up", "alice", call.ID().String(), "--response", "closing time")
 	if end, err := call.Ended(ctx); err != nil || end.Text != "closing time" {
 		t.Errorf("the call has the end %+v, %v", end, err)

@@ -53,6 +53,9 @@ func (c *apiClient) printHistory(h storedHistory) {
 		}
 		if call := r.GetCall(); call != nil {
 			talk = (time.Duration(call.GetTalkMs()) * time.Millisecond).Round(time.Second).String()
+			if call.GetEstimated() {
+				talk += " (estimate)"
+			}
 		}
 		ended := time.UnixMilli(int64(i.GetEndedTimeMs())).Format(time.DateTime)
 		lines = append(lines, strings.Join([]string{i.GetId(), printable.Text(peer), stateOf(i), ended, talk}, "\t"))

@@ -413,6 +413,28 @@ tests:
         alertname: RingfleetAcceptsLost
         exp_alerts: []
 
+  - name: many lost calls, but neither a small share nor a small number
+    interval: 15s
+    input_series:
+      - series: 'ringfleet_calls_ended_total{job="ringfleet",namespace="n",instance="a",reason="LOST"}'
+        values: '0+2x120'
+      - series: 'ringfleet_calls_ended_total{job="ringfleet",namespace="n",instance="a",reason="HUNG_UP"}'
+        values: '0+8x120'
+      - series: 'ringfleet_calls_ended_total{job="ringfleet",namespace="share",instance="a",reason="LOST"}'
+        values: '0+2x120'
+      - series: 'ringfleet_calls_ended_total{job="ringfleet",namespace="share",instance="a",reason="HUNG_UP"}'
+        values: '0+98x120'
+      - series: 'ringfleet_calls_ended_total{job="ringfleet",namespace="number",instance="a",reason="LOST"}'
+        values: '0+0.1x120'
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: RingfleetCallsLost
+        exp_alerts:
+          - exp_labels: {job: ringfleet, namespace: n, severity: page}
+            exp_annotations:
+              summary: "20% of the answered calls end as lost"
+              runbook: docs/operations.md#ringfleetcallslost
+
   - name: timers that are late
     interval: 15s
     input_series:

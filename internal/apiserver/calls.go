@@ -13,7 +13,7 @@ import (
 
 var _ apipbconnect.CallServiceHandler = calls{}
 
-// calls implements CallService.
+// calls implements CallService and CallLimitService.
 type calls struct{ *Server }
 
 // ListUserCalls implements apipbconnect.CallServiceHandler.
@@ -46,4 +46,23 @@ func (s calls) HangUp(
 		return nil, invalid("text: want at most %d bytes of UTF-8", invitation.MaxEndText)
 	}
 	return do[apipb.HangUpResponse](ctx, s.Server, to, rpc.HangUp, r)
+}
+
+// SetCallLimit implements apipbconnect.CallLimitServiceHandler.
+func (s calls) SetCallLimit(
+	ctx context.Context, r *connect.Request[apipb.SetCallLimitRequest],
+) (*connect.Response[apipb.SetCallLimitResponse], error) {
+	to, err := targetOfUser("user", r.Msg.GetUser())
+	if err != nil {
+		return nil, err
+	}
+	id, err := parseIDField(r.Msg.GetInvitationId())
+	if err != nil {
+		return nil, err
+	}
+	r.Msg.InvitationId = id.String()
+	if most := invitation.MaxTimeLimit.Milliseconds(); r.Msg.MaxTalkMs == nil || int64(r.Msg.GetMaxTalkMs()) > most {
+		return nil, invalid("max_talk_ms: want 1 to %d (30 days), or 0 to remove the limit", most)
+	}
+	return do[apipb.SetCallLimitResponse](ctx, s.Server, to, rpc.SetCallLimit, r)
 }

@@ -79,6 +79,7 @@ const (
 type inquiry struct {
 	backend Backend
 	missing []string
+	stored  []*apipb.HistoryRecord // set by callsTo
 }
 
 // ask returns one part of the explanation. It returns nil if the request fails, if the part does not exist, or if the
@@ -150,6 +151,7 @@ func explainRequest(ctx context.Context, backend Backend, r *apipb.ExplainReques
 		})
 		out.Calls = append(out.Calls, explain.Report(i, own))
 	}
+	q.addTalk(ctx, owner, user, out.GetCalls())
 	out.Findings = slices.Concat(out.Findings, explain.WrongSettings(pushes.GetPushes()), q.missing)
 	return out, nil
 }
@@ -175,6 +177,9 @@ func (q *inquiry) callsTo(
 	}
 	if named != nil {
 		add(named)
+		if named.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED {
+			q.readHistory(ctx, user, rpc.MaxPage)
+		}
 		return calls
 	}
 	live := ask[apipb.ListUserInvitationsResponse](ctx, q, "the live calls", owner, rpc.ListUserInvitations,
@@ -193,9 +198,8 @@ func (q *inquiry) callsTo(
 			&apipb.GetInvitationRequest{InvitationId: id}).GetInvitation())
 		break
 	}
-	stored := ask[apipb.ListHistoryResponse](ctx, q, "the stored calls", Target{Here: true}, rpc.ListHistory,
-		&apipb.ListHistoryRequest{User: user, PageSize: maxReports, Side: clientpb.Side_SIDE_CALLEE})
-	for _, r := range stored.GetRecords() {
+	q.readHistory(ctx, user, maxReports)
+	for _, r := range q.stored {
 		i := r.GetInvitation()
 		if ring := uint64(r.GetRingMs()); ring != 0 && i.GetRangTimeMs() == 0 && i.GetEndedTimeMs() > ring {
 			i.RangTimeMs = i.GetEndedTimeMs() - ring // exact, unless the handshake after an accept took long
@@ -205,4 +209,35 @@ func (q *inquiry) callsTo(
 	end := func(i *apipb.Invitation) uint64 { return cmp.Or(i.GetEndedTimeMs(), math.MaxUint64) } // live calls come first
 	slices.SortStableFunc(calls, func(a, b *apipb.Invitation) int { return cmp.Compare(end(b), end(a)) })
 	return calls[:min(len(calls), maxReports)]
+}
+
+func (q *inquiry) readHistory(ctx context.Context, callee string, limit uint32) {
+	q.stored = ask[apipb.ListHistoryResponse](ctx, q, "the stored calls", Target{Here: true}, rpc.ListHistory,
+		&apipb.ListHistoryRequest{User: callee, PageSize: limit, Side: clientpb.Side_SIDE_CALLEE}).GetRecords()
+}
+
+// addTalk adds what followed the accept to the reports.
+func (q *inquiry) addTalk(ctx context.Context, owner Target, user string, reports []*apipb.CallReport) {
+	open := map[string]*apipb.CallReport{}
+	for _, r := range reports {
+		if i := r.GetInvitation(); i.GetOutcome() == apipb.Outcome_OUTCOME_ACCEPTED {
+			open[i.GetId()] = r
+		}
+	}
+	for _, record := range q.stored {
+		if id := record.GetInvitation().GetId(); open[id] != nil && record.GetCall() != nil {
+			explain.AddEnded(open[id], record.GetCall())
+			delete(open, id)
+		}
+	}
+	if len(open) == 0 {
+		return
+	}
+	for _, c := range ask[apipb.ListUserCallsResponse](ctx, q, "the calls in progress", owner, rpc.ListUserCalls,
+		&apipb.ListUserCallsRequest{User: user}).GetCalls() {
+		if id := c.GetInvitationId(); open[id] != nil {
+			explain.AddOngoing(open[id], c)
+			delete(open, id)
+		}
+	}
 }

@@ -40,6 +40,7 @@ var scopes = map[string]string{
 	apipbconnect.PushServiceDeleteRegistrationsProcedure:    ScopeCall,
 	apipbconnect.PushServiceTestPushProcedure:               ScopeCall,
 	apipbconnect.PushServiceListPushesProcedure:             ScopeRead,
+	apipbconnect.CallLimitServiceSetCallLimitProcedure:      ScopeCall,
 	apipbconnect.BusyServiceSetUserBusyProcedure:            ScopeCall,
 	apipbconnect.DiagnosisServiceExplainProcedure:           ScopeRead,
 	apipbconnect.UserServiceGetUserProcedure:                ScopeRead,

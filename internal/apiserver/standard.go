@@ -31,6 +31,7 @@ var services = []string{
 	apipbconnect.PushServiceName,
 	apipbconnect.InvitationServiceName, apipbconnect.AnswerServiceName, apipbconnect.GroupServiceName,
 	apipbconnect.CallServiceName, apipbconnect.BusyServiceName, apipbconnect.UserServiceName,
+	apipbconnect.CallLimitServiceName,
 	apipbconnect.HistoryServiceName, apipbconnect.DiagnosisServiceName, apipbconnect.ClusterServiceName,
 }
 

@@ -85,7 +85,8 @@ func (n *Node) membersChanged(lost []string) {
 	n.replicas.Rebalance(lost)
 	n.pushes.Lost(lost)
 	if len(lost) > 0 {
-		n.busy.Lost()
+		n.busy.Saver.Lost()
+		n.orders.Saver.Lost()
 	}
 	n.handlers.MembersChanged()
 }

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/rand"
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
@@ -23,15 +22,25 @@ func (n *Node) callOptions() *homes.CallOptions {
 		Config: call.Config{
 			Grace: n.config.CallGrace, MaxAbsence: invitation.MaxAbsence, Linger: limits.Timers.Linger,
 			MaxLegs: legsPerInvitation * (limits.MaxIncoming + limits.MaxOutgoing), MaxPeers: limits.MaxDevices,
-			Restricted: n.config.Gateway.MayInvite != nil, Keys: [][]byte{[]byte(rand.Text())},
+			Restricted: n.gateway.Restricted(), Keys: n.config.ticketKeys(),
 		},
-		Send: n.sendCall, Check: n.gateway.CheckCall, Ended: n.callEnded, Silence: n.gateway.Silence,
+		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence,
+		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) },
 	}
+}
+
+func (n *Node) decideCall(c *call.Check, done func(call.Verdict)) {
+	q := invitation.Question{Caller: c.Caller, Callee: c.Callee, InProgress: c.InProgress}
+	n.gateway.DecideCall(q, func(d invitation.Decision) { done(call.Verdict{Permitted: d.Allow, MaxTalk: d.MaxTalk}) })
 }
 
 // sendCall sends an envelope to another node, if that node supports calls. The homes and devices resend lost messages.
 func (n *Node) sendCall(e *call.Envelope) {
-	if node := e.To.Node.Name(); n.peers.Supports(node, cluster.FeatureCalls) {
+	needs := cluster.FeatureCalls
+	if e.Order != nil {
+		needs = cluster.FeatureSeats
+	}
+	if node := e.To.Node.Name(); n.peers.Supports(node, needs) {
 		_ = n.peers.Send(node, peerwire.KindCall, e)
 	} else if e.Route == facts.Lookup && e.To.Device.Name != "" {
 		n.homes.BroadcastCall(e) // an older node has this user in its part of the directory

@@ -43,7 +43,8 @@ type Config struct {
 	HistoryOwner     string // the cluster's name in the store
 	HistoryConfirm   string
 
-	CallGrace time.Duration
+	CallGrace              time.Duration
+	TicketKeys, GossipKeys [][]byte
 
 	MaxHomes, MaxInvitations int
 	MaxOutcomes              int // 0: the default; negative: the node stores none

@@ -9,7 +9,8 @@
 //	eventsource    events for back ends
 //	history        how invitations ended, for missed calls and the API
 //	busy           the users' do-not-disturb
-//	replication    copies the state of the last three to other nodes
+//	orders         the calls that the back end has ended
+//	replication    copies the state of the last four to other nodes
 //	pushes         push notifications, and the registrations of devices
 //	storage        the database, with the history of calls that outlasts the nodes
 //
@@ -36,6 +37,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/node/calllog"
 	"github.com/ringfleet/ringfleet/internal/node/eventsource"
 	"github.com/ringfleet/ringfleet/internal/node/history"
+	"github.com/ringfleet/ringfleet/internal/node/orders"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/pushes"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
@@ -69,6 +71,7 @@ type Node struct {
 	pushes   *pushes.Pushes      // nil: there are no push apps
 	outcomes *outcomes.Store     // nil: the node stores none
 	busy     *busy.Users
+	orders   *orders.Orders
 	replicas *replication.Group
 	storage  *storage.Storage
 	callLog  *calllog.Log
@@ -120,7 +123,8 @@ func Start(config Config) (*Node, error) {
 		}
 	}
 	n.storage.Start()
-	n.busy.Start()
+	n.busy.Saver.Start()
+	n.orders.Saver.Start()
 	if n.peers.Changeable() {
 		go n.balancer.run(running)
 	}
@@ -229,8 +233,10 @@ func (n *Node) connect() {
 	})
 	n.replicas = replication.New(c.Name, n.peers, c.Logger)
 	n.busy = busy.New(n.replicas, n.remote, n.homes)
+	n.orders = orders.New(n.replicas)
 	if c.Store != nil {
-		n.busy.SaveIn(c.Store, c.Name, c.Logger)
+		n.busy.SaveIn(c.Store, c.Name)
+		n.orders.SaveIn(c.Store)
 	}
 	n.storage.Register(n.remote, n.peers.Names)
 	n.callLog.Connect(n.replicas, n.remote)
@@ -247,7 +253,7 @@ func (n *Node) connect() {
 	n.users = &users.Users{
 		Self: c.Name, Homes: n.homes, Peers: n.peers, Remote: n.remote, Outcomes: store, WallClock: c.WallClock,
 		Grace: c.Session.Timers.Grace, Linger: c.Session.Timers.Linger, Replicas: n.replicas,
-		Locations: users.NewLocations(c.Name, n.replicas),
+		Locations: users.NewLocations(c.Name, n.replicas), Orders: n.orders,
 	}
 	n.users.Register()
 	n.handlers = apihandlers.New(apihandlers.Config{
@@ -350,7 +356,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		n.awaitReconnects(ctx)
 		n.handOver(ctx)
 		n.peers.Leave(ctx)
-		n.busy.Close(ctx)
+		n.closeSavers(ctx)
 		n.halt()
 		n.remote.Close()
 		n.replicas.Close()
@@ -363,6 +369,15 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		n.stopped = errors.Join(errs...)
 	})
 	return n.stopped
+}
+
+func (n *Node) closeSavers(ctx context.Context) {
+	if err := n.busy.Saver.Close(ctx); err != nil {
+		n.config.Logger.Warn("do-not-disturb not saved at shutdown", "error", err)
+	}
+	if err := n.orders.Saver.Close(ctx); err != nil {
+		n.config.Logger.Warn("hang-ups of the back end not saved at shutdown", "error", err)
+	}
 }
 
 // leaveShards moves this node's shards to other nodes. It takes at most half of the time until the deadline of ctx,

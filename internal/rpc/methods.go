@@ -13,6 +13,7 @@ const (
 	CancelGroup         = "CancelGroup"
 	ListUserCalls       = "ListUserCalls"
 	HangUp              = "HangUp"
+	SetCallLimit        = "SetCallLimit"
 	PutRegistration     = "PutRegistration"
 	ListRegistrations   = "ListRegistrations"
 	DeleteRegistrations = "DeleteRegistrations"
@@ -50,6 +51,8 @@ const (
 	// Their requests are a peerpb.DeviceCallsRequest.
 	ListCallsHere = "ListCallsHere"
 	HangUpHere    = "HangUpHere"
+	// LimitCallHere is like HangUpHere, but sets the time limit of the call.
+	LimitCallHere = "LimitCallHere"
 
 	// ListPushesHere does the same as ListPushes for the records of one node.
 	ListPushesHere = "ListPushesHere"

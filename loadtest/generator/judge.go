@@ -39,7 +39,8 @@ type history struct {
 	endedAt         [3]time.Time
 	slowest         time.Duration // the longest latency of its set-up
 	survival        survival
-	hungUp          bool // both sides have seen the hang-up of their talk
+	hungUp          bool          // both sides have seen the hang-up of their talk
+	talked          time.Duration // see Seen.Talk
 
 	failed   string // why the call failed; "": it did not
 	excused  string // the absence that excuses the outcome; "": none was needed

@@ -27,6 +27,8 @@ type Seen struct {
 	Agreed  bool
 	Rang    bool // the callee's phone has shown the call
 	HungUp  bool // both sides have talked, and have seen the hang-up
+	// Talk is set with HungUp. It is how long both phones were in the call, by their own clocks.
+	Talk time.Duration
 	// Excuses are the causes for which the judge has accepted an outcome that the scenario rules out.
 	Excuses []string
 }
@@ -75,7 +77,7 @@ func (c *call) seen(outcome invitation.Outcome) Seen {
 	return Seen{
 		Route: c.route(), ID: h.survival.id, Scenario: h.scenario.name, Group: group, Sent: h.sentAt, Ended: last,
 		Outcome: outcome, Agreed: !h.callee.Ended() || h.callee.End == h.caller.End, Rang: !h.offeredAt.IsZero(),
-		Taken: h.sendAnswered, HungUp: h.hungUp,
+		Taken: h.sendAnswered, HungUp: h.hungUp, Talk: h.talked,
 		Excuses: slices.DeleteFunc([]string{h.excused, h.allowed}, func(cause string) bool { return cause == "" }),
 	}
 }

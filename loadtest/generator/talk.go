@@ -95,6 +95,10 @@ func (t talk) converse(caller, callee *talker) {
 	if random.IntN(2) == 0 {
 		first, second = callee, caller
 	}
+	if random.IntN(2) == 0 {
+		caller.call.ReportMedia(true)
+		callee.call.ReportMedia(true)
+	}
 
 	receiving, stop := context.WithCancel(context.Background())
 	var receivers, senders sync.WaitGroup
@@ -105,6 +109,7 @@ func (t talk) converse(caller, callee *talker) {
 	senders.Wait()
 	t.judgeBusy(second, first)
 	t.note(first.side, "hangs up")
+	talked := min(first.call.Talk(), second.call.Talk())
 	first.call.HangUp(hangUpText)
 	hungUp := t.judgeEnd(first, client.BySelf)
 	hungUp = t.judgeEnd(second, client.ByPeer) && hungUp
@@ -115,7 +120,7 @@ func (t talk) converse(caller, callee *talker) {
 		return
 	}
 	t.mu.Lock()
-	t.history.hungUp = true
+	t.history.hungUp, t.history.talked = true, talked
 	t.mu.Unlock()
 	for _, pair := range [][2]*talker{{first, second}, {second, first}} {
 		from, to := pair[0], pair[1]

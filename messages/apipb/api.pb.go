@@ -2269,6 +2269,116 @@ func (x *HangUpResponse) GetCalls() []*Call {
 	return nil
 }
 
+// SetCallLimitRequest names a call and its new time limit.
+type SetCallLimitRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The caller or the callee.
+	User string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// The invitation's id or uuid, but not its call_uuid.
+	InvitationId string `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// Required. The limit counts from the answer, and is at most 30 days. 0 removes it. A call that is already longer
+	// ends at once.
+	MaxTalkMs     *uint32 `protobuf:"varint,3,opt,name=max_talk_ms,json=maxTalkMs,proto3,oneof" json:"max_talk_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetCallLimitRequest) Reset() {
+	*x = SetCallLimitRequest{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetCallLimitRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetCallLimitRequest) ProtoMessage() {}
+
+func (x *SetCallLimitRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetCallLimitRequest.ProtoReflect.Descriptor instead.
+func (*SetCallLimitRequest) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *SetCallLimitRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *SetCallLimitRequest) GetInvitationId() string {
+	if x != nil {
+		return x.InvitationId
+	}
+	return ""
+}
+
+func (x *SetCallLimitRequest) GetMaxTalkMs() uint32 {
+	if x != nil && x.MaxTalkMs != nil {
+		return *x.MaxTalkMs
+	}
+	return 0
+}
+
+// SetCallLimitResponse has the call with its new limit.
+type SetCallLimitResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          *Call                  `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetCallLimitResponse) Reset() {
+	*x = SetCallLimitResponse{}
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetCallLimitResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetCallLimitResponse) ProtoMessage() {}
+
+func (x *SetCallLimitResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetCallLimitResponse.ProtoReflect.Descriptor instead.
+func (*SetCallLimitResponse) Descriptor() ([]byte, []int) {
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *SetCallLimitResponse) GetCall() *Call {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
 // Registration tells how a device is woken, without the token.
 type Registration struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2295,7 +2405,7 @@ type Registration struct {
 
 func (x *Registration) Reset() {
 	*x = Registration{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2307,7 +2417,7 @@ func (x *Registration) String() string {
 func (*Registration) ProtoMessage() {}
 
 func (x *Registration) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[28]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2320,7 +2430,7 @@ func (x *Registration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Registration.ProtoReflect.Descriptor instead.
 func (*Registration) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{28}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Registration) GetId() string {
@@ -2411,7 +2521,7 @@ type PutRegistrationRequest struct {
 
 func (x *PutRegistrationRequest) Reset() {
 	*x = PutRegistrationRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2423,7 +2533,7 @@ func (x *PutRegistrationRequest) String() string {
 func (*PutRegistrationRequest) ProtoMessage() {}
 
 func (x *PutRegistrationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[29]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2436,7 +2546,7 @@ func (x *PutRegistrationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRegistrationRequest.ProtoReflect.Descriptor instead.
 func (*PutRegistrationRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{29}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PutRegistrationRequest) GetUser() string {
@@ -2505,7 +2615,7 @@ type PutRegistrationResponse struct {
 
 func (x *PutRegistrationResponse) Reset() {
 	*x = PutRegistrationResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2517,7 +2627,7 @@ func (x *PutRegistrationResponse) String() string {
 func (*PutRegistrationResponse) ProtoMessage() {}
 
 func (x *PutRegistrationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[30]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2530,7 +2640,7 @@ func (x *PutRegistrationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRegistrationResponse.ProtoReflect.Descriptor instead.
 func (*PutRegistrationResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{30}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PutRegistrationResponse) GetRegistration() *Registration {
@@ -2550,7 +2660,7 @@ type ListRegistrationsRequest struct {
 
 func (x *ListRegistrationsRequest) Reset() {
 	*x = ListRegistrationsRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2562,7 +2672,7 @@ func (x *ListRegistrationsRequest) String() string {
 func (*ListRegistrationsRequest) ProtoMessage() {}
 
 func (x *ListRegistrationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[31]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2575,7 +2685,7 @@ func (x *ListRegistrationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRegistrationsRequest.ProtoReflect.Descriptor instead.
 func (*ListRegistrationsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{31}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListRegistrationsRequest) GetUser() string {
@@ -2595,7 +2705,7 @@ type ListRegistrationsResponse struct {
 
 func (x *ListRegistrationsResponse) Reset() {
 	*x = ListRegistrationsResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2607,7 +2717,7 @@ func (x *ListRegistrationsResponse) String() string {
 func (*ListRegistrationsResponse) ProtoMessage() {}
 
 func (x *ListRegistrationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[32]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2620,7 +2730,7 @@ func (x *ListRegistrationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRegistrationsResponse.ProtoReflect.Descriptor instead.
 func (*ListRegistrationsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{32}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListRegistrationsResponse) GetRegistrations() []*Registration {
@@ -2643,7 +2753,7 @@ type DeleteRegistrationsRequest struct {
 
 func (x *DeleteRegistrationsRequest) Reset() {
 	*x = DeleteRegistrationsRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2655,7 +2765,7 @@ func (x *DeleteRegistrationsRequest) String() string {
 func (*DeleteRegistrationsRequest) ProtoMessage() {}
 
 func (x *DeleteRegistrationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[33]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2668,7 +2778,7 @@ func (x *DeleteRegistrationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRegistrationsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRegistrationsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{33}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DeleteRegistrationsRequest) GetUser() string {
@@ -2702,7 +2812,7 @@ type DeleteRegistrationsResponse struct {
 
 func (x *DeleteRegistrationsResponse) Reset() {
 	*x = DeleteRegistrationsResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2714,7 +2824,7 @@ func (x *DeleteRegistrationsResponse) String() string {
 func (*DeleteRegistrationsResponse) ProtoMessage() {}
 
 func (x *DeleteRegistrationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[34]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2727,7 +2837,7 @@ func (x *DeleteRegistrationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRegistrationsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRegistrationsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DeleteRegistrationsResponse) GetDeleted() uint32 {
@@ -2749,7 +2859,7 @@ type TestPushRequest struct {
 
 func (x *TestPushRequest) Reset() {
 	*x = TestPushRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2761,7 +2871,7 @@ func (x *TestPushRequest) String() string {
 func (*TestPushRequest) ProtoMessage() {}
 
 func (x *TestPushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[35]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2774,7 +2884,7 @@ func (x *TestPushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestPushRequest.ProtoReflect.Descriptor instead.
 func (*TestPushRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *TestPushRequest) GetUser() string {
@@ -2801,7 +2911,7 @@ type TestPushResponse struct {
 
 func (x *TestPushResponse) Reset() {
 	*x = TestPushResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2813,7 +2923,7 @@ func (x *TestPushResponse) String() string {
 func (*TestPushResponse) ProtoMessage() {}
 
 func (x *TestPushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[36]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2826,7 +2936,7 @@ func (x *TestPushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestPushResponse.ProtoReflect.Descriptor instead.
 func (*TestPushResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *TestPushResponse) GetPushes() []*PushRecord {
@@ -2849,7 +2959,7 @@ type ListPushesRequest struct {
 
 func (x *ListPushesRequest) Reset() {
 	*x = ListPushesRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2861,7 +2971,7 @@ func (x *ListPushesRequest) String() string {
 func (*ListPushesRequest) ProtoMessage() {}
 
 func (x *ListPushesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[37]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2874,7 +2984,7 @@ func (x *ListPushesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPushesRequest.ProtoReflect.Descriptor instead.
 func (*ListPushesRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListPushesRequest) GetUser() string {
@@ -2905,7 +3015,7 @@ type ListPushesResponse struct {
 
 func (x *ListPushesResponse) Reset() {
 	*x = ListPushesResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +3027,7 @@ func (x *ListPushesResponse) String() string {
 func (*ListPushesResponse) ProtoMessage() {}
 
 func (x *ListPushesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[38]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +3040,7 @@ func (x *ListPushesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPushesResponse.ProtoReflect.Descriptor instead.
 func (*ListPushesResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListPushesResponse) GetPushes() []*PushRecord {
@@ -2989,7 +3099,7 @@ type PushRecord struct {
 
 func (x *PushRecord) Reset() {
 	*x = PushRecord{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3001,7 +3111,7 @@ func (x *PushRecord) String() string {
 func (*PushRecord) ProtoMessage() {}
 
 func (x *PushRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[39]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3014,7 +3124,7 @@ func (x *PushRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRecord.ProtoReflect.Descriptor instead.
 func (*PushRecord) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PushRecord) GetTimeMs() uint64 {
@@ -3136,7 +3246,7 @@ type SetUserBusyRequest struct {
 
 func (x *SetUserBusyRequest) Reset() {
 	*x = SetUserBusyRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3148,7 +3258,7 @@ func (x *SetUserBusyRequest) String() string {
 func (*SetUserBusyRequest) ProtoMessage() {}
 
 func (x *SetUserBusyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[40]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3271,7 @@ func (x *SetUserBusyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserBusyRequest.ProtoReflect.Descriptor instead.
 func (*SetUserBusyRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SetUserBusyRequest) GetUser() string {
@@ -3194,7 +3304,7 @@ type SetUserBusyResponse struct {
 
 func (x *SetUserBusyResponse) Reset() {
 	*x = SetUserBusyResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3206,7 +3316,7 @@ func (x *SetUserBusyResponse) String() string {
 func (*SetUserBusyResponse) ProtoMessage() {}
 
 func (x *SetUserBusyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[41]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3219,7 +3329,7 @@ func (x *SetUserBusyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserBusyResponse.ProtoReflect.Descriptor instead.
 func (*SetUserBusyResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 // ExplainRequest names a user or an invitation.
@@ -3235,7 +3345,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3247,7 +3357,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[42]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3260,7 +3370,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ExplainRequest) GetUser() string {
@@ -3293,7 +3403,7 @@ type ExplainResponse struct {
 
 func (x *ExplainResponse) Reset() {
 	*x = ExplainResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3305,7 +3415,7 @@ func (x *ExplainResponse) String() string {
 func (*ExplainResponse) ProtoMessage() {}
 
 func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[43]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3318,7 +3428,7 @@ func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
 func (*ExplainResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ExplainResponse) GetUser() *User {
@@ -3364,7 +3474,7 @@ type CallReport struct {
 
 func (x *CallReport) Reset() {
 	*x = CallReport{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3376,7 +3486,7 @@ func (x *CallReport) String() string {
 func (*CallReport) ProtoMessage() {}
 
 func (x *CallReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[44]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3389,7 +3499,7 @@ func (x *CallReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReport.ProtoReflect.Descriptor instead.
 func (*CallReport) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CallReport) GetInvitation() *Invitation {
@@ -3425,7 +3535,7 @@ type CallStep struct {
 
 func (x *CallStep) Reset() {
 	*x = CallStep{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3437,7 +3547,7 @@ func (x *CallStep) String() string {
 func (*CallStep) ProtoMessage() {}
 
 func (x *CallStep) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[45]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3450,7 +3560,7 @@ func (x *CallStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStep.ProtoReflect.Descriptor instead.
 func (*CallStep) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CallStep) GetTimeMs() uint64 {
@@ -3477,7 +3587,7 @@ type GetUserRequest struct {
 
 func (x *GetUserRequest) Reset() {
 	*x = GetUserRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3599,7 @@ func (x *GetUserRequest) String() string {
 func (*GetUserRequest) ProtoMessage() {}
 
 func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[46]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3612,7 @@ func (x *GetUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserRequest.ProtoReflect.Descriptor instead.
 func (*GetUserRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetUserRequest) GetUser() string {
@@ -3522,7 +3632,7 @@ type GetUserResponse struct {
 
 func (x *GetUserResponse) Reset() {
 	*x = GetUserResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3534,7 +3644,7 @@ func (x *GetUserResponse) String() string {
 func (*GetUserResponse) ProtoMessage() {}
 
 func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[47]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3547,7 +3657,7 @@ func (x *GetUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetUserResponse.ProtoReflect.Descriptor instead.
 func (*GetUserResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetUserResponse) GetUser() *User {
@@ -3581,7 +3691,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3593,7 +3703,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[48]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3606,7 +3716,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *User) GetUser() string {
@@ -3680,7 +3790,7 @@ type BusyState struct {
 
 func (x *BusyState) Reset() {
 	*x = BusyState{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3692,7 +3802,7 @@ func (x *BusyState) String() string {
 func (*BusyState) ProtoMessage() {}
 
 func (x *BusyState) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[49]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3705,7 +3815,7 @@ func (x *BusyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BusyState.ProtoReflect.Descriptor instead.
 func (*BusyState) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BusyState) GetRemainingMs() uint32 {
@@ -3743,7 +3853,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3755,7 +3865,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[50]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3768,7 +3878,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Device) GetDevice() string {
@@ -3806,7 +3916,7 @@ type ListUserInvitationsRequest struct {
 
 func (x *ListUserInvitationsRequest) Reset() {
 	*x = ListUserInvitationsRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3818,7 +3928,7 @@ func (x *ListUserInvitationsRequest) String() string {
 func (*ListUserInvitationsRequest) ProtoMessage() {}
 
 func (x *ListUserInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[51]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3831,7 +3941,7 @@ func (x *ListUserInvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserInvitationsRequest.ProtoReflect.Descriptor instead.
 func (*ListUserInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ListUserInvitationsRequest) GetUser() string {
@@ -3867,7 +3977,7 @@ type ListUserInvitationsResponse struct {
 
 func (x *ListUserInvitationsResponse) Reset() {
 	*x = ListUserInvitationsResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3879,7 +3989,7 @@ func (x *ListUserInvitationsResponse) String() string {
 func (*ListUserInvitationsResponse) ProtoMessage() {}
 
 func (x *ListUserInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[52]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3892,7 +4002,7 @@ func (x *ListUserInvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserInvitationsResponse.ProtoReflect.Descriptor instead.
 func (*ListUserInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{52}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListUserInvitationsResponse) GetInvitations() []*UserInvitation {
@@ -3927,7 +4037,7 @@ type ListUserOutcomesRequest struct {
 
 func (x *ListUserOutcomesRequest) Reset() {
 	*x = ListUserOutcomesRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4049,7 @@ func (x *ListUserOutcomesRequest) String() string {
 func (*ListUserOutcomesRequest) ProtoMessage() {}
 
 func (x *ListUserOutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[53]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4062,7 @@ func (x *ListUserOutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserOutcomesRequest.ProtoReflect.Descriptor instead.
 func (*ListUserOutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{53}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListUserOutcomesRequest) GetUser() string {
@@ -4002,7 +4112,7 @@ type ListUserOutcomesResponse struct {
 
 func (x *ListUserOutcomesResponse) Reset() {
 	*x = ListUserOutcomesResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4014,7 +4124,7 @@ func (x *ListUserOutcomesResponse) String() string {
 func (*ListUserOutcomesResponse) ProtoMessage() {}
 
 func (x *ListUserOutcomesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[54]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4027,7 +4137,7 @@ func (x *ListUserOutcomesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUserOutcomesResponse.ProtoReflect.Descriptor instead.
 func (*ListUserOutcomesResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{54}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListUserOutcomesResponse) GetOutcomes() []*UserInvitation {
@@ -4054,7 +4164,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4066,7 +4176,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[55]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4079,7 +4189,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{55}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *EndSessionRequest) GetUser() string {
@@ -4100,7 +4210,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4112,7 +4222,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[56]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4125,7 +4235,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{56}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *EndSessionResponse) GetDevices() []string {
@@ -4146,7 +4256,7 @@ type EndDeviceRequest struct {
 
 func (x *EndDeviceRequest) Reset() {
 	*x = EndDeviceRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4158,7 +4268,7 @@ func (x *EndDeviceRequest) String() string {
 func (*EndDeviceRequest) ProtoMessage() {}
 
 func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[57]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4171,7 +4281,7 @@ func (x *EndDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceRequest.ProtoReflect.Descriptor instead.
 func (*EndDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{57}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *EndDeviceRequest) GetUser() string {
@@ -4197,7 +4307,7 @@ type EndDeviceResponse struct {
 
 func (x *EndDeviceResponse) Reset() {
 	*x = EndDeviceResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4209,7 +4319,7 @@ func (x *EndDeviceResponse) String() string {
 func (*EndDeviceResponse) ProtoMessage() {}
 
 func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[58]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4222,7 +4332,7 @@ func (x *EndDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndDeviceResponse.ProtoReflect.Descriptor instead.
 func (*EndDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{60}
 }
 
 // ListHistoryRequest selects records, and a page of them.
@@ -4248,7 +4358,7 @@ type ListHistoryRequest struct {
 
 func (x *ListHistoryRequest) Reset() {
 	*x = ListHistoryRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4260,7 +4370,7 @@ func (x *ListHistoryRequest) String() string {
 func (*ListHistoryRequest) ProtoMessage() {}
 
 func (x *ListHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[59]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4273,7 +4383,7 @@ func (x *ListHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ListHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ListHistoryRequest) GetUser() string {
@@ -4337,7 +4447,7 @@ type ListHistoryResponse struct {
 
 func (x *ListHistoryResponse) Reset() {
 	*x = ListHistoryResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4349,7 +4459,7 @@ func (x *ListHistoryResponse) String() string {
 func (*ListHistoryResponse) ProtoMessage() {}
 
 func (x *ListHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[60]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4362,7 +4472,7 @@ func (x *ListHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ListHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{60}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ListHistoryResponse) GetRecords() []*HistoryRecord {
@@ -4400,7 +4510,7 @@ type HistoryRecord struct {
 
 func (x *HistoryRecord) Reset() {
 	*x = HistoryRecord{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4412,7 +4522,7 @@ func (x *HistoryRecord) String() string {
 func (*HistoryRecord) ProtoMessage() {}
 
 func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[61]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4425,7 +4535,7 @@ func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRecord.ProtoReflect.Descriptor instead.
 func (*HistoryRecord) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{61}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *HistoryRecord) GetSide() clientpb.Side {
@@ -4479,14 +4589,23 @@ type EndedCall struct {
 	// The side that hung up, logged out or was lost. Unspecified: the back end has hung up.
 	EndedBy clientpb.Side `protobuf:"varint,3,opt,name=ended_by,json=endedBy,proto3,enum=ringfleet.client.v1.Side" json:"ended_by,omitempty"`
 	// In milliseconds since 1970.
-	EndedTimeMs   uint64 `protobuf:"varint,4,opt,name=ended_time_ms,json=endedTimeMs,proto3" json:"ended_time_ms,omitempty"`
+	EndedTimeMs uint64 `protobuf:"varint,4,opt,name=ended_time_ms,json=endedTimeMs,proto3" json:"ended_time_ms,omitempty"`
+	// The two devices have not both confirmed talk_ms.
+	Estimated bool `protobuf:"varint,5,opt,name=estimated,proto3" json:"estimated,omitempty"`
+	// The time beyond talk_ms that only one side has reported.
+	UnconfirmedMs uint32 `protobuf:"varint,6,opt,name=unconfirmed_ms,json=unconfirmedMs,proto3" json:"unconfirmed_ms,omitempty"`
+	// Whether media has ever connected: "connected", "never", or "one_sided" if the apps disagree. Empty: no app has
+	// reported its media.
+	Media string `protobuf:"bytes,7,opt,name=media,proto3" json:"media,omitempty"`
+	// The call has reached its time limit.
+	TimeLimit     bool `protobuf:"varint,8,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4498,7 +4617,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[62]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4511,7 +4630,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{62}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *EndedCall) GetTalkMs() uint32 {
@@ -4542,6 +4661,34 @@ func (x *EndedCall) GetEndedTimeMs() uint64 {
 	return 0
 }
 
+func (x *EndedCall) GetEstimated() bool {
+	if x != nil {
+		return x.Estimated
+	}
+	return false
+}
+
+func (x *EndedCall) GetUnconfirmedMs() uint32 {
+	if x != nil {
+		return x.UnconfirmedMs
+	}
+	return 0
+}
+
+func (x *EndedCall) GetMedia() string {
+	if x != nil {
+		return x.Media
+	}
+	return ""
+}
+
+func (x *EndedCall) GetTimeLimit() bool {
+	if x != nil {
+		return x.TimeLimit
+	}
+	return false
+}
+
 // EraseUserRequest names a user.
 type EraseUserRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4552,7 +4699,7 @@ type EraseUserRequest struct {
 
 func (x *EraseUserRequest) Reset() {
 	*x = EraseUserRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4564,7 +4711,7 @@ func (x *EraseUserRequest) String() string {
 func (*EraseUserRequest) ProtoMessage() {}
 
 func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[63]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4577,7 +4724,7 @@ func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserRequest.ProtoReflect.Descriptor instead.
 func (*EraseUserRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{63}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *EraseUserRequest) GetUser() string {
@@ -4600,7 +4747,7 @@ type EraseUserResponse struct {
 
 func (x *EraseUserResponse) Reset() {
 	*x = EraseUserResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4612,7 +4759,7 @@ func (x *EraseUserResponse) String() string {
 func (*EraseUserResponse) ProtoMessage() {}
 
 func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[64]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4625,7 +4772,7 @@ func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserResponse.ProtoReflect.Descriptor instead.
 func (*EraseUserResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{64}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *EraseUserResponse) GetRecords() uint32 {
@@ -4658,7 +4805,7 @@ type GetClusterRequest struct {
 
 func (x *GetClusterRequest) Reset() {
 	*x = GetClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4670,7 +4817,7 @@ func (x *GetClusterRequest) String() string {
 func (*GetClusterRequest) ProtoMessage() {}
 
 func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[65]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4683,7 +4830,7 @@ func (x *GetClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterRequest.ProtoReflect.Descriptor instead.
 func (*GetClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{65}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{67}
 }
 
 // GetClusterResponse has the cluster.
@@ -4696,7 +4843,7 @@ type GetClusterResponse struct {
 
 func (x *GetClusterResponse) Reset() {
 	*x = GetClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4708,7 +4855,7 @@ func (x *GetClusterResponse) String() string {
 func (*GetClusterResponse) ProtoMessage() {}
 
 func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[66]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4721,7 +4868,7 @@ func (x *GetClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterResponse.ProtoReflect.Descriptor instead.
 func (*GetClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{66}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *GetClusterResponse) GetCluster() *Cluster {
@@ -4740,7 +4887,7 @@ type WatchClusterRequest struct {
 
 func (x *WatchClusterRequest) Reset() {
 	*x = WatchClusterRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4752,7 +4899,7 @@ func (x *WatchClusterRequest) String() string {
 func (*WatchClusterRequest) ProtoMessage() {}
 
 func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[67]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4765,7 +4912,7 @@ func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterRequest.ProtoReflect.Descriptor instead.
 func (*WatchClusterRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{67}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{69}
 }
 
 // WatchClusterResponse has the cluster in its current state.
@@ -4778,7 +4925,7 @@ type WatchClusterResponse struct {
 
 func (x *WatchClusterResponse) Reset() {
 	*x = WatchClusterResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4790,7 +4937,7 @@ func (x *WatchClusterResponse) String() string {
 func (*WatchClusterResponse) ProtoMessage() {}
 
 func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[68]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4803,7 +4950,7 @@ func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterResponse.ProtoReflect.Descriptor instead.
 func (*WatchClusterResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{68}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *WatchClusterResponse) GetCluster() *Cluster {
@@ -4829,7 +4976,7 @@ type Cluster struct {
 
 func (x *Cluster) Reset() {
 	*x = Cluster{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4841,7 +4988,7 @@ func (x *Cluster) String() string {
 func (*Cluster) ProtoMessage() {}
 
 func (x *Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[69]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4854,7 +5001,7 @@ func (x *Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cluster.ProtoReflect.Descriptor instead.
 func (*Cluster) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{69}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Cluster) GetName() string {
@@ -4905,7 +5052,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4917,7 +5064,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[70]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4930,7 +5077,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{70}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Member) GetName() string {
@@ -4999,7 +5146,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5011,7 +5158,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[71]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5024,7 +5171,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{71}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GetNodeRequest) GetNode() string {
@@ -5044,7 +5191,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5056,7 +5203,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[72]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5069,7 +5216,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{72}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -5101,7 +5248,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5113,7 +5260,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[73]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5126,7 +5273,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{73}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Node) GetName() string {
@@ -5202,7 +5349,7 @@ type DrainNodeRequest struct {
 
 func (x *DrainNodeRequest) Reset() {
 	*x = DrainNodeRequest{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5214,7 +5361,7 @@ func (x *DrainNodeRequest) String() string {
 func (*DrainNodeRequest) ProtoMessage() {}
 
 func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[74]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5227,7 +5374,7 @@ func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeRequest.ProtoReflect.Descriptor instead.
 func (*DrainNodeRequest) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{74}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *DrainNodeRequest) GetNode() string {
@@ -5246,7 +5393,7 @@ type DrainNodeResponse struct {
 
 func (x *DrainNodeResponse) Reset() {
 	*x = DrainNodeResponse{}
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5258,7 +5405,7 @@ func (x *DrainNodeResponse) String() string {
 func (*DrainNodeResponse) ProtoMessage() {}
 
 func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_api_v1_api_proto_msgTypes[75]
+	mi := &file_ringfleet_api_v1_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5271,7 +5418,7 @@ func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeResponse.ProtoReflect.Descriptor instead.
 func (*DrainNodeResponse) Descriptor() ([]byte, []int) {
-	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{75}
+	return file_ringfleet_api_v1_api_proto_rawDescGZIP(), []int{77}
 }
 
 var File_ringfleet_api_v1_api_proto protoreflect.FileDescriptor
@@ -5448,7 +5595,14 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\">\n" +
 	"\x0eHangUpResponse\x12,\n" +
-	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\"\x97\x02\n" +
+	"\x05calls\x18\x01 \x03(\v2\x16.ringfleet.api.v1.CallR\x05calls\"\x83\x01\n" +
+	"\x13SetCallLimitRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12#\n" +
+	"\rinvitation_id\x18\x02 \x01(\tR\finvitationId\x12#\n" +
+	"\vmax_talk_ms\x18\x03 \x01(\rH\x00R\tmaxTalkMs\x88\x01\x01B\x0e\n" +
+	"\f_max_talk_ms\"B\n" +
+	"\x14SetCallLimitResponse\x12*\n" +
+	"\x04call\x18\x01 \x01(\v2\x16.ringfleet.api.v1.CallR\x04call\"\x97\x02\n" +
 	"\fRegistration\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x16\n" +
@@ -5610,12 +5764,17 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"unanswered\x12\x17\n" +
 	"\aring_ms\x18\x04 \x01(\rR\x06ringMs\x12/\n" +
 	"\x04call\x18\x05 \x01(\v2\x1b.ringfleet.api.v1.EndedCallR\x04call\x12\x16\n" +
-	"\x06merged\x18\x06 \x01(\bR\x06merged\"\xba\x01\n" +
+	"\x06merged\x18\x06 \x01(\bR\x06merged\"\xb4\x02\n" +
 	"\tEndedCall\x12\x17\n" +
 	"\atalk_ms\x18\x01 \x01(\rR\x06talkMs\x12:\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\".ringfleet.client.v1.CallEndReasonR\x06reason\x124\n" +
 	"\bended_by\x18\x03 \x01(\x0e2\x19.ringfleet.client.v1.SideR\aendedBy\x12\"\n" +
-	"\rended_time_ms\x18\x04 \x01(\x04R\vendedTimeMs\"&\n" +
+	"\rended_time_ms\x18\x04 \x01(\x04R\vendedTimeMs\x12\x1c\n" +
+	"\testimated\x18\x05 \x01(\bR\testimated\x12%\n" +
+	"\x0eunconfirmed_ms\x18\x06 \x01(\rR\runconfirmedMs\x12\x14\n" +
+	"\x05media\x18\a \x01(\tR\x05media\x12\x1d\n" +
+	"\n" +
+	"time_limit\x18\b \x01(\bR\ttimeLimit\"&\n" +
 	"\x10EraseUserRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\"s\n" +
 	"\x11EraseUserResponse\x12\x18\n" +
@@ -5711,7 +5870,9 @@ const file_ringfleet_api_v1_api_proto_rawDesc = "" +
 	"\vCancelGroup\x12$.ringfleet.api.v1.CancelGroupRequest\x1a%.ringfleet.api.v1.CancelGroupResponse\"\x03\x90\x02\x022\xc6\x01\n" +
 	"\vCallService\x12e\n" +
 	"\rListUserCalls\x12&.ringfleet.api.v1.ListUserCallsRequest\x1a'.ringfleet.api.v1.ListUserCallsResponse\"\x03\x90\x02\x01\x12P\n" +
-	"\x06HangUp\x12\x1f.ringfleet.api.v1.HangUpRequest\x1a .ringfleet.api.v1.HangUpResponse\"\x03\x90\x02\x022\x97\x04\n" +
+	"\x06HangUp\x12\x1f.ringfleet.api.v1.HangUpRequest\x1a .ringfleet.api.v1.HangUpResponse\"\x03\x90\x02\x022v\n" +
+	"\x10CallLimitService\x12b\n" +
+	"\fSetCallLimit\x12%.ringfleet.api.v1.SetCallLimitRequest\x1a&.ringfleet.api.v1.SetCallLimitResponse\"\x03\x90\x02\x022\x97\x04\n" +
 	"\vPushService\x12k\n" +
 	"\x0fPutRegistration\x12(.ringfleet.api.v1.PutRegistrationRequest\x1a).ringfleet.api.v1.PutRegistrationResponse\"\x03\x90\x02\x02\x12q\n" +
 	"\x11ListRegistrations\x12*.ringfleet.api.v1.ListRegistrationsRequest\x1a+.ringfleet.api.v1.ListRegistrationsResponse\"\x03\x90\x02\x01\x12w\n" +
@@ -5753,7 +5914,7 @@ func file_ringfleet_api_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_api_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
+var file_ringfleet_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(Stage)(0),                           // 0: ringfleet.api.v1.Stage
 	(Outcome)(0),                         // 1: ringfleet.api.v1.Outcome
@@ -5787,188 +5948,193 @@ var file_ringfleet_api_v1_api_proto_goTypes = []any{
 	(*ListUserCallsResponse)(nil),        // 29: ringfleet.api.v1.ListUserCallsResponse
 	(*HangUpRequest)(nil),                // 30: ringfleet.api.v1.HangUpRequest
 	(*HangUpResponse)(nil),               // 31: ringfleet.api.v1.HangUpResponse
-	(*Registration)(nil),                 // 32: ringfleet.api.v1.Registration
-	(*PutRegistrationRequest)(nil),       // 33: ringfleet.api.v1.PutRegistrationRequest
-	(*PutRegistrationResponse)(nil),      // 34: ringfleet.api.v1.PutRegistrationResponse
-	(*ListRegistrationsRequest)(nil),     // 35: ringfleet.api.v1.ListRegistrationsRequest
-	(*ListRegistrationsResponse)(nil),    // 36: ringfleet.api.v1.ListRegistrationsResponse
-	(*DeleteRegistrationsRequest)(nil),   // 37: ringfleet.api.v1.DeleteRegistrationsRequest
-	(*DeleteRegistrationsResponse)(nil),  // 38: ringfleet.api.v1.DeleteRegistrationsResponse
-	(*TestPushRequest)(nil),              // 39: ringfleet.api.v1.TestPushRequest
-	(*TestPushResponse)(nil),             // 40: ringfleet.api.v1.TestPushResponse
-	(*ListPushesRequest)(nil),            // 41: ringfleet.api.v1.ListPushesRequest
-	(*ListPushesResponse)(nil),           // 42: ringfleet.api.v1.ListPushesResponse
-	(*PushRecord)(nil),                   // 43: ringfleet.api.v1.PushRecord
-	(*SetUserBusyRequest)(nil),           // 44: ringfleet.api.v1.SetUserBusyRequest
-	(*SetUserBusyResponse)(nil),          // 45: ringfleet.api.v1.SetUserBusyResponse
-	(*ExplainRequest)(nil),               // 46: ringfleet.api.v1.ExplainRequest
-	(*ExplainResponse)(nil),              // 47: ringfleet.api.v1.ExplainResponse
-	(*CallReport)(nil),                   // 48: ringfleet.api.v1.CallReport
-	(*CallStep)(nil),                     // 49: ringfleet.api.v1.CallStep
-	(*GetUserRequest)(nil),               // 50: ringfleet.api.v1.GetUserRequest
-	(*GetUserResponse)(nil),              // 51: ringfleet.api.v1.GetUserResponse
-	(*User)(nil),                         // 52: ringfleet.api.v1.User
-	(*BusyState)(nil),                    // 53: ringfleet.api.v1.BusyState
-	(*Device)(nil),                       // 54: ringfleet.api.v1.Device
-	(*ListUserInvitationsRequest)(nil),   // 55: ringfleet.api.v1.ListUserInvitationsRequest
-	(*ListUserInvitationsResponse)(nil),  // 56: ringfleet.api.v1.ListUserInvitationsResponse
-	(*ListUserOutcomesRequest)(nil),      // 57: ringfleet.api.v1.ListUserOutcomesRequest
-	(*ListUserOutcomesResponse)(nil),     // 58: ringfleet.api.v1.ListUserOutcomesResponse
-	(*EndSessionRequest)(nil),            // 59: ringfleet.api.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),           // 60: ringfleet.api.v1.EndSessionResponse
-	(*EndDeviceRequest)(nil),             // 61: ringfleet.api.v1.EndDeviceRequest
-	(*EndDeviceResponse)(nil),            // 62: ringfleet.api.v1.EndDeviceResponse
-	(*ListHistoryRequest)(nil),           // 63: ringfleet.api.v1.ListHistoryRequest
-	(*ListHistoryResponse)(nil),          // 64: ringfleet.api.v1.ListHistoryResponse
-	(*HistoryRecord)(nil),                // 65: ringfleet.api.v1.HistoryRecord
-	(*EndedCall)(nil),                    // 66: ringfleet.api.v1.EndedCall
-	(*EraseUserRequest)(nil),             // 67: ringfleet.api.v1.EraseUserRequest
-	(*EraseUserResponse)(nil),            // 68: ringfleet.api.v1.EraseUserResponse
-	(*GetClusterRequest)(nil),            // 69: ringfleet.api.v1.GetClusterRequest
-	(*GetClusterResponse)(nil),           // 70: ringfleet.api.v1.GetClusterResponse
-	(*WatchClusterRequest)(nil),          // 71: ringfleet.api.v1.WatchClusterRequest
-	(*WatchClusterResponse)(nil),         // 72: ringfleet.api.v1.WatchClusterResponse
-	(*Cluster)(nil),                      // 73: ringfleet.api.v1.Cluster
-	(*Member)(nil),                       // 74: ringfleet.api.v1.Member
-	(*GetNodeRequest)(nil),               // 75: ringfleet.api.v1.GetNodeRequest
-	(*GetNodeResponse)(nil),              // 76: ringfleet.api.v1.GetNodeResponse
-	(*Node)(nil),                         // 77: ringfleet.api.v1.Node
-	(*DrainNodeRequest)(nil),             // 78: ringfleet.api.v1.DrainNodeRequest
-	(*DrainNodeResponse)(nil),            // 79: ringfleet.api.v1.DrainNodeResponse
-	nil,                                  // 80: ringfleet.api.v1.Node.InvitationsEntry
-	(clientpb.InvitationApiCallError)(0), // 81: ringfleet.client.v1.InvitationApiCallError
-	(clientpb.LocalInvitationState)(0),   // 82: ringfleet.client.v1.LocalInvitationState
-	(clientpb.LocalInvitationError)(0),   // 83: ringfleet.client.v1.LocalInvitationError
-	(clientpb.Reason)(0),                 // 84: ringfleet.client.v1.Reason
-	(clientpb.Side)(0),                   // 85: ringfleet.client.v1.Side
-	(*clientpb.Timers)(nil),              // 86: ringfleet.client.v1.Timers
-	(clientpb.Media)(0),                  // 87: ringfleet.client.v1.Media
-	(*clientpb.OngoingCall)(nil),         // 88: ringfleet.client.v1.OngoingCall
-	(clientpb.CallEndReason)(0),          // 89: ringfleet.client.v1.CallEndReason
+	(*SetCallLimitRequest)(nil),          // 32: ringfleet.api.v1.SetCallLimitRequest
+	(*SetCallLimitResponse)(nil),         // 33: ringfleet.api.v1.SetCallLimitResponse
+	(*Registration)(nil),                 // 34: ringfleet.api.v1.Registration
+	(*PutRegistrationRequest)(nil),       // 35: ringfleet.api.v1.PutRegistrationRequest
+	(*PutRegistrationResponse)(nil),      // 36: ringfleet.api.v1.PutRegistrationResponse
+	(*ListRegistrationsRequest)(nil),     // 37: ringfleet.api.v1.ListRegistrationsRequest
+	(*ListRegistrationsResponse)(nil),    // 38: ringfleet.api.v1.ListRegistrationsResponse
+	(*DeleteRegistrationsRequest)(nil),   // 39: ringfleet.api.v1.DeleteRegistrationsRequest
+	(*DeleteRegistrationsResponse)(nil),  // 40: ringfleet.api.v1.DeleteRegistrationsResponse
+	(*TestPushRequest)(nil),              // 41: ringfleet.api.v1.TestPushRequest
+	(*TestPushResponse)(nil),             // 42: ringfleet.api.v1.TestPushResponse
+	(*ListPushesRequest)(nil),            // 43: ringfleet.api.v1.ListPushesRequest
+	(*ListPushesResponse)(nil),           // 44: ringfleet.api.v1.ListPushesResponse
+	(*PushRecord)(nil),                   // 45: ringfleet.api.v1.PushRecord
+	(*SetUserBusyRequest)(nil),           // 46: ringfleet.api.v1.SetUserBusyRequest
+	(*SetUserBusyResponse)(nil),          // 47: ringfleet.api.v1.SetUserBusyResponse
+	(*ExplainRequest)(nil),               // 48: ringfleet.api.v1.ExplainRequest
+	(*ExplainResponse)(nil),              // 49: ringfleet.api.v1.ExplainResponse
+	(*CallReport)(nil),                   // 50: ringfleet.api.v1.CallReport
+	(*CallStep)(nil),                     // 51: ringfleet.api.v1.CallStep
+	(*GetUserRequest)(nil),               // 52: ringfleet.api.v1.GetUserRequest
+	(*GetUserResponse)(nil),              // 53: ringfleet.api.v1.GetUserResponse
+	(*User)(nil),                         // 54: ringfleet.api.v1.User
+	(*BusyState)(nil),                    // 55: ringfleet.api.v1.BusyState
+	(*Device)(nil),                       // 56: ringfleet.api.v1.Device
+	(*ListUserInvitationsRequest)(nil),   // 57: ringfleet.api.v1.ListUserInvitationsRequest
+	(*ListUserInvitationsResponse)(nil),  // 58: ringfleet.api.v1.ListUserInvitationsResponse
+	(*ListUserOutcomesRequest)(nil),      // 59: ringfleet.api.v1.ListUserOutcomesRequest
+	(*ListUserOutcomesResponse)(nil),     // 60: ringfleet.api.v1.ListUserOutcomesResponse
+	(*EndSessionRequest)(nil),            // 61: ringfleet.api.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),           // 62: ringfleet.api.v1.EndSessionResponse
+	(*EndDeviceRequest)(nil),             // 63: ringfleet.api.v1.EndDeviceRequest
+	(*EndDeviceResponse)(nil),            // 64: ringfleet.api.v1.EndDeviceResponse
+	(*ListHistoryRequest)(nil),           // 65: ringfleet.api.v1.ListHistoryRequest
+	(*ListHistoryResponse)(nil),          // 66: ringfleet.api.v1.ListHistoryResponse
+	(*HistoryRecord)(nil),                // 67: ringfleet.api.v1.HistoryRecord
+	(*EndedCall)(nil),                    // 68: ringfleet.api.v1.EndedCall
+	(*EraseUserRequest)(nil),             // 69: ringfleet.api.v1.EraseUserRequest
+	(*EraseUserResponse)(nil),            // 70: ringfleet.api.v1.EraseUserResponse
+	(*GetClusterRequest)(nil),            // 71: ringfleet.api.v1.GetClusterRequest
+	(*GetClusterResponse)(nil),           // 72: ringfleet.api.v1.GetClusterResponse
+	(*WatchClusterRequest)(nil),          // 73: ringfleet.api.v1.WatchClusterRequest
+	(*WatchClusterResponse)(nil),         // 74: ringfleet.api.v1.WatchClusterResponse
+	(*Cluster)(nil),                      // 75: ringfleet.api.v1.Cluster
+	(*Member)(nil),                       // 76: ringfleet.api.v1.Member
+	(*GetNodeRequest)(nil),               // 77: ringfleet.api.v1.GetNodeRequest
+	(*GetNodeResponse)(nil),              // 78: ringfleet.api.v1.GetNodeResponse
+	(*Node)(nil),                         // 79: ringfleet.api.v1.Node
+	(*DrainNodeRequest)(nil),             // 80: ringfleet.api.v1.DrainNodeRequest
+	(*DrainNodeResponse)(nil),            // 81: ringfleet.api.v1.DrainNodeResponse
+	nil,                                  // 82: ringfleet.api.v1.Node.InvitationsEntry
+	(clientpb.InvitationApiCallError)(0), // 83: ringfleet.client.v1.InvitationApiCallError
+	(clientpb.LocalInvitationState)(0),   // 84: ringfleet.client.v1.LocalInvitationState
+	(clientpb.LocalInvitationError)(0),   // 85: ringfleet.client.v1.LocalInvitationError
+	(clientpb.Reason)(0),                 // 86: ringfleet.client.v1.Reason
+	(clientpb.Side)(0),                   // 87: ringfleet.client.v1.Side
+	(*clientpb.Timers)(nil),              // 88: ringfleet.client.v1.Timers
+	(clientpb.Media)(0),                  // 89: ringfleet.client.v1.Media
+	(*clientpb.OngoingCall)(nil),         // 90: ringfleet.client.v1.OngoingCall
+	(clientpb.CallEndReason)(0),          // 91: ringfleet.client.v1.CallEndReason
 }
 var file_ringfleet_api_v1_api_proto_depIdxs = []int32{
-	81, // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
+	83, // 0: ringfleet.api.v1.ErrorDetail.code:type_name -> ringfleet.client.v1.InvitationApiCallError
 	0,  // 1: ringfleet.api.v1.Invitation.stage:type_name -> ringfleet.api.v1.Stage
-	82, // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
-	83, // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
-	84, // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
+	84, // 2: ringfleet.api.v1.Invitation.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	85, // 3: ringfleet.api.v1.Invitation.local_error:type_name -> ringfleet.client.v1.LocalInvitationError
+	86, // 4: ringfleet.api.v1.Invitation.reason:type_name -> ringfleet.client.v1.Reason
 	1,  // 5: ringfleet.api.v1.Invitation.outcome:type_name -> ringfleet.api.v1.Outcome
-	85, // 6: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
+	87, // 6: ringfleet.api.v1.UserInvitation.side:type_name -> ringfleet.client.v1.Side
 	5,  // 7: ringfleet.api.v1.UserInvitation.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,  // 8: ringfleet.api.v1.GetInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	86, // 9: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
+	88, // 9: ringfleet.api.v1.SendInvitationRequest.timers:type_name -> ringfleet.client.v1.Timers
 	5,  // 10: ringfleet.api.v1.SendInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,  // 11: ringfleet.api.v1.CancelInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,  // 12: ringfleet.api.v1.AcceptInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
 	5,  // 13: ringfleet.api.v1.RefuseInvitationResponse.invitation:type_name -> ringfleet.api.v1.Invitation
-	82, // 14: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
+	84, // 14: ringfleet.api.v1.Group.local_state:type_name -> ringfleet.client.v1.LocalInvitationState
 	5,  // 15: ringfleet.api.v1.Group.invitations:type_name -> ringfleet.api.v1.Invitation
-	81, // 16: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	86, // 17: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
+	83, // 16: ringfleet.api.v1.NotCalled.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	88, // 17: ringfleet.api.v1.SendGroupRequest.timers:type_name -> ringfleet.client.v1.Timers
 	17, // 18: ringfleet.api.v1.SendGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	18, // 19: ringfleet.api.v1.SendGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
 	17, // 20: ringfleet.api.v1.GetGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	17, // 21: ringfleet.api.v1.ChangeGroupResponse.group:type_name -> ringfleet.api.v1.Group
 	18, // 22: ringfleet.api.v1.ChangeGroupResponse.not_called:type_name -> ringfleet.api.v1.NotCalled
 	17, // 23: ringfleet.api.v1.CancelGroupResponse.group:type_name -> ringfleet.api.v1.Group
-	85, // 24: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
-	87, // 25: ringfleet.api.v1.Call.media:type_name -> ringfleet.client.v1.Media
-	87, // 26: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
-	88, // 27: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
+	87, // 24: ringfleet.api.v1.Call.side:type_name -> ringfleet.client.v1.Side
+	89, // 25: ringfleet.api.v1.Call.media:type_name -> ringfleet.client.v1.Media
+	89, // 26: ringfleet.api.v1.Call.peer_media:type_name -> ringfleet.client.v1.Media
+	90, // 27: ringfleet.api.v1.Call.ongoing:type_name -> ringfleet.client.v1.OngoingCall
 	27, // 28: ringfleet.api.v1.ListUserCallsResponse.calls:type_name -> ringfleet.api.v1.Call
 	27, // 29: ringfleet.api.v1.HangUpResponse.calls:type_name -> ringfleet.api.v1.Call
-	32, // 30: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
-	32, // 31: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	43, // 32: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	43, // 33: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
-	2,  // 34: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
-	52, // 35: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
-	32, // 36: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
-	48, // 37: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
-	5,  // 38: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
-	49, // 39: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
-	52, // 40: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
-	54, // 41: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
-	53, // 42: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
-	53, // 43: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
-	6,  // 44: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
-	6,  // 45: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
-	85, // 46: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
-	65, // 47: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
-	85, // 48: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
-	5,  // 49: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
-	66, // 50: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
-	89, // 51: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
-	85, // 52: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
-	73, // 53: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	73, // 54: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
-	74, // 55: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
-	3,  // 56: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
-	77, // 57: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
-	80, // 58: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
-	7,  // 59: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
-	9,  // 60: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
-	11, // 61: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
-	13, // 62: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
-	15, // 63: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
-	19, // 64: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
-	21, // 65: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
-	23, // 66: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
-	25, // 67: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
-	28, // 68: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
-	30, // 69: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
-	33, // 70: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
-	35, // 71: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
-	37, // 72: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
-	39, // 73: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
-	41, // 74: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
-	44, // 75: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
-	46, // 76: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
-	50, // 77: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
-	55, // 78: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
-	57, // 79: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
-	59, // 80: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
-	61, // 81: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
-	63, // 82: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
-	67, // 83: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
-	69, // 84: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
-	71, // 85: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
-	75, // 86: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
-	78, // 87: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
-	8,  // 88: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
-	10, // 89: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
-	12, // 90: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
-	14, // 91: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
-	16, // 92: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
-	20, // 93: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
-	22, // 94: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
-	24, // 95: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
-	26, // 96: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
-	29, // 97: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
-	31, // 98: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
-	34, // 99: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
-	36, // 100: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
-	38, // 101: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
-	40, // 102: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
-	42, // 103: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
-	45, // 104: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
-	47, // 105: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
-	51, // 106: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
-	56, // 107: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
-	58, // 108: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
-	60, // 109: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
-	62, // 110: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
-	64, // 111: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
-	68, // 112: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
-	70, // 113: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
-	72, // 114: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
-	76, // 115: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
-	79, // 116: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
-	88, // [88:117] is the sub-list for method output_type
-	59, // [59:88] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	27, // 30: ringfleet.api.v1.SetCallLimitResponse.call:type_name -> ringfleet.api.v1.Call
+	34, // 31: ringfleet.api.v1.PutRegistrationResponse.registration:type_name -> ringfleet.api.v1.Registration
+	34, // 32: ringfleet.api.v1.ListRegistrationsResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	45, // 33: ringfleet.api.v1.TestPushResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	45, // 34: ringfleet.api.v1.ListPushesResponse.pushes:type_name -> ringfleet.api.v1.PushRecord
+	2,  // 35: ringfleet.api.v1.PushRecord.result:type_name -> ringfleet.api.v1.PushResult
+	54, // 36: ringfleet.api.v1.ExplainResponse.user:type_name -> ringfleet.api.v1.User
+	34, // 37: ringfleet.api.v1.ExplainResponse.registrations:type_name -> ringfleet.api.v1.Registration
+	50, // 38: ringfleet.api.v1.ExplainResponse.calls:type_name -> ringfleet.api.v1.CallReport
+	5,  // 39: ringfleet.api.v1.CallReport.invitation:type_name -> ringfleet.api.v1.Invitation
+	51, // 40: ringfleet.api.v1.CallReport.steps:type_name -> ringfleet.api.v1.CallStep
+	54, // 41: ringfleet.api.v1.GetUserResponse.user:type_name -> ringfleet.api.v1.User
+	56, // 42: ringfleet.api.v1.User.devices:type_name -> ringfleet.api.v1.Device
+	55, // 43: ringfleet.api.v1.User.do_not_disturb:type_name -> ringfleet.api.v1.BusyState
+	55, // 44: ringfleet.api.v1.User.busy_devices:type_name -> ringfleet.api.v1.BusyState
+	6,  // 45: ringfleet.api.v1.ListUserInvitationsResponse.invitations:type_name -> ringfleet.api.v1.UserInvitation
+	6,  // 46: ringfleet.api.v1.ListUserOutcomesResponse.outcomes:type_name -> ringfleet.api.v1.UserInvitation
+	87, // 47: ringfleet.api.v1.ListHistoryRequest.side:type_name -> ringfleet.client.v1.Side
+	67, // 48: ringfleet.api.v1.ListHistoryResponse.records:type_name -> ringfleet.api.v1.HistoryRecord
+	87, // 49: ringfleet.api.v1.HistoryRecord.side:type_name -> ringfleet.client.v1.Side
+	5,  // 50: ringfleet.api.v1.HistoryRecord.invitation:type_name -> ringfleet.api.v1.Invitation
+	68, // 51: ringfleet.api.v1.HistoryRecord.call:type_name -> ringfleet.api.v1.EndedCall
+	91, // 52: ringfleet.api.v1.EndedCall.reason:type_name -> ringfleet.client.v1.CallEndReason
+	87, // 53: ringfleet.api.v1.EndedCall.ended_by:type_name -> ringfleet.client.v1.Side
+	75, // 54: ringfleet.api.v1.GetClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	75, // 55: ringfleet.api.v1.WatchClusterResponse.cluster:type_name -> ringfleet.api.v1.Cluster
+	76, // 56: ringfleet.api.v1.Cluster.members:type_name -> ringfleet.api.v1.Member
+	3,  // 57: ringfleet.api.v1.Member.lifecycle:type_name -> ringfleet.api.v1.Lifecycle
+	79, // 58: ringfleet.api.v1.GetNodeResponse.node:type_name -> ringfleet.api.v1.Node
+	82, // 59: ringfleet.api.v1.Node.invitations:type_name -> ringfleet.api.v1.Node.InvitationsEntry
+	7,  // 60: ringfleet.api.v1.InvitationService.GetInvitation:input_type -> ringfleet.api.v1.GetInvitationRequest
+	9,  // 61: ringfleet.api.v1.InvitationService.SendInvitation:input_type -> ringfleet.api.v1.SendInvitationRequest
+	11, // 62: ringfleet.api.v1.InvitationService.CancelInvitation:input_type -> ringfleet.api.v1.CancelInvitationRequest
+	13, // 63: ringfleet.api.v1.AnswerService.AcceptInvitation:input_type -> ringfleet.api.v1.AcceptInvitationRequest
+	15, // 64: ringfleet.api.v1.AnswerService.RefuseInvitation:input_type -> ringfleet.api.v1.RefuseInvitationRequest
+	19, // 65: ringfleet.api.v1.GroupService.SendGroup:input_type -> ringfleet.api.v1.SendGroupRequest
+	21, // 66: ringfleet.api.v1.GroupService.GetGroup:input_type -> ringfleet.api.v1.GetGroupRequest
+	23, // 67: ringfleet.api.v1.GroupService.ChangeGroup:input_type -> ringfleet.api.v1.ChangeGroupRequest
+	25, // 68: ringfleet.api.v1.GroupService.CancelGroup:input_type -> ringfleet.api.v1.CancelGroupRequest
+	28, // 69: ringfleet.api.v1.CallService.ListUserCalls:input_type -> ringfleet.api.v1.ListUserCallsRequest
+	30, // 70: ringfleet.api.v1.CallService.HangUp:input_type -> ringfleet.api.v1.HangUpRequest
+	32, // 71: ringfleet.api.v1.CallLimitService.SetCallLimit:input_type -> ringfleet.api.v1.SetCallLimitRequest
+	35, // 72: ringfleet.api.v1.PushService.PutRegistration:input_type -> ringfleet.api.v1.PutRegistrationRequest
+	37, // 73: ringfleet.api.v1.PushService.ListRegistrations:input_type -> ringfleet.api.v1.ListRegistrationsRequest
+	39, // 74: ringfleet.api.v1.PushService.DeleteRegistrations:input_type -> ringfleet.api.v1.DeleteRegistrationsRequest
+	41, // 75: ringfleet.api.v1.PushService.TestPush:input_type -> ringfleet.api.v1.TestPushRequest
+	43, // 76: ringfleet.api.v1.PushService.ListPushes:input_type -> ringfleet.api.v1.ListPushesRequest
+	46, // 77: ringfleet.api.v1.BusyService.SetUserBusy:input_type -> ringfleet.api.v1.SetUserBusyRequest
+	48, // 78: ringfleet.api.v1.DiagnosisService.Explain:input_type -> ringfleet.api.v1.ExplainRequest
+	52, // 79: ringfleet.api.v1.UserService.GetUser:input_type -> ringfleet.api.v1.GetUserRequest
+	57, // 80: ringfleet.api.v1.UserService.ListUserInvitations:input_type -> ringfleet.api.v1.ListUserInvitationsRequest
+	59, // 81: ringfleet.api.v1.UserService.ListUserOutcomes:input_type -> ringfleet.api.v1.ListUserOutcomesRequest
+	61, // 82: ringfleet.api.v1.UserService.EndSession:input_type -> ringfleet.api.v1.EndSessionRequest
+	63, // 83: ringfleet.api.v1.UserService.EndDevice:input_type -> ringfleet.api.v1.EndDeviceRequest
+	65, // 84: ringfleet.api.v1.HistoryService.ListHistory:input_type -> ringfleet.api.v1.ListHistoryRequest
+	69, // 85: ringfleet.api.v1.HistoryService.EraseUser:input_type -> ringfleet.api.v1.EraseUserRequest
+	71, // 86: ringfleet.api.v1.ClusterService.GetCluster:input_type -> ringfleet.api.v1.GetClusterRequest
+	73, // 87: ringfleet.api.v1.ClusterService.WatchCluster:input_type -> ringfleet.api.v1.WatchClusterRequest
+	77, // 88: ringfleet.api.v1.ClusterService.GetNode:input_type -> ringfleet.api.v1.GetNodeRequest
+	80, // 89: ringfleet.api.v1.ClusterService.DrainNode:input_type -> ringfleet.api.v1.DrainNodeRequest
+	8,  // 90: ringfleet.api.v1.InvitationService.GetInvitation:output_type -> ringfleet.api.v1.GetInvitationResponse
+	10, // 91: ringfleet.api.v1.InvitationService.SendInvitation:output_type -> ringfleet.api.v1.SendInvitationResponse
+	12, // 92: ringfleet.api.v1.InvitationService.CancelInvitation:output_type -> ringfleet.api.v1.CancelInvitationResponse
+	14, // 93: ringfleet.api.v1.AnswerService.AcceptInvitation:output_type -> ringfleet.api.v1.AcceptInvitationResponse
+	16, // 94: ringfleet.api.v1.AnswerService.RefuseInvitation:output_type -> ringfleet.api.v1.RefuseInvitationResponse
+	20, // 95: ringfleet.api.v1.GroupService.SendGroup:output_type -> ringfleet.api.v1.SendGroupResponse
+	22, // 96: ringfleet.api.v1.GroupService.GetGroup:output_type -> ringfleet.api.v1.GetGroupResponse
+	24, // 97: ringfleet.api.v1.GroupService.ChangeGroup:output_type -> ringfleet.api.v1.ChangeGroupResponse
+	26, // 98: ringfleet.api.v1.GroupService.CancelGroup:output_type -> ringfleet.api.v1.CancelGroupResponse
+	29, // 99: ringfleet.api.v1.CallService.ListUserCalls:output_type -> ringfleet.api.v1.ListUserCallsResponse
+	31, // 100: ringfleet.api.v1.CallService.HangUp:output_type -> ringfleet.api.v1.HangUpResponse
+	33, // 101: ringfleet.api.v1.CallLimitService.SetCallLimit:output_type -> ringfleet.api.v1.SetCallLimitResponse
+	36, // 102: ringfleet.api.v1.PushService.PutRegistration:output_type -> ringfleet.api.v1.PutRegistrationResponse
+	38, // 103: ringfleet.api.v1.PushService.ListRegistrations:output_type -> ringfleet.api.v1.ListRegistrationsResponse
+	40, // 104: ringfleet.api.v1.PushService.DeleteRegistrations:output_type -> ringfleet.api.v1.DeleteRegistrationsResponse
+	42, // 105: ringfleet.api.v1.PushService.TestPush:output_type -> ringfleet.api.v1.TestPushResponse
+	44, // 106: ringfleet.api.v1.PushService.ListPushes:output_type -> ringfleet.api.v1.ListPushesResponse
+	47, // 107: ringfleet.api.v1.BusyService.SetUserBusy:output_type -> ringfleet.api.v1.SetUserBusyResponse
+	49, // 108: ringfleet.api.v1.DiagnosisService.Explain:output_type -> ringfleet.api.v1.ExplainResponse
+	53, // 109: ringfleet.api.v1.UserService.GetUser:output_type -> ringfleet.api.v1.GetUserResponse
+	58, // 110: ringfleet.api.v1.UserService.ListUserInvitations:output_type -> ringfleet.api.v1.ListUserInvitationsResponse
+	60, // 111: ringfleet.api.v1.UserService.ListUserOutcomes:output_type -> ringfleet.api.v1.ListUserOutcomesResponse
+	62, // 112: ringfleet.api.v1.UserService.EndSession:output_type -> ringfleet.api.v1.EndSessionResponse
+	64, // 113: ringfleet.api.v1.UserService.EndDevice:output_type -> ringfleet.api.v1.EndDeviceResponse
+	66, // 114: ringfleet.api.v1.HistoryService.ListHistory:output_type -> ringfleet.api.v1.ListHistoryResponse
+	70, // 115: ringfleet.api.v1.HistoryService.EraseUser:output_type -> ringfleet.api.v1.EraseUserResponse
+	72, // 116: ringfleet.api.v1.ClusterService.GetCluster:output_type -> ringfleet.api.v1.GetClusterResponse
+	74, // 117: ringfleet.api.v1.ClusterService.WatchCluster:output_type -> ringfleet.api.v1.WatchClusterResponse
+	78, // 118: ringfleet.api.v1.ClusterService.GetNode:output_type -> ringfleet.api.v1.GetNodeResponse
+	81, // 119: ringfleet.api.v1.ClusterService.DrainNode:output_type -> ringfleet.api.v1.DrainNodeResponse
+	90, // [90:120] is the sub-list for method output_type
+	60, // [60:90] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_api_v1_api_proto_init() }
@@ -5976,15 +6142,16 @@ func file_ringfleet_api_v1_api_proto_init() {
 	if File_ringfleet_api_v1_api_proto != nil {
 		return
 	}
+	file_ringfleet_api_v1_api_proto_msgTypes[28].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_api_v1_api_proto_rawDesc), len(file_ringfleet_api_v1_api_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   77,
+			NumMessages:   79,
 			NumExtensions: 0,
-			NumServices:   10,
+			NumServices:   11,
 		},
 		GoTypes:           file_ringfleet_api_v1_api_proto_goTypes,
 		DependencyIndexes: file_ringfleet_api_v1_api_proto_depIdxs,

@@ -2930,7 +2930,12 @@ type Event struct {
 	// In an ended event: when the outcome was reached, in the same form as at_us.
 	DecidedUs int64 `protobuf:"varint,36,opt,name=decided_us,json=decidedUs,proto3" json:"decided_us,omitempty"`
 	// In a close event: the callee has missed the call.
-	Missed        bool `protobuf:"varint,37,opt,name=missed,proto3" json:"missed,omitempty"`
+	Missed bool `protobuf:"varint,37,opt,name=missed,proto3" json:"missed,omitempty"`
+	// In a call_ended event. The Go type invitation.Event describes these fields and the codes of media.
+	Estimated     bool   `protobuf:"varint,38,opt,name=estimated,proto3" json:"estimated,omitempty"`
+	Correction    bool   `protobuf:"varint,39,opt,name=correction,proto3" json:"correction,omitempty"`
+	UnconfirmedUs int64  `protobuf:"varint,40,opt,name=unconfirmed_us,json=unconfirmedUs,proto3" json:"unconfirmed_us,omitempty"`
+	Media         uint32 `protobuf:"varint,41,opt,name=media,proto3" json:"media,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3222,6 +3227,34 @@ func (x *Event) GetMissed() bool {
 		return x.Missed
 	}
 	return false
+}
+
+func (x *Event) GetEstimated() bool {
+	if x != nil {
+		return x.Estimated
+	}
+	return false
+}
+
+func (x *Event) GetCorrection() bool {
+	if x != nil {
+		return x.Correction
+	}
+	return false
+}
+
+func (x *Event) GetUnconfirmedUs() int64 {
+	if x != nil {
+		return x.UnconfirmedUs
+	}
+	return 0
+}
+
+func (x *Event) GetMedia() uint32 {
+	if x != nil {
+		return x.Media
+	}
+	return 0
 }
 
 // Replicas carries entries of a replicated table to one of their holders, or acknowledges entries. A node acknowledges
@@ -5983,7 +6016,11 @@ type DeviceCallsRequest struct {
 	// 16 bytes. Empty: all calls of the device.
 	InvitationId []byte `protobuf:"bytes,2,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
 	// The text that both apps receive with a hang-up.
-	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	Text string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	// With a hang-up: the calls end as LOGGED_OUT.
+	LoggedOut bool `protobuf:"varint,4,opt,name=logged_out,json=loggedOut,proto3" json:"logged_out,omitempty"`
+	// For the method LimitCallHere: the new time limit; 0: none.
+	MaxTalkMs     uint32 `protobuf:"varint,5,opt,name=max_talk_ms,json=maxTalkMs,proto3" json:"max_talk_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6039,6 +6076,109 @@ func (x *DeviceCallsRequest) GetText() string {
 	return ""
 }
 
+func (x *DeviceCallsRequest) GetLoggedOut() bool {
+	if x != nil {
+		return x.LoggedOut
+	}
+	return false
+}
+
+func (x *DeviceCallsRequest) GetMaxTalkMs() uint32 {
+	if x != nil {
+		return x.MaxTalkMs
+	}
+	return 0
+}
+
+// StandingOrder is a value of the replicated table "orders": the back end has ended calls of a user.
+type StandingOrder struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// Empty: all devices.
+	Device string `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
+	// 16 bytes. All zero: all calls that were answered before the order.
+	InvitationId []byte `protobuf:"bytes,3,opt,name=invitation_id,json=invitationId,proto3" json:"invitation_id,omitempty"`
+	// The calls end as LOGGED_OUT instead of HUNG_UP.
+	LoggedOut bool   `protobuf:"varint,4,opt,name=logged_out,json=loggedOut,proto3" json:"logged_out,omitempty"`
+	Text      string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	// The time since the order.
+	AgeUs         int64 `protobuf:"varint,6,opt,name=age_us,json=ageUs,proto3" json:"age_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StandingOrder) Reset() {
+	*x = StandingOrder{}
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StandingOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StandingOrder) ProtoMessage() {}
+
+func (x *StandingOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StandingOrder.ProtoReflect.Descriptor instead.
+func (*StandingOrder) Descriptor() ([]byte, []int) {
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *StandingOrder) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *StandingOrder) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *StandingOrder) GetInvitationId() []byte {
+	if x != nil {
+		return x.InvitationId
+	}
+	return nil
+}
+
+func (x *StandingOrder) GetLoggedOut() bool {
+	if x != nil {
+		return x.LoggedOut
+	}
+	return false
+}
+
+func (x *StandingOrder) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *StandingOrder) GetAgeUs() int64 {
+	if x != nil {
+		return x.AgeUs
+	}
+	return 0
+}
+
 // CallSeat is a user's place in a call. The Go type call.Seat describes the fields and their codes.
 type CallSeat struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -6065,7 +6205,7 @@ type CallSeat struct {
 
 func (x *CallSeat) Reset() {
 	*x = CallSeat{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6077,7 +6217,7 @@ func (x *CallSeat) String() string {
 func (*CallSeat) ProtoMessage() {}
 
 func (x *CallSeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6090,7 +6230,7 @@ func (x *CallSeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallSeat.ProtoReflect.Descriptor instead.
 func (*CallSeat) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *CallSeat) GetDevice() string {
@@ -6216,7 +6356,7 @@ type CallOrder struct {
 
 func (x *CallOrder) Reset() {
 	*x = CallOrder{}
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6228,7 +6368,7 @@ func (x *CallOrder) String() string {
 func (*CallOrder) ProtoMessage() {}
 
 func (x *CallOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringfleet_peer_v1_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6241,7 +6381,7 @@ func (x *CallOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallOrder.ProtoReflect.Descriptor instead.
 func (*CallOrder) Descriptor() ([]byte, []int) {
-	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{59}
+	return file_ringfleet_peer_v1_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CallOrder) GetInvitationId() []byte {
@@ -6454,7 +6594,8 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\tdelivered\x18\x03 \x01(\v2 .ringfleet.peer.v1.InvitationIdsH\x00R\tdeliveredB\t\n" +
 	"\amessage\"!\n" +
 	"\rInvitationIds\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xa8\t\n" +
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"\xa3\n" +
+	"\n" +
 	"\x05Event\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.ringfleet.peer.v1.EventKindR\x04kind\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x13\n" +
@@ -6501,7 +6642,13 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"unattended\x12\x1d\n" +
 	"\n" +
 	"decided_us\x18$ \x01(\x03R\tdecidedUs\x12\x16\n" +
-	"\x06missed\x18% \x01(\bR\x06missed\"\xa2\x01\n" +
+	"\x06missed\x18% \x01(\bR\x06missed\x12\x1c\n" +
+	"\testimated\x18& \x01(\bR\testimated\x12\x1e\n" +
+	"\n" +
+	"correction\x18' \x01(\bR\n" +
+	"correction\x12%\n" +
+	"\x0eunconfirmed_us\x18( \x01(\x03R\runconfirmedUs\x12\x14\n" +
+	"\x05media\x18) \x01(\rR\x05media\"\xa2\x01\n" +
 	"\bReplicas\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x14\n" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x129\n" +
@@ -6755,11 +6902,22 @@ const file_ringfleet_peer_v1_peer_proto_rawDesc = "" +
 	"\x0fPeerTextReceipt\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\rR\x06stream\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\rR\x03seq\x12\x18\n" +
-	"\aoffline\x18\x03 \x01(\bR\aoffline\"\x84\x01\n" +
+	"\aoffline\x18\x03 \x01(\bR\aoffline\"\xc3\x01\n" +
 	"\x12DeviceCallsRequest\x125\n" +
 	"\x06device\x18\x01 \x01(\v2\x1d.ringfleet.peer.v1.DeviceNameR\x06device\x12#\n" +
 	"\rinvitation_id\x18\x02 \x01(\fR\finvitationId\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\"\x8f\x03\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x1d\n" +
+	"\n" +
+	"logged_out\x18\x04 \x01(\bR\tloggedOut\x12\x1e\n" +
+	"\vmax_talk_ms\x18\x05 \x01(\rR\tmaxTalkMs\"\xaa\x01\n" +
+	"\rStandingOrder\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\x12#\n" +
+	"\rinvitation_id\x18\x03 \x01(\fR\finvitationId\x12\x1d\n" +
+	"\n" +
+	"logged_out\x18\x04 \x01(\bR\tloggedOut\x12\x12\n" +
+	"\x04text\x18\x05 \x01(\tR\x04text\x12\x15\n" +
+	"\x06age_us\x18\x06 \x01(\x03R\x05ageUs\"\x8f\x03\n" +
 	"\bCallSeat\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x15\n" +
 	"\x06leg_id\x18\x02 \x01(\rR\x05legId\x12\x12\n" +
@@ -6875,7 +7033,7 @@ func file_ringfleet_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_ringfleet_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(Kind)(0),                  // 0: ringfleet.peer.v1.Kind
 	(LocalState)(0),            // 1: ringfleet.peer.v1.LocalState
@@ -6946,8 +7104,9 @@ var file_ringfleet_peer_v1_peer_proto_goTypes = []any{
 	(*PeerText)(nil),           // 66: ringfleet.peer.v1.PeerText
 	(*PeerTextReceipt)(nil),    // 67: ringfleet.peer.v1.PeerTextReceipt
 	(*DeviceCallsRequest)(nil), // 68: ringfleet.peer.v1.DeviceCallsRequest
-	(*CallSeat)(nil),           // 69: ringfleet.peer.v1.CallSeat
-	(*CallOrder)(nil),          // 70: ringfleet.peer.v1.CallOrder
+	(*StandingOrder)(nil),      // 69: ringfleet.peer.v1.StandingOrder
+	(*CallSeat)(nil),           // 70: ringfleet.peer.v1.CallSeat
+	(*CallOrder)(nil),          // 71: ringfleet.peer.v1.CallOrder
 }
 var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: ringfleet.peer.v1.Envelope.kind:type_name -> ringfleet.peer.v1.Kind
@@ -7011,11 +7170,11 @@ var file_ringfleet_peer_v1_peer_proto_depIdxs = []int32{
 	65, // 58: ringfleet.peer.v1.CallEnvelope.text:type_name -> ringfleet.peer.v1.CallText
 	66, // 59: ringfleet.peer.v1.CallEnvelope.peer_text:type_name -> ringfleet.peer.v1.PeerText
 	67, // 60: ringfleet.peer.v1.CallEnvelope.peer_receipt:type_name -> ringfleet.peer.v1.PeerTextReceipt
-	70, // 61: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
+	71, // 61: ringfleet.peer.v1.CallEnvelope.order:type_name -> ringfleet.peer.v1.CallOrder
 	6,  // 62: ringfleet.peer.v1.LegSync.side:type_name -> ringfleet.peer.v1.Side
 	64, // 63: ringfleet.peer.v1.LegSync.end:type_name -> ringfleet.peer.v1.LegEnd
-	69, // 64: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
-	69, // 65: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
+	70, // 64: ringfleet.peer.v1.LegSync.own:type_name -> ringfleet.peer.v1.CallSeat
+	70, // 65: ringfleet.peer.v1.LegSync.yours:type_name -> ringfleet.peer.v1.CallSeat
 	6,  // 66: ringfleet.peer.v1.LegEnd.by:type_name -> ringfleet.peer.v1.Side
 	54, // 67: ringfleet.peer.v1.DeviceCallsRequest.device:type_name -> ringfleet.peer.v1.DeviceName
 	64, // 68: ringfleet.peer.v1.CallOrder.end:type_name -> ringfleet.peer.v1.LegEnd
@@ -7067,7 +7226,7 @@ func file_ringfleet_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_peer_v1_peer_proto_rawDesc), len(file_ringfleet_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   60,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

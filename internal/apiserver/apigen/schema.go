@@ -82,8 +82,10 @@ func (s *schema) addMessage(message *protogen.Message) error {
 	if isNew, err := s.claim(message.Desc); !isNew {
 		return err
 	}
-	if len(message.Oneofs) > 0 || message.Desc.ParentFile().Package() == "google.protobuf" {
-		return fmt.Errorf("%s: apigen supports no oneofs, optional fields or well-known types",
+	// An optional field is a synthetic oneof, and those come last.
+	hasOneof := len(message.Oneofs) > 0 && !message.Oneofs[0].Desc.IsSynthetic()
+	if hasOneof || message.Desc.ParentFile().Package() == "google.protobuf" {
+		return fmt.Errorf("%s: apigen supports no oneofs or well-known types",
 			message.Desc.FullName())
 	}
 	s.messages = append(s.messages, message)

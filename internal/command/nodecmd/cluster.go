@@ -189,31 +189,34 @@ func (c *clusterSettings) tls() (*ringfleet.TLS, error) {
 }
 
 // keys reads the gossip keys. It returns none if no file is set. Its errors never contain a key.
-func (c *clusterSettings) keys() ([][]byte, error) {
-	if c.keysFile == "" {
+func (c *clusterSettings) keys() ([][]byte, error) { return readKeys("gossip-keys-file", c.keysFile) }
+
+// readKeys reads a file with one key in each line. If file is "", there are no keys.
+func readKeys(setting, file string) ([][]byte, error) {
+	if file == "" {
 		return nil, nil
 	}
-	text, err := textfile.Read(c.keysFile)
+	text, err := textfile.Read(file)
 	if err != nil {
-		return nil, fmt.Errorf("gossip-keys-file: %w", err)
+		return nil, fmt.Errorf("%s: %w", setting, err)
 	}
 	var keys [][]byte
 	for number, line := range textfile.Lines(text) {
 		key, err := base64.StdEncoding.DecodeString(textfile.Unquote(textfile.CutComment(line)))
 		if err != nil {
-			return nil, fmt.Errorf("gossip-keys-file %s: line %d is not base64 (a key: openssl rand -base64 32)", c.keysFile,
+			return nil, fmt.Errorf("%s %s: line %d is not base64 (a key: openssl rand -base64 32)", setting, file,
 				number)
 		}
 		if n := len(key); n != 16 && n != 24 && n != 32 {
 			return nil,
-				fmt.Errorf("gossip-keys-file %s: the key in line %d has %d bytes: want 16, 24 or 32 (openssl rand -base64 32)",
-					c.keysFile, number, n)
+				fmt.Errorf("%s %s: the key in line %d has %d bytes: want 16, 24 or 32 (openssl rand -base64 32)",
+					setting, file, number, n)
 		}
 		keys = append(keys, key)
 	}
 	if len(keys) == 0 {
-		return nil, fmt.Errorf("gossip-keys-file %s has no key: want base64, one a line (openssl rand -base64 32)",
-			c.keysFile)
+		return nil, fmt.Errorf("%s %s has no key: want base64, one a line (openssl rand -base64 32)",
+			setting, file)
 	}
 	return keys, nil
 }

@@ -36,6 +36,7 @@ type settings struct {
 	push            pushSettings
 	edge            edgeSettings
 	invite          inviteSettings
+	ticketKeysFile  string
 	insecureAdmin   bool
 	pages           bool
 	api             apiSettings
@@ -127,6 +128,9 @@ func (s *settings) register(f *flag.FlagSet) {
 		"time for which the outcome of an invitation is kept for disconnected devices; 0: the default")
 	f.DurationVar(&n.CallGrace, "call-grace", invitation.DefaultCallGrace,
 		"time for a device in a call to reconnect, before the call ends as lost; 0: the default")
+	f.StringVar(&s.ticketKeysFile, "ticket-keys-file", "",
+		"`file` with the keys that let calls outlast their nodes, in base64, one a line; the first one signs; default: "+
+			"derived from gossip-keys-file or links-key-file")
 	f.BoolVar(&n.PeerMessages, "peer-messages", false,
 		"let users who may invite each other send texts without a call; on with auth development, unless it is set")
 	f.IntVar(&s.node.MaxOutcomes, "max-outcomes", 100_000,
@@ -227,6 +231,8 @@ func (s *settings) resolve(failed bool) error {
 	if cluster == nil {
 		s.node.HistoryOwner = s.cluster.name
 	}
+	errs = append(errs, err)
+	s.node.TicketKeys, err = readKeys("ticket-keys-file", s.ticketKeysFile)
 	errs = append(errs, err)
 	s.node.API, err = s.api.resolve(s.tokens.mode == "development")
 	errs = append(errs, err, checkListen("client-address", s.node.ClientAddress),

@@ -32,7 +32,7 @@ func (s *inviteSettings) register(f *flag.FlagSet) {
 		"refuse", "allow")
 }
 
-// resolve sets the configuration's MayInvite. The error lists all mistakes.
+// resolve sets the configuration's Decide. The error lists all mistakes.
 func (s *inviteSettings) resolve(node *ringfleet.Config) error {
 	var errs []error
 	if s.timeout <= 0 {
@@ -41,7 +41,7 @@ func (s *inviteSettings) resolve(node *ringfleet.Config) error {
 	if s.url != "" {
 		backend, err := s.backend()
 		if err == nil {
-			node.Gateway.MayInvite, node.Gateway.HookTimeout = backend.MayInvite, s.timeout
+			node.Gateway.Decide, node.Gateway.HookTimeout = backend.Decide, s.timeout
 			node.Gateway.AllowUndecided = s.unanswered == "allow"
 		}
 		errs = append(errs, err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/events"
+	"github.com/ringfleet/ringfleet/invitation"
 )
 
 // TestMayInviteSettings: the node asks the configured back end.
@@ -37,8 +38,8 @@ func TestMayInviteSettings(t *testing.T) {
 	if g.HookTimeout != 2*time.Second || !g.AllowUndecided {
 		t.Errorf("%v to answer, without an answer allowed: %v", g.HookTimeout, g.AllowUndecided)
 	}
-	if ok, err := g.MayInvite(t.Context(), "alice", "bob"); ok || err != nil {
-		t.Errorf("alice may ring bob: %v, %v", ok, err)
+	if d, err := g.Decide(t.Context(), invitation.Question{Caller: "alice", Callee: "bob"}); d.Allow || err != nil {
+		t.Errorf("alice may ring bob: %v, %v", d, err)
 	}
 }
 
@@ -60,5 +61,17 @@ func TestWrongMayInviteSettings(t *testing.T) {
 		if code, _, stderr := command(args...); code != exitUsage || !strings.Contains(stderr, reason) {
 			t.Errorf("node %s: status %d, %q; want 2 and a reason with %q", args, code, stderr, reason)
 		}
+	}
+}
+
+func TestTicketKeysFile(t *testing.T) {
+	key := strings.Repeat("A", 43) + "=\n"
+	s, err := parse([]string{"--ticket-keys-file", writeFile(t, "keys", key+key)}, nil)
+	if err != nil || len(s.node.TicketKeys) != 2 {
+		t.Errorf("got %d keys, %v", len(s.node.TicketKeys), err)
+	}
+	_, err = parse([]string{"--ticket-keys-file", writeFile(t, "keys", key+"AAAA")}, nil)
+	if err == nil || !strings.Contains(err.Error(), "ticket-keys-file") || !strings.Contains(err.Error(), "line 2") {
+		t.Errorf("a short key: %v", err)
 	}
 }

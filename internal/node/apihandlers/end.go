@@ -10,14 +10,12 @@ import (
 )
 
 func (h *Handlers) endSession(ctx context.Context, r *apipb.EndSessionRequest) (*apipb.EndSessionResponse, error) {
-	ended, err := h.end(ctx, invitation.User(r.GetUser()), func(invitation.Device) bool { return true })
+	ended, err := h.end(ctx, invitation.User(r.GetUser()), "")
 	return &apipb.EndSessionResponse{Devices: ended}, err
 }
 
 func (h *Handlers) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (*apipb.EndDeviceResponse, error) {
-	ended, err := h.end(ctx, invitation.User(r.GetUser()), func(name invitation.Device) bool {
-		return string(name) == r.GetDevice()
-	})
+	ended, err := h.end(ctx, invitation.User(r.GetUser()), invitation.Device(r.GetDevice()))
 	if err == nil && len(ended) == 0 {
 		err = apierror.Call(invitation.NotFound, "the user has no such device, or it is not logged in")
 	}
@@ -25,10 +23,12 @@ func (h *Handlers) endDevice(ctx context.Context, r *apipb.EndDeviceRequest) (*a
 }
 
 // end logs out devices of a user, as if they had done so, and returns their names. When it returns, their homes have
-// handled the logouts.
-func (h *Handlers) end(
-	ctx context.Context, user invitation.User, which func(invitation.Device) bool,
-) ([]string, error) {
+// handled the logouts. If only is not "", it logs out only that device.
+func (h *Handlers) end(ctx context.Context, user invitation.User, only invitation.Device) ([]string, error) {
+	which := func(name invitation.Device) bool { return only == "" || name == only }
+	if err := h.config.Users.EndCalls(ctx, user, only); err != nil {
+		return nil, err
+	}
 	known, err := h.config.Users.User(ctx, user)
 	if err != nil {
 		return nil, err

@@ -43,6 +43,8 @@ type Users interface {
 	Lost(ctx context.Context, caller invitation.User, group string, callees []invitation.User) (*peerwire.Known, error)
 	// Forgotten reports whether the API has sent this invitation, and its outcome has expired.
 	Forgotten(id invitation.ID) bool
+	// EndCalls ends the calls of a device as LOGGED_OUT, even if it has no home now. "" stands for all devices.
+	EndCalls(ctx context.Context, user invitation.User, device invitation.Device) error
 	// LogOut and Cancel have the same effect as a request from the device itself.
 	LogOut(ctx context.Context, user invitation.User, d *peerwire.KnownDevice) error
 	Cancel(ctx context.Context, user invitation.User, d *peerwire.KnownDevice, id invitation.ID) error

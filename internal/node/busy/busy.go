@@ -35,7 +35,7 @@ type Users struct {
 	nodes *rpc.Nodes
 	homes *homes.Host
 	older older
-	saver *saver // nil: there is no store
+	Saver *replication.Saver[string] // nil: there is no store
 }
 
 // New returns the busy users of a node, and registers their handlers with nodes.
@@ -99,7 +99,7 @@ func (u *Users) setUserBusy(ctx context.Context, r *apipb.SetUserBusyRequest) (*
 // changed saves a user's entry.
 func (u *Users) changed(user string) {
 	if e, ok := u.table.Lookup(user); ok {
-		u.saver.save(&e)
+		u.Saver.Save(&e)
 	}
 }
 

@@ -148,6 +148,7 @@ func (s *Source) CallEnded(c *call.Ended) {
 		Kind: invitation.EventCallEnded, ID: c.ID, At: s.config.WallClock().UnixMicro(),
 		Caller: c.Caller.User, CallerDevice: c.Caller.Name, Callee: c.Callee.User, CalleeDevice: c.Callee.Name,
 		CallEnd: &end, OneSided: c.OneSided, Recovered: c.Recovered,
+		Estimated: c.Estimated, Correction: c.Correction, Unconfirmed: c.Unconfirmed, Media: c.Media,
 	})
 }
 

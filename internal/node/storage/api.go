@@ -79,7 +79,11 @@ func recordMessage(r *store.Record, user invitation.User) *apipb.HistoryRecord {
 	if c := r.Call; c != nil {
 		out.Call = &apipb.EndedCall{
 			TalkMs: rpc.DurationMs(c.Talk), Reason: clientpb.CallEndReason(c.Reason), EndedBy: clientpb.Side(c.By),
-			EndedTimeMs: rpc.TimeMs(r.CallEnded),
+			EndedTimeMs: rpc.TimeMs(r.CallEnded), UnconfirmedMs: rpc.DurationMs(r.Unconfirmed), TimeLimit: c.TimeLimit,
+			Estimated: r.Estimated || c.Reason == invitation.CallLost, // older nodes have not marked a loss
+		}
+		if r.Media != invitation.MediaResultUnknown {
+			out.Call.Media = r.Media.String()
 		}
 	}
 	return out

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/ringfleet/ringfleet/cluster"
 	"github.com/ringfleet/ringfleet/internal/call"
@@ -11,6 +12,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/rpc/apierror"
 	"github.com/ringfleet/ringfleet/internal/wire"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
 	"github.com/ringfleet/ringfleet/messages/peerpb"
@@ -18,7 +20,7 @@ import (
 
 // listCalls handles [rpc.ListUserCalls].
 func (u *Users) listCalls(ctx context.Context, r *apipb.ListUserCallsRequest) (*apipb.ListUserCallsResponse, error) {
-	calls, err := u.atDevices(ctx, rpc.ListCallsHere, r.GetUser(), nil, "")
+	calls, err := u.atDevices(ctx, rpc.ListCallsHere, invitation.User(r.GetUser()), "", &peerpb.DeviceCallsRequest{})
 	return &apipb.ListUserCallsResponse{Calls: calls}, err
 }
 
@@ -48,34 +50,92 @@ func (u *Users) OngoingCalls(ctx context.Context, user invitation.User) ([]invit
 
 // hangUp handles [rpc.HangUp].
 func (u *Users) hangUp(ctx context.Context, r *apipb.HangUpRequest) (*apipb.HangUpResponse, error) {
-	var only []byte
+	order := call.Order{Reason: invitation.CallHungUp, Text: r.GetText()}
 	if r.GetInvitationId() != "" {
-		id, err := invitation.ParseID(r.GetInvitationId())
-		if err != nil {
-			return nil, apierror.Call(invitation.InvalidArgument, "invitation_id: %v", err)
+		var err error
+		if order.ID, err = parseID(r.GetInvitationId()); err != nil {
+			return nil, err
 		}
-		only = id[:]
+		if order.ID.IsZero() { // no call has this id, and in an order it would stand for all calls
+			return &apipb.HangUpResponse{}, nil
+		}
 	}
-	calls, err := u.atDevices(ctx, rpc.HangUpHere, r.GetUser(), only, r.GetText())
+	calls, err := u.order(ctx, invitation.User(r.GetUser()), order)
 	return &apipb.HangUpResponse{Calls: calls}, err
 }
 
-// atDevices sends a request about calls to the home of each device of a user in this node's part of the directory, and
-// returns the calls in the responses.
-func (u *Users) atDevices(ctx context.Context, method, user string, id []byte, text string) ([]*apipb.Call, error) {
-	known, err := u.User(ctx, invitation.User(user))
+// EndCalls implements apihandlers.Users.
+func (u *Users) EndCalls(ctx context.Context, user invitation.User, device invitation.Device) error {
+	_, err := u.order(ctx, user, call.Order{Device: device, Reason: invitation.CallLoggedOut})
+	return err
+}
+
+// order ends calls at the homes of a user's devices, and remembers the order for the calls that have no home now.
+func (u *Users) order(ctx context.Context, user invitation.User, o call.Order) ([]*apipb.Call, error) {
+	if ctx.Err() != nil { // for example after a pause of this node: the user may be in another call by now
+		return nil, apierror.Unavailable("the request timed out before it was handled: retry")
+	}
+	awaitCopy := u.Orders.Put(user, o)
+	r := &peerpb.DeviceCallsRequest{Text: o.Text, LoggedOut: o.Reason == invitation.CallLoggedOut}
+	if !o.ID.IsZero() {
+		r.InvitationId = o.ID[:]
+	}
+	calls, err := u.atDevices(ctx, rpc.HangUpHere, user, o.Device, r)
+	if err == nil {
+		awaitCopy(ctx)
+	}
+	return calls, err
+}
+
+// setCallLimit handles [rpc.SetCallLimit].
+func (u *Users) setCallLimit(ctx context.Context, r *apipb.SetCallLimitRequest) (*apipb.SetCallLimitResponse, error) {
+	id, err := parseID(r.GetInvitationId())
 	if err != nil {
 		return nil, err
+	}
+	calls, err := u.atDevices(ctx, rpc.LimitCallHere, invitation.User(r.GetUser()), "",
+		&peerpb.DeviceCallsRequest{InvitationId: id[:], MaxTalkMs: r.GetMaxTalkMs()})
+	if err != nil {
+		return nil, err
+	}
+	if len(calls) == 0 {
+		return nil, apierror.Call(invitation.NotFound, "the user has no such call: it was not answered yet, it has ended, "+
+			"or the user's device has not reconnected after the loss of its node; in that case name the other user")
+	}
+	calls[0].MaxTalkMs = r.GetMaxTalkMs()
+	return &apipb.SetCallLimitResponse{Call: calls[0]}, nil
+}
+
+func parseID(text string) (invitation.ID, error) {
+	id, err := invitation.ParseID(text)
+	if err != nil {
+		return id, apierror.Call(invitation.InvalidArgument, "invitation_id: %v", err)
+	}
+	return id, nil
+}
+
+// atDevices sends a request about calls to the homes of a user in this node's part of the directory, and returns the
+// calls in the responses. If only is not "", it asks only the home of that device. An older member answers a method that
+// it lacks with UNIMPLEMENTED.
+func (u *Users) atDevices(
+	ctx context.Context, method string, user invitation.User, only invitation.Device, r *peerpb.DeviceCallsRequest,
+) ([]*apipb.Call, error) {
+	known, err := u.User(ctx, user)
+	if err != nil {
+		return nil, err
+	}
+	needs := cluster.FeatureCalls
+	if r.GetLoggedOut() { // on an older member the logout itself ends the calls
+		needs = cluster.FeatureSeats
 	}
 	var calls []*apipb.Call
 	for _, d := range known.Devices {
 		node := cmp.Or(d.Node, u.Self)
-		if !u.Peers.Supports(node, cluster.FeatureCalls) {
+		if only != "" && only != d.Name || !u.Peers.Supports(node, needs) {
 			continue
 		}
-		response, err := u.Remote.DoAt(ctx, node, method, &peerpb.DeviceCallsRequest{
-			Device: &peerpb.DeviceName{User: user, Device: string(d.Name)}, InvitationId: id, Text: text,
-		})
+		r.Device = &peerpb.DeviceName{User: string(user), Device: string(d.Name)}
+		response, err := u.Remote.DoAt(ctx, node, method, r)
 		if err != nil {
 			return nil, err
 		}
@@ -100,6 +160,26 @@ func (u *Users) listCallsHere(ctx context.Context, r *peerpb.DeviceCallsRequest)
 
 // hangUpHere handles [rpc.HangUpHere].
 func (u *Users) hangUpHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*apipb.HangUpResponse, error) {
+	reason := invitation.CallHungUp
+	if r.GetLoggedOut() {
+		reason = invitation.CallLoggedOut
+	}
+	return u.changeCalls(ctx, r, func(d facts.Device, id invitation.ID) (bool, error) {
+		return u.Homes.EndCall(ctx, d, &call.Order{ID: id, Reason: reason, Text: r.GetText()})
+	})
+}
+
+// limitCallHere handles [rpc.LimitCallHere].
+func (u *Users) limitCallHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*apipb.HangUpResponse, error) {
+	return u.changeCalls(ctx, r, func(d facts.Device, id invitation.ID) (bool, error) {
+		return u.Homes.LimitCall(ctx, d, id, time.Duration(r.GetMaxTalkMs())*time.Millisecond)
+	})
+}
+
+// changeCalls changes the calls that r selects, and returns them as they were before.
+func (u *Users) changeCalls(
+	ctx context.Context, r *peerpb.DeviceCallsRequest, change func(facts.Device, invitation.ID) (found bool, err error),
+) (*apipb.HangUpResponse, error) {
 	device := deviceOf(r.GetDevice())
 	calls, err := u.Homes.Calls(ctx, device)
 	if err != nil {
@@ -110,11 +190,11 @@ func (u *Users) hangUpHere(ctx context.Context, r *peerpb.DeviceCallsRequest) (*
 		if only := r.GetInvitationId(); len(only) > 0 && !slices.Equal(only, c.ID[:]) {
 			continue
 		}
-		ended, err := u.Homes.HangUp(ctx, device, c.ID, r.GetText())
+		found, err := change(device, c.ID)
 		if err != nil {
 			return nil, err
 		}
-		if ended {
+		if found {
 			out.Calls = append(out.Calls, callMessage(device.Name, c))
 		}
 	}

@@ -39,10 +39,15 @@ func (u *Users) sayFor(ctx context.Context, d *peerwire.KnownDevice, r *peerpb.S
 }
 
 // sayHere handles [rpc.SayFor].
-func (u *Users) sayHere(_ context.Context, r *peerpb.SayForRequest) (*peerpb.SayForResponse, error) {
+func (u *Users) sayHere(ctx context.Context, r *peerpb.SayForRequest) (*peerpb.SayForResponse, error) {
 	up := invitation.Up{Logout: true}
 	if len(r.GetCancelId()) == len(invitation.ID{}) {
 		up = invitation.Up{Call: &invitation.Call{Request: invitation.Cancel, ID: invitation.ID(r.GetCancelId())}}
+	}
+	if up.Logout { // a joinable call outlasts a logout, and an owner of an older version has not ended it
+		if _, err := u.hangUpHere(ctx, &peerpb.DeviceCallsRequest{Device: r.GetDevice(), LoggedOut: true}); err != nil {
+			return nil, err
+		}
 	}
 	if err := u.Homes.FromDevice(deviceOf(r.GetDevice()), r.GetConn(), up); err != nil {
 		return nil, apierror.Unavailable("the device's home is too busy: try again")

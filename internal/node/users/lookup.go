@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringfleet/ringfleet/actors/homes"
 	"github.com/ringfleet/ringfleet/cluster"
+	"github.com/ringfleet/ringfleet/internal/node/orders"
 	"github.com/ringfleet/ringfleet/internal/node/peers"
 	"github.com/ringfleet/ringfleet/internal/node/replication"
 	"github.com/ringfleet/ringfleet/internal/replica/outcomes"
@@ -31,6 +32,7 @@ type Users struct {
 	Remote    *rpc.Nodes
 	Outcomes  *outcomes.Store
 	Locations *Locations
+	Orders    *orders.Orders
 	Replicas  *replication.Group
 	Grace     time.Duration
 	Linger    time.Duration // how long the outcomes of invitations are remembered
@@ -49,6 +51,8 @@ func (u *Users) Register() {
 	rpc.Handle(u.Remote, rpc.ListCallsHere, u.listCallsHere, rpc.ReadOnly)
 	rpc.Handle(u.Remote, rpc.HangUp, u.hangUp)
 	rpc.Handle(u.Remote, rpc.HangUpHere, u.hangUpHere)
+	rpc.Handle(u.Remote, rpc.SetCallLimit, u.setCallLimit)
+	rpc.Handle(u.Remote, rpc.LimitCallHere, u.limitCallHere)
 }
 
 // Now implements apihandlers.Users.

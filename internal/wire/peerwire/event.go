@@ -143,6 +143,7 @@ func eventMessage(e *events.Undelivered) *peerpb.Event {
 		CalleeName: e.CalleeProfile.Name, CalleePicture: e.CalleeProfile.Picture,
 		Video: e.Video, Separate: e.Separate, Interrupts: e.Interrupts,
 		Unattended: e.Unattended, Missed: e.Missed, DecidedUs: e.Decided,
+		Estimated: e.Estimated, Correction: e.Correction, UnconfirmedUs: microseconds(e.Unconfirmed), Media: uint32(e.Media),
 	}
 }
 
@@ -159,7 +160,8 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.CalleeProfile = invitation.Profile{Name: p.GetCalleeName(), Picture: p.GetCalleePicture()}
 	e.Video, e.Separate, e.Interrupts = p.GetVideo(), p.GetSeparate(), p.GetInterrupts()
 	e.Unattended, e.Missed, e.Decided = p.GetUnattended(), p.GetMissed(), p.GetDecidedUs()
-	var errs [8]error
+	e.Estimated, e.Correction, e.Unconfirmed = p.GetEstimated(), p.GetCorrection(), duration(p.GetUnconfirmedUs())
+	var errs [9]error
 	e.Kind, errs[0] = enum[invitation.EventKind](p.GetKind(), invitation.EventKinds, "event")
 	e.ID, errs[1] = parseID(p.GetInvitationId())
 	e.Remote, errs[2] = enum[invitation.RemoteState](p.GetRemote(), invitation.RemoteStates, "remote state")
@@ -168,6 +170,7 @@ func event(p *peerpb.Event) (*events.Undelivered, error) {
 	e.Code, errs[5] = code[invitation.LocalError](p.GetCode(), "code")
 	e.Reason, errs[6] = code[invitation.Reason](p.GetReason(), "reason")
 	e.CallEnd, errs[7] = legEndOf(p.GetCallEnd())
+	e.Media, errs[8] = code[invitation.MediaResult](p.GetMedia(), "media")
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}

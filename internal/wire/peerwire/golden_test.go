@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -146,6 +147,10 @@ func bodies() map[string]body {
 		Kind: invitation.EventEnded, ID: otherID, Caller: "zoe", Callee: "bob", CallerProfile: zoe, CalleeProfile: bob,
 		Video: true, Separate: true, Interrupts: true, Unattended: true, Missed: true, Decided: 7,
 	}}}
+	estimates := []*events.Undelivered{{Event: invitation.Event{
+		Kind: invitation.EventCallEnded, ID: otherID, Caller: "zoe", Callee: "bob", Estimated: true, Correction: true,
+		Unconfirmed: time.Minute, Media: invitation.MediaResultOneSided,
+	}}}
 	named := known()
 	named.Invitations[0].View.CalleeProfile, named.Invitations[0].View.Unattended = bob, true
 	return map[string]body{
@@ -154,6 +159,9 @@ func bodies() map[string]body {
 		}},
 		"outcomes_named": {peerwire.OutcomesMessage(namedOutcomes), namedOutcomes, func(m proto.Message) (any, error) {
 			return peerwire.Outcomes(m.(*peerpb.Outcomes))
+		}},
+		"take_events_estimated": {peerwire.TakeEventsRequest(estimates), estimates, func(m proto.Message) (any, error) {
+			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))
 		}},
 		"take_events_named": {peerwire.TakeEventsRequest(namedEvents), namedEvents, func(m proto.Message) (any, error) {
 			return peerwire.MovedEvents(m.(*peerpb.TakeEventsRequest))

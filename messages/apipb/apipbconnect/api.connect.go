@@ -35,6 +35,8 @@ const (
 	GroupServiceName = "ringfleet.api.v1.GroupService"
 	// CallServiceName is the fully-qualified name of the CallService service.
 	CallServiceName = "ringfleet.api.v1.CallService"
+	// CallLimitServiceName is the fully-qualified name of the CallLimitService service.
+	CallLimitServiceName = "ringfleet.api.v1.CallLimitService"
 	// PushServiceName is the fully-qualified name of the PushService service.
 	PushServiceName = "ringfleet.api.v1.PushService"
 	// BusyServiceName is the fully-qualified name of the BusyService service.
@@ -87,6 +89,9 @@ const (
 	CallServiceListUserCallsProcedure = "/ringfleet.api.v1.CallService/ListUserCalls"
 	// CallServiceHangUpProcedure is the fully-qualified name of the CallService's HangUp RPC.
 	CallServiceHangUpProcedure = "/ringfleet.api.v1.CallService/HangUp"
+	// CallLimitServiceSetCallLimitProcedure is the fully-qualified name of the CallLimitService's
+	// SetCallLimit RPC.
+	CallLimitServiceSetCallLimitProcedure = "/ringfleet.api.v1.CallLimitService/SetCallLimit"
 	// PushServicePutRegistrationProcedure is the fully-qualified name of the PushService's
 	// PutRegistration RPC.
 	PushServicePutRegistrationProcedure = "/ringfleet.api.v1.PushService/PutRegistration"
@@ -658,6 +663,82 @@ func (UnimplementedCallServiceHandler) ListUserCalls(context.Context, *connect.R
 
 func (UnimplementedCallServiceHandler) HangUp(context.Context, *connect.Request[apipb.HangUpRequest]) (*connect.Response[apipb.HangUpResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.CallService.HangUp is not implemented"))
+}
+
+// CallLimitServiceClient is a client for the ringfleet.api.v1.CallLimitService service.
+type CallLimitServiceClient interface {
+	// SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
+	// UNIMPLEMENTED: the user's node has an older version. Scope call.
+	SetCallLimit(context.Context, *connect.Request[apipb.SetCallLimitRequest]) (*connect.Response[apipb.SetCallLimitResponse], error)
+}
+
+// NewCallLimitServiceClient constructs a client for the ringfleet.api.v1.CallLimitService service.
+// By default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped
+// responses, and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewCallLimitServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) CallLimitServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	callLimitServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("CallLimitService").Methods()
+	return &callLimitServiceClient{
+		setCallLimit: connect.NewClient[apipb.SetCallLimitRequest, apipb.SetCallLimitResponse](
+			httpClient,
+			baseURL+CallLimitServiceSetCallLimitProcedure,
+			connect.WithSchema(callLimitServiceMethods.ByName("SetCallLimit")),
+			connect.WithIdempotency(connect.IdempotencyIdempotent),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// callLimitServiceClient implements CallLimitServiceClient.
+type callLimitServiceClient struct {
+	setCallLimit *connect.Client[apipb.SetCallLimitRequest, apipb.SetCallLimitResponse]
+}
+
+// SetCallLimit calls ringfleet.api.v1.CallLimitService.SetCallLimit.
+func (c *callLimitServiceClient) SetCallLimit(ctx context.Context, req *connect.Request[apipb.SetCallLimitRequest]) (*connect.Response[apipb.SetCallLimitResponse], error) {
+	return c.setCallLimit.CallUnary(ctx, req)
+}
+
+// CallLimitServiceHandler is an implementation of the ringfleet.api.v1.CallLimitService service.
+type CallLimitServiceHandler interface {
+	// SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
+	// UNIMPLEMENTED: the user's node has an older version. Scope call.
+	SetCallLimit(context.Context, *connect.Request[apipb.SetCallLimitRequest]) (*connect.Response[apipb.SetCallLimitResponse], error)
+}
+
+// NewCallLimitServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewCallLimitServiceHandler(svc CallLimitServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	callLimitServiceMethods := apipb.File_ringfleet_api_v1_api_proto.Services().ByName("CallLimitService").Methods()
+	callLimitServiceSetCallLimitHandler := connect.NewUnaryHandler(
+		CallLimitServiceSetCallLimitProcedure,
+		svc.SetCallLimit,
+		connect.WithSchema(callLimitServiceMethods.ByName("SetCallLimit")),
+		connect.WithIdempotency(connect.IdempotencyIdempotent),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/ringfleet.api.v1.CallLimitService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case CallLimitServiceSetCallLimitProcedure:
+			callLimitServiceSetCallLimitHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedCallLimitServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedCallLimitServiceHandler struct{}
+
+func (UnimplementedCallLimitServiceHandler) SetCallLimit(context.Context, *connect.Request[apipb.SetCallLimitRequest]) (*connect.Response[apipb.SetCallLimitResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("ringfleet.api.v1.CallLimitService.SetCallLimit is not implemented"))
 }
 
 // PushServiceClient is a client for the ringfleet.api.v1.PushService service.

@@ -39,6 +39,7 @@ type auditResult struct {
 	Failed  map[string]int `json:"failed"`  // by finding
 
 	examples []string
+	talk     talkErrors
 }
 
 // keep implements generator.Chaos.Judged.
@@ -106,6 +107,7 @@ func (c *chaosRun) judgeCalls(r *generator.Run) *auditResult {
 			res.Pushes += len(t.pushes)
 			if call.HungUp {
 				res.HangUps++
+				found = append(found, res.talk.judge(call.Talk, t.record)...)
 			}
 		}
 		res.count(found, func() string { return e.describe(r.Began()) + t.describe(r.Began()) })
@@ -151,8 +153,8 @@ func (b *backend) traceOf(call *generator.Seen) trace {
 // describe returns the call and its faults for people, with times in seconds since begin.
 func (e exposure) describe(begin time.Time) string {
 	c := e.call
-	text := fmt.Sprintf("  phones: %v of scenario %s is %v, from %.3f to %.3f s\n", c.ID, c.Scenario, c.Outcome,
-		span(begin, c.Sent), span(begin, c.Ended))
+	text := fmt.Sprintf("  phones: %v of scenario %s is %v, from %.3f to %.3f s, talk %v\n", c.ID, c.Scenario,
+		c.Outcome, span(begin, c.Sent), span(begin, c.Ended), c.Talk)
 	for _, f := range e.faults {
 		text += fmt.Sprintf("  fault %v, from %.3f to %.3f s; the caller's node: %v, the callee's node: %v\n", f.Fault,
 			span(begin, f.Began), span(begin, f.Ended), e.hits(f, c.CallerNodes), e.hits(f, c.CalleeNodes))
@@ -164,6 +166,7 @@ func (res *auditResult) print(w io.Writer) {
 	if res.Calls > 0 {
 		fmt.Fprintf(w, "the events and records of %d calls with %d hang-ups, and %d pushes, were compared with the phones\n",
 			res.Calls, res.HangUps, res.Pushes)
+		res.talk.print(w)
 	}
 	for _, cause := range slices.Sorted(maps.Keys(res.Excused)) {
 		fmt.Fprintf(w, "  %6d excused: %s\n", res.Excused[cause], cause)

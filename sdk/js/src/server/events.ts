@@ -63,6 +63,16 @@ export interface EventData {
   text?: string;
   /** Only one of the two devices has reported the call. */
   one_sided?: boolean;
+  /** The two devices have not both confirmed `talk_ms`. */
+  estimated?: boolean;
+  /** This event replaces an estimate with the same id. */
+  correction?: boolean;
+  /** The time beyond `talk_ms` that only one side has reported. */
+  unconfirmed_ms?: number;
+  /** Whether media has ever connected: "connected", "never" or "one_sided". Absent if no app has reported it. */
+  media?: string;
+  /** The call has reached its time limit. */
+  time_limit?: boolean;
   /** The outcome for each callee of a call to several users. */
   callees?: CalleeData[];
 }

@@ -13,6 +13,7 @@ export const procedures = {
   cancelGroup: "/ringfleet.api.v1.GroupService/CancelGroup",
   listUserCalls: "/ringfleet.api.v1.CallService/ListUserCalls",
   hangUp: "/ringfleet.api.v1.CallService/HangUp",
+  setCallLimit: "/ringfleet.api.v1.CallLimitService/SetCallLimit",
   putRegistration: "/ringfleet.api.v1.PushService/PutRegistration",
   listRegistrations: "/ringfleet.api.v1.PushService/ListRegistrations",
   deleteRegistrations: "/ringfleet.api.v1.PushService/DeleteRegistrations",

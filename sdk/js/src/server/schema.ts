@@ -53,6 +53,11 @@ export interface Api {
   listUserCalls(request: ListUserCallsRequest, options?: RequestOptions): Promise<ListUserCallsResponse>;
   /** HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. Scope call. */
   hangUp(request: HangUpRequest, options?: RequestOptions): Promise<HangUpResponse>;
+  /**
+   * SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
+   * UNIMPLEMENTED: the user's node has an older version. Scope call.
+   */
+  setCallLimit(request: SetCallLimitRequest, options?: RequestOptions): Promise<SetCallLimitResponse>;
   /** PutRegistration registers a device, as the device's own RegisterPush does. Scope call. */
   putRegistration(request: PutRegistrationRequest, options?: RequestOptions): Promise<PutRegistrationResponse>;
   /** ListRegistrations returns a user's registrations. Scope read. */
@@ -436,6 +441,24 @@ export interface HangUpResponse {
   calls?: Call[];
 }
 
+/** SetCallLimitRequest names a call and its new time limit. */
+export interface SetCallLimitRequest {
+  /** The caller or the callee. */
+  user?: string;
+  /** The invitation's id or uuid, but not its callUuid. */
+  invitationId?: string;
+  /**
+   * Required. The limit counts from the answer, and is at most 30 days. 0 removes it. A call that is already longer
+   * ends at once.
+   */
+  maxTalkMs?: number;
+}
+
+/** SetCallLimitResponse has the call with its new limit. */
+export interface SetCallLimitResponse {
+  call?: Call;
+}
+
 /** PutRegistrationRequest has a user, a device, and the fields of ringfleet.client.v1.RegisterPush. */
 export interface PutRegistrationRequest {
   user?: string;
@@ -772,6 +795,17 @@ export interface EndedCall {
   endedBy?: Side;
   /** In milliseconds since 1970. */
   endedTimeMs?: string;
+  /** The two devices have not both confirmed talkMs. */
+  estimated?: boolean;
+  /** The time beyond talkMs that only one side has reported. */
+  unconfirmedMs?: number;
+  /**
+   * Whether media has ever connected: "connected", "never", or "one_sided" if the apps disagree. Empty: no app has
+   * reported its media.
+   */
+  media?: string;
+  /** The call has reached its time limit. */
+  timeLimit?: boolean;
 }
 
 /** EraseUserRequest names a user. */

@@ -34,7 +34,7 @@ export async function verifyMayInvite(
   body: RawBody,
   headers: RequestHeaders,
   secret: string,
-): Promise<{ caller: string; callee: string } | undefined> {
+): Promise<{ caller: string; callee: string; in_progress?: boolean } | undefined> {
   return (await verify(body, headers, secret)) as { caller: string; callee: string } | undefined;
 }
 

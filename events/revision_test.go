@@ -1,0 +1,25 @@
+package events
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringfleet/ringfleet/invitation"
+)
+
+// TestCorrectionIsNoDuplicate: a broker drops an event whose id and revision it has seen.
+func TestCorrectionIsNoDuplicate(t *testing.T) {
+	revision := func(talk time.Duration, estimated, correction bool) string {
+		return new(Config).encode(&invitation.Event{
+			Kind: invitation.EventCallEnded, Estimated: estimated, Correction: correction,
+			CallEnd: &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: talk * time.Second},
+		}).Revision
+	}
+	all := map[string]bool{
+		revision(5, true, false): true, revision(9, true, false): true, revision(9, true, true): true,
+		revision(9, false, true): true, revision(9, false, false): true,
+	}
+	if len(all) != 5 || revision(9, false, false) != revision(10, false, false) {
+		t.Errorf("the revisions are %v", all)
+	}
+}
