@@ -67,7 +67,7 @@ var defaults = Options{}.withDefaults()
 // shared returns the options with defaults. Clients with default options share one value, to save memory.
 func (o Options) shared() *Options {
 	if o.Observer == nil && o.MaxInvitations == 0 && o.MaxEnded == 0 && o.Linger == 0 && o.DialTimeout == 0 &&
-		o.MaxBackoff == 0 && !o.CallWaiting && o.HTTPClient == nil && o.Profile == (invitation.Profile{}) {
+		o.MaxBackoff == 0 && !o.CallWaiting && !o.Joinable && o.HTTPClient == nil && o.Profile == (invitation.Profile{}) {
 		return &defaults
 	}
 	return new(o.withDefaults())
