@@ -86,7 +86,8 @@ func (v *Invitation) acceptedElsewhere() bool {
 func (v *Invitation) unattended(s *facts.State) bool {
 	f := &v.facts
 	failed := s.Stage == invitation.Ended && s.Outcome != invitation.Accepted && s.Outcome != invitation.Forgotten
-	if failed && f.Confirmed != "" {
+	// A confirm may arrive after a cancel. It must not change the result, which the history already has.
+	if failed && f.Confirmed != "" && s.Outcome != invitation.Canceled {
 		return true
 	}
 	if r := f.Find(invitation.Agent); r == nil || !r.Busy || r.Reply != invitation.Accept {

@@ -1,0 +1,43 @@
+/** Orders of events that random.test.ts has found, without its randomness. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { WebSocket } from "ws";
+import { TestNode } from "./node.js";
+import { logout, until } from "./phone.js";
+import { talker } from "./talker.js";
+
+test("a confirm that arrives after the caller's logout does not make an answered call missed", async (t) => {
+  const node = await TestNode.start("--accept-window", "5m", "--grace", "5m");
+  t.after(() => node.kill());
+  const held = new Map<string, (() => void)[]>([
+    ["confirmed", []],
+    ["remoteDone", []],
+  ]);
+  class Holding extends WebSocket {
+    override send(text: string) {
+      const queue = held.get(/confirmed|remoteDone/.exec(text)?.[0] ?? "");
+      if (queue) queue.push(() => super.send(text));
+      else super.send(text);
+    }
+  }
+  const release = (kind: string) => {
+    held.get(kind)!.forEach((send) => send());
+    held.delete(kind);
+  };
+  const [alice, bob] = [
+    await talker(node, "alice", { WebSocket: Holding }),
+    await talker(node, "bob", { WebSocket: Holding }),
+  ];
+  const call = alice.client.call("bob");
+  const answered = (await bob.next()).accept();
+  await until(() => call.state === "accepting");
+  const newer = await talker(node, "alice");
+  assert.equal((await answered).reason, "CALLER_LOGGED_OUT");
+  release("confirmed");
+  await until(() => bob.received.some(({ remote }) => remote?.state?.endsWith("_ACCEPTED")));
+  release("remoteDone");
+  await call.ended;
+  assert.deepEqual(await bob.client.missedCalls(), []);
+  await logout(bob, newer);
+});
