@@ -3,6 +3,7 @@ package gateway
 import (
 	"bufio"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -76,6 +77,10 @@ A token may also come in the HTTP request, as "Authorization: Bearer ...".`
 
 // connect upgrades a request and starts the connection.
 func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
+	if isBeacon(r) {
+		g.serveBeacon(w, r)
+		return
+	}
 	opened := g.now() // before the upgrade response, after which the client may open its next connection
 	from := g.config.ClientAddress(r)
 	refused := g.refuseUpgrade(r)
@@ -107,12 +112,16 @@ func (g *Gateway) connect(w http.ResponseWriter, r *http.Request) {
 		g.checkEmpty()
 		return
 	}
-	g.startConn(nc, opened, buffered(rw), codec, auth.Request{
+	g.startConn(nc, opened, buffered(rw), codec, authRequestOf(r, from))
+}
+
+func authRequestOf(r *http.Request, from netip.Addr) auth.Request {
+	return auth.Request{
 		Token:     tokenfile.Token(r.Header.Get("Authorization")),
 		Address:   from,
 		Forwarded: r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "",
 		Host:      r.Host,
-	})
+	}
 }
 
 // refusePath answers requests for other paths.

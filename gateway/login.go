@@ -53,44 +53,9 @@ func (c *conn) login(l *wire.Login) {
 
 // authenticate checks a login. On success it sets user, device and token, and replaces the claimed profile in l.
 func (c *conn) authenticate(l *wire.Login) *rejection {
-	if _, err := wire.Negotiate(l.MinVersion, l.MaxVersion); err != nil {
-		return reject(invitation.EndBadVersion, "")
-	}
-	switch {
-	case !l.Device.Valid() || l.Device == invitation.Agent:
-		return reject(invitation.EndBadLogin, invitation.DeviceID)
-	case l.User != "" && !l.User.Valid():
-		return badUser(l.User)
-	}
-	if wait, cause := c.g.admission.countLogin(c.g.now(), c.addr); wait > 0 {
-		return overloaded(wait, cause)
-	}
-	r := *c.authRequest
-	r.User, r.Profile = l.User, l.Profile
-	if l.Token != "" {
-		r.Token = l.Token
-	}
-	left := c.opened.Add(c.g.config.LoginTimeout).Sub(c.g.now())
-	ctx, cancel := context.WithTimeout(context.Background(), left)
-	defer cancel()
-	who, err := c.g.config.Authenticator.Authenticate(ctx, r)
-	if err == nil && l.User != "" && who.User != l.User {
-		err = auth.ErrOtherUser
-	}
-	if err == nil && !who.Expires.IsZero() && time.Until(who.Expires) <= 0 {
-		err = auth.ErrExpired
-	}
-	if err != nil {
-		return c.g.unauthenticated(err)
-	}
-	if who.User == "" && r.Token != "" {
-		return ignoredToken()
-	}
-	if !who.User.Valid() {
-		return badUser(who.User)
-	}
-	if wait := c.g.admission.countUserLogin(c.g.now(), who.User); wait > 0 {
-		return overloaded(wait, invitation.UserLoginRate)
+	who, rejected := c.g.identify(l, *c.authRequest, c.opened)
+	if rejected != nil {
+		return rejected
 	}
 	c.user, c.device, l.Profile = who.User, l.Device, who.Profile
 	if !who.Expires.IsZero() {
@@ -99,6 +64,49 @@ func (c *conn) authenticate(l *wire.Login) *rejection {
 		c.setTokenExpiryLocked(c.g.now().Add(time.Until(who.Expires)))
 	}
 	return nil
+}
+
+// identify counts a login towards the rate limits, and returns its user. opened is when its HTTP request arrived.
+func (g *Gateway) identify(l *wire.Login, r auth.Request, opened invitation.Time) (auth.Identity, *rejection) {
+	if _, err := wire.Negotiate(l.MinVersion, l.MaxVersion); err != nil {
+		return auth.Identity{}, reject(invitation.EndBadVersion, "")
+	}
+	switch {
+	case !l.Device.Valid() || l.Device == invitation.Agent:
+		return auth.Identity{}, reject(invitation.EndBadLogin, invitation.DeviceID)
+	case l.User != "" && !l.User.Valid():
+		return auth.Identity{}, badUser(l.User)
+	}
+	if wait, cause := g.admission.countLogin(g.now(), r.Address); wait > 0 {
+		return auth.Identity{}, overloaded(wait, cause)
+	}
+	r.User, r.Profile = l.User, l.Profile
+	if l.Token != "" {
+		r.Token = l.Token
+	}
+	left := opened.Add(g.config.LoginTimeout).Sub(g.now())
+	ctx, cancel := context.WithTimeout(context.Background(), left)
+	defer cancel()
+	who, err := g.config.Authenticator.Authenticate(ctx, r)
+	if err == nil && l.User != "" && who.User != l.User {
+		err = auth.ErrOtherUser
+	}
+	if err == nil && !who.Expires.IsZero() && time.Until(who.Expires) <= 0 {
+		err = auth.ErrExpired
+	}
+	if err != nil {
+		return auth.Identity{}, g.unauthenticated(err)
+	}
+	if who.User == "" && r.Token != "" {
+		return auth.Identity{}, ignoredToken()
+	}
+	if !who.User.Valid() {
+		return auth.Identity{}, badUser(who.User)
+	}
+	if wait := g.admission.countUserLogin(g.now(), who.User); wait > 0 {
+		return auth.Identity{}, overloaded(wait, invitation.UserLoginRate)
+	}
+	return who, nil
 }
 
 // badUser returns the rejection of a login with a malformed user id. The rejection names the rule that the id breaks.

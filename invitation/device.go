@@ -30,6 +30,8 @@ type Login struct {
 
 	// Profile is the user's name and picture. For a login over the network the node's authenticator decides them.
 	Profile Profile
+	// Leaving is set by the gateway if the login resumes only to log out. It never replaces a newer login of the device.
+	Leaving bool
 }
 
 // Busy is sent for a user who wants no calls for a while. New invitations to the user are refused at once. The zero

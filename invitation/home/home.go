@@ -38,6 +38,7 @@ type Home struct {
 	// These flags leave work for finish, so that it need not look at every invitation after each input.
 	hasClosed     bool // one of incoming is closed
 	queued        bool // one of incoming is not shown yet, because the device has too many to answer
+	leaving       bool // see invitation.Login.Leaving
 	awaitsInvites bool // one of incoming may have been reported by the device only
 	newPlace      bool // the current location has not been sent to the outgoing invitations yet
 
@@ -91,7 +92,8 @@ func New(d facts.Device, config *session.Config, senders *Senders) *Home {
 // last.
 func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login *invitation.Login) {
 	opened := max(s.Now.Add(-age), 1)
-	if opened < h.connectedAt { // the device has a newer connection; if it still needs this one, it reconnects
+	outdated := login.Leaving && h.lastLogin(login) < h.place.Login()
+	if opened < h.connectedAt || outdated { // the device has a newer connection; if it still needs this one, it reconnects
 		s.toDevice(conn, &invitation.Down{Ending: &invitation.Ending{End: invitation.EndInternal}})
 		return
 	}
@@ -111,6 +113,7 @@ func (h *Home) Connect(s *Step, wallClock, conn uint64, age time.Duration, login
 	h.offersUntil = 0
 	h.unanswered = 0
 	h.queued = false
+	h.leaving = login.Leaving
 	if h.lazy != nil {
 		h.lazy.held = nil
 	}

@@ -99,6 +99,9 @@ func (h *Home) register(s *Step) {
 func (h *Home) receiveRegistered(s *Step, m *facts.Registered) {
 	switch {
 	case m.Number != h.place.Number: // about an earlier connection
+	case m.Raise && h.leaving && m.Place.Login() > h.place.Login():
+		h.leave(s, false)
+		return
 	case m.Raise:
 		h.raise(s, m)
 	case m.End != 0:
