@@ -4,7 +4,7 @@ import { disableWebPush, enableWebPush, receiveWebPushes } from "ringfleet/web-p
 import { connect } from "ringfleet/webrtc";
 
 /** @typedef {import("ringfleet").Call} Call */
-/** @typedef {{ connection: RTCPeerConnection, camera: MediaStream, screen?: RTCRtpSender }} Media */
+/** @typedef {{ call: Call, connection: RTCPeerConnection, camera: MediaStream, screen?: RTCRtpSender }} Media */
 
 /** @param {string} id */
 const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -13,6 +13,8 @@ const local = /** @type {HTMLVideoElement} */ ($("local"));
 const notify = (text) => ($("notice").textContent = text);
 /** @param {unknown} error */
 const messageOf = (error) => (error instanceof Error ? error.message : String(error));
+/** @param {Call} call */
+const nameOf = (call) => call.peerName || call.peer;
 
 /** @type {Client} */
 let client;
@@ -75,14 +77,17 @@ async function startMedia(call) {
   try {
     if (!navigator.mediaDevices) throw new Error("the page needs HTTPS or localhost");
     const connection = new RTCPeerConnection(await api("ice"));
-    const camera = await navigator.mediaDevices.getUserMedia({ audio: true, video: true });
+    const camera = await navigator.mediaDevices.getUserMedia({ audio: true, video: call.video });
     for (const track of camera.getTracks()) connection.addTrack(track, camera);
     connection.ontrack = ({ streams: [stream] }) => showRemote(stream);
     connection.onconnectionstatechange = render;
 
     connect(call, connection); // this also stops the camera and closes the connection when the call ends
 
-    if (!call.end) media = { connection, camera };
+    if (!call.end) {
+      $("remote").replaceChildren();
+      media = { call, connection, camera };
+    }
     render();
   } catch (error) {
     await call.hangUp("no camera");
@@ -123,12 +128,12 @@ function stopSharing() {
 async function reportEnd(call) {
   const { reason, by, text, talkMs } = await call.ended;
   const outcome = await call.answered;
-  const ending = reason === "LOST" ? "The connection was lost" : `${by === "self" ? "You" : call.peer} hung up`;
+  const ending = reason === "LOST" ? "The connection was lost" : `${by === "self" ? "You" : nameOf(call)} hung up`;
   if (outcome.outcome === "accepted") notify(`${ending} after ${Math.round(talkMs / 1000)} s. ${text}`);
-  else if (call.direction === "incoming") notify(by === "self" ? "" : `Missed call from ${call.peer}.`);
-  else if (outcome.reason === "CALLEE_BUSY") notify(`${call.peer} is busy.`);
-  else if (outcome.outcome === "refused") notify(`${call.peer} declined.`);
-  else notify(by === "self" ? "" : `${call.peer} did not answer.`);
+  else if (call.direction === "incoming") notify(by === "self" ? "" : `Missed call from ${nameOf(call)}.`);
+  else if (outcome.reason === "CALLEE_BUSY") notify(`${nameOf(call)} is busy.`);
+  else if (outcome.outcome === "refused") notify(`${nameOf(call)} declined.`);
+  else notify(by === "self" ? "" : `${nameOf(call)} did not answer.`);
 }
 
 /** @param {Call} call */
@@ -141,11 +146,12 @@ function stateText(call) {
 }
 
 function render() {
-  if (call?.end) {
-    call = media = undefined;
+  if (media?.call.end) {
+    media = undefined;
     $("remote").replaceChildren();
   }
-  call ??= client.calls[0];
+  // A call that rings comes first, because it may ring beside another call. Accepting it ends that other call.
+  call = client.calls.find((c) => c.direction === "incoming" && c.state === "ringing") ?? client.calls.at(-1);
   const loggedIn = client.connection === "connected" || client.connection === "reconnecting";
   $("login").hidden = loggedIn || !!call;
   $("dial").hidden = !loggedIn || !!call;
@@ -157,7 +163,7 @@ function render() {
   if (!call) return;
 
   const ringsHere = call.direction === "incoming" && call.state === "ringing";
-  $("peer").textContent = call.peer;
+  $("peer").textContent = nameOf(call);
   $("state").textContent = stateText(call);
   $("accept").hidden = !ringsHere;
   $("hang-up").textContent = ringsHere ? "Decline" : "Hang up";
@@ -186,7 +192,7 @@ function onSubmit(form, action) {
 
 onSubmit("login", login);
 onSubmit("dial", (peer) => {
-  call = client.call(peer);
+  call = client.call(peer, { video: true });
   reportEnd(call);
   startMedia(call);
   render();

@@ -51,7 +51,7 @@ const options = { strict: true, module: ts.ModuleKind.NodeNext, types: [], skipL
  * members that each had in the earlier version.
  */
 const growing = new Map(
-  ["Client", "ClientEvents", "InvitationBase", "RtmClient", "RtmChannel"].map((name) => [name, undefined]),
+  ["CallBase", "Client", "ClientEvents", "InvitationBase", "RtmClient", "RtmChannel"].map((name) => [name, undefined]),
 );
 
 /**

@@ -9,6 +9,8 @@ import type { Call, IncomingCall } from "./calls/call.js";
 import type { Client } from "./api/client.js";
 import type { IncomingInvitation, Invitation, OutgoingInvitation } from "./invitations/invitation.js";
 import type { ConnectionState } from "./session/session.js";
+import { detailsOf } from "./wire/profile.js";
+import type { CallDetails } from "./wire/profile.js";
 
 export interface RingfleetState {
   readonly connection: ConnectionState;
@@ -31,10 +33,10 @@ export interface CallsState {
 }
 
 /** The fields of a call that change. */
-export type CallSnapshot = Pick<Call, "state" | "peer" | "peerState" | "outcome" | "end">;
+export type CallSnapshot = Pick<Call, "state" | "peer" | "peerState" | "outcome" | "end"> & CallDetails;
 
 /** The fields of an invitation that change. */
-export type InvitationSnapshot = Pick<OutgoingInvitation, "state" | "calleeOffline" | "outcome">;
+export type InvitationSnapshot = Pick<OutgoingInvitation, "state" | "calleeOffline" | "outcome"> & CallDetails;
 
 const rings = (call: Call): call is IncomingCall => call.direction === "incoming" && call.state === "ringing";
 
@@ -42,11 +44,22 @@ const rings = (call: Call): call is IncomingCall => call.direction === "incoming
 const isTaken = (call: Call) =>
   call.direction === "outgoing" || call.invitation.state === "accepting" || call.invitation.state === "accepted";
 
-const inProgress = (calls: readonly Call[]) => calls.filter(isTaken).pop();
+/** A newer call that an accept has canceled must not hide the accepted call. */
+function inProgress(calls: readonly Call[]) {
+  const taken = calls.filter(isTaken);
+  return taken.filter(({ state }) => state !== "ending").pop() ?? taken.pop();
+}
 
 /** Returns a value, and renders again when it has changed. */
 const useValue = <T>(subscribe: (changed: () => void) => () => void, read: () => T) =>
   useSyncExternalStore(subscribe, read, read);
+
+function useDetails(subscribe: (changed: () => void) => () => void, call: Call | Invitation): CallDetails {
+  const name = useValue(subscribe, () => call.peerName);
+  const picture = useValue(subscribe, () => call.peerPicture);
+  const video = useValue(subscribe, () => call.video);
+  return useMemo(() => detailsOf(name, picture, video), [name, picture, video]);
+}
 
 /**
  * Renders a component again whenever the connection or a call of the client changes. While it is mounted, each
@@ -71,7 +84,11 @@ export function useCall(call: Call): CallSnapshot {
   const peerState = useValue(subscribe, () => call.peerState);
   const outcome = useValue(subscribe, () => call.outcome);
   const end = useValue(subscribe, () => call.end);
-  return useMemo(() => ({ state, peer, peerState, outcome, end }), [state, peer, peerState, outcome, end]);
+  const details = useDetails(subscribe, call);
+  return useMemo(
+    () => ({ state, peer, peerState, outcome, end, ...details }),
+    [state, peer, peerState, outcome, end, details],
+  );
 }
 
 /**
@@ -102,5 +119,9 @@ export function useInvitation(invitation: Invitation): InvitationSnapshot {
   const subscribe = useCallback((changed: () => void) => invitation.on("change", changed), [invitation]);
   const state = useValue(subscribe, () => invitation.state);
   const calleeOffline = useValue(subscribe, () => invitation.direction === "outgoing" && invitation.calleeOffline);
-  return useMemo(() => ({ state, calleeOffline, outcome: invitation.outcome }), [invitation, state, calleeOffline]);
+  const details = useDetails(subscribe, invitation);
+  return useMemo(
+    () => ({ state, calleeOffline, outcome: invitation.outcome, ...details }),
+    [invitation, state, calleeOffline, details],
+  );
 }

@@ -4,6 +4,8 @@
  * @module
  */
 
+import { newClicks } from "./push/clicks.js";
+import type { Page } from "./push/clicks.js";
 import { reportRinging, requestLink } from "./push/links.js";
 import type { Push } from "./push/links.js";
 import { pushOf } from "./push/worker-messages.js";
@@ -23,11 +25,11 @@ export interface Look {
 
 export interface WorkerOptions {
   /**
-   * The URL that a click opens, unless a page whose address begins with this URL is already open. The default is the
-   * worker's scope.
+   * The URL that a click opens, unless an open page has an address that begins with this URL and has called
+   * `receiveWebPushes`. The default is the worker's scope.
    */
   url?: string;
-  /** Returns the fields that override the default notification, which has the caller's id and English texts. */
+  /** Returns the fields that override the default notification, which has the caller's name and English texts. */
   look?: (push: Push) => Look | undefined;
   /**
    * Called when the browser has replaced the subscription. An open page registers the new subscription by itself. A
@@ -37,12 +39,6 @@ export interface WorkerOptions {
 }
 
 // The types of workers cannot be combined with the types of pages, so this file declares the parts that it uses.
-interface Page {
-  readonly url: string;
-  focus(): Promise<unknown>;
-  postMessage(message: WorkerMessage): void;
-}
-
 interface WorkerEvent {
   waitUntil(promise: Promise<unknown>): void;
 }
@@ -68,24 +64,23 @@ interface Scope {
   addEventListener<E extends keyof WorkerEvents>(type: E, listener: (event: WorkerEvents[E]) => void): void;
 }
 
-/** How long a click waits for a page, which may have to load and to get a token. */
-const pageWaitMs = 60_000;
-
 /** WebKit ignores `close()` in the first 30 s of a notification, so it is repeated for a little longer. */
 const closeRetries = 16;
 const closeRetryMs = 2_000;
 
-function defaultLook({ kind, caller = "", missed, reason }: Push): Look {
+function defaultLook({ kind, caller = "", caller_name, caller_picture: icon, video, missed, reason }: Push): Look {
   if (kind === "test") return { title: "Test", body: "Notifications of calls arrive here." };
+  const title = caller_name || caller;
+  const call = video === "true" ? "video call" : "call";
   if (kind === "close") {
     const handled = reason === "REJECTED_ELSEWHERE" ? "The call was declined" : "The call was answered";
-    return { title: caller, body: missed ? "Missed call" : handled, silent: true };
+    return { title, icon, body: missed ? `Missed ${call}` : handled, silent: true };
   }
   const actions = [
     { action: "accept", title: "Accept" },
     { action: "decline", title: "Decline" },
   ];
-  return { title: caller, body: "Incoming call", requireInteraction: true, actions };
+  return { title, icon, body: `Incoming ${call}`, requireInteraction: true, actions };
 }
 
 /** Returns the data of a push; undefined if the push is not from ringfleet. */
@@ -106,25 +101,30 @@ export function handlePushes({ url, look, resubscribed }: WorkerOptions = {}): v
   const scope = globalThis as unknown as Scope;
   const { registration, clients } = scope;
   const address = new URL(url ?? "", registration.scope).href;
-  /** Passes the last click to a page. */
-  let deliver: ((page: Page) => void) | undefined;
 
   const openPages = () => clients.matchAll({ type: "window", includeUncontrolled: true });
+  const clicks = newClicks(
+    async () => (await openPages()).filter((page) => page.url.startsWith(address)),
+    () => clients.openWindow(address),
+  );
 
   const show = async (push: Push) => {
     const tag = push.invitation ?? "ringfleet-test";
     const earlier = await registration.getNotifications({ tag });
     // A ring may arrive after its close. Browsers demand a notification for every push, so the close is shown again.
-    const shown = earlier.map(pushOf).find((p) => p?.kind === "close") ?? push;
+    // A call that seemed answered may still turn out to be missed.
+    const closes = [...earlier.map(pushOf), push].filter((p) => p?.kind === "close");
+    const shown = closes.find((p) => p?.missed) ?? closes[0] ?? push;
     earlier.forEach((notification) => notification.close()); // Safari ignores the tag
     const { title = "", ...options } = { ...defaultLook(shown), ...look?.(shown) };
     await registration.showNotification(title, { ...options, tag, data: { ringfleet: shown } });
     if (shown.kind === "close" && !shown.missed)
       for (const page of await openPages()) page.postMessage({ ringfleet: "over", invitation: tag });
+    return shown;
   };
 
   /** The notifications change one after the other, because a close may arrive while its ring is being shown. */
-  let showing: Promise<unknown> = Promise.resolve();
+  let showing: Promise<Push> = Promise.resolve({});
   const showNext = (push: Push) => (showing = showing.catch(() => undefined).then(() => show(push)));
 
   /** Closes the rings that are still shown beside the close of their call. */
@@ -148,34 +148,18 @@ export function handlePushes({ url, look, resubscribed }: WorkerOptions = {}): v
   };
 
   const receive = async (push: Push) => {
-    await showNext(push);
-    if ((push.kind ?? "ring") !== "ring") return;
+    const { kind = "ring" } = await showNext(push);
+    if (kind !== "ring") return;
     const { valid, reason = "" } = (await reportRinging(push)) ?? {};
     const missed = reason.endsWith("_ELSEWHERE") ? undefined : "true";
     if (valid === false) await showNext({ ...push, kind: "close", reason, missed });
   };
 
   const click = async (push: Push, action: string) => {
-    const rings = (push.kind ?? "ring") === "ring";
-    if (action === "decline") {
-      await requestLink("POST", push.decline_url);
-      return;
-    }
-    const delivered =
-      rings &&
-      new Promise<void>((resolve) => {
-        const own = (page?: Page) => {
-          page?.postMessage({ ringfleet: "push", push, accept: action === "accept" });
-          if (deliver === own) deliver = undefined;
-          clearTimeout(timer);
-          resolve();
-        };
-        const timer = setTimeout(() => own(), pageWaitMs);
-        deliver = own;
-      });
-    const page = (await openPages()).find((p) => p.url.startsWith(address));
-    page?.postMessage({ ringfleet: "clicked" });
-    await Promise.all([delivered, page ? page.focus() : clients.openWindow(address)]);
+    if (action === "decline") await requestLink("POST", push.decline_url);
+    else if ((push.kind ?? "ring") === "ring")
+      await clicks.show({ ringfleet: "push", push, accept: action === "accept" });
+    else await clicks.show({ ringfleet: push.kind === "close" && !push.missed ? "opened" : "none" });
   };
 
   scope.addEventListener("push", (event) => {
@@ -190,6 +174,6 @@ export function handlePushes({ url, look, resubscribed }: WorkerOptions = {}): v
     event.waitUntil(click(push, event.action));
   });
   scope.addEventListener("message", ({ data, source }) => {
-    if (data?.ringfleet === "ready") deliver?.(source);
+    if (data?.ringfleet === "ready") clicks.ready(source, data.signedOut);
   });
 }

@@ -5,6 +5,7 @@
  */
 
 import type { IncomingCall } from "./calls/call.js";
+import { afterWith, atMost } from "./platform/clock.js";
 import { invalid } from "./wire/check.js";
 import type { Client } from "./api/client.js";
 import { RingfleetError } from "./wire/outcome.js";
@@ -14,6 +15,9 @@ import type { WorkerMessage } from "./push/worker-messages.js";
 
 /** How long `enableWebPush` waits for the page to register its service worker. */
 const workerWaitMs = 10_000;
+
+/** How long `openedByPush` waits for the service worker, which may have to start. */
+const answerWaitMs = 2_000;
 
 /** WebKit ignores `close()` in the first 30 s of a notification. */
 const closeAgainMs = 31_000;
@@ -92,6 +96,21 @@ export async function disableWebPush(client: Client, app?: string): Promise<void
   await Promise.all([subscription.unsubscribe(), removed]);
 }
 
+/** Whether the worker's first answer to the last `receiveWebPushes` was about a click. */
+let firstAnswer: Promise<boolean> | undefined;
+
+/**
+ * Resolves to true if the notification of a ringing or answered call has opened this page. Do not call `login` then,
+ * because the user may be talking on another device. The client logs in by itself if the call needs it. Call this
+ * function after {@link receiveWebPushes}.
+ */
+export async function openedByPush(): Promise<boolean> {
+  if (!("serviceWorker" in navigator)) return false;
+  if (!firstAnswer) throw invalid("call receiveWebPushes() before openedByPush()");
+  if (!(await navigator.serviceWorker.getRegistration())?.active) return false;
+  return Promise.race([firstAnswer, atMost(afterWith(), answerWaitMs, firstAnswer).then(() => false)]);
+}
+
 /**
  * Makes the call of a clicked notification ring in this page, and closes the notification of a call that no longer
  * rings here. Call it when the page starts; the client need not be logged in. `accept` is called if the user has
@@ -114,15 +133,21 @@ export function receiveWebPushes(
       }
   };
 
+  let answer: (byPush: boolean) => void;
+  firstAnswer = new Promise((resolve) => (answer = resolve));
+
   const askWorker = async () => {
-    (await workers.ready).active?.postMessage({ ringfleet: "ready" } satisfies WorkerMessage);
+    const { active } = await workers.ready;
+    const signedOut = client.connection === "disconnected";
+    active?.postMessage({ ringfleet: "ready", signedOut } satisfies WorkerMessage);
   };
   const receive = ({ data }: MessageEvent<WorkerMessage | undefined>) => {
     if (data?.ringfleet === "clicked") void askWorker();
+    if (data && /^(push|opened|none)$/.test(data.ringfleet)) answer(data.ringfleet !== "none");
     // A page that a click has opened is a new device, so the node sends a close even if this page has answered.
     // Browsers need no notification for that push while the page is visible.
     if (data?.ringfleet === "over" && known.includes(data.invitation) && document.visibilityState === "visible")
-      void closeNotification(data.invitation, () => true);
+      void closeNotification(data.invitation, (push) => !push?.missed);
     if (data?.ringfleet !== "push") return;
     const call = client.expect(data.push);
     if (data.accept && call.state === "ringing") accept(call);

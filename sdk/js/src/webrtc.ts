@@ -33,16 +33,20 @@ const enum Time {
   SendAgain = 250,
 }
 
-/** Reports whether a message of a call belongs to {@link connect}. An app's own `message` listener skips these. */
-export const isSignal = (text: string): boolean => text.startsWith('{"webrtc":');
+const kinds: unknown[] = ["ask", "turn", "offer", "answer", "candidate"] satisfies Signal["webrtc"][];
 
+/** The order of the keys and white space do not matter, because native apps have other JSON encoders. */
 const parse = (text: string): Signal | undefined => {
   try {
-    return isSignal(text) ? (JSON.parse(text) as Signal) : undefined;
+    const signal = JSON.parse(text) as Signal;
+    return kinds.includes(signal.webrtc) ? signal : undefined;
   } catch {
     return undefined;
   }
 };
+
+/** Reports whether a message of a call belongs to {@link connect}. An app's own `message` listener skips these. */
+export const isSignal = (text: string): boolean => text.startsWith('{"webrtc":') || !!parse(text); // also newer kinds
 
 /** Whether the call has rejected a message only temporarily. */
 const isTemporary = (error: unknown) => {

@@ -1,11 +1,11 @@
-/** Calls between two tabs of a real Chromium, through real nodes. */
+/** Calls between two tabs of a real browser, through real nodes. */
 
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import type { TestContext } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import type { InviteOptions, Outcome } from "../src/index.js";
-import { launchChromium } from "./chromium.js";
+import { launchBrowser } from "./browsers.js";
 import { Front } from "./front.js";
 import { TestNode } from "./node.js";
 import type { Phone, PhoneOptions } from "./page.js";
@@ -23,7 +23,7 @@ const openTab = async () => {
 };
 
 before(async () => {
-  browser = await launchChromium();
+  browser = await launchBrowser();
   front = await Front.start();
   [left, right] = await Promise.all([openTab(), openTab()]);
 });
@@ -174,7 +174,7 @@ const failed = (code: string, reason?: string) => ({ outcome: "failed", code, re
 /** An outcome without its message and without its retry delay. */
 const brief = (outcomes: Outcome[]) => outcomes.map((o) => (o.outcome === "failed" ? failed(o.code, o.reason) : o));
 
-describe("in Chromium", { concurrency: 4, timeout: 600_000 }, () => {
+describe("in a browser", { concurrency: 4, timeout: 600_000 }, () => {
   test("the connection is cut at each frame of a call", async (t) => {
     const { pair } = await startNode(t);
     const cases = (Object.keys(frames) as Decision[]).flatMap((decision) =>

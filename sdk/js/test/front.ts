@@ -6,7 +6,7 @@
 
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
-import { createServer } from "node:http";
+import { createServer, request as forward } from "node:http";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import type { AddressInfo } from "node:net";
@@ -79,6 +79,13 @@ interface Connection {
 export class Front {
   private readonly lines = new Map<string, Line>();
   private readonly server = createServer((request, response) => {
+    if (request.method === "POST") {
+      const { method, url: path = "", headers } = request;
+      const toNode = forward({ host: "127.0.0.1", port: parseInt(path.split("?")[1]!), method, path, headers });
+      toNode.on("response", (answer) => answer.pipe(response.writeHead(answer.statusCode!)));
+      request.pipe(toNode).on("error", () => response.destroy());
+      return;
+    }
     const [, folder = "", file = ""] = /^\/(src|test)\/([\w-]+\.js)$/.exec(request.url ?? "") ?? [];
     const text = folder ? readFile(`${root}${folders[folder]}/${file}`) : Promise.resolve(page);
     text.then(

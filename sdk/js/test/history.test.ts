@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import type { IncomingInvitation } from "../src/index.js";
-import { launchChromium } from "./chromium.js";
+import { launchChromium } from "./browsers.js";
 import { Front } from "./front.js";
 import { TestNode } from "./node.js";
 import { logout, phone, until } from "./phone.js";

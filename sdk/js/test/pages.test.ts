@@ -1,4 +1,4 @@
-/** The pages that a node serves, in a real Chromium: the phones of development mode, and the operators' page. */
+/** The pages that a node serves, in a real browser: the phones of development mode, and the operators' page. */
 
 import assert from "node:assert/strict";
 import { mkdtempSync, writeFileSync } from "node:fs";
@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { Browser, Locator, Page } from "playwright-core";
-import { launchChromium } from "./chromium.js";
+import { launchBrowser } from "./browsers.js";
 import { freePort, TestNode } from "./node.js";
 import { until } from "./phone.js";
 
@@ -20,7 +20,7 @@ const patient = ["--grace", "5m", "--accept-window", "5m"];
 
 let browser: Browser;
 before(async () => {
-  browser = await launchChromium();
+  browser = await launchBrowser();
 });
 after(() => browser.close());
 
@@ -74,7 +74,7 @@ const shows = (where: Locator, text: string) => where.getByText(text, { exact: t
 /** Waits until a phone has decoded a frame of the other side's video. */
 const plays = (side: Locator) =>
   until(() =>
-    side.locator(".remote").evaluate((v: HTMLVideoElement) => v.getVideoPlaybackQuality().totalVideoFrames > 0),
+    side.locator(".remote").evaluate((v: HTMLVideoElement) => v.videoWidth > 0 && v.readyState >= v.HAVE_CURRENT_DATA),
   );
 /** Hangs up on one side, and waits until both sides show that. */
 const hangUp = async (side: Locator, other: Locator) => {
@@ -193,12 +193,13 @@ describe("pages", { concurrency: 2, timeout: 600_000 }, () => {
     await shows(phone(page, "alice"), "connected");
     const link = (await page.locator("#link").getAttribute("href"))!;
     for (const [user, url] of [
-      ["dave", link],
+      ["dave", `${link}&name=${encodeURIComponent(`Zoë ${markup}`)}`],
       [strange, link.replace("dave", encodeURIComponent(strange))],
     ] as const) {
       const other = await open(url, problems, { width: 390 });
       await click(phone(other, user), "Call alice");
       await shows(phone(page, "alice"), `${user} calls you`);
+      if (user === "dave") await shows(phone(page, "alice"), `Zoë ${markup}`);
       await click(phone(page, "alice"), "Accept");
       await plays(phone(other, user));
       await hangUp(phone(other, user), phone(page, "alice"));

@@ -20,7 +20,7 @@ import type { Browser } from "playwright-core";
 import WebSocket from "ws";
 import { Client } from "../src/index.js";
 import type { Push } from "../src/index.js";
-import { launchChromium } from "./chromium.js";
+import { launchChromium } from "./browsers.js";
 import { bundleSnippet, codeBelow, replaced, videoPage } from "./manual.js";
 import { freePort, TestNode } from "./node.js";
 
@@ -125,9 +125,9 @@ function fakeSubscriptions(path: string) {
 }
 
 /** Calls a user whose browser has the service worker, and no page of the app. */
-async function callClosedTab(t: TestContext, user: string) {
+async function callClosedTab(t: TestContext, user: string, name?: string) {
   const context = await browser.newContext({ permissions: ["notifications", "camera", "microphone"] });
-  const caller = new Client(node.url, { user: `caller-of-${user}`, WebSocket });
+  const caller = new Client(node.url, { user: `caller-of-${user}`, name, WebSocket });
   t.after(() => Promise.all([context.close(), caller.logout()]));
   context.setDefaultTimeout(90_000);
   const page = await context.newPage();
@@ -156,7 +156,7 @@ async function callClosedTab(t: TestContext, user: string) {
   }`);
 
   await caller.login();
-  const call = caller.call(user);
+  const call = caller.call(user, { video: !!name });
   await eventually(() => offline.has(user) && !!registrationId, true);
   const shown = () =>
     worker.evaluate(async () => (await registration.getNotifications()).map((n) => `${n.title}: ${n.body}`));
@@ -171,7 +171,7 @@ async function callClosedTab(t: TestContext, user: string) {
     async shows(body: string) {
       // Reading the list while a notification is being added can make Chromium lose that notification.
       await eventually(() => worker.evaluate("self.lastBody"), body);
-      await eventually(shown, [`${caller.user}: ${body}`]);
+      await eventually(shown, [`${name ?? caller.user}: ${body}`]);
     },
     showsNothing: () => eventually(shown, []),
     /** In Chromium only a real click may open a window or extend an event, so the test replaces both functions. */
@@ -223,6 +223,26 @@ test("Accept opens the page, which takes the call", async (t) => {
   assert.equal((await call.answered).outcome, "accepted");
 });
 
+test("Accept opens the app if only a page without the SDK is open", async (t) => {
+  const { call, page, worker, push, shows, click } = await callClosedTab(t, "kate");
+  await page.goto(`${origin}/blank`);
+  await push({ kind: "ring" });
+  await shows("Incoming call");
+  await click("accept");
+  await eventually(() => worker.evaluate("self.opened"), `${origin}/`);
+  await (await page.context().newPage()).goto(`${origin}/app?kate`);
+  assert.equal((await call.answered).outcome, "accepted");
+});
+
+test("a pushed call and its missed-call notice show the caller's name", async (t) => {
+  const { call, push, shows } = await callClosedTab(t, "leo", "Dr. Zoë Müller");
+  await push({ kind: "ring" });
+  await shows("Incoming video call");
+  await call.hangUp();
+  await push({ kind: "close", reason: "CALLER_CANCELED", missed: "true" });
+  await shows("Missed video call");
+});
+
 test("in the page of the manual, Accept starts the media and leaves no notification", async (t) => {
   const { call, page, push, shows, showsNothing, click } = await callClosedTab(t, "ivan");
   const { html, script } = videoPage(node.url, "ivan");
@@ -235,7 +255,6 @@ test("in the page of the manual, Accept starts the media and leaves no notificat
   await page.goto(`${origin}/manual`);
   assert.equal((await call.answered).outcome, "accepted");
   assert.ok(await page.isHidden("#answer"));
-  await eventually(() => page.evaluate("!!window.subscription"), true);
 
   const messages: string[] = [];
   call.on("message", (message) => messages.push(message));
@@ -251,6 +270,11 @@ test("in the page of the manual, Accept starts the media and leaves no notificat
   await push({ kind: "close", reason: "ANSWERED_ELSEWHERE" });
   await eventually(() => page.evaluate("window.closedBody"), "The call was answered");
   await showsNothing();
+
+  // Without a click the page logs in by itself, and subscribes.
+  assert.equal(await page.evaluate("window.subscription"), undefined);
+  await page.reload();
+  await eventually(() => page.evaluate("!!window.subscription"), true);
 });
 
 test("enableWebPush rejects if the page is outside the scope of the service worker", async (t) => {

@@ -116,7 +116,7 @@ test("a hang-up withdraws a waiting accept, and declines by the link", async () 
   void call.accept();
   await call.hangUp("later");
   assert.deepEqual(call.outcome, { outcome: "refused", response: "later" });
-  assert.deepEqual(requests, ["POST ringing", "POST decline later"]);
+  assert.deepEqual(requests, ["POST ringing", "POST ringing", "POST decline later"]);
 });
 
 test("a decline that has failed is repeated, and is reported when the offer comes", async () => {
@@ -125,6 +125,7 @@ test("a decline that has failed is repeated, and is reported when the offer come
   await w.client.expect(ring()).hangUp();
   await pass(2_000);
   assert.deepEqual(requests.slice(1), ["POST decline", "POST decline"]);
+  void w.client.login();
   const socket = await w.welcome(welcome);
   await socket.say(offer(id));
   assert.equal(socket.take().at(-1)?.word?.remoteDone?.state, "REMOTE_INVITATION_STATE_REFUSED");
@@ -197,4 +198,22 @@ test("a node without push apps is sent no registration", async () => {
   const socket = await w.login();
   await assert.rejects(w.client.registerPush({ app: "android", token: "t" }), /sends no pushes/);
   assert.deepEqual(socket.take(), []);
+});
+
+test("no Login is sent for a call that has ended while the client was connecting", async () => {
+  const w = world();
+  w.client.expect(ring());
+  status = { valid: false, reason: "ANSWERED_ELSEWHERE" };
+  await pass(2_100);
+  w.socket().onopen?.();
+  assert.deepEqual([w.socket().take(), w.client.connection], [[], "disconnected"]);
+});
+
+test("an accept that still waits is refused as busy when the user takes another call", async () => {
+  const { client } = world();
+  const first = client.expect(ring());
+  void first.accept();
+  void client.expect(ring({ invitation: id.replace("1", "0"), interrupts: "true" })).accept();
+  assert.equal((await first.answered).reason, "CALLEE_BUSY");
+  assert.ok(requests.includes("POST decline?busy=true"));
 });

@@ -1,4 +1,4 @@
-/** Video calls between tabs of Chromium with fake devices: ringfleet/webrtc, docs/video.md and examples/video. */
+/** Video calls between tabs of a browser with fake devices: ringfleet/webrtc, docs/video.md and examples/video. */
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -17,7 +17,7 @@ import { transform } from "esbuild";
 import type { Browser, Page } from "playwright-core";
 import type { Call, Client, ClientOptions, IncomingCall } from "../src/index.js";
 import type { connect, isSignal } from "../src/webrtc.js";
-import { launchChromium } from "./chromium.js";
+import { inFirefox, launchBrowser } from "./browsers.js";
 import { bundleSnippet, codeBelow, videoPage } from "./manual.js";
 import { freePort, TestNode } from "./node.js";
 import { until } from "./phone.js";
@@ -35,6 +35,8 @@ declare const tab: {
   connection: RTCPeerConnection;
   /** The messages of the call, including those of connect. */
   messages: string[];
+  /** The tracks of `addVideo`. Firefox lists no senders once the connection is closed. */
+  tracks: MediaStreamTrack[];
   recipe: { hold(on: boolean): void; next: Promise<Call | undefined> };
 };
 
@@ -49,7 +51,7 @@ let browser: Browser;
 let node: TestNode;
 before(async () => {
   await once(blank.listen(0, "127.0.0.1"), "listening");
-  [browser, node] = await Promise.all([launchChromium({ camera: true }), TestNode.start()]);
+  [browser, node] = await Promise.all([launchBrowser({ camera: true }), TestNode.start()]);
 });
 after(async () => {
   await Promise.all([browser.close(), node.kill()]);
@@ -88,7 +90,7 @@ async function login(t: TestContext, user: string, nodes = [node]): Promise<Page
           if (step.type === "received" && step.frame.welcome) tab.node = (step.frame.welcome as { node: string }).node;
         },
       });
-      Object.assign(window, { tab: { client, connection: new RTCPeerConnection(), messages: [] } });
+      Object.assign(window, { tab: { client, connection: new RTCPeerConnection(), messages: [], tracks: [] } });
       client.on("change", () => {
         const [call] = client.calls;
         if (call && call !== tab.call) (tab.call = call).on("message", (text) => tab.messages.push(text));
@@ -117,6 +119,7 @@ const addVideo = (page: Page) =>
   page.evaluate(async () => {
     const camera = await navigator.mediaDevices.getUserMedia({ video: { width: 160, height: 120 } });
     tab.connection.addTrack(camera.getTracks()[0]!, camera);
+    tab.tracks.push(...camera.getTracks());
   });
 
 /** Two tabs in an accepted call, each with one video. */
@@ -151,7 +154,7 @@ async function decodes(page: Page, videos: number) {
 const endOf = (page: Page) =>
   page.evaluate(async () => {
     const { reason, by } = await tab.call.ended;
-    const tracks = new Set(tab.connection.getSenders().flatMap(({ track }) => (track ? [track.readyState] : [])));
+    const tracks = new Set(tab.tracks.map((track) => track.readyState));
     return [reason, by, tab.connection.signalingState, ...tracks].join(" ");
   });
 
@@ -210,21 +213,21 @@ describe("video", { timeout: 600_000 }, () => {
     const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
     const enter = async (user: string) => {
       const page = await open(t, `http://127.0.0.1:${port}/`);
-      await page.evaluate(() => {
+      await page.evaluate((noScreen) => {
         // Small pictures and unprocessed sound save processor time.
         const devices = navigator.mediaDevices;
         const [camera, screen] = [devices.getUserMedia.bind(devices), devices.getDisplayMedia.bind(devices)];
         const video = { width: 160, height: 120, frameRate: 5 };
         const audio = { echoCancellation: false, noiseSuppression: false, autoGainControl: false };
         devices.getUserMedia = () => camera({ audio, video });
-        devices.getDisplayMedia = () => screen({ video });
+        devices.getDisplayMedia = () => (noScreen ? camera : screen)({ video });
         window.RTCPeerConnection = class extends RTCPeerConnection {
           constructor(configuration?: RTCConfiguration) {
             super(configuration);
             Object.assign(window, { tab: { connection: this } });
           }
         };
-      });
+      }, inFirefox); // a headless Firefox has no screen to share
       await page.getByLabel("Your name").fill(user);
       await click(page, "Log in");
       await page.getByText(`Hello, ${user}`).waitFor();
@@ -321,6 +324,21 @@ describe("video", { timeout: 600_000 }, () => {
     await tabs[1].evaluate(call, "cross-a");
     for (const page of tabs) await decodes(page, 1);
     assert.equal(await tabs[1].evaluate(() => tab.call.direction), "incoming");
+  });
+
+  test("a peer may send its keys in any order, and with white space", async (t) => {
+    const tabs = await Promise.all([login(t, "native-alice"), login(t, "native-bob")]);
+    await addVideo(tabs[0]);
+    await ring(...tabs);
+    await tabs[1].evaluate(() => {
+      const { send } = tab.call;
+      tab.call.send = (text) =>
+        send(JSON.stringify(Object.fromEntries(Object.entries(JSON.parse(text) as object).reverse()), null, 1));
+    });
+    await Promise.all(tabs.map(connectIn));
+    await accept(tabs[1]);
+    await decodes(tabs[1], 1);
+    assert.ok(await tabs[0].evaluate(() => tab.messages.every(ringfleetWebRTC.isSignal)));
   });
 
   test("a call that is refused has sent nothing, and frees the camera", async (t) => {

@@ -33,9 +33,10 @@ function browser() {
     },
   };
   const page = { postMessage: (data: object) => workers.dispatchEvent(new MessageEvent("message", { data })) };
+  const pages: object[] = [page];
   const globals = {
     registration,
-    clients: { matchAll: () => Promise.resolve([page]) },
+    clients: { matchAll: () => Promise.resolve(pages) },
     addEventListener: listeners.set.bind(listeners),
     navigator: { serviceWorker: Object.assign(workers, { ready: Promise.resolve(registration) }) },
     PushManager: {},
@@ -44,7 +45,7 @@ function browser() {
   for (const [name, value] of Object.entries(globals))
     Object.defineProperty(globalThis, name, { value, configurable: true });
   const emit = (type: string, event: object) => listeners.get(type)?.({ ...event, waitUntil: () => undefined });
-  return { state, emit, bodies: () => [...shown].map((n) => n.body) };
+  return { state, pages, emit, bodies: () => [...shown].map((n) => n.body) };
 }
 
 test("a ring that the browser has refused to close is closed later", async () => {
@@ -75,4 +76,34 @@ test("a subscription that the browser has dropped is replaced and registered", a
   await pass(1_000);
   assert.deepEqual(registered, ["first", "second"]);
   assert.deepEqual(reported, ["second"]);
+});
+
+test("a click goes to the tab that has a session", async () => {
+  const { emit, pages } = browser();
+  handlePushes();
+  const log: string[] = [];
+  const tab = (id: string, signedOut?: boolean) => ({
+    id,
+    url: "https://app.example/",
+    focus: () => log.push(`focus ${id}`),
+    postMessage({ ringfleet }: { ringfleet: string }) {
+      if (ringfleet === "push") log.push(`push ${id}`);
+      if (ringfleet === "clicked" && signedOut !== undefined)
+        setTimeout(() => emit("message", { data: { ringfleet: "ready", signedOut }, source: this }), 50);
+    },
+  });
+  pages.splice(0, 1, tab("help"), tab("displaced", true), tab("app", false));
+  emit("notificationclick", { action: "accept", notification: { data: { ringfleet: {} }, close: () => undefined } });
+  await pass(1_000);
+  assert.deepEqual(log, ["push app", "focus app"]);
+});
+
+test("a missed call replaces an earlier close, for example if the team member who answered has vanished", async () => {
+  const { emit, bodies } = browser();
+  handlePushes();
+  for (const missed of [undefined, "true", undefined]) {
+    emit("push", { data: { json: () => ({ kind: "close", missed, invitation: "id" }) } });
+    await pass(31_000);
+  }
+  assert.deepEqual(bodies(), ["Missed call"]);
 });

@@ -9,8 +9,10 @@ const endTime = 6000; // how long a phone shows how a call ended
 const logged = 300;
 const quietTime = 3600000; // how long do-not-disturb lasts
 
-// If the URL has a user name after the #, the page shows only that user's phone.
-const alone = new URLSearchParams(`user=${location.hash.slice(1)}`).get("user");
+// If the URL has a user name after the #, the page shows only that user's phone. With #dave&name=Dave+Smith the
+// other phones show that name.
+const wishes = new URLSearchParams(`user=${location.hash.slice(1)}`);
+const alone = wishes.get("user");
 const users = alone ? [alone] : people.slice(0, 3);
 const sides = ["left", "right", "far"]; // the side of the node on which the log shows each phone's frames
 
@@ -25,6 +27,7 @@ function element(name, properties, ...children) {
 
 const button = (text, className, onclick) => element("button", { type: "button", className, onclick }, text);
 const line = (text, className = "") => element("p", { className }, text);
+const nameOf = (call) => call.peerName || call.peer;
 
 function face(user) {
   const f = element("span", { className: "face", ariaHidden: "true" }, user.slice(0, 1));
@@ -118,7 +121,7 @@ function summary(frame) {
       return body.end?.reason?.endsWith("HUNG_UP") ? "hang up" : undefined;
     case "callMessage":
       if (!body.seq) return undefined;
-      return isSignal(body.text ?? "") ? signals[/"(\w+)"[,}]/.exec(body.text)?.[1]] : quote(body.text);
+      return isSignal(body.text ?? "") ? signals[/"webrtc"\s*:\s*"(offer|answer)"/.exec(body.text)?.[1]] : quote(body.text);
   }
   return undefined;
 }
@@ -222,7 +225,7 @@ function newTalk(client, call, camera) {
   return {
     call,
     elements: [
-      remote, line(call.peer, "big"), state, element("span", { className: "space" }), local,
+      remote, line(nameOf(call), "big"), state, element("span", { className: "space" }), local,
       element("div", { className: "toggles" }, cameraButton, soundButton),
       element("div", { className: "actions" }, button("Hang up", "no", () => call.hangUp())),
     ],
@@ -241,6 +244,7 @@ function newPhone(user, side) {
   const missed = []; // who called while the user was busy or had do-not-disturb on
   const client = new Client(location.origin, {
     user,
+    name: (alone && wishes.get("name")) || undefined,
     WebSocket: network.WebSocket,
     observe(step) {
       if (step.type === "sent" || step.type === "received") logFrame(side, step);
@@ -248,8 +252,8 @@ function newPhone(user, side) {
       else if (step.state !== "connecting") logNote(side, `${user}: ${step.state}`);
     },
   });
-  client.on("turnedAway", ({ peer }) => {
-    missed.push(peer);
+  client.on("turnedAway", (call) => {
+    missed.push(nameOf(call));
     show();
   });
   const phone = id("phone").content.firstElementChild.cloneNode(true);
@@ -271,7 +275,7 @@ function newPhone(user, side) {
   let problem = "";
 
   const ring = (...callees) => {
-    const options = { content: message, expireMs: ringTime, noResponseMs: ringTime };
+    const options = { content: message, video: true, expireMs: ringTime, noResponseMs: ringTime };
     shown = client.call(callees.length > 1 ? callees : callees[0], options);
     follow(shown);
     show();
@@ -305,6 +309,7 @@ function newPhone(user, side) {
       const state = !online.has(name) ? "…" : online.get(name) ? "online" : "offline";
       const label = element("span", {}, `Call ${name}`, element("small", {}, state));
       const call = button("", state, () => ring(name));
+      call.dataset.contact = name;
       call.append(face(name), label);
       return element("li", {}, call);
     });
@@ -347,7 +352,7 @@ function newPhone(user, side) {
       : [button("Refuse", "no", () => call.hangUp()), button("Accept", "yes", () => call.accept())];
     for (const action of actions) action.disabled = call.state !== "ringing" && call.state !== "sending";
     return [
-      faces(call), line(peers(call).join(", "), "big"), ...(team(call) ? standing(call) : [line(state, "dim")]),
+      faces(call), line((team(call) ?? [call]).map(nameOf).join(", "), "big"), ...(team(call) ? standing(call) : [line(state, "dim")]),
       line(call.content && `“${call.content}”`),
       element("span", { className: "space" }), time, element("div", { className: "actions" }, ...actions),
     ];
@@ -357,7 +362,7 @@ function newPhone(user, side) {
     if (accepted(call)) return [line("Call ended", "big"), line(hangUpText(call), "dim"), line(clock(call.end.talkMs))];
     if (team(call)) return [line(call.end.by === "self" ? "Canceled" : "No answer", "big"), ...standing(call)];
     const [headline, more] = ending(call);
-    return [line(headline, "big"), line(call.peer, "dim"), line(more)];
+    return [line(headline, "big"), line(nameOf(call), "dim"), line(more)];
   };
 
   const endView = (call) => [
@@ -381,12 +386,14 @@ function newPhone(user, side) {
     const idle = client.connection !== "disconnected" && !shown;
     if (idle && view.contains(document.activeElement) && document.activeElement.type === "text") return;
     const focus = view.contains(document.activeElement) && document.activeElement.type !== "text";
+    const contact = focus && document.activeElement.dataset.contact;
     // Only the first phone of a page asks for the camera by itself, so that the two sides of a call look different.
     talk = talking ? newTalk(client, shown, user === users[0]) : undefined;
     view.className = `view ${!shown ? "" : talk ? "talking" : shown.end ? "ended" : "ringing"}`;
     if (shown) view.replaceChildren(...(talk?.elements ?? (shown.end ? endView : callView)(shown)));
     else view.replaceChildren(...(idle ? contacts() : loginView()));
-    if (focus) (part(".actions button:enabled:last-child") ?? view).focus(); // for those who use the keyboard
+    const next = part(".actions button:enabled:last-child") ?? part(`[data-contact="${contact}"]`) ?? view;
+    if (focus) next.focus(); // for those who use the keyboard
     tick();
   };
 

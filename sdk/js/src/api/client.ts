@@ -17,11 +17,13 @@ import type {
   InviteOptions,
   OutgoingInvitation,
 } from "../invitations/invitation.js";
-import { queryMissed } from "./missed-calls.js";
+import { markSeen, queryMissed } from "./missed-calls.js";
 import type { MissedCall } from "./missed-calls.js";
 import { queryHistory } from "./recent-calls.js";
 import type { RecentCalls } from "./recent-calls.js";
 import { RingfleetError } from "../wire/outcome.js";
+import { limitProfile } from "../wire/profile.js";
+import type { TimerFunctions } from "../platform/clock.js";
 import { newPeerMessages } from "../calls/peer-messages.js";
 import { newPhone } from "../calls/phone.js";
 import type { Push } from "../push/links.js";
@@ -46,6 +48,17 @@ export interface ClientOptions {
    * mode.
    */
   token?: string | (() => string | Promise<string>);
+  /**
+   * Called instead of `token` from the moment that a node rejects a token until a node accepts one. If `token` uses a
+   * cache, this function must replace the cached token.
+   */
+  freshToken?: () => string | Promise<string>;
+  /** The user's name, for a node in development mode. Other nodes take the name from the token. */
+  name?: string;
+  /** The URL of the user's picture. The same rule applies as for `name`. */
+  picture?: string;
+  /** Timers that fire in the background, for React Native on Android. The default is the global functions. */
+  timers?: TimerFunctions;
   /** The user who logs in. It is required without a token. With a token it must be the token's subject. */
   user?: string;
   /** The id of this device. The default is random. Two clients must not use the same id at the same time. */
@@ -54,7 +67,7 @@ export interface ClientOptions {
   WebSocket?: SocketConstructor;
   /**
    * Lets calls ring while the user is in a call. Without it the user is busy from the accept to the end of a call, and
-   * accepting a call refuses all other ringing calls.
+   * a call that is accepted ends all other calls of this device.
    */
   callWaiting?: boolean;
   /** Called with every frame and every change of state. */
@@ -104,6 +117,14 @@ export interface Client {
    */
   reconnect(): void;
   /**
+   * Call it when a phone's app goes to the background. The client then closes its connection whenever no call or
+   * request needs it, so that the next call comes by push at once. The session continues: `connection` is
+   * `reconnecting`, and the event's error has the code `SUSPENDED`.
+   */
+  suspend(): void;
+  /** Ends the effect of {@link Client.suspend}, and reconnects at once. */
+  resume(): void;
+  /**
    * Calls a user, or a team whose first member to accept takes the call. Returns at once, and throws only for invalid
    * arguments. If a call to the same users is not answered yet, it returns that call. If a call from one of the users
    * rings here, it accepts and returns that call.
@@ -111,8 +132,9 @@ export interface Client {
   call(callee: string | readonly string[], options?: CallOptions): Call;
   /**
    * Immediately returns the call that a push announces. The call can be accepted and hung up before there is a
-   * connection. The client logs in or reconnects, tells the caller that it rings, and ends the call if it is already
-   * over. The event `call` fires once for each call, whether the call first arrives by push or over the connection.
+   * connection. The client tells the caller that it rings, and ends the call if it is already over. Without a
+   * session it logs in by itself, but waits for the accept if the login could log out another device of the user.
+   * The event `call` fires once for each call, whether the call first arrives by push or over the connection.
    * Throws if the push is not a ring.
    */
   expect(push: Push): IncomingCall;
@@ -164,6 +186,8 @@ export interface Client {
   doNotDisturb(): Promise<DoNotDisturb | undefined>;
   /** Returns the last calls that the user has not answered on any device, the newest first, at most 100. */
   missedCalls(): Promise<MissedCall[]>;
+  /** Marks these calls and all earlier missed calls as `seen`, for all devices of the user. */
+  markMissedCallsSeen(calls: readonly Pick<MissedCall, "endedAt">[]): Promise<void>;
   /**
    * Returns a page of the calls from and to the user, on all devices: the newest calls, or the page that an earlier
    * page's `next` refers to. It rejects with UNAVAILABLE if the node keeps no history.
@@ -184,6 +208,7 @@ export interface Client {
 /** The options of an invitation, including the options that make it part of a group. */
 interface Terms extends Omit<GroupOptions, "open"> {
   group?: string;
+  conference?: boolean;
   /** Called when this client confirms an accept, before anything else happens. It may be called again. */
   confirm?: () => void;
 }
@@ -194,7 +219,7 @@ interface Terms extends Omit<GroupOptions, "open"> {
 const missedTimeoutMs = 30_000;
 
 const newClient = (url: string | readonly string[], options: ClientOptions = {}) => {
-  const { user = "", device = "js-" + randomKey(), token, observe = () => undefined } = options;
+  const { user = "", device = "js-" + randomKey(), token, freshToken, observe = () => undefined } = options;
   if (user) checkId("user", user);
   checkDevice(device);
 
@@ -275,8 +300,13 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     user,
     device,
     WebSocket: options.WebSocket,
-    token: () => (typeof token === "function" ? token() : token),
-    refused: () => typeof token === "function",
+    timers: options.timers,
+    profile: limitProfile(options),
+    token(refused) {
+      const source = (refused && freshToken) || token;
+      return typeof source === "function" ? source() : source;
+    },
+    refused: () => typeof (freshToken ?? token) === "function",
     observe: (type, frame) => {
       observe({ type, frame } as Step);
     },
@@ -298,7 +328,14 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     return invitation.ended;
   };
 
-  const crossingHost = { user: session.user, live, groupOf: (own: OutgoingInvitation) => groups.get(own), supersede };
+  const crossingHost = {
+    after: session.clock.after,
+    recordOf: (invitation: Invitation) => records.get(invitation)!,
+    user: session.user,
+    live,
+    groupOf: (own: OutgoingInvitation) => groups.get(own),
+    supersede,
+  };
 
   /** Joins crossing invitations. The phone does the same for invitations that belong to calls. */
   const crossing = newCrossing({
@@ -313,7 +350,6 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     ...crossingHost,
     session,
     callWaiting: !!options.callWaiting,
-    recordOf: (invitation) => records.get(invitation)!,
     changed: () => events.emit("change"),
     turnedAway: (call) => events.emit("turnedAway", call),
   });
@@ -339,7 +375,8 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     const wait = noResponseMs || session.timers().noResponseMs || 30000;
     const error = session.open() ? "" : "NOT_LOGGED_IN";
     const timers = { expireMs, noResponseMs };
-    const call = session.invitations.invite(callee, content, channelId, timers, wait, error, group, phone.hangingUp());
+    const more = { group, video: !!terms.video || undefined, conference: !!terms.conference || undefined };
+    const call = session.invitations.invite(callee, content, channelId, timers, wait, error, more, phone.hangingUp());
     call.confirm = confirm;
     whenAborted(signal, () => {
       session.invitations.cancel(call);
@@ -409,10 +446,12 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     },
     logout: session.logout,
     reconnect: session.reconnect,
-    call(callee, { content, channelId, expireMs, noResponseMs, signal } = {}) {
-      const terms = { content, channelId, expireMs, noResponseMs };
+    suspend: session.suspend,
+    resume: session.resume,
+    call(callee, { video, content, channelId, expireMs, noResponseMs, signal } = {}) {
+      const terms = { video, content, channelId, expireMs, noResponseMs };
       const users = ([] as string[]).concat(callee).filter((id) => id !== session.user());
-      const call = phone.call(users, () =>
+      const call = phone.call(users, !!video, () =>
         Array.isArray(callee) ? client.inviteGroup(callee, terms).invitations : [invite(callee as string, terms)],
       );
       whenAborted(signal, () => void call.hangUp());
@@ -428,7 +467,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
         const confirm = () => {
           group.confirmed(invitation);
         };
-        const invitation = invite(callee, { ...terms, group: group.id, confirm });
+        const invitation = invite(callee, { ...terms, group: group.id, conference: open, confirm });
         groups.set(invitation, group);
         return invitation;
       };
@@ -447,6 +486,7 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     },
     doNotDisturb: () => doNotDisturb(),
     missedCalls: () => queryMissed(asker("missedCalls()"), { byUser: true, timeoutMs: missedTimeoutMs }),
+    markMissedCallsSeen: (calls) => markSeen(asker("markMissedCallsSeen()"), calls, missedTimeoutMs),
     recentCalls: (next) => queryHistory(asker("recentCalls()"), next, missedTimeoutMs),
     async online(...users) {
       users.forEach((id) => {

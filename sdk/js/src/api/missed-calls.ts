@@ -6,10 +6,13 @@
 
 import type { MissedAnswer } from "../wire/frames.js";
 import { plain } from "../invitations/machine.js";
+import { detailsOf } from "../wire/profile.js";
+import type { CallDetails } from "../wire/profile.js";
+import { invalid } from "../wire/check.js";
 import type { Query } from "../session/queries.js";
 
 /** A call to the user that has ended without an answer. */
-export interface MissedCall {
+export interface MissedCall extends CallDetails {
   readonly id: string;
   /** The caller. */
   readonly peer: string;
@@ -17,6 +20,8 @@ export interface MissedCall {
   /** Why it was missed, like "CALLER_CANCELED", "EXPIRED" or "CALLEE_BUSY". */
   readonly reason: string;
   readonly endedAt: Date;
+  /** True if a device of the user has marked the call with `markMissedCallsSeen`. */
+  readonly seen?: boolean;
 }
 
 /**
@@ -34,12 +39,34 @@ export async function queryMissed(
     patient: true,
   });
   return calls
-    .map(({ invitationId, caller, channelId = "", reason, endedTimeMs = 0 }) => ({
-      id: invitationId,
-      peer: caller,
-      channelId,
-      reason: plain(reason),
-      endedAt: new Date(Number(endedTimeMs)),
-    }))
+    .map(
+      ({ invitationId, caller, channelId = "", reason, endedTimeMs = 0, callerName, callerPicture, video, seen }) => ({
+        id: invitationId,
+        peer: caller,
+        channelId,
+        reason: plain(reason),
+        endedAt: new Date(Number(endedTimeMs)),
+        ...detailsOf(callerName, callerPicture, video),
+        ...(seen && { seen }),
+      }),
+    )
     .filter(({ reason }) => !byUser || !reason.endsWith("_ELSEWHERE")); // older nodes ignore byUser
+}
+
+/** Marks the user's missed calls as seen, up to the newest of `calls`. */
+export async function markSeen(
+  ask: (query: Query) => Promise<MissedAnswer>,
+  calls: readonly Pick<MissedCall, "endedAt">[],
+  timeoutMs: number,
+): Promise<void> {
+  const given: unknown = calls;
+  const newest = Array.isArray(given) ? calls.reduce((time, { endedAt }) => Math.max(time, Number(endedAt)), 0) : NaN;
+  if (!Number.isSafeInteger(newest)) throw invalid("markMissedCallsSeen() needs an array of calls from missedCalls()");
+  if (!newest) return;
+  await ask({
+    frame: (requestId) => ({ queryMissed: { requestId, byUser: true, markSeenMs: `${newest}` } }),
+    unsupported: (welcome) => !welcome.missedSeen && "this node is too old to mark missed calls as seen",
+    timeoutMs,
+    patient: true,
+  });
 }

@@ -6,10 +6,12 @@
 
 import type { HistoryAnswer } from "../wire/frames.js";
 import { plain } from "../invitations/machine.js";
+import { detailsOf } from "../wire/profile.js";
+import type { CallDetails } from "../wire/profile.js";
 import type { Query } from "../session/queries.js";
 
 /** A call from or to the user that no longer rings. */
-export interface PastCall {
+export interface PastCall extends CallDetails {
   readonly id: string;
   readonly direction: "outgoing" | "incoming";
   readonly peer: string;
@@ -51,6 +53,7 @@ export async function queryHistory(
       id: call.invitationId,
       direction: call.side === "SIDE_CALLER" ? "outgoing" : "incoming",
       peer: call.peer,
+      ...detailsOf(call.peerName, call.peerPicture, call.video),
       channelId: call.channelId ?? "",
       group: call.group ?? "",
       accepted: call.accepted ?? false,

@@ -70,6 +70,12 @@ export interface CallBase {
   readonly key: string;
   /** The other user. In a call to a team it is the first member until one has accepted. */
   readonly peer: string;
+  /** The other user's name, or empty if it is unknown. A caller learns it when it rings. Never show it as HTML. */
+  readonly peerName: string;
+  /** The URL of the other user's picture, or empty. */
+  readonly peerPicture: string;
+  /** Whether it is a video call. If `client.call` has joined the other user's call, both must have asked for video. */
+  readonly video: boolean;
   readonly content: string;
   readonly channelId: string;
   /** The invitation with `peer`. */

@@ -209,6 +209,10 @@ export function takeFrame(leg: Leg, graceMs: number, now: number): LegFrame | un
   leg.changed = false;
   leg.graceMs = graceMs;
   leg.awayAt = leg.lostAt = 0;
+  return frameOf(leg, now);
+}
+
+export function frameOf(leg: Leg, now: number): LegFrame {
   return {
     invitationId: leg.id,
     legId: leg.legId,

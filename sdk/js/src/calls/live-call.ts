@@ -10,7 +10,7 @@ import { randomId } from "../invitations/table.js";
 import type { InvitationRecord } from "../invitations/table.js";
 import { repairText } from "../wire/check.js";
 import { emitter } from "../platform/emitter.js";
-import type { CallMessage, LegEnd, LegView } from "../wire/frames.js";
+import type { CallMessage, LegEnd, LegFrame, LegView } from "../wire/frames.js";
 import type { IncomingInvitation, Invitation } from "../invitations/invitation.js";
 import * as legs from "./leg.js";
 import type { Leg } from "./leg.js";
@@ -42,6 +42,12 @@ export interface LiveCall {
   receiveMessage(message: CallMessage): void;
   /** Whether the call waits for the node to acknowledge a message or a hang-up. */
   waiting(): boolean;
+  /** The leg of an answered call, if a node supports calls. */
+  answeredLeg(): LegFrame | undefined;
+  /** When the node gives up the answered call of this disconnected device; otherwise 0. */
+  graceEnd(): number;
+  /** The user has dialled without video, so the other user's invitation must not turn on the camera. */
+  dropVideo(): void;
   /** Keeps the call from ending with its invitations until the promise resolves, because it may join another call. */
   holdUntil(decided: Promise<unknown>): void;
   /** Continues the call with an invitation of the other user instead of its own, and accepts that invitation. */
@@ -115,6 +121,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   let inbox: Received[] = [];
   let holds = 0;
   let hungUp = false;
+  let audioOnly = false;
   let state: CallState | undefined;
   let peerState: PeerState | undefined;
   let outcome: CallOutcome | undefined;
@@ -200,7 +207,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (end || peerState === "unsupported") resolveReceipts(Infinity, false);
     const before = state;
     state = currentState();
-    const properties = [state, peerState, main.record.id, leg.legId, !outcome, !main.record.content].join();
+    const { id, content, peerName, peerPicture, video } = call;
+    const properties = [state, peerState, id, leg.legId, !outcome, !content, peerName, peerPicture, video].join();
     if (properties === shown) return;
     shown = properties;
     events.emit("change", state);
@@ -245,6 +253,15 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     },
     get peer() {
       return main.invitation.peer;
+    },
+    get peerName() {
+      return main.invitation.peerName;
+    },
+    get peerPicture() {
+      return main.invitation.peerPicture;
+    },
+    get video() {
+      return main.invitation.video && !audioOnly;
     },
     get content() {
       return main.invitation.content;
@@ -339,6 +356,14 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       if (!leg.end) return !!legs.peerStream(leg)?.repeatAt;
       return !!leg.answeredAt && !leg.settled && now() < leg.endedAt + leg.graceMs;
     },
+    answeredLeg: () => (main.leg.answeredAt && main.leg.graceMs ? legs.frameOf(main.leg, now()) : undefined),
+    graceEnd() {
+      const { leg } = main;
+      return leg.answeredAt && leg.awayAt && !leg.end ? leg.awayAt + leg.graceMs : 0;
+    },
+    dropVideo() {
+      audioOnly = true;
+    },
     holdUntil(decided) {
       holds++;
       void decided.then(() => {
@@ -348,6 +373,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     },
     join(invitation) {
       if (hungUp || outcome || !main.leg.caller || invitation.state !== "ringing") return;
+      audioOnly = !call.video;
       main = newBranch(invitation);
       branches = [main];
       open.add(main);

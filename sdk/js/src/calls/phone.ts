@@ -1,13 +1,14 @@
 /**
  * All calls of one client, and the rules between them: a double click rings once, two calls that cross become one, and
- * a user in a call declines others.
+ * without call waiting a device is in one call at a time.
  *
  * @module
  */
 
 import type { TurnedAway } from "../session/availability.js";
 import type { Call, CallState, IncomingCall } from "./call.js";
-import type { InvitationRecord } from "../invitations/table.js";
+import { atMost } from "../platform/clock.js";
+import { detailsOf } from "../wire/profile.js";
 import { newCrossing } from "../invitations/crossing.js";
 import type { CrossingHost } from "../invitations/crossing.js";
 import type { IncomingInvitation, Invitation } from "../invitations/invitation.js";
@@ -20,7 +21,6 @@ import type { Session } from "../session/session.js";
 export interface PhoneHost extends Omit<CrossingHost, "join"> {
   readonly session: Session;
   readonly callWaiting: boolean;
-  recordOf(invitation: Invitation): InvitationRecord;
   /** The list of calls, or one of the calls, has changed. */
   changed(): void;
   turnedAway(call: TurnedAway): void;
@@ -38,19 +38,9 @@ const isEngaged = (state: CallState | undefined) => state === "accepting" || sta
 const rings = (invitation: Invitation): invitation is IncomingInvitation =>
   invitation.direction === "incoming" && invitation.state === "ringing";
 
-/** Resolves when the promise does, or after a time. */
-const atMost = (ms: number, promise: Promise<unknown>) =>
-  new Promise<void>((resolve) => {
-    const timer = setTimeout(resolve, ms);
-    void promise.then(() => {
-      clearTimeout(timer);
-      resolve();
-    });
-  });
-
 export function newPhone(host: PhoneHost) {
   const { session } = host;
-  const { now } = session.clock;
+  const { now, after } = session.clock;
   /** The calls that have not ended, or whose legs are still reported. */
   const all = new Set<LiveCall>();
   const byId = new Map<string, LiveCall>();
@@ -60,10 +50,25 @@ export function newPhone(host: PhoneHost) {
   /** One promise for each hang-up that a new invitation waits for. */
   const hangUps = new Set<Promise<void>>();
 
-  const decline = (invitation: IncomingInvitation) => {
+  /** Refuses an invitation because the user is in a call, unless the invitation may interrupt that call. */
+  const decline = (invitation: Invitation) => {
+    const record = host.recordOf(invitation);
+    if (!rings(invitation) || record.interrupts) return;
+    record.busy = true;
     void invitation.refuse();
-    const { id, peer, content, channelId } = invitation;
-    if (!owners.has(invitation)) host.turnedAway({ id, peer, content, channelId });
+    const { id, peer, content, channelId, peerName, peerPicture, video } = invitation;
+    if (!owners.has(invitation))
+      host.turnedAway({ id, peer, content, channelId, ...detailsOf(peerName, peerPicture, video) });
+  };
+
+  const endOthers = (chosen: Call) => {
+    for (const call of calls) {
+      if (call === chosen || (call.direction === "incoming" && !isEngaged(call.state))) continue;
+      const record = host.recordOf(call.invitation);
+      if (record.expected) record.busy = true; // its accept was never sent, so the hang-up becomes a refusal
+      void call.hangUp();
+    }
+    host.live().forEach(decline);
   };
 
   const callHost: CallHost = {
@@ -78,10 +83,10 @@ export function newPhone(host: PhoneHost) {
       calls = Array.from(all, (live) => live.call).filter(({ end }) => !end);
       host.changed();
       if (call.state === "ending" && isEngaged(before)) {
-        const wait: Promise<void> = atMost(hangUpWaitMs, call.ended).then(() => void hangUps.delete(wait));
+        const wait: Promise<void> = atMost(after, hangUpWaitMs, call.ended).then(() => void hangUps.delete(wait));
         hangUps.add(wait);
       }
-      if (isEngaged(call.state) && !isEngaged(before) && !host.callWaiting) host.live().filter(rings).forEach(decline);
+      if (isEngaged(call.state) && !isEngaged(before) && !host.callWaiting) endOthers(call);
     },
     done: (live) => all.delete(live),
   };
@@ -94,15 +99,22 @@ export function newPhone(host: PhoneHost) {
     return live.call;
   };
 
+  const acceptByDialling = ({ call, dropVideo }: LiveCall, video: boolean) => {
+    if (call.direction !== "incoming" || call.state !== "ringing") return;
+    if (!video) dropVideo();
+    void call.accept();
+  };
+
   const crossing = newCrossing({
     ...host,
     live: () => host.live().filter((invitation) => owners.has(invitation)),
     join(invitation, own) {
+      const live = owners.get(own)!;
       if (owners.has(invitation)) {
-        void invitation.accept(); // meanwhile a push has made it a separate call
+        // Meanwhile a push has made it a call of its own.
+        if (live.call.state !== "ending") acceptByDialling(owners.get(invitation)!, own.video);
         return;
       }
-      const live = owners.get(own)!;
       live.join(invitation);
       if (live.call.invitation === invitation) owners.set(invitation, live);
     },
@@ -115,6 +127,9 @@ export function newPhone(host: PhoneHost) {
 
   session.extend({
     active: () => Array.from(all).some((live) => live.waiting()),
+    needsConnection: () => all.size > 0,
+    legs: () => Array.from(all).flatMap((live) => live.answeredLeg() ?? []),
+    deadlines: () => Array.from(all, (live) => live.graceEnd()),
     receive({ leg: view, callMessage, messageError }) {
       const live = byId.get((view ?? callMessage ?? messageError)?.invitationId ?? "");
       if (!live) return;
@@ -153,10 +168,15 @@ export function newPhone(host: PhoneHost) {
      */
     arrived(invitation: IncomingInvitation): Promise<unknown> | undefined {
       const engaged = () => calls.filter(({ state }) => isEngaged(state));
-      const mayCross = calls.length && !host.recordOf(invitation).expected;
-      if (host.callWaiting || !engaged().length) return mayCross ? crossing.arrived(invitation) : undefined;
-      return atMost(declineAfterMs, Promise.all(engaged().map(({ ended }) => ended))).then(() => {
-        if (engaged().length && rings(invitation)) decline(invitation);
+      const record = host.recordOf(invitation);
+      if (host.callWaiting || record.interrupts || !engaged().length)
+        return calls.length && !record.expected ? crossing.arrived(invitation) : undefined;
+      const mayRing = new Promise((resolve) => {
+        void Promise.all(engaged().map(({ ended }) => ended)).then(resolve);
+        invitation.on("change", () => record.interrupts && resolve(undefined)); // the offer may know more than the push
+      });
+      return atMost(after, declineAfterMs, mayRing).then(() => {
+        if (engaged().length) decline(invitation);
       });
     },
 
@@ -164,16 +184,17 @@ export function newPhone(host: PhoneHost) {
     ring: (invitation: IncomingInvitation) => (owners.get(invitation)?.call ?? add([invitation])) as IncomingCall,
 
     /** Returns the call with these users. `invite` sends its invitations, unless there is such a call already. */
-    call(users: readonly string[], invite: () => readonly Invitation[]): Call {
+    call(users: readonly string[], video: boolean, invite: () => readonly Invitation[]): Call {
       const wanted = new Set(users);
-      const same = ({ direction, peer, invitations }: Call) =>
+      const merges = (i: Invitation) => wanted.has(i.peer) && !host.recordOf(i).separate;
+      const same = ({ direction, invitation, invitations }: Call) =>
         direction === "incoming"
-          ? wanted.has(peer)
+          ? merges(invitation)
           : invitations.length === wanted.size && invitations.every((i) => wanted.has(i.peer));
-      const ringing = host.live().find((i): i is IncomingInvitation => rings(i) && wanted.has(i.peer));
+      const ringing = host.live().find((i): i is IncomingInvitation => rings(i) && merges(i));
       const call =
         calls.find((c) => !c.outcome && c.state !== "ending" && same(c)) ?? add(ringing ? [ringing] : invite());
-      if (call.direction === "incoming") void call.accept();
+      acceptByDialling(owners.get(call.invitation)!, video);
       return call;
     },
   };

@@ -5,6 +5,9 @@
  * @module
  */
 
+import { atMost } from "../platform/clock.js";
+import type { After } from "../platform/clock.js";
+import type { InvitationRecord } from "./table.js";
 import type { Group } from "./group.js";
 import type { IncomingInvitation, Invitation, OutgoingInvitation } from "./invitation.js";
 import type { Outcome } from "../wire/outcome.js";
@@ -13,7 +16,9 @@ import type { Outcome } from "../wire/outcome.js";
 const crossingMs = 2000;
 
 export interface CrossingHost {
+  readonly after: After;
   user(): string;
+  recordOf(invitation: Invitation): InvitationRecord;
   /** All live invitations, including hidden ones. */
   live(): readonly Invitation[];
   groupOf(own: OutgoingInvitation): Group | undefined;
@@ -39,6 +44,7 @@ export function newCrossing(host: CrossingHost) {
         (own): own is OutgoingInvitation =>
           own.direction === "outgoing" &&
           own.peer === call.peer &&
+          ![own, call].some((i) => host.recordOf(i).separate) &&
           (own.state === "sending" || own.state === "ringing"),
       );
 
@@ -50,9 +56,9 @@ export function newCrossing(host: CrossingHost) {
     await host.join(call, own);
   };
 
-  /** Begins to join a call if this side must give up its own call. A conference is never given up. */
+  /** Begins to join a call if this side must give up its own call. */
   const joinIfDue = (call: IncomingInvitation, own: OutgoingInvitation) => {
-    if (host.user() <= call.peer || host.groupOf(own)?.open || joins.has(call)) return;
+    if (host.user() <= call.peer || joins.has(call)) return;
     const decided = join(call, own);
     joins.set(call, decided);
     host.joining?.(own, decided);
@@ -63,8 +69,7 @@ export function newCrossing(host: CrossingHost) {
     arrived(call: IncomingInvitation): Promise<unknown> | undefined {
       const own = ownCall(call);
       if (!own) return undefined;
-      if (host.user() < call.peer)
-        return Promise.race([call.ended, new Promise((resolve) => setTimeout(resolve, crossingMs))]);
+      if (host.user() < call.peer) return atMost(host.after, crossingMs, call.ended);
       joinIfDue(call, own);
       return joins.get(call);
     },

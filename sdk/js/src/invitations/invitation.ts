@@ -15,6 +15,8 @@ export interface InviteOptions extends DeprecatedInviteOptions {
   content?: string;
   /** The name of the media channel: at most 64 bytes of UTF-8. The server does not interpret it. */
   channelId?: string;
+  /** Tells the callee that this is a video call. It starts no media. */
+  video?: boolean;
   /** How long it may ring, 1,000 to 600,000 ms. The default is the server's: 60 s. */
   expireMs?: number;
   /** How long a device of the callee may take to show it, 1,000 to 600,000 ms. The default is the server's: 30 s. */
@@ -38,6 +40,12 @@ export interface InvitationBase {
   readonly key: string;
   /** The other user. */
   readonly peer: string;
+  /** The other user's name, or empty if it is unknown. A caller learns it when it rings. Never show it as HTML. */
+  readonly peerName: string;
+  /** The URL of the other user's picture, or empty. */
+  readonly peerPicture: string;
+  /** Whether the caller has asked for video. */
+  readonly video: boolean;
   readonly content: string;
   readonly channelId: string;
   /**
@@ -52,7 +60,7 @@ export interface InvitationBase {
   readonly outcome: Outcome | undefined;
   /** The time left until the current state times out, or 0 if it is unknown. */
   readonly remainingMs: number;
-  /** Calls the listener after each change of `state` or `calleeOffline`. Returns a function that removes it. */
+  /** Calls the listener after each change of `state` or of another property. Returns a function that removes it. */
   on(event: "change", listener: (state: InvitationState) => void): () => void;
 }
 
@@ -114,6 +122,15 @@ export function newHandle(call: InvitationRecord, invitations: InvitationTable):
     ended,
     get id() {
       return call.id;
+    },
+    get peerName() {
+      return call.peerName;
+    },
+    get peerPicture() {
+      return call.peerPicture;
+    },
+    get video() {
+      return call.video;
     },
     get content() {
       return call.content;

@@ -47,6 +47,17 @@ export type InvitationState = "sending" | "ringing" | "accepting" | "ending" | O
 
 export interface InvitationRecord extends Machine {
   readonly peer: string;
+  peerName: string;
+  peerPicture: string;
+  video: boolean;
+  /** The invitation belongs to a conference or comes from a back end, so it never merges with a crossing call. */
+  separate: boolean;
+  /** Callee: the invitation rings even during a call. */
+  interrupts: boolean;
+  /** Callee: the client has refused by itself, because the user is in a call. */
+  busy?: true;
+  /** A property other than the state has changed since the last change event. */
+  dirty?: boolean;
   /** A push may lack the content. In that case the first view supplies it. */
   content: string;
   readonly channelId: string;
@@ -91,9 +102,10 @@ export interface InvitationRecord extends Machine {
   stepped?: () => void;
   /**
    * Callee: set while only a push has announced the invitation. The node may not know of it, so nothing about it is
-   * sent on the connection: an accept waits for the first view, and a refusal is passed to `decline`.
+   * sent on the connection: an accept waits for the first view, and a refusal is passed to `decline`. The
+   * function `accept` only learns that the user wants the call.
    */
-  expected?: { decline(): void } | undefined;
+  expected?: { accept(): void; decline(): void } | undefined;
 }
 
 interface Pending {
@@ -169,6 +181,19 @@ const outcomeOf = (c: InvitationRecord, answer?: Answer): Outcome => {
   return { outcome: accepted ? "accepted" : "refused", response: c.response, ...(c.reason && { reason }) } as Outcome;
 };
 
+/** Copies the names and flags of a view. A view that lacks one of them does not clear it. */
+const learnDetails = (c: InvitationRecord, view: View) => {
+  const details = {
+    peerName: c.caller ? view.calleeName : view.callerName,
+    peerPicture: c.caller ? view.calleePicture : view.callerPicture,
+    video: view.video,
+    separate: view.separate,
+    interrupts: view.interrupts,
+  };
+  for (const [name, value] of Object.entries(details))
+    if (value && value !== c[name as keyof typeof details]) Object.assign(c, { [name]: value, dirty: true });
+};
+
 export type InvitationTable = ReturnType<typeof newInvitationTable>;
 
 export function newInvitationTable(host: Host) {
@@ -201,6 +226,11 @@ export function newInvitationTable(host: Host) {
     content,
     channelId,
     terms,
+    peerName: "",
+    peerPicture: "",
+    video: !!terms?.video,
+    separate: !!terms?.conference,
+    interrupts: false,
     calleeOffline: false,
     beganAt: now(),
     slept: 0,
@@ -273,6 +303,7 @@ export function newInvitationTable(host: Host) {
           invitationId: c.id,
           response: c.response || undefined, // a caller has none before the end
           answeredElsewhere: c.late,
+          busy: c.busy,
         }),
       );
     if (c.confirmed && c.confirm) c.confirm();
@@ -303,7 +334,8 @@ export function newInvitationTable(host: Host) {
 
   const show = (c: InvitationRecord) => {
     const state = stateOf(c);
-    if (c.shown !== state) {
+    if (c.shown !== state || c.dirty) {
+      c.dirty = false;
       c.shown = state;
       host.changed(c);
     }
@@ -348,11 +380,13 @@ export function newInvitationTable(host: Host) {
     if (c.confirmed) sendReport(reportOf(c));
   };
 
-  const applyUpdate = (c: InvitationRecord, u: Update, remainingMs = 0) => {
+  const applyUpdate = (c: InvitationRecord, u: Update, view: View = {}) => {
     if (u.state < 0) return; // a state of a newer version
+    const { remainingMs = 0 } = view;
+    if (!ended(c)) learnDetails(c, view);
     c.awaited = false;
     const out = update(c, u);
-    if (c.calleeOffline !== u.calleeOffline && c.shown === "sending") c.shown = undefined; // so that the change is shown
+    if (c.calleeOffline !== u.calleeOffline && c.shown === "sending") c.dirty = true;
     c.calleeOffline = u.calleeOffline;
     if (u.state === c.state) {
       const deadline = now() + remainingMs;
@@ -390,10 +424,11 @@ export function newInvitationTable(host: Host) {
     }
     c.expected = undefined;
     c.deadline = 0;
-    if (c.content !== (view.content ?? "")) c.shown = undefined; // so that the change is shown
+    if (c.content !== (view.content ?? "")) c.dirty = true;
+    learnDetails(c, view);
     c.content = view.content ?? "";
     if (c.state === State.Accepting) applyOutput(c, { request: "accept" });
-    else applyUpdate(c, u, view.remainingMs);
+    else applyUpdate(c, u, view);
   };
 
   /** The node sent the state of an invitation. */
@@ -403,7 +438,7 @@ export function newInvitationTable(host: Host) {
     if (u.state < 0 || !u.id || (c && c.caller !== caller)) return; // of a newer or faulty node
     if (c?.expected) receiveExpected(c, u, view);
     else if (c) {
-      if (!c.settled) applyUpdate(c, u, view.remainingMs);
+      if (!c.settled) applyUpdate(c, u, view);
       else if (!u.settled) sendReport(reportOf(c));
     } else if (caller) {
       // An unanswered Send may have created this invitation. If there is no such Send, an earlier program sent it.
@@ -418,6 +453,7 @@ export function newInvitationTable(host: Host) {
       kept.delete(u.id);
       if (u.settled) return;
       c = newCall(false, view.caller, view.content, view.channelId);
+      learnDetails(c, view);
       if (u.state > State.Offered) {
         // The invitation was never shown here, and must not be shown after this report.
         const word = update(c, u).report;
@@ -428,7 +464,7 @@ export function newInvitationTable(host: Host) {
         keep(c);
       } else {
         live.add(c);
-        applyUpdate(c, u, view.remainingMs);
+        applyUpdate(c, u, view);
       }
     }
   };
@@ -455,7 +491,7 @@ export function newInvitationTable(host: Host) {
     pending = pending.filter((other) => other !== p);
     if (first) {
       if (!error && !a.invitationId) error = "ALREADY_END";
-      if (u && u.id && u.caller && (ended(u) || (!error && u.state > 0))) applyUpdate(c, u, view.remainingMs);
+      if (u && u.id && u.caller && (ended(u) || (!error && u.state > 0))) applyUpdate(c, u, view);
       else if (!error) applyUpdate(c, readView({ invitationId: a.invitationId, state: localStates[State.Sent] }, true));
       if (error) {
         const out = rejected(c, error);
@@ -468,7 +504,7 @@ export function newInvitationTable(host: Host) {
       if (error === "NOT_FOUND") restore(c);
       scheduleQuery(c);
     } else {
-      if (u && u.id === c.id && u.caller === c.caller) applyUpdate(c, u, view.remainingMs);
+      if (u && u.id === c.id && u.caller === c.caller) applyUpdate(c, u, view);
       if (error && live.has(c)) applyOutput(c, kind === "query" && lost ? forget(c) : rejected(c, error));
       if (lost) scheduleQuery(c);
     }
@@ -521,7 +557,7 @@ export function newInvitationTable(host: Host) {
       timers: Timers | undefined,
       sendFor: number,
       error = "",
-      group?: string,
+      more?: Pick<Request, "group" | "video" | "conference">,
       after: Promise<unknown> = Promise.resolve(),
     ) {
       host.checkSleep(); // a sleep that came before this call must not count for it
@@ -531,7 +567,7 @@ export function newInvitationTable(host: Host) {
         content: content || undefined,
         channelId: channelId || undefined,
         timers,
-        group,
+        ...more,
       };
       const c = newCall(true, callee, content, channelId, terms);
       if (live.size >= maxLive) error = "LIMIT_EXCEEDED";
@@ -548,6 +584,8 @@ export function newInvitationTable(host: Host) {
       return c;
     },
 
+    has: (id = "") => known.has(id),
+
     /** Returns the invitation with this id, if it is known. */
     find(id: string) {
       const c = known.get(id);
@@ -559,16 +597,11 @@ export function newInvitationTable(host: Host) {
     },
 
     /** Shows an incoming invitation that a push has announced; see {@link InvitationRecord.expected}. */
-    expect(
-      id: string,
-      caller: string,
-      content: string | undefined,
-      channelId: string | undefined,
-      decline: () => void,
-    ) {
+    expect(id: string, view: View, expected: InvitationRecord["expected"]) {
       host.checkSleep(); // a sleep that came before the push must not count for it
       kept.delete(id); // the node repeats that offer
-      const c = { ...newCall(false, caller, content, channelId), id, state: State.Offered, expected: { decline } };
+      const c = { ...newCall(false, view.caller, view.content, view.channelId), id, state: State.Offered, expected };
+      learnDetails(c, view);
       live.add(c);
       applyOutput(c, {});
       return c as InvitationRecord;
@@ -593,7 +626,8 @@ export function newInvitationTable(host: Host) {
       c.response = response;
       if (accept && !expected) c.deadline = 0; // the node's answer has the accept's deadline
       applyOutput(c, expected ? {} : out);
-      if (!accept) expected?.decline();
+      if (accept) expected?.accept();
+      else expected?.decline();
       return undefined;
     },
 
@@ -629,6 +663,12 @@ export function newInvitationTable(host: Host) {
       });
       return { words, moreWords: unreported.length > 0 || undefined };
     },
+
+    /** Returns the Sends with which any node can take over the live outgoing invitations. */
+    resumedSends: (): Request[] =>
+      Array.from(live)
+        .filter((c) => c.caller && c.id)
+        .map((c) => ({ ...c.terms, requestId: `${++lastRequestId}`, resumed: resumed(c) })),
 
     /** Shows the waiting offers that have not expired, if offers can be shown now. */
     showKept() {

@@ -9,7 +9,35 @@ const monotonic = typeof performance === "object" ? performance : Date;
 /** The wall clock may gain this many milliseconds between two readings without counting as sleep. */
 const maxDrift = 2_000;
 
+/** Replacements for the global functions of these names. */
+export interface TimerFunctions {
+  setTimeout(callback: () => void, ms: number): unknown;
+  clearTimeout(timer: unknown): void;
+}
+
+/** Calls a function after some milliseconds. Returns a function that cancels the timer. */
+export type After = (ms: number, callback: () => void) => () => void;
+
+export const afterWith =
+  (timers: TimerFunctions = globalThis): After =>
+  (ms, callback) => {
+    const timer = timers.setTimeout(callback, ms);
+    return () => timers.clearTimeout(timer);
+  };
+
+/** Resolves when the promise does, or after a time. */
+export const atMost = (after: After, ms: number, promise: Promise<unknown>): Promise<void> =>
+  new Promise((resolve) => {
+    const cancel = after(ms, resolve);
+    void promise.then(() => {
+      cancel();
+      resolve();
+    });
+  });
+
 export interface Clock {
+  /** Starts a separate timer, which `stop` does not cancel. */
+  readonly after: After;
   /** Milliseconds on a monotonic clock; never 0. On most systems it stops while the device sleeps. */
   readonly now: () => number;
   /** Requests a tick at or before the given time. Returns that time. */
@@ -25,15 +53,16 @@ export interface Clock {
   readonly stop: () => void;
 }
 
-export function newClock(tick: () => void): Clock {
-  let timer: ReturnType<typeof setTimeout> | undefined;
+export function newClock(tick: () => void, timers?: TimerFunctions): Clock {
+  const after = afterWith(timers);
+  let cancel: (() => void) | undefined;
   let timerAt = Infinity;
 
   const now = () => monotonic.now() + 1;
   let offset = Date.now() - now();
 
   const stop = () => {
-    clearTimeout(timer);
+    cancel?.();
     timerAt = Infinity;
   };
 
@@ -41,17 +70,15 @@ export function newClock(tick: () => void): Clock {
     if (time >= timerAt) return time;
     stop();
     timerAt = time;
-    timer = setTimeout(
-      () => {
-        timerAt = Infinity;
-        tick();
-      },
-      Math.max(Math.ceil(time - now()), 0),
-    );
+    cancel = after(Math.max(Math.ceil(time - now()), 0), () => {
+      timerAt = Infinity;
+      tick();
+    });
     return time;
   };
 
   return {
+    after,
     now,
     wakeAt,
     stop,

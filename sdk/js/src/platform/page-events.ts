@@ -35,3 +35,16 @@ export function watchPage(listeners: PageListeners): () => void {
     events.forEach(([event, listener]) => page.removeEventListener?.(event, listener));
   };
 }
+
+/** All beacons of a page share 64 KiB. */
+const maxBeaconBytes = 48_000;
+const maxBeaconFrames = 64;
+
+/** Posts as many frames as fit to a node's logout route. The browser sends them even after the page is gone. */
+export function sendLogoutBeacon(socketUrl: string, frames: readonly object[]): void {
+  const url = `${socketUrl.replace(/^ws/, "http")}${socketUrl.includes("?") ? "&" : "?"}logout`;
+  const { navigator } = globalThis as { navigator?: Partial<Navigator> };
+  const lines = frames.slice(0, maxBeaconFrames).map((frame) => `${JSON.stringify(frame)}\n`);
+  let room = maxBeaconBytes;
+  navigator?.sendBeacon?.(url, lines.filter((line) => (room -= new Blob([line]).size) >= 0).join(""));
+}

@@ -4,6 +4,9 @@
  * @module
  */
 
+import { afterWith } from "../platform/clock.js";
+import type { After } from "../platform/clock.js";
+
 /** The data of a push. The event `callee_offline`, for back ends that push by themselves, has the same fields. */
 export interface Push {
   /** "ring", "close" or "test". Absent means "ring". */
@@ -12,6 +15,14 @@ export interface Push {
   /** For CallKit and the like. */
   readonly call_uuid?: string;
   readonly caller?: string;
+  readonly caller_name?: string;
+  readonly caller_picture?: string;
+  /** "true" for a video call. */
+  readonly video?: string;
+  /** "true" if the call never merges with a call of this device. */
+  readonly separate?: string;
+  /** "true" if the call rings even during another call. */
+  readonly interrupts?: string;
   readonly callee?: string;
   readonly channel_id?: string;
   /** Present only if the nodes are configured to send the content, and it fits into the push. */
@@ -32,6 +43,8 @@ export interface Validity {
   valid?: boolean;
   remaining_ms?: number;
   reason?: string;
+  /** A new login would log out another device of the user. */
+  login_displaces?: boolean;
 }
 
 const timeoutMs = 4_000;
@@ -41,20 +54,21 @@ export async function requestLink(
   method: "GET" | "POST",
   url: string | undefined,
   body?: string,
+  after = afterWith(),
 ): Promise<Validity | undefined> {
   if (!url) return undefined;
   const abort = new AbortController();
-  const timer = setTimeout(() => abort.abort(), timeoutMs);
+  const cancel = after(timeoutMs, () => abort.abort());
   try {
     const response = await fetch(url, { method, body, signal: abort.signal });
     return response.ok ? (Object(await response.json()) as Validity) : undefined;
   } catch {
     return undefined;
   } finally {
-    clearTimeout(timer);
+    cancel();
   }
 }
 
 /** Reports that this device shows the call, and resolves to the status of its invitation. It may be repeated. */
-export const reportRinging = ({ ringing_url, valid_url }: Push): Promise<Validity | undefined> =>
-  ringing_url ? requestLink("POST", ringing_url) : requestLink("GET", valid_url);
+export const reportRinging = ({ ringing_url, valid_url }: Push, after?: After): Promise<Validity | undefined> =>
+  requestLink(ringing_url ? "POST" : "GET", ringing_url || valid_url, undefined, after);

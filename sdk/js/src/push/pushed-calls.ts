@@ -11,6 +11,7 @@ import { State } from "../invitations/machine.js";
 import { reportRinging, requestLink } from "./links.js";
 import type { Push } from "./links.js";
 import type { Session } from "../session/session.js";
+import type { View } from "../wire/frames.js";
 
 /** Times in milliseconds. */
 const enum Time {
@@ -28,14 +29,28 @@ function ringTime({ expires_at = "" }: Push) {
   return isNaN(left) ? Time.DefaultRing : Math.min(Math.max(left, Time.MinRing), Time.MaxRing);
 }
 
+/** A flag is a text in a push, and may be a boolean in the data of an event. */
+const isSet = (flag: unknown) => flag === "true" || flag === true;
+
+const viewOf = (push: Push): View => ({
+  caller: push.caller,
+  content: push.content,
+  channelId: push.channel_id,
+  callerName: push.caller_name,
+  callerPicture: push.caller_picture,
+  video: isSet(push.video),
+  separate: isSet(push.separate),
+  interrupts: isSet(push.interrupts),
+});
+
 /** Returns the invitation of a push. It creates the invitation unless the client knows the id. */
 export function expectPush(session: Session, push: Push): InvitationRecord {
-  const { kind = "ring", invitation: id = "", caller = "", callee, content, channel_id } = push;
+  const { kind = "ring", invitation: id = "", caller = "", callee } = push;
   if (kind !== "ring" || !/^[\da-v]{26}$/.test(id))
     throw invalid('expect() needs the data of a push of the kind "ring", with its field "invitation"');
   checkId("caller", caller);
   const { invitations } = session;
-  const { now } = session.clock;
+  const { now, after } = session.clock;
   const known = invitations.find(id);
   if (known?.caller) throw invalid("this client has sent the invitation of the push");
   if (known) {
@@ -48,19 +63,32 @@ export function expectPush(session: Session, push: Push): InvitationRecord {
    * the invitation expires.
    */
   const decline = async () => {
-    const done = await requestLink("POST", push.decline_url, c.response);
-    invitations.endExpected(c, State.CalleeRefused, "");
-    if (!done && push.decline_url && now() < c.deadline!) setTimeout(() => void decline(), Time.Poll);
+    let url = push.decline_url;
+    if (url && c.busy) url += `${url.includes("?") ? "&" : "?"}busy=true`;
+    const done = await requestLink("POST", url, c.response, after);
+    invitations.endExpected(c, State.CalleeRefused, c.busy ? "CALLEE_BUSY" : "");
+    if (!done && url && now() < c.deadline!) after(Time.Poll, () => void decline());
   };
 
-  const c = invitations.expect(id, caller, content, channel_id, () => void decline());
+  const c = invitations.expect(id, viewOf(push), {
+    accept() {
+      if (session.state() === "disconnected") void check();
+    },
+    decline: () => void decline(),
+  });
   c.deadline = now() + ringTime(push);
-  const waits = () => c.expected && !c.ending;
+  const waits = () => !!c.expected && !c.ending;
 
+  /**
+   * Asks whether the call is still live, and starts a session if that is safe. A login may log out the device on which
+   * the user talks. Only an accept is worth that risk, and only an answer to a request after the accept is new enough.
+   */
   const check = async () => {
-    const { valid, remaining_ms, reason } = (await reportRinging(push)) ?? {};
+    const accepted = c.state === State.Accepting;
+    const { valid, remaining_ms, reason, login_displaces } = (await reportRinging(push, after)) ?? {};
     if (!waits()) return;
     if (valid && remaining_ms) c.deadline = now() + Math.min(remaining_ms, Time.MaxRing);
+    if (accepted ? valid !== false : valid && !login_displaces) session.loginFor(waits);
     if (valid !== false) return;
     const canceled = /^CALLER_(?!OFFLINE)|_ELSEWHERE$/.test(reason ?? "");
     invitations.endExpected(c, canceled ? State.Canceled : State.Failed, reason || "OUTCOME_FORGOTTEN");
@@ -70,13 +98,13 @@ export function expectPush(session: Session, push: Push): InvitationRecord {
     if (!waits()) return;
     if (callee && session.user() && callee !== session.user()) {
       // The device has changed hands, and the earlier user could not remove the registration.
-      void requestLink("POST", push.unregister_url);
+      void requestLink("POST", push.unregister_url, undefined, after);
       invitations.endExpected(c, State.Failed, "OUTCOME_FORGOTTEN");
     } else if (now() >= c.deadline!) invitations.endExpected(c, State.Failed, "EXPIRED");
     else {
-      if (session.state() === "disconnected") session.login().catch(() => undefined); // `connection` reports a failure
+      if (!push.ringing_url && !push.valid_url) session.loginFor(waits);
       void check();
-      setTimeout(poll, Math.min(Time.Poll, c.deadline! - now()));
+      after(Math.min(Time.Poll, c.deadline! - now()), poll);
     }
   };
 

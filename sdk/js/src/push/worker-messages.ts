@@ -1,7 +1,8 @@
 /**
  * The messages between the service worker and its pages. After a click on a notification the worker sends `clicked` to
- * the page that is open. A page sends `ready` in response, and also when it starts. The worker answers with `push`,
- * once.
+ * the open pages. A page with the SDK sends `ready` in response, and also when it starts. The worker answers one page
+ * with `push` for a ring, or with `opened` for a call that was answered or declined. A page that starts without such a
+ * click gets `none`.
  *
  * The worker sends `over` to all pages when it has shown that a call was accepted or declined. It sends `resubscribe`
  * when the browser has replaced or dropped the subscription.
@@ -12,7 +13,8 @@
 import type { Push } from "./links.js";
 
 export type WorkerMessage =
-  | { readonly ringfleet: "clicked" | "ready" | "resubscribe" }
+  | { readonly ringfleet: "clicked" | "opened" | "none" | "resubscribe" }
+  | { readonly ringfleet: "ready"; readonly signedOut?: boolean }
   | { readonly ringfleet: "over"; readonly invitation: string }
   | { readonly ringfleet: "push"; readonly push: Push; readonly accept: boolean };
 

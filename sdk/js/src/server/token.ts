@@ -1,6 +1,7 @@
 /** The tokens with which clients log in. */
 
 import { checkId, invalid } from "../wire/check.js";
+import { limitProfile } from "../wire/profile.js";
 import { fromBase64, toBase64Url, utf8 } from "./bytes.js";
 
 /** The key that signs a token, and the token's claims. Give either `privateKey` or `secret`. */
@@ -17,6 +18,10 @@ export interface TokenOptions {
   issuer?: string;
   /** The id of the key, for nodes that fetch their keys from `--token-jwks-url`. */
   keyId?: string;
+  /** The name that the other side of a call sees if the nodes have `--token-profiles`. It is cut to 128 bytes. */
+  name?: string;
+  /** The URL of the picture that goes with `name`. It is left out if it is longer than 512 bytes. */
+  picture?: string;
 }
 
 /** The parameters of Web Crypto for each algorithm of a JWT. They serve both to import a key and to sign. */
@@ -38,7 +43,13 @@ export async function signToken(user: string, options: TokenOptions): Promise<st
   checkId("user", user);
   if (!Number.isFinite(expireMs) || expireMs < 1000) throw invalid("expireMs must be a number of at least 1000");
   const { alg, key } = await signerOf(options);
-  const claims = { sub: user, aud: audience, iss: issuer, exp: Math.floor((Date.now() + expireMs) / 1000) };
+  const claims = {
+    sub: user,
+    aud: audience,
+    iss: issuer,
+    exp: Math.floor((Date.now() + expireMs) / 1000),
+    ...limitProfile(options),
+  };
   const text = [{ alg, typ: "JWT", kid: keyId }, claims]
     .map((part) => toBase64Url(utf8(JSON.stringify(part))))
     .join(".");

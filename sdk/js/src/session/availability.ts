@@ -6,10 +6,12 @@
 
 import { checkDuration, checkText, maxText } from "../wire/check.js";
 import type { BusyFrame, ClientFrame, DoNotDisturbState, View, Welcome } from "../wire/frames.js";
+import { detailsOf } from "../wire/profile.js";
+import type { CallDetails } from "../wire/profile.js";
 import type { Query } from "./queries.js";
 
 /** A call that was refused without ringing. */
-export interface TurnedAway {
+export interface TurnedAway extends CallDetails {
   readonly id: string;
   /** The caller. */
   readonly peer: string;
@@ -46,7 +48,8 @@ export function countDown(ms: number, response: string): () => BusyFrame {
 /** Returns the call if a view says that it was refused because the user is busy. */
 export const turnedAwayOf = (view: View): TurnedAway | undefined => {
   const { invitationId: id = "", caller: peer = "", content = "", channelId = "" } = view;
-  return view.settled && view.reason === "REASON_CALLEE_BUSY" ? { id, peer, content, channelId } : undefined;
+  if (!view.settled || view.reason !== "REASON_CALLEE_BUSY") return undefined;
+  return { id, peer, content, channelId, ...detailsOf(view.callerName, view.callerPicture, view.video) };
 };
 
 /** The busy state of one session. It is part of each Login, because nodes forget it when the login ends. */

@@ -10,14 +10,17 @@ import { jsonBytes, newInvitationTable } from "../invitations/table.js";
 import type { InvitationRecord } from "../invitations/table.js";
 import { invalid } from "../wire/check.js";
 import { newClock } from "../platform/clock.js";
+import type { TimerFunctions } from "../platform/clock.js";
+import type { Profile } from "../wire/profile.js";
+import { backoffLimit } from "./backoff.js";
 import { attach } from "./attach.js";
 import { emitter } from "../platform/emitter.js";
 import { cannotOpen, End, endName, isEndCode, unreachable } from "../wire/endings.js";
-import type { ClientFrame, Login, Presence, ServerFrame, TokenState, Welcome } from "../wire/frames.js";
+import type { ClientFrame, LegFrame, Login, Presence, ServerFrame, TokenState, Welcome } from "../wire/frames.js";
 import { newLiveness } from "./liveness.js";
 import { newMessageLimits } from "../wire/message-limits.js";
 import { RingfleetError } from "../wire/outcome.js";
-import { watchPage } from "../platform/page-events.js";
+import { sendLogoutBeacon, watchPage } from "../platform/page-events.js";
 import { newQueries, timeout } from "./queries.js";
 import type { Socket, SocketConstructor } from "../platform/socket.js";
 
@@ -31,8 +34,10 @@ export interface SessionHost {
   readonly device: string;
   /** Undefined for the global one. */
   readonly WebSocket: SocketConstructor | undefined;
-  /** Returns the token for a login, undefined for none. */
-  token(): string | undefined | Promise<string | undefined>;
+  readonly timers?: TimerFunctions | undefined;
+  readonly profile?: Profile;
+  /** Returns the token for a login, undefined for none. `refused` says that a node has rejected the last token. */
+  token(refused: boolean): string | undefined | Promise<string | undefined>;
   /** A node has rejected the token of a reconnect. Returns whether {@link SessionHost.token} may have a better one. */
   refused(error: RingfleetError): boolean;
   /**
@@ -52,6 +57,12 @@ export interface SessionHost {
 export interface Extension {
   /** Whether it waits for the node. Then a silent connection is noticed within seconds. */
   active(): boolean;
+  /** Whether it keeps the connection open in the background even while it is not active. */
+  needsConnection?(): boolean;
+  /** The legs that a node must know to end the calls of this device. */
+  legs?(): LegFrame[];
+  /** The times by which the client must be connected again. */
+  deadlines?(): number[];
   /** Called with each frame that the session does not handle itself. */
   receive(frame: ServerFrame): void;
   /** Called after each Welcome. A tick follows. */
@@ -72,6 +83,8 @@ const enum Time {
   Second = 1_000,
   /** The default of the node's linger. */
   Linger = 300_000,
+  /** The default of the node's grace. */
+  Grace = 30_000,
   RenewAgain = 2_000,
   Attempt = 10_000,
   /** An attempt that is older than this is replaced when the application asks for a reconnect. */
@@ -80,8 +93,6 @@ const enum Time {
   Presence = 10_000,
   /** If a connection does not open within this time, the client opens another connection in parallel. */
   OpenAnother = 2_000,
-  FirstBackoff = 250,
-  MaxBackoff = 10_000,
   /** A connection that lasted this long resets the backoff. */
   Stable = 10_000,
   /** How long after it was abandoned an attempt may still reach the node, and replace a newer connection. */
@@ -94,6 +105,8 @@ const maxRefusals = 8;
 const defaultMaxFrame = 131_072;
 /** The maximum size of a Login without its token and its reports. */
 const loginBytes = 2_048;
+/** The limit for the Login in a beacon, which leaves room for the calls. */
+const maxBeaconLogin = 16_000;
 
 interface Waiter<T> {
   resolve(value: T): void;
@@ -137,10 +150,15 @@ export function newSession(host: SessionHost) {
   let welcome: Welcome | undefined;
   /** The Welcome that came last in this session. */
   let lastWelcome: Welcome | undefined;
+  /** The address and the token that the last connection used, for the logout of a page. */
+  let lastUrl = "";
+  let lastToken: string | undefined;
   let urlIndex = Math.floor(Math.random() * host.urls.length);
 
   let login: Waiter<void> | undefined;
   let loggedIn = Promise.resolve();
+  /** Set while only pushed calls have asked for the login. Each function reports whether its call still needs it. */
+  let loginReasons: Set<() => boolean> | undefined;
   let logout: (() => void) | undefined;
   let loggingOut = loggedIn;
   let logoutSent = false;
@@ -148,6 +166,12 @@ export function newSession(host: SessionHost) {
   let unwatchPage: (() => void) | undefined;
   /** The user has left the page. No connection is opened until the browser shows it again. */
   let pageLeft = false;
+  /** The application has called `suspend`. */
+  let inBackground = false;
+  /** The connection is closed, because nothing needs it in the background. */
+  let suspended = false;
+  /** A node has rejected a token, and has accepted none since. This outlasts the session. */
+  let tokenRefused = false;
   /** Whether the next Login resumes the session of lastWelcome. */
   let resumable = false;
   /** The wall clock has jumped, and the probe that distinguishes sleep from a clock change is still unanswered. */
@@ -163,6 +187,7 @@ export function newSession(host: SessionHost) {
   let missedWelcomes = 0;
   // Times on the clock of now(); 0: never.
   let welcomedAt = 0;
+  let lostAt = 0;
   let openAnotherAt = 0;
   let gaveUpAt = 0;
   let retryAt = 0;
@@ -171,9 +196,7 @@ export function newSession(host: SessionHost) {
   let logoutUntil = 0;
   let forgetAt = 0;
 
-  const clock = newClock(() => {
-    tick();
-  });
+  const clock = newClock(() => tick(), host.timers);
   const { now, wakeAt, due: isDue } = clock;
 
   const sendNow = (frame: ClientFrame, secret?: ClientFrame) => {
@@ -202,6 +225,7 @@ export function newSession(host: SessionHost) {
 
   /** Asks for a tick, which checks whether the client is now waiting for the node. */
   const checkLiveness = () => {
+    if (suspended && needsConnection()) wake();
     if (state !== "disconnected" && !liveness.active()) wakeAt(now());
   };
 
@@ -210,6 +234,16 @@ export function newSession(host: SessionHost) {
   const busy = newBusyState(() => welcome, send);
 
   const active = () => invitations.active() || queries.active() || !!logout || extensions.some((e) => e.active());
+
+  const needsConnection = () => !!login || active() || extensions.some((e) => e.needsConnection?.());
+
+  /** Returns the times until the node gives up the invitations and calls of this disconnected device. */
+  const timesLeft = () => {
+    const deadlines = extensions.flatMap((e) => e.deadlines?.() ?? []);
+    if (lastWelcome && Array.from(invitations.live).some((c) => c.id && !c.expected))
+      deadlines.push(lostAt + (lastWelcome.timers?.graceMs || Time.Grace));
+    return deadlines.map((time) => time - now()).filter((ms) => ms > 0);
+  };
 
   const liveness = newLiveness(clock, {
     active,
@@ -248,7 +282,7 @@ export function newSession(host: SessionHost) {
     });
   };
 
-  const newToken = () => Promise.resolve().then(() => host.token());
+  const newToken = () => Promise.resolve().then(() => host.token(tokenRefused));
 
   const webSocket = () => host.WebSocket || (globalThis as { WebSocket?: SocketConstructor }).WebSocket;
 
@@ -278,11 +312,17 @@ export function newSession(host: SessionHost) {
       }
       attach(s, session);
       opening.push(s);
-      if (++tried < host.urls.length || active()) openAnotherAt = wakeAt(began + Time.OpenAnother);
+      if (++tried < host.urls.length || active() || timesLeft().length)
+        openAnotherAt = wakeAt(began + Time.OpenAnother);
       s.onopen = ifCurrent(() => {
         if (socket) return;
+        if (login && loginReasons && !Array.from(loginReasons).some((needed) => needed())) {
+          endSession(0, new RingfleetError("LOGGED_OUT", "the pushed call has ended before the login"));
+          return;
+        }
         socket = s;
         urlIndex = nextIndex;
+        [lastUrl, lastToken] = [url, token];
         liveness.opened(now() - began);
         openAnotherAt = 0;
         opening.splice(0).forEach((other) => {
@@ -299,11 +339,15 @@ export function newSession(host: SessionHost) {
         if (socket ? socket !== s : opening.length) return;
         if (isEndCode(code))
           connectionLost(code, new RingfleetError(endName(code), `the node ended the connection: ${reason}`));
-        else connectionLost(0, unreachable(url, socket === s, message));
+        else connectionLost(0, unreachable(url, socket === s, message || reason));
       });
       s.onclose = closed;
       s.onerror = (event?: SocketEnd) => {
-        if (socket !== s) closed(event); // the WebSocket of Node.js 22 fires no close event after a failed connect
+        // After a failed connect, Node.js 22 fires no close event. React Native fires it right after this event, and
+        // only the close event names the cause.
+        if (socket === s) return;
+        if (event?.message) closed(event);
+        else void Promise.resolve(event).then(closed);
       };
     };
     const fail = ifCurrent((error: unknown) => {
@@ -325,14 +369,14 @@ export function newSession(host: SessionHost) {
   /**
    * Returns the Login without its token. From the first Welcome on it names the user, so that no token can change that.
    */
-  const loginFrame = (token = ""): Login => {
+  const loginFrame = (token = "", maxBytes = lastWelcome?.maxFrameBytes || defaultMaxFrame): Login => {
     checkSleep();
     const setting = busy.forLogin();
     const frame = { minVersion: 1, maxVersion: 1, user: user() || undefined, device: host.device, heartbeat: true };
-    const first = setting ? { ...frame, busy: setting } : frame;
+    const extras = { ...host.profile, ...(setting && { busy: setting }) };
+    const first = { ...frame, ...extras };
     if (!lastWelcome || !resumable) return first;
-    const room =
-      (lastWelcome.maxFrameBytes || defaultMaxFrame) - token.length - (setting ? jsonBytes(setting) : 0) - loginBytes;
+    const room = maxBytes - token.length - jsonBytes(extras) - loginBytes;
     const { stamp } = lastWelcome;
     return {
       ...first,
@@ -353,6 +397,7 @@ export function newSession(host: SessionHost) {
     const after = (code !== End.Replaced && error.retryAfterMs) || 0; // with REPLACED the time is meant for another program
     closeConnection();
     countSleep();
+    if (code === End.Unauthorized || code === End.TokenExpired) tokenRefused = true;
     const byNode = isEndCode(code);
     const lateAttempt = before && gaveUpAt > 0 && now() < gaveUpAt + Time.LateAttempt;
     const over =
@@ -364,13 +409,17 @@ export function newSession(host: SessionHost) {
     }
     logoutSent = false; // send it again
     if (before) {
+      lostAt = now();
       forgetAt = wakeAt(now() + lingerTime());
       if (now() >= welcomedAt + Time.Stable) failures = 0;
     }
-    const backoff = Math.min(Time.FirstBackoff * 2 ** failures++, Time.MaxBackoff);
+    const urgent = timesLeft();
+    const backoff = backoffLimit(failures++, urgent);
     const elsewhere = code === End.Shutdown && after;
     const [fixed, spread] = elsewhere ? [0, after] : [after, backoff];
-    retryAt = wakeAt(now() + fixed + Math.random() * spread);
+    // The first retry in a call needs no timer, because React Native fires none while an Android app is paused.
+    if (before && failures === 1 && urgent.length && !fixed) connect();
+    else retryAt = wakeAt(now() + fixed + Math.random() * spread);
     // Usually another node accepts the client at once; if not, the next error is reported.
     if (!login && !(before && elsewhere)) setState("reconnecting", error);
   };
@@ -388,8 +437,8 @@ export function newSession(host: SessionHost) {
   const endSession = (code: End | 0, error: RingfleetError) => {
     const [entering, leaving] = [login, logout];
     closeConnection();
-    lastWelcome = login = logout = undefined;
-    logoutSent = pageLeft = false;
+    lastWelcome = lastToken = login = logout = undefined;
+    logoutSent = pageLeft = suspended = false;
     retryAt = logoutUntil = forgetAt = failures = refusals = 0;
     unwatchPage?.();
     busy.clear();
@@ -425,6 +474,7 @@ export function newSession(host: SessionHost) {
     missedWelcomes = refusals = 0;
     if (first) {
       welcome = w;
+      tokenRefused = false;
       welcomedAt = now();
       attemptUntil = forgetAt = 0;
       liveness.welcomed(w);
@@ -445,7 +495,10 @@ export function newSession(host: SessionHost) {
   const renew = (token: string) => {
     sendNow({ renew: { token: "" } }, { renew: { token } });
     return new Promise<TokenState>((resolve) => {
-      renewal = resolve;
+      renewal = (answer) => {
+        if (!answer.refused) lastToken = token;
+        resolve(answer);
+      };
     });
   };
 
@@ -462,7 +515,8 @@ export function newSession(host: SessionHost) {
   const receive = (frame: ServerFrame) => {
     const { ending, token } = frame;
     const answer = frame.presence ?? frame.missed ?? frame.history ?? frame.doNotDisturb ?? frame.pushAnswer;
-    const turnedAway = frame.remote && turnedAwayOf(frame.remote);
+    // The application already knows of a call that has rung here, or that this client has refused as busy.
+    const turnedAway = frame.remote && !invitations.has(frame.remote.invitationId) && turnedAwayOf(frame.remote);
     host.observe("received", frame);
     checkSleep();
     if (!ending) liveness.heard(frame); // an Ending may have waited in a buffer, so it is no sign of life
@@ -474,6 +528,7 @@ export function newSession(host: SessionHost) {
     } else if (token) {
       const renewed = renewal;
       renewal = undefined;
+      if (renewed && !token.retryAfterMs) tokenRefused = !!token.refused;
       if (renewed) renewed(token);
       else (host.expiring || fetchAndRenew)();
     } else if (answer) queries.receive(answer);
@@ -482,6 +537,7 @@ export function newSession(host: SessionHost) {
       extensions.forEach((e) => e.receive(frame));
     }
     liveness.check();
+    checkSuspension();
   };
 
   const markSleep = (ms: number) => {
@@ -543,11 +599,35 @@ export function newSession(host: SessionHost) {
     queries.tick(welcome);
     invitations.tick(!!welcome);
     extensions.forEach((e) => e.tick());
+    checkSuspension();
+  };
+
+  /** In the background, keeps a connection only while something needs it (docs/protocol.md, "In the background"). */
+  const checkSuspension = () => {
+    if (!inBackground || state === "disconnected" || pageLeft) return;
+    if (needsConnection()) {
+      wake();
+      wakeAt(now() + Time.Second); // the need may end without a frame
+    } else if (!suspended) {
+      closeConnection();
+      countSleep();
+      suspended = true;
+      retryAt = forgetAt = failures = 0;
+      host.connection((state = "reconnecting"), new RingfleetError("SUSPENDED", "suspend() was called"));
+    }
+  };
+
+  const wake = () => {
+    if (!suspended) return;
+    suspended = false;
+    forgetAt = wakeAt(now() + lingerTime());
+    host.connection(state);
+    connect();
   };
 
   /** Makes sure that there is a working connection, without the usual waits. */
   const reconnect = () => {
-    if (state === "disconnected" || login || pageLeft) return;
+    if (state === "disconnected" || login || pageLeft || suspended) return;
     checkSleep();
     if (welcome) {
       if (!liveness.probing()) liveness.probe();
@@ -558,16 +638,29 @@ export function newSession(host: SessionHost) {
     }
   };
 
+  /**
+   * Firefox closes the socket when a navigation begins, so the Logout needs a beacon there. The page cannot log out
+   * earlier, because the navigation may turn out to be a download. The close event may still be queued.
+   */
+  const sendLastLogout = () => {
+    const { readyState = 1 } = (socket ?? {}) as { readyState?: number };
+    if ((readyState === 1 && send({ logout: {} })) || !lastWelcome || !resumable) return;
+    const legs = extensions.flatMap((e) => e.legs?.() ?? []).map((leg) => ({ leg }));
+    const sends = invitations.resumedSends().map((request) => ({ send: request }));
+    const frame = { ...loginFrame(lastToken, maxBeaconLogin), token: lastToken };
+    sendLogoutBeacon(lastUrl, [{ login: frame }, ...legs, ...sends]);
+  };
+
   /** Logs out, because the next page may log in as the same user, and because this one must stop ringing others. */
   const leavePage = () => {
-    if (!invitations.undecided()) send({ logout: {} });
+    if (!invitations.undecided()) sendLastLogout();
     if (logout) {
       finishLogout();
       return;
     }
     closeConnection();
     pageLeft = true;
-    resumable = false;
+    resumable = suspended = false;
     retryAt = forgetAt = 0;
     invitations.endAll("CALLER_LOGGED_OUT");
     const error = new RingfleetError("HIDDEN", "the page was left");
@@ -594,6 +687,7 @@ export function newSession(host: SessionHost) {
   };
 
   const enterSession = (): Promise<void> => {
+    loginReasons = undefined;
     if (logout) return loggingOut.then(enterSession);
     if (state === "disconnected") return newLogin();
     reconnect();
@@ -632,6 +726,26 @@ export function newSession(host: SessionHost) {
 
     login: enterSession,
 
+    /** Starts a session for a pushed call if there is none. No Login is sent if `needed` is false by then. */
+    loginFor(needed: () => boolean) {
+      if (state === "disconnected") {
+        loginReasons = new Set();
+        newLogin().catch(() => undefined); // the event `connection` reports a failure
+      }
+      if (login) loginReasons?.add(needed);
+    },
+
+    suspend() {
+      inBackground = true;
+      checkSuspension();
+    },
+
+    resume() {
+      inBackground = false;
+      wake();
+      reconnect();
+    },
+
     logout(): Promise<void> {
       // A pushed call must not log in again.
       if (state === "disconnected") invitations.endAll("CALLER_LOGGED_OUT");
@@ -643,6 +757,7 @@ export function newSession(host: SessionHost) {
       else {
         logoutUntil = wakeAt(now() + Time.Logout);
         sendLogout();
+        wake();
         wakeAt(now());
       }
       return loggingOut;

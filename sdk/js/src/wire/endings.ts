@@ -11,6 +11,7 @@ import { RingfleetError } from "./outcome.js";
 export const enum End {
   Shutdown = 4000,
   Replaced = 4005,
+  TokenExpired = 4007,
   Final = 4500,
   RemoteLogin = 4500,
   LoggedOut = 4501,

@@ -28,8 +28,15 @@ export interface PushRegistration {
   readonly auth?: string;
 }
 
+/** Who calls, and how. */
+export interface CallerFields {
+  callerName?: string;
+  callerPicture?: string;
+  video?: boolean;
+}
+
 /** The server's state of one invitation, as it comes in `local` and `remote` frames and in answers. */
-export interface View {
+export interface View extends CallerFields {
   invitationId?: string;
   /** A name of {@link localStates} or {@link remoteStates}, with the prefix of its enumeration. */
   state?: string;
@@ -45,6 +52,10 @@ export interface View {
   settled?: boolean;
   remainingMs?: number;
   calleeOffline?: boolean;
+  calleeName?: string;
+  calleePicture?: string;
+  separate?: boolean;
+  interrupts?: boolean;
 }
 
 /** A `word`: a device's report on an invitation. Exactly one field besides the id is set. */
@@ -76,6 +87,9 @@ export interface Request {
   channelId?: string;
   timers?: Timers;
   group?: string;
+  video?: boolean;
+  conference?: boolean;
+  busy?: boolean;
   answeredElsewhere?: boolean;
   resumed?: { state?: string; remainingMs?: number; confirmedDevice?: string };
 }
@@ -106,6 +120,7 @@ export interface Welcome {
   busy?: boolean;
   doNotDisturb?: boolean;
   maxMissedCalls?: number;
+  missedSeen?: boolean;
   history?: boolean;
   callGraceMs?: number;
   maxMessageBytes?: number;
@@ -145,6 +160,9 @@ export interface HistoryAnswer extends QueryAnswer {
     invitationId: string;
     side: string;
     peer: string;
+    peerName?: string;
+    peerPicture?: string;
+    video?: boolean;
     channelId?: string;
     group?: string;
     accepted?: boolean;
@@ -157,7 +175,14 @@ export interface HistoryAnswer extends QueryAnswer {
 }
 
 export interface MissedAnswer extends QueryAnswer {
-  calls?: { invitationId: string; caller: string; channelId?: string; reason?: string; endedTimeMs?: string }[];
+  calls?: (CallerFields & {
+    invitationId: string;
+    caller: string;
+    channelId?: string;
+    reason?: string;
+    endedTimeMs?: string;
+    seen?: boolean;
+  })[];
 }
 
 export interface BusyFrame {
@@ -255,6 +280,8 @@ export interface Login {
   maxVersion: number;
   user?: string;
   device: string;
+  name?: string;
+  picture?: string;
   token?: string;
   resume?: boolean;
   stamp?: string;
@@ -274,7 +301,7 @@ export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   renew?: { token: string };
   queryPresence?: { requestId: string; users: readonly string[] };
   queryHistory?: { requestId: string; pageToken?: string };
-  queryMissed?: { requestId: string; byUser?: boolean };
+  queryMissed?: { requestId: string; byUser?: boolean; markSeenMs?: string };
   busy?: BusyFrame;
   doNotDisturb?: { requestId: string; set?: BusyFrame };
   leg?: LegFrame;

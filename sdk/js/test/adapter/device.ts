@@ -1,7 +1,7 @@
 /** One client, and the commands of its app. */
 
 import { Client } from "../../src/index.js";
-import type { Call, Invitation, SocketConstructor } from "../../src/index.js";
+import type { Call, Invitation, MissedCall, SocketConstructor } from "../../src/index.js";
 import type { Command, Emit, Fields } from "./lines.js";
 import { Refs } from "./refs.js";
 
@@ -12,17 +12,28 @@ export class Device {
   private readonly refs: Refs;
   /** The token function's calls that wait for the runner, by their numbers. */
   private readonly asks = new Map<number, (answer: Command) => void>();
+  private missed: MissedCall[] = [];
 
   constructor(
-    { urls = [], user, device, tokens, listen, messages, callWaiting, joinCrossing }: Command,
+    { urls = [], user, device, name, picture, tokens, listen, messages, callWaiting, joinCrossing }: Command,
     private readonly emit: Emit,
     WebSocket: SocketConstructor,
   ) {
-    const token = tokens ? () => this.askForToken() : undefined;
-    const client = new Client(urls, { user, device: device || undefined, token, callWaiting, WebSocket });
+    const auth = tokens && { token: () => this.askForToken(false), freshToken: () => this.askForToken(true) };
+    const client = new Client(urls, {
+      user,
+      device: device || undefined,
+      name,
+      picture,
+      ...auth,
+      callWaiting,
+      WebSocket,
+    });
     this.client = client;
     this.refs = new Refs(emit);
-    client.on("connection", (state, error) => emit("connection", { state, code: error?.code }));
+    client.on("connection", (state, error) =>
+      emit("connection", error?.code === "SUSPENDED" ? { state: "suspended" } : { state, code: error?.code }),
+    );
     client.on("turnedAway", ({ peer }) => emit("turnedAway", { caller: peer }));
     if (messages) client.on("message", (text, from) => emit("message", { from, text }));
     if (joinCrossing)
@@ -38,7 +49,7 @@ export class Device {
     const { client, refs } = this;
     const { ref = "", callees = [], response, text = "", ms = 0, app = "", token = "", content, channelId } = command;
     const [expireMs, noResponseMs] = [command.expireMs || undefined, command.noResponseMs || undefined];
-    const options = { content, channelId, expireMs, noResponseMs };
+    const options = { content, channelId, expireMs, noResponseMs, video: command.video };
     switch (command.do) {
       case "listen":
         this.listen(command.listen);
@@ -51,6 +62,10 @@ export class Device {
         return { user: client.user };
       case "logout":
         await client.logout();
+        break;
+      case "suspend":
+      case "resume":
+        client[command.do]();
         break;
       case "networkChanged":
         client.reconnect();
@@ -102,10 +117,14 @@ export class Device {
       case "doNotDisturb":
         return { remainingMs: 0, ...(await client.doNotDisturb()) };
       case "missedCalls":
-        return { calls: (await client.missedCalls()).map(({ id, peer, reason }) => ({ id, caller: peer, reason })) };
+        this.missed = await client.missedCalls();
+        return { calls: this.missed.map((call) => ({ ...call, caller: call.peer })) };
+      case "markMissedCallsSeen":
+        await client.markMissedCallsSeen(this.missed);
+        break;
       case "recentCalls": {
         const { calls, next } = await client.recentCalls(command.next || undefined);
-        return { calls: calls.map(({ id }) => ({ id })), next };
+        return { calls, next };
       }
       case "registerPush":
         await client.registerPush({ app, token, sandbox: command.sandbox });
@@ -120,16 +139,16 @@ export class Device {
   }
 
   private listen(what: string | undefined) {
-    const announce = ({ id, callUuid, peer, content, channelId }: Call | Invitation) => {
+    const announce = ({ id, callUuid, peer, content, channelId, peerName, peerPicture, video }: Call | Invitation) => {
       const ref = `in:${id}`;
-      this.emit("incoming", { ref, id, callUuid, peer, content, channelId });
+      this.emit("incoming", { ref, id, callUuid, peer, content, channelId, peerName, peerPicture, video });
       return ref;
     };
     if (what === "call") this.client.on("call", (call) => this.refs.addCall(announce(call), call));
     if (what === "invitation") this.client.on("invitation", (i) => this.refs.addInvitation(announce(i), i));
   }
 
-  private askForToken() {
+  private askForToken(refused: boolean) {
     return new Promise<string>((resolve, reject) => {
       const ask = ++lastAsk;
       this.asks.set(ask, ({ token = "", error }) => {
@@ -137,7 +156,7 @@ export class Device {
         if (error) reject(new Error(error));
         else resolve(token);
       });
-      this.emit("token", { ask });
+      this.emit("token", { ask, refused });
     });
   }
 }

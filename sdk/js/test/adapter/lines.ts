@@ -10,6 +10,9 @@ export interface Command {
   urls?: string[];
   user?: string;
   device?: string;
+  name?: string;
+  picture?: string;
+  video?: boolean;
   tokens?: boolean;
   listen?: string;
   messages?: boolean;

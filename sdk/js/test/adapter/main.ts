@@ -31,7 +31,7 @@ async function handle(command: Command): Promise<Fields | undefined> {
 }
 
 async function serve() {
-  emit("ready", { lacks: ["suspend", "resume", "status"] });
+  emit("ready", { lacks: ["status"] });
   for await (const line of createInterface({ input: process.stdin })) {
     const command = JSON.parse(line) as Command;
     const { n } = command;

@@ -67,7 +67,8 @@ export class Refs {
     void outcome.then((value) => this.emitOutcome(ref, target, value));
   }
 
-  private emitOutcome(ref: string, { id, peer, direction }: Invitation | Call, outcome: Outcome) {
-    this.emit("outcome", { ref, id, peer, direction, ...outcome });
+  private emitOutcome(ref: string, target: Invitation | Call, outcome: Outcome) {
+    const { id, peer, direction, peerName, peerPicture, video } = target;
+    this.emit("outcome", { ref, id, peer, direction, peerName, peerPicture, video, ...outcome });
   }
 }

@@ -1,0 +1,36 @@
+/**
+ * The name and the picture of a user. The node cleans both, so a client only keeps them from breaking a login.
+ *
+ * @module
+ */
+
+import { repairText } from "./check.js";
+
+const maxName = 128;
+const maxPicture = 512;
+
+export interface Profile {
+  name?: string;
+  picture?: string;
+}
+
+/** Returns a profile that fits into a Login or a token. A long picture is dropped, because half a URL is useless. */
+export const limitProfile = ({ name, picture }: Profile): Profile => ({
+  name: repairText(name, maxName) || undefined,
+  picture: picture && repairText(picture, maxPicture) === picture ? picture : undefined,
+});
+
+/** What a list or a notice shows about a call. Fields that are unknown or false are absent. */
+export interface CallDetails {
+  /** The other user's name. Show it as text, never as HTML. */
+  readonly peerName?: string;
+  /** The URL of the other user's picture. */
+  readonly peerPicture?: string;
+  readonly video?: boolean;
+}
+
+export const detailsOf = (peerName?: string, peerPicture?: string, video?: boolean): CallDetails => ({
+  ...(peerName && { peerName }),
+  ...(peerPicture && { peerPicture }),
+  ...(video && { video }),
+});

@@ -1,0 +1,78 @@
+/** The system's browsers. TEST_BROWSER=firefox selects Firefox for the tests that can run in both. */
+
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { chromium, firefox } from "playwright-core";
+import type { Browser } from "playwright-core";
+
+export const inFirefox = process.env.TEST_BROWSER === "firefox";
+
+export const launchBrowser: typeof launchChromium = inFirefox ? launchFirefox : launchChromium;
+
+function pathOf(program: string) {
+  const { stdout } = spawnSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" });
+  if (!stdout) throw new Error(`these tests need a browser: apt-get install ${program}`);
+  return stdout.trim();
+}
+
+/** Starts the system's Chromium, which reaches this machine only. With `camera` it has fake devices. */
+export function launchChromium({ backForwardCache = false, camera = false } = {}): Promise<Browser> {
+  return chromium.launch({
+    executablePath: pathOf("chromium"),
+    chromiumSandbox: false, // root cannot have it, nor can most containers
+    args: [
+      "--disable-background-networking",
+      "--disable-component-update",
+      "--host-resolver-rules=MAP stranger.test 127.0.0.1 , MAP * ~NOTFOUND , EXCLUDE 127.0.0.1",
+      "--allow-loopback-in-peer-connection",
+      "--disable-features=WebRtcHideLocalIpsWithMdns", // mDNS would send multicast packets
+      ...(camera ? ["--use-fake-device-for-media-stream=fps=5", "--use-fake-ui-for-media-stream"] : []),
+    ],
+    ignoreDefaultArgs: backForwardCache ? ["--disable-back-forward-cache"] : [], // Playwright turns it off
+    timeout: 120_000,
+  });
+}
+
+/**
+ * Starts the system's Firefox, and controls it through WebDriver BiDi. Firefox has many services of its own, so every
+ * request for another machine goes to a proxy that refuses it, and no name is looked up.
+ */
+async function launchFirefox({ camera = false } = {}): Promise<Browser> {
+  const proxy = createServer((_, response) => response.writeHead(403).end()).unref();
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const { port } = proxy.address() as AddressInfo;
+  const browser = await firefox.launch({
+    channel: "moz-firefox",
+    executablePath: pathOf("firefox-esr"),
+    firefoxUserPrefs: {
+      "network.proxy.type": 1,
+      "network.proxy.http": "127.0.0.1",
+      "network.proxy.http_port": port,
+      "network.proxy.ssl": "127.0.0.1",
+      "network.proxy.ssl_port": port,
+      "network.proxy.no_proxies_on": "stranger.test",
+      "network.proxy.allow_bypass": false,
+      "network.proxy.failover_direct": false,
+      "network.dns.forceResolve": "127.0.0.1",
+      "network.dns.native_https_query": false,
+      "network.trr.mode": 5,
+      "network.captive-portal-service.enabled": false,
+      "network.connectivity-service.enabled": false,
+      // Firefox delays each WebSocket to a host after failures, so one blocked client would delay all others of a test.
+      "network.websocket.delay-failed-reconnects": false,
+      "dom.push.connection.enabled": false,
+      "media.peerconnection.ice.loopback": true,
+      "media.peerconnection.ice.force_interface": "lo",
+      "media.peerconnection.ice.obfuscate_host_addresses": false, // mDNS would send multicast packets
+      "permissions.default.camera": 1, // without it a page gets only the address of the default route
+      "media.navigator.streams.fake": camera,
+      "media.navigator.permission.disabled": true,
+      "media.navigator.video.default_fps": 5,
+      "media.autoplay.default": 0,
+    },
+    timeout: 120_000,
+  });
+  return browser.on("disconnected", () => proxy.close());
+}
