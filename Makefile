@@ -125,8 +125,16 @@ js-install: sdk/js/node_modules/.package-lock.json ## Install the TypeScript cli
 	cd sdk/js && npm run test:install
 
 .PHONY: js-browser
-js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client and video calls between tabs of Chromium (needs coturn)
-	cd sdk/js && npm run build && npm run test:browser
+js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client and video calls between tabs of Chromium (needs coturn), and the client in Firefox
+	cd sdk/js && npm run build && npm run test:browser && npm run test:firefox
+
+.PHONY: js-firefox
+js-firefox: sdk/js/node_modules/.package-lock.json ## Also test the node's pages and video calls in Firefox (needs coturn)
+	cd sdk/js && npm run build && npm run test:firefox -- pages video
+
+.PHONY: js-random
+js-random: sdk/js/node_modules/.package-lock.json ## Let random users dial, answer and crash, and check their calls and call logs (SEED=1 WORLDS=100)
+	cd sdk/js && WORLDS=$${WORLDS:-100} npm run test:random
 
 .PHONY: conformance
 conformance: $(if $(SDK)$(ONLY),,conformance-broken) ## Test the SDKs against the protocol and real nodes (SDK=go,dart and ONLY=push/ select)
@@ -352,7 +360,8 @@ ci: ## Run everything that CI runs
 	bash .ci/run
 
 NIGHTLY := platforms install-check js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
-	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test
+	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test \
+	js-firefox js-random
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)
