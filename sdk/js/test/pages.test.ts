@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { Browser, Locator, Page } from "playwright-core";
-import { launchBrowser } from "./browsers.js";
+import { inFirefox, launchBrowser } from "./browsers.js";
 import { freePort, TestNode } from "./node.js";
 import { until } from "./phone.js";
 
@@ -86,7 +86,8 @@ const hangUp = async (side: Locator, other: Locator) => {
 /** Whether the page's content fits its width. */
 const fits = (page: Page) => page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth);
 
-describe("pages", { concurrency: 2, timeout: 600_000 }, () => {
+// In Firefox a key press fails while another test has windows open.
+describe("pages", { concurrency: inFirefox ? 1 : 2, timeout: 600_000 }, () => {
   test("phones call each other", async (t) => {
     const node = await TestNode.start(...patient);
     t.after(() => node.kill());
