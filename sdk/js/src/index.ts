@@ -23,9 +23,11 @@ export type {
   CallOutcome,
   CallState,
   IncomingCall,
+  MediaState,
   OutgoingCall,
   PeerState,
 } from "./calls/call.js";
+export type { OngoingCall } from "./calls/joins.js";
 export type { GroupInvitation, GroupOptions } from "./invitations/group.js";
 export type { DoNotDisturb, TurnedAway } from "./session/availability.js";
 export type { MissedCall } from "./api/missed-calls.js";

@@ -25,6 +25,8 @@ import { RingfleetError } from "../wire/outcome.js";
 import { limitProfile } from "../wire/profile.js";
 import type { TimerFunctions } from "../platform/clock.js";
 import { newPeerMessages } from "../calls/peer-messages.js";
+import { newJoins } from "../calls/joins.js";
+import type { OngoingCall } from "../calls/joins.js";
 import { newPhone } from "../calls/phone.js";
 import type { Push } from "../push/links.js";
 import { pushRequests } from "../push/registration.js";
@@ -70,6 +72,11 @@ export interface ClientOptions {
    * a call that is accepted ends all other calls of this device.
    */
   callWaiting?: boolean;
+  /**
+   * Lets a call outlive a reload or a restart and move to another device, if the other user's app sets it too. The app
+   * must then handle the events `rejoined` of the client and `peerJoined` of a call.
+   */
+  joinable?: boolean;
   /** Called with every frame and every change of state. */
   observe?: (step: Step) => void;
 }
@@ -78,6 +85,8 @@ export interface ClientOptions {
 export interface ClientEvents {
   /** A user calls. The first listener also gets the calls that arrived before it was added and are still ringing. */
   call: [call: IncomingCall];
+  /** With `joinable`: a page has got back the call that its tab had before a reload. Add the listener before `login`. */
+  rejoined: [call: Call];
   /** Like `call`, for an application that uses only invitations. Nothing follows the accept. */
   invitation: [invitation: IncomingInvitation];
   /** A call was refused without ringing, because the user is busy or has do-not-disturb on. */
@@ -130,6 +139,13 @@ export interface Client {
    * rings here, it accepts and returns that call.
    */
   call(callee: string | readonly string[], options?: CallOptions): Call;
+  /** Returns the user's calls that this client can join: those on other devices, and those from before a restart. */
+  ongoingCalls(): Promise<OngoingCall[]>;
+  /**
+   * Takes over one of the ongoing calls. On the device that had it, it ends with `moved`. Rejects with the `cause`
+   * `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED` or `SEND_RATE`.
+   */
+  join(id: string): Promise<Call>;
   /**
    * Immediately returns the call that a push announces. The call can be accepted and hung up before there is a
    * connection. The client tells the caller that it rings, and ends the call if it is already over. Without a
@@ -346,10 +362,11 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
     },
   });
 
+  const callOptions = { session, callWaiting: !!options.callWaiting, joinable: !!options.joinable };
+
   const phone = newPhone({
     ...crossingHost,
-    session,
-    callWaiting: !!options.callWaiting,
+    ...callOptions,
     changed: () => events.emit("change"),
     turnedAway: (call) => events.emit("turnedAway", call),
   });
@@ -395,6 +412,18 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       needLogin(what);
       return session.queries.ask<A>(query);
     };
+
+  const joins = newJoins({
+    ...callOptions,
+    phone,
+    ask: asker("ongoingCalls()"),
+    invitationOf(record) {
+      const handle = handleOf(record);
+      handle.changed("accepted");
+      return handle.invitation;
+    },
+    rejoined: (call) => events.emit("rejoined", call),
+  });
 
   const doNotDisturb = doNotDisturbRequests(asker("do not disturb"));
 
@@ -458,6 +487,8 @@ const newClient = (url: string | readonly string[], options: ClientOptions = {})
       return call;
     },
     expect: (push) => phone.ring(handleOf(expectPush(session, push)).invitation as IncomingInvitation),
+    ongoingCalls: joins.list,
+    join: joins.join,
     registerPush: pushes.register,
     unregisterPush: pushes.unregister,
     sendMessage: messages.send,

@@ -25,6 +25,12 @@ export type CallState = "sending" | "ringing" | "accepting" | "active" | "ending
  */
 export type PeerState = "connected" | "reconnecting" | "unsupported";
 
+/**
+ * The state of the media from the other side. It has `failed` if it has not connected within 15 s after the answer, and
+ * may still connect. It has `stopped` if it was connected, and is not now.
+ */
+export type MediaState = "connecting" | "failed" | "connected" | "stopped";
+
 /** The outcome of a call's invitation. Each variant has `reason`, so that it can be destructured. */
 export type CallOutcome = (Accepted & { readonly reason?: undefined }) | Refused | Canceled | Failed;
 
@@ -43,6 +49,10 @@ export interface CallEnd {
    * included.
    */
   readonly talkMs: number;
+  /** The call continues on another device or page of this user. The reason is `HUNG_UP`. */
+  readonly moved?: true;
+  /** The call has reached `endsAt`. The reason is `HUNG_UP`. */
+  readonly timeLimit?: true;
 }
 
 /** The events of a call and the arguments of their listeners. */
@@ -56,6 +66,10 @@ export interface CallEvents {
   peer: [state: PeerState];
   /** A property of the call has changed, other than `talkMs`. */
   change: [state: CallState];
+  /** `media` has changed. */
+  media: [state: MediaState];
+  /** The other side has reloaded, restarted or moved. It has no media and none of the earlier messages. */
+  peerJoined: [];
 }
 
 /** The part of a call that is the same on both sides. */
@@ -95,11 +109,29 @@ export interface CallBase {
   readonly end: CallEnd | undefined;
   /** The time since the answer; 0 before the answer, and `end.talkMs` after the end. */
   readonly talkMs: number;
+  /** Undefined until the first `reportMedia`. */
+  readonly media: MediaState | undefined;
+  /** Whether this side has put the call on hold. */
+  readonly held: boolean;
+  /** Whether the other side has. */
+  readonly peerHeld: boolean;
+  /** When the call reaches the time limit that your back end has set. Undefined without one, and before the answer. */
+  readonly endsAt: Date | undefined;
+  /** Whether the apps of both sides have the option `joinable`. It is false before the answer. */
+  readonly joinable: boolean;
+  /**
+   * Says whether the media from the other side is connected, which it also is during mute and hold. Report false when
+   * you begin to connect, and then each change. While both apps report true, the call outlasts the loss of all nodes
+   * for 30 minutes. `connect` from ringfleet/webrtc reports by itself.
+   */
+  reportMedia(connected: boolean): void;
+  /** Tells the other side whether the user has put the call on hold. The user stays busy. */
+  hold(held: boolean): void;
   /**
    * Sends a text of at most 32,768 bytes to the other side, even while the call rings. Texts arrive in order and
-   * exactly once. Resolves to true when a device of the other side has the text, and to false if the call ends first or
-   * the other side is `unsupported`. It never rejects. If the text cannot be sent, it throws a `RingfleetError` whose
-   * `cause` is `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`.
+   * exactly once. Resolves to true when a device of the other side has the text, and to false if the call ends first,
+   * at `peerJoined`, or if the other side is `unsupported`. It never rejects. If the text cannot be sent, it throws a
+   * `RingfleetError` whose `cause` is `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`.
    */
   send(text: string): Promise<boolean>;
   /**

@@ -8,7 +8,9 @@
  */
 
 import type { PeerState } from "./call.js";
-import type { LegEnd, LegFrame, LegView } from "../wire/frames.js";
+import { advanceMedia, hasConnected, mediaFields } from "./media.js";
+import type { Media } from "./media.js";
+import type { LegEnd, LegFrame, LegView, Welcome } from "../wire/frames.js";
 import { newStream, setConnected } from "../wire/stream.js";
 import type { Stream } from "../wire/stream.js";
 
@@ -20,7 +22,7 @@ const lingerMs = 300_000;
 const maxStreams = 64;
 
 export interface Leg {
-  readonly legId: number;
+  legId: number;
   readonly caller: boolean;
   readonly peer: string;
   readonly callWaiting: boolean;
@@ -49,9 +51,19 @@ export interface Leg {
   changed: boolean;
   /** The call grace of the last node to which the leg was sent, or 0 if it was never sent. */
   graceMs: number;
-  /** The time since which the leg cannot be sent, and the time at which it ends for that reason. */
+  /** How long that node keeps a call with media; 0 if it knows neither media, hold nor joins. */
+  maxAbsenceMs: number;
+  /** The time since which the leg cannot be sent, and for how long the device has slept meanwhile. */
   awayAt: number;
-  lostAt: number;
+  sleptMs: number;
+  readonly media: Media;
+  /** The leg has taken over the call from another one. */
+  joined?: boolean;
+  /** What the last view has said. */
+  ticket?: string;
+  maxTalkMs?: number;
+  joinable?: boolean;
+  peerHeld?: boolean;
 }
 
 /** What a leg needs to know about its invitation. */
@@ -65,7 +77,7 @@ export interface InvitationFacts {
   readonly confirmed: string;
 }
 
-export const newLeg = (legId: number, caller: boolean, peer: string, callWaiting: boolean): Leg => ({
+export const newLeg = (legId: number, caller: boolean, peer: string, callWaiting: boolean, media: Media): Leg => ({
   legId,
   caller,
   peer,
@@ -82,7 +94,9 @@ export const newLeg = (legId: number, caller: boolean, peer: string, callWaiting
   changed: false,
   graceMs: 0,
   awayAt: 0,
-  lostAt: 0,
+  sleptMs: 0,
+  maxAbsenceMs: 0,
+  media,
 });
 
 export const sideOf = (leg: Leg): string => (leg.caller ? "SIDE_CALLER" : "SIDE_CALLEE");
@@ -148,13 +162,40 @@ export function hangUp(leg: Leg, text: string, now: number): void {
   endAfterInvitation(leg, ownEnd(leg, "HUNG_UP", now, text), now);
 }
 
-/** Applies a view from the node. */
-export function applyView(leg: Leg, view: LegView, now: number): void {
+/** Starts the leg with the view in which the node has given it a call. `applyView` follows. */
+export function takeSeat(
+  leg: Leg,
+  { invitationId = "", legId = 0, joined }: LegView,
+  node: Welcome,
+  now: number,
+): void {
+  leg.id = invitationId;
+  leg.legId = legId;
+  leg.joined = true;
+  leg.busy = !leg.callWaiting;
+  leg.answeredAt = now - (joined?.talkMs || 0) || -1;
+  noteNode(leg, node);
+}
+
+function noteNode(leg: Leg, { callGraceMs = 0, maxAbsenceMs = 0 }: Welcome) {
+  leg.graceMs = callGraceMs;
+  leg.maxAbsenceMs = maxAbsenceMs;
+  leg.awayAt = leg.sleptMs = 0;
+}
+
+/** Applies a view from the node. It calls peerJoined if a new leg replaces the other side. */
+export function applyView(leg: Leg, view: LegView, now: number, peerJoined: () => void): void {
   if (view.legId !== leg.legId || leg.settled) return;
   leg.unsupported = !!view.unsupported;
   leg.streams.forEach((stream) => setConnected(stream, false));
-  for (const { legId = 0, device = "", connected = false } of view.peers || []) {
-    if (!leg.caller) leg.peerDevice = leg.peerDevice || device;
+  for (const { legId = 0, device = "", connected = false, hold, joined } of view.peers || []) {
+    if (joined && leg.answeredAt && !leg.end && peerStream(leg)?.legId !== legId) {
+      if (leg.streams.size) peerJoined();
+      leg.streams.clear();
+      leg.peerDevice = device;
+    }
+    if (!leg.caller || leg.joined) leg.peerDevice = leg.peerDevice || device;
+    if (device === leg.peerDevice) leg.peerHeld = hold;
     if (leg.peerDevice && device !== leg.peerDevice) continue;
     // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
     const known = leg.streams.get(device);
@@ -162,7 +203,12 @@ export function applyView(leg: Leg, view: LegView, now: number): void {
     if (known || leg.streams.size < maxStreams) leg.streams.set(device, stream);
     setConnected(stream, connected);
   }
-  if (!view.end) return;
+  if (!view.end) {
+    leg.ticket = view.ticket || leg.ticket;
+    leg.joinable = view.joinable;
+    if (leg.maxAbsenceMs) leg.maxTalkMs = view.maxTalkMs;
+    return;
+  }
   if (leg.end && leg.waitUntil) leg.end = { ...leg.end, talkMs: view.end.talkMs }; // both sides get the same time
   leg.waitUntil = 0;
   leg.settled = !!view.settled;
@@ -175,11 +221,22 @@ export function applyView(leg: Leg, view: LegView, now: number): void {
  */
 export function markAway(leg: Leg, since: number, sleptMs: number): void {
   if (!leg.graceMs) return;
-  if (!leg.awayAt) {
-    leg.awayAt = since;
-    leg.lostAt = since + 2 * leg.graceMs;
-  }
-  leg.lostAt = Math.max(leg.lostAt - sleptMs, 1);
+  leg.awayAt = leg.awayAt || since;
+  leg.sleptMs += sleptMs;
+}
+
+/** Returns when a leg that cannot be sent ends as lost, and until when it has had a node or media by then. */
+export function loss({ awayAt, sleptMs, graceMs, maxAbsenceMs, media }: Leg): { at: number; contact: number } {
+  if (!awayAt) return { at: Infinity, contact: Infinity };
+  if (!maxAbsenceMs || !hasConnected(media)) return { at: awayAt + 2 * graceMs - sleptMs, contact: awayAt };
+  const latest = awayAt + maxAbsenceMs - sleptMs;
+  const contact = Math.max(awayAt, media.state === "connected" ? latest : media.since);
+  return { at: Math.min(contact + graceMs, latest), contact };
+}
+
+/** Ends an answered leg, because a Logout alone would make its seat wait for a new leg. */
+export function logOut(leg: Leg, now: number): void {
+  if (leg.answeredAt && leg.maxAbsenceMs && !leg.end) setEnd(leg, ownEnd(leg, "LOGGED_OUT", now), now);
 }
 
 /**
@@ -194,25 +251,32 @@ export function endSession(leg: Leg, now: number): void {
 /** Applies the time limits that have passed. Returns the next deadline. */
 export function advance(leg: Leg, now: number): number {
   if (!leg.end) {
-    if (!leg.answeredAt || !leg.lostAt) return 0;
-    if (now < leg.lostAt) return leg.lostAt;
-    setEnd(leg, ownEnd(leg, "LOST", leg.awayAt), now);
+    if (!leg.answeredAt) return 0;
+    const lost = loss(leg);
+    const timeIsUpAt = leg.answeredAt + (leg.maxTalkMs || Infinity) + hangUpWaitMs;
+    const next = Math.min(lost.at, timeIsUpAt, advanceMedia(leg.media, leg.answeredAt, now));
+    if (now < next) return next;
+    const timeIsUp = { reason: "CALL_END_REASON_HUNG_UP", talkMs: leg.maxTalkMs, timeLimit: true };
+    setEnd(leg, timeIsUpAt <= lost.at ? timeIsUp : ownEnd(leg, "LOST", lost.contact), now);
   }
+  // The record of the call needs this end, even after a long outage.
+  const forgetAt = leg.endedAt + Math.max(lingerMs, leg.ticket ? leg.maxAbsenceMs : 0);
   if (now >= leg.waitUntil) leg.waitUntil = 0;
-  if (now >= leg.endedAt + lingerMs) leg.settled = true;
-  return leg.waitUntil || (leg.settled ? 0 : leg.endedAt + lingerMs);
+  if (now >= forgetAt) leg.settled = true;
+  return leg.waitUntil || (leg.settled ? 0 : forgetAt);
 }
 
-/** Returns the frame that must be sent now, if any. graceMs is the call grace of the connected node. */
-export function takeFrame(leg: Leg, graceMs: number, now: number): LegFrame | undefined {
-  if (!leg.changed || !leg.id || leg.settled) return undefined;
+/** Reports whether the leg must be sent to this node now, and notes that it is. */
+export function takeChange(leg: Leg, node: Welcome): boolean {
+  if (!leg.changed || !leg.id || leg.settled) return false;
   leg.changed = false;
-  leg.graceMs = graceMs;
-  leg.awayAt = leg.lostAt = 0;
-  return frameOf(leg, now);
+  noteNode(leg, node);
+  return true;
 }
 
-export function frameOf(leg: Leg, now: number): LegFrame {
+/** Returns the leg's frame. `seat` has the fields of a joinable leg. */
+export function frameOf(leg: Leg, seat: Partial<LegFrame>, now: number): LegFrame {
+  const lasts = !!leg.answeredAt && !!leg.maxAbsenceMs;
   return {
     invitationId: leg.id,
     legId: leg.legId,
@@ -224,6 +288,7 @@ export function frameOf(leg: Leg, now: number): LegFrame {
     busy: leg.busy || undefined,
     talkMs: talkMs(leg, now) || undefined,
     end: leg.end,
+    ...(lasts && { keepsTicket: true, ticket: leg.ticket, ...mediaFields(leg.media, leg.answeredAt), ...seat }),
   };
 }
 

@@ -14,6 +14,8 @@ import type { CallMessage, LegEnd, LegFrame, LegView } from "../wire/frames.js";
 import type { IncomingInvitation, Invitation } from "../invitations/invitation.js";
 import * as legs from "./leg.js";
 import type { Leg } from "./leg.js";
+import { hasConnected, reportMedia } from "./media.js";
+import type { Media } from "./media.js";
 import { plain } from "../invitations/machine.js";
 import { hasRoom, measure } from "../wire/message-limits.js";
 import type { Session } from "../session/session.js";
@@ -23,9 +25,12 @@ import type { Message, Stream } from "../wire/stream.js";
 export interface CallHost {
   readonly session: Session;
   readonly callWaiting: boolean;
+  readonly joinable: boolean;
   recordOf(invitation: Invitation): InvitationRecord;
-  /** Routes the frames about the invitation with this id to `call`. Without a call, it removes the route. */
-  route(id: string, call?: LiveCall): void;
+  /** Routes the frames about the invitation with this id to `call`. */
+  route(id: string, call: LiveCall): void;
+  /** Removes that route, unless a call that was joined has replaced it. */
+  unroute(id: string, call: LiveCall): void;
   /** The application's view of the call has changed. */
   changed(call: LiveCall, before: CallState | undefined): void;
   /** The call has ended, and none of its legs has to be reported any more. */
@@ -38,6 +43,9 @@ export interface LiveCall {
   update(): void;
   /** Changes each leg, and handles the consequences. */
   apply(change: (leg: Leg) => void): void;
+  /** Starts a call that the node has given to a new leg with this view. It replaces the first `update`. */
+  takeSeat(view: LegView): void;
+  hasMedia(): boolean;
   receiveView(view: LegView): void;
   receiveMessage(message: CallMessage): void;
   /** Whether the call waits for the node to acknowledge a message or a hang-up. */
@@ -88,7 +96,8 @@ function publicEnd(leg: Leg, end: LegEnd, outcome: CallOutcome): CallEnd {
   if (outcome.outcome !== "accepted")
     return { reason, by: endedBy(outcome, leg.caller), text: "response" in outcome ? outcome.response : "", talkMs: 0 };
   const by = end.by === legs.sideOf(leg) ? "self" : end.by ? "peer" : "server";
-  return { reason, by, text: end.text || "", talkMs: end.talkMs || 0 };
+  const { text = "", talkMs = 0, moved, timeLimit } = end;
+  return { reason, by, text, talkMs, ...(moved && { moved }), ...(timeLimit && { timeLimit }) };
 }
 
 /** Returns a call for one incoming invitation, or for the outgoing ones to a user or a team. Call `update` next. */
@@ -98,11 +107,12 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   const events = emitter<CallEvents>();
   const answered = deferred<CallOutcome>();
   const ended = deferred<CallEnd>();
+  const media: Media = { since: 0, held: false };
 
   const newBranch = (invitation: Invitation): Branch => {
     const record = host.recordOf(invitation);
     record.stepped = () => update();
-    return { invitation, record, leg: legs.newLeg(randomId(), record.caller, record.peer, host.callWaiting) };
+    return { invitation, record, leg: legs.newLeg(randomId(), record.caller, record.peer, host.callWaiting, media) };
   };
 
   /** The branches that decide the outcome. */
@@ -115,7 +125,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   /** The branch of the user who has accepted. Until a user accepts, it is the first branch. */
   let main = branches[0]!;
   let invitations = first;
-  const outbox = streams.newOutbox(main.leg.caller);
+  let outbox = streams.newOutbox(main.leg.caller);
   /** The functions that resolve the results of `send`, by the numbers of the messages. */
   const receipts = new Map<number, (received: boolean) => void>();
   let inbox: Received[] = [];
@@ -128,6 +138,8 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
   let end: CallEnd | undefined;
   /** The properties at the last change event. */
   let shown = "";
+  let shownMedia = media.state;
+  let limit: { ms?: number; endsAt?: Date } = {};
 
   /** The call grace of the connection's node; 0 without a connection, or if the node does not support calls. */
   const grace = () => session.welcome()?.callGraceMs || 0;
@@ -146,6 +158,9 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (stream.repeatAt) wakeAt(stream.repeatAt);
   };
 
+  const frameOf = (leg: Leg) =>
+    legs.frameOf(leg, host.joinable ? { joinable: true, video: call.video, channelId: call.channelId } : {}, now());
+
   const updateLeg = (branch: Branch) => {
     const { record, leg } = branch;
     const { confirmed } = record;
@@ -155,14 +170,13 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     legs.followInvitation(leg, { id, confirmed, accepting, accepted }, now());
     const next = legs.advance(leg, now());
     if (next) wakeAt(next);
-    const frame = grace() && legs.takeFrame(leg, grace(), now());
-    if (frame) {
+    if (grace() && legs.takeChange(leg, session.welcome()!)) {
       host.route(id, live);
-      session.send({ leg: frame });
+      session.send({ leg: frameOf(leg) });
     }
     if (!leg.end || !leg.settled) return;
     open.delete(branch);
-    host.route(id);
+    host.unroute(id, live);
   };
 
   const decideOutcome = () => {
@@ -207,8 +221,12 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     if (end || peerState === "unsupported") resolveReceipts(Infinity, false);
     const before = state;
     state = currentState();
-    const { id, content, peerName, peerPicture, video } = call;
-    const properties = [state, peerState, id, leg.legId, !outcome, !content, peerName, peerPicture, video].join();
+    if (media.state !== shownMedia) events.emit("media", (shownMedia = media.state!));
+    const ms = leg.answeredAt ? leg.maxTalkMs : undefined;
+    if (ms !== limit.ms) limit = { ms, endsAt: ms ? new Date(Date.now() + ms - call.talkMs) : undefined };
+    const { id, content, peerName, peerPicture, video, held, peerHeld, joinable } = call;
+    const details = [peerName, peerPicture, video, media.state, held, peerHeld, joinable, ms];
+    const properties = [state, peerState, id, leg.legId, !outcome, !content, ...details].join();
     if (properties === shown) return;
     shown = properties;
     events.emit("change", state);
@@ -237,6 +255,22 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
         events.emitNow("message", text, from);
       }
     });
+  };
+
+  /** The new leg of the other side gets no earlier message, and its streams begin at 1. */
+  const followPeer = () => {
+    resolveReceipts(Infinity, false);
+    outbox = streams.newOutbox(false);
+    events.emit("peerJoined");
+  };
+
+  const changeMedia = (change: () => unknown) => {
+    if (hungUp || end) return;
+    const before = { ...media };
+    change();
+    if ((media.state !== before.state || media.held !== before.held) && outcome && main.leg.maxAbsenceMs)
+      main.leg.changed = true;
+    update();
   };
 
   const legOf = (id: string | undefined) => Array.from(open).find(({ leg }) => leg.id === id)?.leg;
@@ -293,6 +327,23 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
     get talkMs() {
       return legs.talkMs(main.leg, now());
     },
+    get media() {
+      return media.state;
+    },
+    get held() {
+      return media.held;
+    },
+    get peerHeld() {
+      return !!main.leg.peerHeld;
+    },
+    get endsAt() {
+      return limit.endsAt;
+    },
+    get joinable() {
+      return !!main.leg.joinable;
+    },
+    reportMedia: (connected: boolean) => changeMedia(() => reportMedia(media, connected, now())),
+    hold: (held: unknown) => changeMedia(() => (media.held = !!held)),
     async accept(response?: string) {
       if (main.invitation.direction === "incoming") await main.invitation.accept(response);
       return answered.promise;
@@ -329,9 +380,15 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       open.forEach(({ leg }) => change(leg));
       update();
     },
+    takeSeat(view) {
+      legs.takeSeat(main.leg, view, session.welcome()!, now());
+      host.route(main.leg.id, live);
+      live.receiveView(view);
+    },
+    hasMedia: () => state === "active" && hasConnected(media),
     receiveView(view) {
       const leg = legOf(view.invitationId);
-      if (leg) legs.applyView(leg, view, now());
+      if (leg) legs.applyView(leg, view, now(), followPeer);
       update();
     },
     receiveMessage({ invitationId, peerLegId, seq, ack = 0, text = "" }) {
@@ -356,10 +413,10 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       if (!leg.end) return !!legs.peerStream(leg)?.repeatAt;
       return !!leg.answeredAt && !leg.settled && now() < leg.endedAt + leg.graceMs;
     },
-    answeredLeg: () => (main.leg.answeredAt && main.leg.graceMs ? legs.frameOf(main.leg, now()) : undefined),
+    answeredLeg: () => (main.leg.answeredAt && main.leg.graceMs ? frameOf(main.leg) : undefined),
     graceEnd() {
       const { leg } = main;
-      return leg.answeredAt && leg.awayAt && !leg.end ? leg.awayAt + leg.graceMs : 0;
+      return leg.answeredAt && leg.awayAt && !leg.end ? legs.loss(leg).contact + leg.graceMs : 0;
     },
     dropVideo() {
       audioOnly = true;

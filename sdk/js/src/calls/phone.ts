@@ -12,15 +12,17 @@ import { detailsOf } from "../wire/profile.js";
 import { newCrossing } from "../invitations/crossing.js";
 import type { CrossingHost } from "../invitations/crossing.js";
 import type { IncomingInvitation, Invitation } from "../invitations/invitation.js";
-import { endSession, hangUpWaitMs, markAway } from "./leg.js";
+import { endSession, hangUpWaitMs, logOut, markAway } from "./leg.js";
 import type { Leg } from "./leg.js";
 import { newLiveCall } from "./live-call.js";
 import type { CallHost, LiveCall } from "./live-call.js";
 import type { Session } from "../session/session.js";
+import type { LegView } from "../wire/frames.js";
 
 export interface PhoneHost extends Omit<CrossingHost, "join"> {
   readonly session: Session;
   readonly callWaiting: boolean;
+  readonly joinable: boolean;
   /** The list of calls, or one of the calls, has changed. */
   changed(): void;
   turnedAway(call: TurnedAway): void;
@@ -37,6 +39,8 @@ const isEngaged = (state: CallState | undefined) => state === "accepting" || sta
 
 const rings = (invitation: Invitation): invitation is IncomingInvitation =>
   invitation.direction === "incoming" && invitation.state === "ringing";
+
+export type Phone = ReturnType<typeof newPhone>;
 
 export function newPhone(host: PhoneHost) {
   const { session } = host;
@@ -75,10 +79,9 @@ export function newPhone(host: PhoneHost) {
     session,
     callWaiting: host.callWaiting,
     recordOf: host.recordOf,
-    route(id, live) {
-      if (live) byId.set(id, live);
-      else byId.delete(id);
-    },
+    joinable: host.joinable,
+    route: (id, live) => byId.set(id, live),
+    unroute: (id, live) => byId.get(id) === live && byId.delete(id),
     changed({ call }, before) {
       calls = Array.from(all, (live) => live.call).filter(({ end }) => !end);
       host.changed();
@@ -91,11 +94,12 @@ export function newPhone(host: PhoneHost) {
     done: (live) => all.delete(live),
   };
 
-  const add = (invitations: readonly Invitation[]) => {
+  const add = (invitations: readonly Invitation[], seat?: LegView) => {
     const live = newLiveCall(callHost, invitations);
     invitations.forEach((invitation) => owners.set(invitation, live));
     all.add(live);
-    live.update();
+    if (seat) live.takeSeat(seat);
+    else live.update();
     return live.call;
   };
 
@@ -129,6 +133,10 @@ export function newPhone(host: PhoneHost) {
     active: () => Array.from(all).some((live) => live.waiting()),
     needsConnection: () => all.size > 0,
     legs: () => Array.from(all).flatMap((live) => live.answeredLeg() ?? []),
+    hasMedia: () => Array.from(all).some((live) => live.hasMedia()),
+    loggingOut() {
+      if (host.joinable) all.forEach((live) => live.apply((leg) => logOut(leg, now())));
+    },
     deadlines: () => Array.from(all, (live) => live.graceEnd()),
     receive({ leg: view, callMessage, messageError }) {
       const live = byId.get((view ?? callMessage ?? messageError)?.invitationId ?? "");
@@ -155,6 +163,15 @@ export function newPhone(host: PhoneHost) {
 
   return {
     calls: () => calls,
+
+    /** Returns the leg of an answered call. */
+    legOf: (call: Call) => owners.get(call.invitation)?.answeredLeg(),
+
+    /** Adds the call that the node has given to a new leg with this view. */
+    joined(invitation: Invitation, view: LegView) {
+      byId.get(invitation.id)?.apply((earlier) => endSession(earlier, now()));
+      return add([invitation], view);
+    },
 
     /** Whether an invitation belongs to a call. */
     owns: (invitation: Invitation) => owners.has(invitation),

@@ -584,6 +584,16 @@ export function newInvitationTable(host: Host) {
       return c;
     },
 
+    /** Returns an accepted invitation that stands for one which another leg has answered. The table does not keep it. */
+    answeredEarlier: (caller: boolean, id: string, peer: string, channelId: string): InvitationRecord => ({
+      ...newCall(caller, peer, "", channelId),
+      id,
+      state: caller ? State.CallerAccepted : State.CalleeAccepted,
+      settled: true,
+      shown: "accepted",
+      outcome: { outcome: "accepted", response: "" },
+    }),
+
     has: (id = "") => known.has(id),
 
     /** Returns the invitation with this id, if it is known. */

@@ -9,6 +9,9 @@ const monotonic = typeof performance === "object" ? performance : Date;
 /** The wall clock may gain this many milliseconds between two readings without counting as sleep. */
 const maxDrift = 2_000;
 
+/** A longer timer would fire at once. */
+const maxTimerMs = 0x7fffffff;
+
 /** Replacements for the global functions of these names. */
 export interface TimerFunctions {
   setTimeout(callback: () => void, ms: number): unknown;
@@ -70,7 +73,7 @@ export function newClock(tick: () => void, timers?: TimerFunctions): Clock {
     if (time >= timerAt) return time;
     stop();
     timerAt = time;
-    cancel = after(Math.max(Math.ceil(time - now()), 0), () => {
+    cancel = after(Math.min(Math.max(Math.ceil(time - now()), 0), maxTimerMs), () => {
       timerAt = Infinity;
       tick();
     });

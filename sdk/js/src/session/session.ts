@@ -61,6 +61,12 @@ export interface Extension {
   needsConnection?(): boolean;
   /** The legs that a node must know to end the calls of this device. */
   legs?(): LegFrame[];
+  /** Whether people may still talk, so that rejected tokens must not end the session. */
+  hasMedia?(): boolean;
+  /** The Logout that the application has asked for is about to be sent. */
+  loggingOut?(): void;
+  /** The user leaves the page. `ended` follows. */
+  leavingPage?(): void;
   /** The times by which the client must be connected again. */
   deadlines?(): number[];
   /** Called with each frame that the session does not handle itself. */
@@ -430,7 +436,7 @@ export function newSession(host: SessionHost) {
     error.cause !== "TOKEN_OTHER_USER" &&
     !login &&
     !logout &&
-    ++refusals < maxRefusals &&
+    (extensions.some((e) => e.hasMedia?.()) || ++refusals < maxRefusals) &&
     host.refused(error);
 
   /** Ends the session for good. */
@@ -459,7 +465,10 @@ export function newSession(host: SessionHost) {
 
   /** Sends the Logout, once the outcome of every confirmed accept is known. */
   const sendLogout = () => {
-    if (logout && !logoutSent && !invitations.undecided()) logoutSent = send({ logout: {} });
+    if (!logout || logoutSent || !welcome || invitations.undecided()) return;
+    logoutSent = true;
+    extensions.forEach((e) => e.loggingOut?.());
+    send({ logout: {} });
   };
 
   const receiveWelcome = (w: Welcome) => {
@@ -514,7 +523,8 @@ export function newSession(host: SessionHost) {
 
   const receive = (frame: ServerFrame) => {
     const { ending, token } = frame;
-    const answer = frame.presence ?? frame.missed ?? frame.history ?? frame.doNotDisturb ?? frame.pushAnswer;
+    const answer =
+      frame.presence ?? frame.missed ?? frame.history ?? frame.ongoingCalls ?? frame.doNotDisturb ?? frame.pushAnswer;
     // The application already knows of a call that has rung here, or that this client has refused as busy.
     const turnedAway = frame.remote && !invitations.has(frame.remote.invitationId) && turnedAwayOf(frame.remote);
     host.observe("received", frame);
@@ -653,6 +663,7 @@ export function newSession(host: SessionHost) {
 
   /** Logs out, because the next page may log in as the same user, and because this one must stop ringing others. */
   const leavePage = () => {
+    extensions.forEach((e) => (logout ? e.loggingOut?.() : e.leavingPage?.()));
     if (!invitations.undecided()) sendLastLogout();
     if (logout) {
       finishLogout();

@@ -123,6 +123,7 @@ export interface Welcome {
   missedSeen?: boolean;
   history?: boolean;
   callGraceMs?: number;
+  maxAbsenceMs?: number;
   maxMessageBytes?: number;
   pushApps?: PushApp[];
 }
@@ -198,6 +199,8 @@ export interface LegEnd {
   by?: string;
   text?: string;
   talkMs?: number;
+  moved?: boolean;
+  timeLimit?: boolean;
 }
 
 /** The message Leg: this device's part in a call (docs/protocol-calls.md). */
@@ -212,15 +215,29 @@ export interface LegFrame {
   busy?: boolean;
   talkMs?: number;
   end?: LegEnd;
+  keepsTicket?: boolean;
+  ticket?: string;
+  media?: string;
+  mediaUntilMs?: number;
+  hold?: boolean;
+  joinable?: boolean;
+  video?: boolean;
+  channelId?: string;
+  replaces?: number;
 }
 
 export interface LegView {
   invitationId?: string;
   legId?: number;
-  peers?: { legId?: number; device?: string; connected?: boolean }[];
+  peers?: { legId?: number; device?: string; connected?: boolean; hold?: boolean; joined?: boolean }[];
   unsupported?: boolean;
   end?: LegEnd;
   settled?: boolean;
+  ticket?: string;
+  maxTalkMs?: number;
+  joinable?: boolean;
+  joined?: OngoingCallFrame;
+  joinError?: string;
 }
 
 export interface CallMessage {
@@ -266,6 +283,7 @@ export interface ServerFrame {
   heartbeat?: object;
   missed?: MissedAnswer;
   history?: HistoryAnswer;
+  ongoingCalls?: OngoingAnswer;
   doNotDisturb?: DoNotDisturbState;
   leg?: LegView;
   callMessage?: CallMessage;
@@ -300,6 +318,7 @@ export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   ping?: { number: number };
   renew?: { token: string };
   queryPresence?: { requestId: string; users: readonly string[] };
+  queryCalls?: { requestId: string };
   queryHistory?: { requestId: string; pageToken?: string };
   queryMissed?: { requestId: string; byUser?: boolean; markSeenMs?: string };
   busy?: BusyFrame;
@@ -310,4 +329,22 @@ export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   peerReceipt?: PeerReceipt;
   registerPush?: PushRegistration & { requestId: string };
   unregisterPush?: { requestId: string; app?: string; token?: string };
+}
+
+export interface OngoingCallFrame {
+  invitationId: string;
+  side: string;
+  legId?: number;
+  device?: string;
+  connected?: boolean;
+  peer: string;
+  peerName?: string;
+  peerPicture?: string;
+  video?: boolean;
+  channelId?: string;
+  talkMs?: number;
+}
+
+export interface OngoingAnswer extends QueryAnswer {
+  calls?: OngoingCallFrame[];
 }

@@ -15,7 +15,7 @@ export class Device {
   private missed: MissedCall[] = [];
 
   constructor(
-    { urls = [], user, device, name, picture, tokens, listen, messages, callWaiting, joinCrossing }: Command,
+    { urls = [], user, device, name, picture, tokens, listen, messages, callWaiting, joinable, joinCrossing }: Command,
     private readonly emit: Emit,
     WebSocket: SocketConstructor,
   ) {
@@ -27,6 +27,7 @@ export class Device {
       picture,
       ...auth,
       callWaiting,
+      joinable,
       WebSocket,
     });
     this.client = client;
@@ -102,6 +103,15 @@ export class Device {
         break;
       case "send":
         return { delivered: await refs.get(ref, "send").send(text) };
+      case "reportMedia":
+      case "hold":
+        refs.get(ref, "hold")[command.do](!!command.on);
+        break;
+      case "ongoingCalls":
+        return { calls: await client.ongoingCalls() };
+      case "join":
+        refs.addCall(ref, await client.join(command.id ?? ""));
+        break;
       case "sendMessage":
         return { delivered: await client.sendMessage(command.user ?? "", text) };
       case "online": {

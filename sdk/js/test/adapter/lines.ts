@@ -17,6 +17,9 @@ export interface Command {
   listen?: string;
   messages?: boolean;
   callWaiting?: boolean;
+  joinable?: boolean;
+  id?: string;
+  on?: boolean;
   joinCrossing?: boolean;
   scripted?: boolean;
   ask?: number;

@@ -47,6 +47,11 @@ export class Refs {
     // The listener for invitations and expect() may both get the same invitation, which has one outcome.
     if (this.refs.get(call.invitation) !== ref) this.watch(ref, call, call.answered);
     this.refs.set(call.invitation, ref);
+    call.on("change", () => {
+      const { media, held, peerHeld, joinable, endsAt } = call;
+      this.emit("changed", { ref, media, held, peerHeld, joinable, remainingMs: endsAt && +endsAt - Date.now() });
+    });
+    call.on("peerJoined", () => this.emit("peerJoined", { ref }));
     call.on("peer", (state) => this.emit("peer", { ref, state }));
     call.on("message", (text, from) => this.emit("message", { ref, from, text }));
     void call.answered.then(() => call.ended).then((end) => this.emit("ended", { ref, ...end }));

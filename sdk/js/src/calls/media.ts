@@ -1,0 +1,38 @@
+/**
+ * What the application has said about the media of one call. All legs of the call share it.
+ *
+ * @module
+ */
+
+import type { MediaState } from "./call.js";
+import type { LegFrame } from "../wire/frames.js";
+
+const connectMs = 15_000;
+
+export interface Media {
+  state?: MediaState;
+  /** When the application reported the state. */
+  since: number;
+  held: boolean;
+}
+
+export const hasConnected = ({ state }: Media): boolean => state === "connected" || state === "stopped";
+
+export function reportMedia(media: Media, connected: boolean, now: number): void {
+  const next = connected ? "connected" : hasConnected(media) ? "stopped" : (media.state ?? "connecting");
+  if (next !== media.state) media.since = now;
+  media.state = next;
+}
+
+/** Notes that the media has not connected in time. Returns when that will be so, or Infinity. */
+export function advanceMedia(media: Media, answeredAt: number, now: number): number {
+  const failsAt = Math.max(media.since, answeredAt) + connectMs;
+  if (media.state === "connecting" && now >= failsAt) media.state = "failed";
+  return media.state === "connecting" ? failsAt : Infinity;
+}
+
+export const mediaFields = ({ state, since, held }: Media, answeredAt: number): Partial<LegFrame> => ({
+  hold: held || undefined,
+  media: state && `MEDIA_${state === "failed" ? "CONNECTING" : state.toUpperCase()}`,
+  mediaUntilMs: state === "stopped" ? Math.max(Math.round(since - answeredAt), 0) : undefined,
+});
