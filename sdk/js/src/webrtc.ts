@@ -1,14 +1,13 @@
 /**
- * Connects a call to an RTCPeerConnection. docs/video.md has the messages, for peers that do not use this module.
- *
- * The two sides take turns: only the side that has the turn makes an offer, and the other side asks for the turn first.
- * Offers therefore never collide, and no description is ever rolled back. This is safe because a call delivers its
- * messages in order and exactly once.
+ * Connects a call to WebRTC.
  *
  * @module
  */
 
 import type { Call } from "./calls/call.js";
+import { negotiate } from "./webrtc/negotiation.js";
+
+export { isSignal } from "./webrtc/negotiation.js";
 
 export interface ConnectOptions {
   /** Leaves the tracks of this side running after the call. By default they are stopped, which frees the camera. */
@@ -20,190 +19,110 @@ export interface ConnectOptions {
   onError?: (error: unknown) => void;
 }
 
-type Signal =
-  | { webrtc: "ask" | "turn" }
-  | { webrtc: "offer" | "answer"; sdp: string }
-  | { webrtc: "candidate"; candidate: RTCIceCandidateInit };
-
-/** Times in milliseconds. */
-const enum Time {
-  /** A path that is only "disconnected" often recovers by itself within this time. */
-  FirstRestart = 3_000,
-  NextRestart = 10_000,
-  SendAgain = 250,
-}
-
-const kinds: unknown[] = ["ask", "turn", "offer", "answer", "candidate"] satisfies Signal["webrtc"][];
-
-/** The order of the keys and white space do not matter, because native apps have other JSON encoders. */
-const parse = (text: string): Signal | undefined => {
-  try {
-    const signal = JSON.parse(text) as Signal;
-    return kinds.includes(signal.webrtc) ? signal : undefined;
-  } catch {
-    return undefined;
-  }
-};
-
-/** Reports whether a message of a call belongs to {@link connect}. An app's own `message` listener skips these. */
-export const isSignal = (text: string): boolean => text.startsWith('{"webrtc":') || !!parse(text); // also newer kinds
-
-/** Whether the call has rejected a message only temporarily. */
-const isTemporary = (error: unknown) => {
-  const { cause } = Object(error) as { cause?: unknown };
-  return cause === "MESSAGE_RATE" || cause === "MESSAGE_BACKLOG";
-};
+/** How often the state of a connection is read, because closing it fires no event. */
+const checkMs = 2_000;
 
 /**
  * Negotiates the connection over the call, negotiates again when a side adds or removes a track, restarts ICE when the
- * path is lost, and closes the connection when the call ends. Both sides call it once, at any stage of the call.
- * Nothing is sent before the call is accepted, so a device that only rings learns no address of the other side.
+ * path is lost, and closes the connection when the call ends. It reports the media to the call, and sends nothing while
+ * this side holds it. Both sides call it once, at any stage of the call. Nothing is sent before the call is accepted, so
+ * a device that only rings learns no address of the other side.
+ *
+ * With the option `joinable`, pass a function that makes the connection with its tracks and listeners. It is called at
+ * once, and again whenever the other side has reloaded or moved.
  */
-export function connect(call: Call, connection: RTCPeerConnection, options: ConnectOptions = {}): void {
+export function connect(
+  call: Call,
+  connection: RTCPeerConnection | (() => RTCPeerConnection),
+  options: ConnectOptions = {},
+): void {
   const { keepTracks = false, onError = hangUp } = options;
-
-  let hasTurn = false;
-  /** Whether this side has asked for the turn and waits for it. */
-  let asked = false;
-  /** Whether this side has something to offer. */
-  let needsOffer = false;
-  /** Whether the other side waits for the turn. */
-  let owesTurn = false;
-  let stopped = false;
-  let restartTimer: ReturnType<typeof setTimeout> | undefined;
+  /** The tracks of closed connections. The next connection may use them, so they run until the end. */
+  const tracks = new Set<MediaStreamTrack | null>();
 
   function hangUp(error: unknown) {
     console.error("ringfleet: the WebRTC negotiation has failed:", error);
     void call.hangUp();
   }
 
-  const active = () => !stopped && connection.signalingState !== "closed";
+  const open = () => attach(call, typeof connection === "function" ? connection() : connection, tracks, onError);
+  let close: (() => void) | undefined = open();
 
-  // The callee begins by giving the turn away, and the caller by asking for it. If the receiving side has not called
-  // connect yet, its app's own listener may consume one of these two messages. In that case the other message starts
-  // the negotiation.
-  let queue = call.answered.then(({ outcome }) => {
-    if (outcome !== "accepted") stopped = true;
-    needsOffer = call.direction === "outgoing";
-    owesTurn = !needsOffer;
-  });
-
-  /** Runs a task after all earlier tasks, and then whatever has become possible. */
-  const enqueue = (task?: () => unknown) => {
-    queue = queue.then(async () => {
-      try {
-        if (active()) await task?.();
-        if (active()) await proceed();
-      } catch (error) {
-        if (!active()) return;
-        stopped = true;
-        onError(error);
-      }
-    });
-  };
-
-  const send = async (signal: Signal) => {
-    while (active()) {
-      try {
-        void call.send(JSON.stringify(signal));
-        return;
-      } catch (error) {
-        if (!isTemporary(error)) throw error;
-        await new Promise((resolve) => setTimeout(resolve, Time.SendAgain));
-      }
+  const unlisten = call.on("peerJoined", () => {
+    close?.();
+    close = undefined;
+    try {
+      if (typeof connection !== "function")
+        throw new Error("the other side has reloaded or moved: pass connect a function that makes the connection");
+      close = open();
+    } catch (error) {
+      onError(error);
     }
-  };
-
-  const describe = async (webrtc: "offer" | "answer") => {
-    await connection.setLocalDescription();
-    await send({ webrtc, sdp: connection.localDescription!.sdp });
-  };
-
-  const offer = () => {
-    needsOffer = false;
-    return describe("offer");
-  };
-
-  const proceed = async () => {
-    if (connection.signalingState !== "stable") return;
-    if (owesTurn) {
-      owesTurn = hasTurn = false;
-      await send({ webrtc: "turn" });
-    }
-    if (!needsOffer || asked) return;
-    if (hasTurn) return offer();
-    asked = true;
-    return send({ webrtc: "ask" });
-  };
-
-  const receive = async (signal: Signal) => {
-    switch (signal.webrtc) {
-      case "ask":
-        owesTurn = true;
-        break;
-      case "turn":
-        hasTurn = true;
-        asked = false;
-        break;
-      case "offer":
-        needsOffer = false; // the browser fires negotiationneeded again if the answer does not cover everything
-        await connection.setRemoteDescription({ type: "offer", sdp: signal.sdp });
-        await describe("answer");
-        break;
-      case "answer":
-        await connection.setRemoteDescription({ type: "answer", sdp: signal.sdp });
-        break;
-      case "candidate":
-        // A candidate may be out of date after an ICE restart, and the other candidates may still work.
-        await connection.addIceCandidate(signal.candidate).catch(() => undefined);
-    }
-  };
-
-  const restartAfter = (ms: number) => {
-    restartTimer = setTimeout(() => {
-      if (!active()) return;
-      connection.restartIce();
-      restartAfter(Time.NextRestart);
-    }, ms);
-  };
-
-  /**
-   * Restarts continue until there is a path again, because a restart that finds no network causes no further state
-   * change that could trigger the next one.
-   */
-  const watchPath = () => {
-    const state = connection.iceConnectionState;
-    if (state === "connected" || state === "completed") {
-      clearTimeout(restartTimer);
-      restartTimer = undefined;
-    } else if (restartTimer === undefined && (state === "disconnected" || state === "failed"))
-      restartAfter(state === "failed" ? 0 : Time.FirstRestart);
-  };
-
-  connection.addEventListener("iceconnectionstatechange", watchPath);
-  connection.addEventListener("negotiationneeded", () => {
-    // The first offer and its answer have everything that was added before them.
-    if (!connection.localDescription) return;
-    needsOffer = true;
-    enqueue();
-  });
-  connection.addEventListener("icecandidate", ({ candidate }) => {
-    if (candidate) enqueue(() => send({ webrtc: "candidate", candidate: candidate.toJSON() }));
-  });
-  const unlisten = call.on("message", (text) => {
-    const signal = parse(text);
-    if (signal) enqueue(() => receive(signal));
   });
 
   // After a hang-up the end may wait for a connection to the node, but the camera must go off at once.
   const closeIfOver = () => {
     if (call.state !== "ending" && call.state !== "ended") return;
     unlisten();
-    clearTimeout(restartTimer);
-    if (!keepTracks) for (const { track } of connection.getSenders()) track?.stop();
-    connection.close();
+    close?.();
+    close = undefined;
+    if (!keepTracks) tracks.forEach((track) => track?.stop());
   };
   call.on("change", closeIfOver);
   closeIfOver();
-  enqueue();
+}
+
+/** Ties one connection to the call. Returns the function that closes it and adds its tracks to `tracks`. */
+function attach(
+  call: Call,
+  connection: RTCPeerConnection,
+  tracks: Set<MediaStreamTrack | null>,
+  onError: (error: unknown) => void,
+) {
+  /** The tracks that hold has taken from their senders. Their `enabled` stays the app's mute. */
+  const paused = new Map<RTCRtpSender, MediaStreamTrack>();
+  let holding = Promise.resolve();
+
+  const applyHold = async () => {
+    for (const sender of connection.getSenders()) {
+      const [track, earlier] = [sender.track, paused.get(sender)];
+      if (call.held && track) {
+        paused.set(sender, track);
+        await sender.replaceTrack(null);
+      } else if (!call.held && earlier) {
+        if (!track) await sender.replaceTrack(earlier);
+        paused.delete(sender);
+      }
+    }
+  };
+
+  const closed = () => connection.signalingState === "closed";
+
+  const followHold = () => {
+    if (call.held || paused.size)
+      holding = holding.then(applyHold).catch((error: unknown) => {
+        if (!closed()) onError(error);
+      });
+  };
+
+  const check = () => {
+    call.reportMedia(!closed() && connection.connectionState === "connected");
+    followHold();
+  };
+
+  const events = ["connectionstatechange", "negotiationneeded"];
+  events.forEach((event) => connection.addEventListener(event, check));
+  const unlisten = call.on("change", followHold);
+  const timer = setInterval(check, checkMs);
+  check();
+  const stop = negotiate(call, connection, onError);
+  return () => {
+    unlisten();
+    clearInterval(timer);
+    events.forEach((event) => connection.removeEventListener(event, check));
+    paused.forEach((track) => tracks.add(track));
+    connection.getSenders().forEach(({ track }) => tracks.add(track));
+    stop();
+    call.reportMedia(false);
+  };
 }

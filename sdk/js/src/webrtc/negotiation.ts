@@ -1,0 +1,184 @@
+/**
+ * Negotiates one RTCPeerConnection over a call. docs/video.md has the messages, for peers that do not use this module.
+ *
+ * The two sides take turns: only the side that has the turn makes an offer, and the other side asks for the turn first.
+ * Offers therefore never collide, and no description is ever rolled back. This is safe because a call delivers its
+ * messages in order and exactly once.
+ *
+ * @module
+ */
+
+import type { Call } from "../calls/call.js";
+
+type Signal =
+  | { webrtc: "ask" | "turn" }
+  | { webrtc: "offer" | "answer"; sdp: string }
+  | { webrtc: "candidate"; candidate: RTCIceCandidateInit };
+
+/** Times in milliseconds. */
+const enum Time {
+  /** A path that is only "disconnected" often recovers by itself within this time. */
+  FirstRestart = 3_000,
+  NextRestart = 10_000,
+  SendAgain = 250,
+}
+
+const kinds: unknown[] = ["ask", "turn", "offer", "answer", "candidate"] satisfies Signal["webrtc"][];
+
+/** The order of the keys and white space do not matter, because native apps have other JSON encoders. */
+const parse = (text: string): Signal | undefined => {
+  try {
+    const signal = JSON.parse(text) as Signal;
+    return kinds.includes(signal.webrtc) ? signal : undefined;
+  } catch {
+    return undefined;
+  }
+};
+
+/** Reports whether a message of a call belongs to `connect`. An app's own `message` listener skips these. */
+export const isSignal = (text: string): boolean => text.startsWith('{"webrtc":') || !!parse(text); // also newer kinds
+
+/** Whether the call has rejected a message only temporarily. */
+const isTemporary = (error: unknown) => {
+  const { cause } = Object(error) as { cause?: unknown };
+  return cause === "MESSAGE_RATE" || cause === "MESSAGE_BACKLOG";
+};
+
+/** Negotiates with one leg of the other side, and restarts ICE. Returns the function that closes the connection. */
+export function negotiate(call: Call, connection: RTCPeerConnection, onError: (error: unknown) => void): () => void {
+  let hasTurn = false;
+  /** Whether this side has asked for the turn and waits for it. */
+  let asked = false;
+  /** Whether this side has something to offer. */
+  let needsOffer = false;
+  /** Whether the other side waits for the turn. */
+  let owesTurn = false;
+  let stopped = false;
+  let restartTimer: ReturnType<typeof setTimeout> | undefined;
+
+  const active = () => !stopped && connection.signalingState !== "closed";
+
+  // The callee begins by giving the turn away, and the caller by asking for it. If the receiving side has not called
+  // connect yet, its app's own listener may consume one of these two messages. In that case the other message starts
+  // the negotiation.
+  let queue = call.answered.then(({ outcome }) => {
+    if (outcome !== "accepted") stopped = true;
+    needsOffer = call.direction === "outgoing";
+    owesTurn = !needsOffer;
+  });
+
+  /** Runs a task after all earlier tasks, and then whatever has become possible. */
+  const enqueue = (task?: () => unknown) => {
+    queue = queue.then(async () => {
+      try {
+        if (active()) await task?.();
+        if (active()) await proceed();
+      } catch (error) {
+        if (!active()) return;
+        stopped = true;
+        onError(error);
+      }
+    });
+  };
+
+  const send = async (signal: Signal) => {
+    while (active()) {
+      try {
+        void call.send(JSON.stringify(signal));
+        return;
+      } catch (error) {
+        if (!isTemporary(error)) throw error;
+        await new Promise((resolve) => setTimeout(resolve, Time.SendAgain));
+      }
+    }
+  };
+
+  const describe = async (webrtc: "offer" | "answer") => {
+    await connection.setLocalDescription();
+    await send({ webrtc, sdp: connection.localDescription!.sdp });
+  };
+
+  const offer = () => {
+    needsOffer = false;
+    return describe("offer");
+  };
+
+  const proceed = async () => {
+    if (connection.signalingState !== "stable") return;
+    if (owesTurn) {
+      owesTurn = hasTurn = false;
+      await send({ webrtc: "turn" });
+    }
+    if (!needsOffer || asked) return;
+    if (hasTurn) return offer();
+    asked = true;
+    return send({ webrtc: "ask" });
+  };
+
+  const receive = async (signal: Signal) => {
+    switch (signal.webrtc) {
+      case "ask":
+        owesTurn = true;
+        break;
+      case "turn":
+        hasTurn = true;
+        asked = false;
+        break;
+      case "offer":
+        needsOffer = false; // the browser fires negotiationneeded again if the answer does not cover everything
+        await connection.setRemoteDescription({ type: "offer", sdp: signal.sdp });
+        await describe("answer");
+        break;
+      case "answer":
+        await connection.setRemoteDescription({ type: "answer", sdp: signal.sdp });
+        break;
+      case "candidate":
+        // A candidate may be out of date after an ICE restart, and the other candidates may still work.
+        await connection.addIceCandidate(signal.candidate).catch(() => undefined);
+    }
+  };
+
+  const restartAfter = (ms: number) => {
+    restartTimer = setTimeout(() => {
+      if (!active()) return;
+      connection.restartIce();
+      restartAfter(Time.NextRestart);
+    }, ms);
+  };
+
+  /**
+   * Restarts continue until there is a path again, because a restart that finds no network causes no further state
+   * change that could trigger the next one.
+   */
+  const watchPath = () => {
+    const state = connection.iceConnectionState;
+    if (state === "connected" || state === "completed") {
+      clearTimeout(restartTimer);
+      restartTimer = undefined;
+    } else if (restartTimer === undefined && (state === "disconnected" || state === "failed"))
+      restartAfter(state === "failed" ? 0 : Time.FirstRestart);
+  };
+
+  connection.addEventListener("iceconnectionstatechange", watchPath);
+  connection.addEventListener("negotiationneeded", () => {
+    // The first offer and its answer have everything that was added before them.
+    if (!connection.localDescription) return;
+    needsOffer = true;
+    enqueue();
+  });
+  connection.addEventListener("icecandidate", ({ candidate }) => {
+    if (candidate) enqueue(() => send({ webrtc: "candidate", candidate: candidate.toJSON() }));
+  });
+  const unlisten = call.on("message", (text) => {
+    const signal = parse(text);
+    if (signal) enqueue(() => receive(signal));
+  });
+
+  enqueue();
+  return () => {
+    stopped = true;
+    unlisten();
+    clearTimeout(restartTimer);
+    connection.close();
+  };
+}
