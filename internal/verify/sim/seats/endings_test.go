@@ -42,8 +42,9 @@ var endings = []act{
 		a.enterTunnel()
 		w.wait(grace + 2*mediaDelay)
 		w.require(!b.talks() || w.leastKind() < modern || w.aliceLies || w.lossy, "the other side still waits")
-		w.wait(2 * grace)
+		w.wait(a.lastPong.Add(idle + grace + 10*time.Second).Sub(w.now))
 		w.require(!b.talks() || w.kinds[a.User] == modern && w.aliceLies, "the other side's word keeps the call")
+		w.wait(10 * time.Second)
 		w.require(!w.busy(a.User), "the absent user is busy")
 		w.require(w.judge(lost, talk, keepAlive).Estimated, "the record is not marked")
 	}},
