@@ -176,8 +176,8 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
     device: "rtm-" + randomKey(),
     WebSocket: config.WebSocket,
     token: () => token,
-    refused({ cause }) {
-      const renewable = cause === "TOKEN_EXPIRED" && client.listenerCount("TokenExpired") > 0;
+    refused() {
+      const renewable = client.listenerCount("TokenExpired") > 0;
       if (renewable) awaitToken();
       return renewable;
     },

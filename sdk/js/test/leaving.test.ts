@@ -84,7 +84,10 @@ for (const answered of [false, true]) {
   }))
     test(`${name} ends ${what} at once`, async (t) => {
       const { page, endsByLogout } = await ring(t, answered);
-      await page.evaluate(`void setTimeout(() => ${script})`);
+      await Promise.all([
+        page.waitForEvent("load", { timeout: 120_000 }),
+        page.evaluate(`void setTimeout(() => ${script})`),
+      ]);
       await endsByLogout();
     });
 

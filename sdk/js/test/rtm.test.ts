@@ -301,17 +301,18 @@ test("a token is renewed, in time and too late", async () => {
   assert.equal(next.take()[0]!.login!.token, "good");
 });
 
-test("a token that has expired while the device was away is asked for, and the session goes on", async () => {
-  const client = newClient();
-  client.on("TokenExpired", () => void client.renewToken("new"));
-  await (await login(client)).lose();
-  await advance(1000);
-  sockets.at(-1)!.onopen?.();
-  await sockets.at(-1)!.say({ ending: { code: 4502, cause: "TOKEN_EXPIRED" } });
-  await advance(1000);
-  const { token, resume } = (await open()).take()[0]!.login!;
-  assert.deepEqual([token, resume], ["new", true]);
-});
+for (const cause of ["TOKEN_EXPIRED", "TOKEN_SIGNATURE"])
+  test(`after ${cause} at a reconnect the app is asked for a token, and the session goes on`, async () => {
+    const client = newClient();
+    client.on("TokenExpired", () => void client.renewToken("new"));
+    await (await login(client)).lose();
+    await advance(1000);
+    sockets.at(-1)!.onopen?.();
+    await sockets.at(-1)!.say({ ending: { code: 4502, cause } });
+    await advance(1000);
+    const { token, resume } = (await open()).take()[0]!.login!;
+    assert.deepEqual([token, resume], ["new", true]);
+  });
 
 test("a login during a session is refused, and replaces a dead connection", async () => {
   const client = newClient();

@@ -29,18 +29,15 @@ function ringTime({ expires_at = "" }: Push) {
   return isNaN(left) ? Time.DefaultRing : Math.min(Math.max(left, Time.MinRing), Time.MaxRing);
 }
 
-/** A flag is a text in a push, and may be a boolean in the data of an event. */
-const isSet = (flag: unknown) => flag === "true" || flag === true;
-
 const viewOf = (push: Push): View => ({
   caller: push.caller,
   content: push.content,
   channelId: push.channel_id,
   callerName: push.caller_name,
   callerPicture: push.caller_picture,
-  video: isSet(push.video),
-  separate: isSet(push.separate),
-  interrupts: isSet(push.interrupts),
+  video: push.video === "true",
+  separate: push.separate === "true",
+  interrupts: push.interrupts === "true",
 });
 
 /** Returns the invitation of a push. It creates the invitation unless the client knows the id. */

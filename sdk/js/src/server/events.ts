@@ -36,6 +36,18 @@ export interface EventData {
   /** Only with `--events-content`, like `response` and `text`. */
   content?: string;
   response?: string;
+  caller_name?: string;
+  caller_picture?: string;
+  callee_name?: string;
+  callee_picture?: string;
+  /** The flags are texts, as in pushes. */
+  video?: "true";
+  /** The call never merges with a call that crosses it. */
+  separate?: "true";
+  /** The call rings even during another call. */
+  interrupts?: "true";
+  /** Nobody has answered or declined the call for the callee (docs/call-log.md). */
+  missed?: "true";
   /** The time left until the timeout. */
   remaining_ms?: number;
   expires_at?: string;
@@ -76,4 +88,5 @@ export interface CalleeData {
   state?: string;
   code?: string;
   reason?: string;
+  missed?: "true";
 }
