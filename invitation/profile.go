@@ -25,10 +25,17 @@ func (p Profile) Clean() Profile {
 	if len(name) > MaxName {
 		name = strings.TrimSpace(strings.ToValidUTF8(name[:MaxName], ""))
 	}
+	if !strings.ContainsFunc(name, visible) { // a screen then shows the user id instead of a blank
+		name = ""
+	}
 	if !validPicture(p.Picture) {
 		p.Picture = ""
 	}
 	return Profile{strings.Clone(name), strings.Clone(p.Picture)} // so that no larger text stays in memory
+}
+
+func visible(r rune) bool {
+	return r != ' ' && !unicode.In(r, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point)
 }
 
 func nameRune(r rune) rune {

@@ -14,6 +14,7 @@ func TestCleanName(t *testing.T) {
 		"👩\u200d⚕️ می\u200cخواهم":  "👩\u200d⚕️ می\u200cخواهم", // joiners are part of the spelling
 		" two\r\nlines\u2028\x00 ": "two lines",
 		"\u202eknaB\u2066":         "knaB",
+		"\u200b \u3164\ufe0f":      "", // the screen must show the user id instead
 		"a\xffb":                   "a\ufffdb",
 		strings.Repeat("你", 1000):  strings.Repeat("你", invitation.MaxName/3),
 	} {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringfleet/ringfleet/internal/verify/pushmock"
 	"github.com/ringfleet/ringfleet/invitation"
 )
 
@@ -60,6 +61,18 @@ func TestNames(t *testing.T) {
 				s.t.Errorf("the caller's list is %+v", got)
 			}
 			s.expectNames()
+		},
+		"in the alert of an iPhone": func(s *scene) {
+			s.token = s.mock.NewRegistration(pushmock.Alert).Token
+			s.api("PushService/PutRegistration", `{"user":%q,"device":"phone","app":%q,"token":%q}`,
+				s.user("bob"), pushmock.Alert, s.token)
+			s.wake(usual)
+			s.call.HangUp("")
+			for _, r := range s.mock.Wait(s.token, 2) {
+				if !strings.Contains(string(r.Body), `loc-args":["`+zoe.Name+`"]`) {
+					s.t.Errorf("the alert is %s", r.Body)
+				}
+			}
 		},
 		"from the API":           byAPI("InvitationService/SendInvitation", `"callee":%q,"important":true`),
 		"from the API to a team": byAPI("GroupService/SendGroup", `"callees":[%q]`),
