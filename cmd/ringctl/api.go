@@ -24,6 +24,7 @@ import (
 	"github.com/ringfleet/ringfleet/internal/command/guide"
 	"github.com/ringfleet/ringfleet/internal/command/printable"
 	"github.com/ringfleet/ringfleet/internal/files/textfile"
+	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/messages/apipb"
 	"github.com/ringfleet/ringfleet/messages/apipb/apipbconnect"
 	"github.com/ringfleet/ringfleet/messages/clientpb"
@@ -198,6 +199,10 @@ func (o *apiOptions) validate(words []string) error {
 		return errors.New("send needs --from, --to and --key")
 	case len(o.to) > 1 && o.important:
 		return errors.New("--important calls one user: give --to once")
+	case o.missed && command != "accept":
+		return errors.New("--missed is only for accept")
+	case (invitation.Profile{Picture: o.picture}).Clean().Picture != o.picture:
+		return fmt.Errorf("--picture: want an http or https URL of at most %d bytes", invitation.MaxPicture)
 	case !isURL(o.url):
 		return fmt.Errorf("api %q: want http:// or https://, and a host", o.url)
 	case !isURL(o.admin):

@@ -29,7 +29,9 @@ func (c *apiClient) invitation(i *apipb.Invitation) {
 		"TO\t" + printable.Text(i.GetCallee()) + on(i.GetCalleeDevice()),
 		"STATE\t" + stateOf(i),
 	}
+	yes := map[bool]string{true: "yes"}
 	for _, field := range []struct{ name, value string }{
+		{"NAME", i.GetCallerName()}, {"VIDEO", yes[i.GetVideo()]}, {"MISSED", yes[i.GetMissed()]},
 		{"CHANNEL", i.GetChannelId()}, {"CONTENT", i.GetContent()}, {"RESPONSE", i.GetResponse()},
 	} {
 		if field.value != "" {
