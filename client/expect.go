@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -21,6 +22,7 @@ import (
 
 const (
 	pollInterval = 2 * time.Second
+	loginPoll    = 50 * time.Millisecond
 	linkTimeout  = 4 * time.Second
 	// minPushRing is the minimum ringing time of a call that a push announces, because the device's clock may be wrong. A
 	// response of the signed link can still end the ringing earlier.
@@ -79,6 +81,18 @@ func (c *Client) Expect(p push.Payload) (*Call, error) {
 // fails, it waits until the user accepts. The error is [ErrCallEnded] if the call ends first, and otherwise as for
 // [Client.Login]. If the client has a session, LoginFor returns nil.
 func (c *Client) LoginFor(ctx context.Context, call *Call) error {
+	for {
+		// Another push may have begun a login. That login can still fail, so this call must wait for its result.
+		if err := c.loginFor(ctx, call); !errors.Is(err, ErrLoggedIn) {
+			return err
+		}
+		if err := wait(ctx, loginPoll); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *Client) loginFor(ctx context.Context, call *Call) error {
 	c.mu.Lock()
 	err := call.wait(ctx, func() bool {
 		inv := call.main.inv

@@ -103,6 +103,8 @@ func (l *Links) mayBeInUse(ctx context.Context, user string) bool {
 	switch devices := found.GetUser().GetDevices(); {
 	case err != nil, slices.ContainsFunc(devices, (*apipb.Device).GetConnected):
 		return true
+	case len(found.GetUser().GetBusyDevices()) > 0: // a device whose node was lost has no home, but its call goes on
+		return true
 	case len(devices) == 0:
 		return false
 	}
