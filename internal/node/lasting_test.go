@@ -21,7 +21,7 @@ func TestCallOutlastsAllNodes(t *testing.T) {
 			before(w)
 			w.answerWith(invitation.Decision{})
 			w.restartAll()
-			time.Sleep(2 * time.Minute)
+			w.wait(2 * time.Minute)
 			w.expectActive()
 			talk := time.Since(answered)
 			w.out.HangUp("")
@@ -44,7 +44,7 @@ func TestCallOutlastsAllNodes(t *testing.T) {
 			for _, n := range w.nodes {
 				w.must(n.SetGossipKeys(keys))
 			}
-			time.Sleep(2 * time.Minute)
+			w.wait(2 * time.Minute)
 		}))
 	runLasting(t, "without a key the hook decides", func(c *ringfleet.Config) { c.TicketKeys = nil }, func(w *lasting) {
 		w.talk(true)
@@ -87,7 +87,7 @@ func TestCallLimits(t *testing.T) {
 		w.answerWith(minute)
 		w.talk(true)
 		limit(w, new(uint32(0)), "")
-		time.Sleep(time.Second)
+		w.wait(time.Second)
 		w.restartAll()
 		w.expectActive()
 	})
@@ -103,7 +103,7 @@ func TestCallLimits(t *testing.T) {
 			Caller: string(w.alice.User()), Callee: "carol", Key: "k",
 		}, new(apipb.SendInvitationResponse))
 		w.kill("c")
-		time.Sleep(20 * time.Second)
+		w.wait(20 * time.Second)
 		in := <-w.login("carol", "b").rings
 		w.must(in.Accept(w.t.Context(), ""))
 		w.expectEnd(in, 61*time.Second, invitation.CallHungUp)
@@ -114,7 +114,7 @@ func TestEstimateIsCorrected(t *testing.T) {
 	runLasting(t, "after a lost node", nil, func(w *lasting) {
 		w.talk(true)
 		w.kill("a")
-		time.Sleep(2 * time.Minute)
+		w.wait(2 * time.Minute)
 		w.in.HangUp("")
 		if e := w.expectRecord(1, 10*time.Second, true); e.UnconfirmedMs < 100_000 {
 			w.t.Errorf("%d ms are unconfirmed", e.UnconfirmedMs)
@@ -158,18 +158,18 @@ func TestBackEndEndsCalls(t *testing.T) {
 			w.expectEnd(w.in, time.Second, give(w))
 			_ = w.alice.Close()
 			w.alice = w.login(w.alice.User(), "a")
-			time.Sleep(100 * time.Millisecond)
+			w.wait(100 * time.Millisecond)
 			w.talk(true)
 			endDevice(w, "tablet")
-			time.Sleep(time.Second)
+			w.wait(time.Second)
 			w.restartAll()
-			time.Sleep(time.Minute)
+			w.wait(time.Minute)
 			w.expectActive()
 		})
 		runLasting(t, name+"/vacant seat", nil, func(w *lasting) {
 			w.talk(true)
 			testnode.Dial(w.t, w.nodes[1], client.Options{User: w.alice.User(), Device: "desk"})
-			time.Sleep(time.Second)
+			w.wait(time.Second)
 			if w.in.State() != client.CallActive {
 				w.t.Fatal("the new login has ended the call")
 			}
@@ -178,7 +178,7 @@ func TestBackEndEndsCalls(t *testing.T) {
 		runLasting(t, name+"/lost home", nil, func(w *lasting) {
 			w.talk(true)
 			w.kill("a")
-			time.Sleep(30 * time.Second)
+			w.wait(30 * time.Second)
 			w.expectActive()
 			w.expectEnd(w.in, 11*time.Second, give(w))
 		})
@@ -189,7 +189,7 @@ func TestBackEndEndsCalls(t *testing.T) {
 				w.bob.reconnectTo("")
 				w.restartAll()
 				why := give(w)
-				time.Sleep(time.Second)
+				w.wait(time.Second)
 				fault(w)
 				w.expectActive()
 				w.alice.reconnectTo("a")

@@ -141,6 +141,9 @@ func (w *lasting) login(user invitation.User, node string) *roamer {
 	return r
 }
 
+// wait advances the clock of the bubble.
+func (*lasting) wait(d time.Duration) { time.Sleep(d) }
+
 func (w *lasting) must(err error) {
 	w.t.Helper()
 	if err != nil {

@@ -154,6 +154,17 @@ spec:
             summary: "{{ $value | humanizePercentage }} of the calls fail after the callee has accepted"
             runbook: docs/operations.md#ringfleetacceptslost
 
+        - alert: RingfleetCallsLost
+          expr: |
+            sum by (job, namespace) (rate(ringfleet_calls_ended_total{reason="LOST"}[10m]))
+              / sum by (job, namespace) (rate(ringfleet_calls_ended_total[10m])) > 0.1
+            and sum by (job, namespace) (increase(ringfleet_calls_ended_total{reason="LOST"}[10m])) >= 10
+          for: 5m
+          labels: {severity: page}
+          annotations:
+            summary: "{{ $value | humanizePercentage }} of the answered calls end as lost"
+            runbook: docs/operations.md#ringfleetcallslost
+
         - alert: RingfleetTimersLate
           expr: |
             histogram_quantile(0.99, sum by (job, namespace, instance, le) (rate(ringfleet_timer_lateness_seconds_bucket[5m]))) > 0.5
