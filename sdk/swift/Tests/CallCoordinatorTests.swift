@@ -232,6 +232,17 @@ struct CallCoordinatorTests {
         #expect(system.descriptions.count == 1)
     }
 
+    @Test func aSilentCallThatTheUserAcceptsInTheAppGetsTheScreen() async throws {
+        system.refusesCalls = true
+        try await logIn()
+        await push()
+        system.refusesCalls = false
+        node.view("remote", "INVITATION_RECEIVED")
+        client.calls.first?.accept()
+        node.view("remote", "ACCEPTED")
+        try await screen(shows: .connected)
+    }
+
     @Test func anOutgoingCallThatTheSystemRefusesIsCanceled() async throws {
         system.refusesCalls = true
         try await logIn()

@@ -18,9 +18,11 @@ public final class CallCoordinator {
     private final class Entry {
         let call: Call
         /// The direction that the system knows. It does not change when two calls cross.
-        let direction: Direction
+        var direction: Direction
         /// The system shows the call, or is about to.
         var isShown = true
+        /// The system has refused the call while it rang.
+        var isSilent = false
         /// The system knows that the call is answered.
         var isAnswered = false
         /// This device has accepted or refused the call.
@@ -132,12 +134,16 @@ public final class CallCoordinator {
         let reported: @MainActor @Sendable (Bool) -> Void = { [self] isShown in
             if !isShown {
                 entry.isShown = false
+                entry.isSilent = entry.direction == .incoming
                 if entry.direction == .outgoing { call.hangUp() }  // The system would give it no audio.
             }
             follow(entry, with: call.status)
             completion()
             Task {
-                for await status in call.updates { follow(entry, with: status) }
+                for await status in call.updates {
+                    if entry.isSilent && status.state == .active { await showSilent(entry) }
+                    follow(entry, with: status)
+                }
                 entries[call.id] = nil
             }
         }
@@ -145,6 +151,21 @@ public final class CallCoordinator {
         case .incoming: system.reportIncoming(entry.reported, completion: reported)
         case .outgoing: system.reportOutgoing(call.id, to: call.peer, completion: reported)
         }
+    }
+
+    /// The user has accepted a silent call in the app. It gets audio only as a call of the system, and a Focus does
+    /// not refuse outgoing calls.
+    private func showSilent(_ entry: Entry) async {
+        let call = entry.call
+        entry.isSilent = false
+        entry.isShown = true
+        entry.direction = .outgoing
+        entry.reported = SystemCall(id: call.id, peer: call.peer)
+        let isAllowed = Promise<Bool>()
+        system.reportOutgoing(call.id, to: call.peer) { isAllowed.resolve($0) }
+        if await isAllowed.value { return }
+        entry.isShown = false
+        call.hangUp()
     }
 
     private func follow(_ entry: Entry, with status: Call.Status) {

@@ -27,6 +27,9 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         var onScreen = false
         var connected = false
 
+        /** The system has refused the call while it rang. */
+        var silent = false
+
         /** The user has accepted or declined here, so the call does not count as missed. */
         var handled = false
         private var reported = description()
@@ -88,7 +91,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     /** The user has answered. The accept waits for the connection if there is none yet. */
     @Synchronized
     public fun answer(key: String) {
-        val entry = entries[key]?.takeIf { it.onScreen } ?: return
+        val entry = entries[key]?.takeIf { it.onScreen || it.silent } ?: return
         entry.handled = true
         entry.call.accept()
     }
@@ -109,7 +112,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     public fun notAllowed(key: String) {
         val entry = entries[key] ?: return
         val rings = entry.call.invitation.run { loop.read { record.isRinging } }
-        if (!rings) entry.call.hangUp()
+        if (rings) entry.silent = true else entry.call.hangUp()
         remove(entry, EndCause.ERROR)
     }
 
@@ -119,13 +122,18 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         val entry = Entry(call).also { it.callee = callee }
         if (call.end != null) return finish(entry)
         entries[call.key] = entry
+        report(entry, rings = call.direction == Direction.INCOMING)
+        call.changes.subscribe { changed(entry, it) }
+    }
+
+    private fun report(entry: Entry, rings: Boolean) {
+        val call = entry.call
         val shown = logFailure("SystemCalls") {
             if (!awake) system.keepAwake(true)
             awake = true
             entry.onScreen = true
-            if (call.direction == Direction.INCOMING) system.reportIncoming(call) else system.reportOutgoing(call)
+            if (rings) system.reportIncoming(call) else system.reportOutgoing(call)
         }
-        call.changes.subscribe { changed(entry, it) }
         if (!shown) notAllowed(call.key)
     }
 
@@ -135,16 +143,25 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         when (state) {
             CallState.SENDING, CallState.RINGING -> Unit
             CallState.ACCEPTING -> entry.handled = true
-            CallState.ACTIVE -> if (entry.onScreen && !entry.connected) {
-                entry.connected = true
-                system.reportConnected(entry.call)
-            }
+            CallState.ACTIVE -> showActive(entry)
             CallState.ENDING -> if (entry.isRefusedAsBusy) remove(entry, EndCause.MISSED) else removeByUser(entry)
             CallState.ENDED -> try {
                 finish(entry)
             } finally {
                 forget(entry)
             }
+        }
+    }
+
+    private fun showActive(entry: Entry) {
+        if (entry.silent) { // the user has accepted in the app, and the call needs the service and audio
+            entry.silent = false
+            report(entry, rings = false)
+        }
+        if (!entry.onScreen) return
+        if (!entry.connected) {
+            entry.connected = true
+            system.reportConnected(entry.call)
         }
     }
 

@@ -9,7 +9,8 @@ public class ClientBuilder(private vararg val urls: String) {
     private var device: String? = null
     private var callWaiting = false
     private var platform: Platform? = null
-    private var token: TokenProvider? = null
+    private var token: Callable<String>? = null
+    private var freshToken: Callable<String>? = null
 
     public fun user(user: String): ClientBuilder = apply { this.user = user }
 
@@ -20,8 +21,16 @@ public class ClientBuilder(private vararg val urls: String) {
     public fun platform(platform: Platform): ClientBuilder = apply { this.platform = platform }
 
     /** The function runs on a background thread and may block. It is interrupted if its token is no longer needed. */
-    public fun token(fetch: Callable<String>): ClientBuilder =
-        apply { token = TokenProvider { runInterruptible(block = fetch::call) } }
+    public fun token(fetch: Callable<String>): ClientBuilder = apply { token = fetch }
 
-    public fun build(): Client = Client(urls.toList(), user, device, callWaiting, platform ?: Platform(), token)
+    /** Runs instead of [token] if the last token expires soon or was refused. Set it if [token] has a cache. */
+    public fun freshToken(fetch: Callable<String>): ClientBuilder = apply { freshToken = fetch }
+
+    public fun build(): Client = Client(urls.toList(), user, device, callWaiting, platform ?: Platform(), provider())
+
+    private fun provider(): TokenProvider? {
+        val usual = token ?: freshToken ?: return null
+        val fresh = freshToken ?: usual
+        return TokenProvider { runInterruptible(block = (if (it == TokenRequest.LOGIN) usual else fresh)::call) }
+    }
 }

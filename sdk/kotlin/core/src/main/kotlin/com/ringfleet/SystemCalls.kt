@@ -15,7 +15,10 @@ public interface SystemCalls {
     /** Adds the call to the system and shows that it rings. After an exception the call is silent on this device. */
     public fun reportIncoming(call: Call)
 
-    /** Adds the call to the system and shows it. An exception cancels the call. */
+    /**
+     * Adds the call to the system and shows it. An exception ends the call. It also comes for an incoming call that is
+     * active and not on the screen, because that call must not ring. Then [reportConnected] follows at once.
+     */
     public fun reportOutgoing(call: Call)
 
     /** The user, the name, the picture or the video of a call on the screen has changed. */
@@ -24,7 +27,7 @@ public interface SystemCalls {
     /** Both sides know that the call is answered. */
     public fun reportConnected(call: Call)
 
-    /** Removes the call. It comes once for each call that was reported. */
+    /** Removes the call. It comes once for each [reportIncoming] and [reportOutgoing]. */
     public fun reportEnded(call: Call, cause: EndCause)
 
     /** Shows a missed call. It comes once for each invitation while the process lives. */

@@ -287,4 +287,17 @@ class CallCoordinatorTest {
         openApp()
         assertEquals(2, registrations().size)
     }
+
+    @Test
+    fun `a silent call that the user answers in the app gets the service and the screen`() {
+        openApp()
+        system.allowsService = false
+        world.remote()
+        system.allowsService = true
+        coordinator.answer(ID)
+        assertNotNull(world.last("accept"))
+        world.remote("ACCEPTED")
+        assertLog("outgoing alice", "connected")
+        assertTrue(system.awake)
+    }
 }
