@@ -60,6 +60,10 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
         provider.reportCall(with: id, endedAt: nil, reason: reason)
     }
 
+    func reportHeld(_ id: UUID, isHeld: Bool) {
+        request(CXSetHeldCallAction(call: id, onHold: isHeld)) { _ in }
+    }
+
     func reportUpdated(_ call: SystemCall) {
         provider.reportCall(with: call.id, updated: update(for: call))
     }
@@ -79,7 +83,7 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
         update.remoteHandle = CXHandle(type: .generic, value: call.peer)
         update.localizedCallerName = call.peerName
         update.hasVideo = call.isVideo
-        update.supportsHolding = false
+        update.supportsHolding = true
         return update
     }
 
@@ -107,6 +111,11 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     func provider(_ provider: CXProvider, perform action: CXEndCallAction) {
         guard let coordinator else { return action.fulfill() }
         coordinator.end(action.callUUID) { action.fulfill() }
+    }
+
+    func provider(_ provider: CXProvider, perform action: CXSetHeldCallAction) {
+        coordinator?.hold(action.callUUID, isHeld: action.isOnHold)
+        action.fulfill()
     }
 
     func providerDidReset(_ provider: CXProvider) {

@@ -7,9 +7,11 @@ final class Device {
     private let name: String
     private let client: Client
     private let tokens: Tokens
+    private let clock: any SessionClock
     private var invitations: [String: Invitation] = [:]
     private var groups: [String: GroupInvitation] = [:]
     private var calls: [String: Call] = [:]
+    private var peerJoins: [Call: Int] = [:]
     private var missed: [MissedCall] = []
     private var listeners: Set<String> = []
     private var tasks: [Task<Void, Never>] = []
@@ -27,10 +29,12 @@ final class Device {
         if !command["name"].isEmpty { configuration.name = command["name"] }
         configuration.picture = URL(string: command["picture"])
         configuration.callWaiting = command.flag("callWaiting")
+        configuration.joinable = command.flag("joinable")
         if let script {
             configuration.clock = script
             configuration.transport = Script.Network(script: script, client: name)
         }
+        clock = configuration.clock
         client = try Client(configuration)
 
         read(client.connectionChanges) {
@@ -73,6 +77,9 @@ final class Device {
         case "refuse": try find(ref, in: invitations).refuse(response: command["response"])
         case "cancel": try groups[ref]?.cancel() ?? find(ref, in: invitations).cancel()
         case "hangUp": try find(ref, in: calls).hangUp(text: command["text"])
+        case "reportMedia": try find(ref, in: calls).reportMedia(isConnected: command.flag("on"))
+        case "hold": try find(ref, in: calls).hold(command.flag("on"))
+        case "join": follow(try await client.join(command["id"]), as: ref)
         case "send": return ["delivered": try await find(ref, in: calls).send(command["text"]).isDelivered]
         default: return try await request(command)
         }
@@ -94,6 +101,7 @@ final class Device {
         case "doNotDisturb":
             let state = try await client.doNotDisturb()
             return ["remainingMs": state?.remaining.milliseconds ?? 0, "response": state?.response]
+        case "ongoingCalls": return ["calls": try await client.ongoingCalls().map(\.fields)]
         case "missedCalls":
             missed = try await client.missedCalls()
             return ["calls": missed.map(\.fields)]
@@ -198,7 +206,10 @@ final class Device {
 
     private func follow(_ call: Call, as ref: String) {
         calls[ref] = call
-        let messages = read(call.messages) { $0.tell("message", ["ref": ref, "from": $1.sender, "text": $1.text]) }
+        let messages = read(call.messages) {
+            $0.tellPeerJoins(of: call, ref: ref)
+            $0.tell("message", ["ref": ref, "from": $1.sender, "text": $1.text])
+        }
         var last: Call.Status?
         read(call.updates) { device, status in
             defer { last = status }
@@ -211,11 +222,27 @@ final class Device {
             if status.peerState != last?.peerState {
                 device.tell("peer", ["ref": ref, "state": status.peerState?.rawValue])
             }
+            device.tellPeerJoins(of: call, ref: ref)
+            if status.state == .active { device.tellChanged(status, ref: ref) }
             guard let end = status.end else { return }
             await messages.value
             let cause: Fields = ["reason": end.reason.rawValue, "by": end.by.rawValue, "text": end.text]
-            device.tell("ended", cause + ["ref": ref, "talkMs": end.talkTime.milliseconds])
+            let flags: Fields = ["moved": end.isMoved, "timeLimit": end.isTimeLimit]
+            device.tell("ended", cause + flags + ["ref": ref, "talkMs": end.talkTime.milliseconds])
         }
+    }
+
+    private func tellPeerJoins(of call: Call, ref: String) {
+        while peerJoins[call, default: 0] < call.peerJoins {
+            peerJoins[call, default: 0] += 1
+            tell("peerJoined", ["ref": ref])
+        }
+    }
+
+    private func tellChanged(_ status: Call.Status, ref: String) {
+        let remainingMs = status.endsAt.map { Int($0.timeIntervalSince(clock.date) * 1000) }
+        let flags: Fields = ["held": status.isHeld, "peerHeld": status.isPeerHeld, "joinable": status.isJoinable]
+        tell("changed", flags + ["ref": ref, "media": status.media?.rawValue, "remainingMs": remainingMs])
     }
 
     @discardableResult

@@ -85,6 +85,10 @@ extension MissedCall: Named {
     var fields: Fields { looks + ["id": id, "caller": peer, "reason": reason?.rawValue ?? "", "seen": isSeen] }
 }
 
+extension OngoingCall: Named {
+    var fields: Fields { looks + ["id": id, "talkMs": talkTime.milliseconds] }
+}
+
 extension PastCall: Named {
     var fields: Fields { looks + ["id": id, "missed": isMissed, "talkMs": talkTime.milliseconds] }
 }

@@ -48,6 +48,12 @@ open class CXAnswerCallAction: CXCallAction {}
 
 open class CXEndCallAction: CXCallAction {}
 
+open class CXSetHeldCallAction: CXCallAction {
+    public var isOnHold = false
+
+    public init(call callUUID: UUID, onHold: Bool) { super.init(call: callUUID) }
+}
+
 open class CXTransaction: NSObject {
     public init(action: CXAction) {}
 }
@@ -62,6 +68,7 @@ public protocol CXProviderDelegate: NSObjectProtocol {
     func provider(_ provider: CXProvider, perform action: CXStartCallAction)
     func provider(_ provider: CXProvider, perform action: CXAnswerCallAction)
     func provider(_ provider: CXProvider, perform action: CXEndCallAction)
+    func provider(_ provider: CXProvider, perform action: CXSetHeldCallAction)
 }
 
 open class CXProvider: NSObject {

@@ -16,6 +16,7 @@ private final class FakeSystem: SystemCalls {
     private(set) var calls: [UUID: State] = [:]
     private(set) var descriptions: [SystemCall] = []
     private(set) var missed: [SystemCall] = []
+    private(set) var holds: [Bool] = []
     private var incomingReports = 0
 
     var states: [State] { Array(calls.values) }
@@ -65,6 +66,10 @@ private final class FakeSystem: SystemCalls {
         missed.append(call)
     }
 
+    func reportHeld(_ id: UUID, isHeld: Bool) {
+        holds.append(isHeld)
+    }
+
     func reportConnected(_ id: UUID) {
         #expect(calls[id] == .dialing)
         calls[id] = .connected
@@ -104,7 +109,9 @@ struct CallCoordinatorTests {
     private let id: UUID
 
     init() throws {
-        client = try Client(node.configuration)
+        var configuration = node.configuration
+        configuration.joinable = true
+        client = try Client(configuration)
         coordinator = CallCoordinator(client: client, system: system)
         id = try #require(FakeNode.push.callUUID)
     }
@@ -119,7 +126,7 @@ struct CallCoordinatorTests {
 
     private func logIn() async throws {
         async let login: Void = client.login()
-        try await node.welcome()
+        try await node.welcome(#","maxAbsenceMs":1800000"#)
         try await login
     }
 
@@ -143,6 +150,29 @@ struct CallCoordinatorTests {
         try await node.welcome()
         node.view("remote", "CANCELED", #","reason":"REASON_CALLER_CANCELED""#)
         try await screen(shows: .ended(.unanswered))
+    }
+
+    @Test func aJoinedCallIsConnectedWithoutRingingIsHeldAndMovesAway() async throws {
+        try await logIn()
+        async let joining = client.join(FakeNode.id)
+        let listed = #"{"invitationId":"\#(FakeNode.id)","side":"SIDE_CALLEE","legId":5,"peer":"alice"}"#
+        let request = try await node.take("queryCalls")["requestId"] as? String ?? ""
+        node.write(#"{"ongoingCalls":{"requestId":"\#(request)","calls":[\#(listed)]}}"#)
+        let legID = try await node.take("leg")["legId"] as? Int ?? 0
+        let leg = #""invitationId":"\#(FakeNode.id)","legId":\#(legID)"#
+        #expect(client.calls.isEmpty)
+        node.write(#"{"leg":{\#(leg),"joined":\#(listed)}}"#)
+        let call = try await joining
+        #expect(try await client.join(FakeNode.id) == call)
+        try await screen(shows: .connected)
+        #expect(system.descriptions.isEmpty, "it has not been reported as incoming")
+
+        coordinator.hold(call.id, isHeld: true)
+        #expect(try await node.take("leg")["hold"] as? Bool == true)
+        call.hold(false)
+        try await until("only the app's change") { system.holds == [false] }
+        node.write(#"{"leg":{\#(leg),"end":{"reason":"CALL_END_REASON_HUNG_UP","by":"SIDE_CALLEE","moved":true}}}"#)
+        try await screen(shows: .ended(.answeredElsewhere))
     }
 
     @Test func aStalePushIsReportedAndThenEnded() async throws {

@@ -23,6 +23,16 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         case unsupported
     }
 
+    /// The media from the other side, according to ``Call/reportMedia(isConnected:)``.
+    public enum MediaState: String, Sendable {
+        case connecting
+        /// It has not connected within 15 seconds after the answer. It still may, and the call goes on.
+        case failed
+        case connected
+        /// It was connected, and is not now.
+        case stopped
+    }
+
     /// A call at one moment.
     public struct Status: Identifiable, Sendable, Hashable {
         /// The ``Call/id``.
@@ -44,6 +54,19 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         /// The outcome of the invitation.
         public let outcome: Outcome?
         public let end: End?
+        /// Nil until the app reports its media.
+        public internal(set) var media: MediaState?
+        public internal(set) var isHeld = false
+        public internal(set) var isPeerHeld = false
+        /// When the call reaches its time limit. Nil without a limit, and until the answer.
+        public internal(set) var endsAt: Date?
+        /// Whether the apps of both sides have set ``Client/Configuration/joinable``.
+        public internal(set) var isJoinable = false
+        /// How often the other side has restarted or has moved to another device. Each time the media must be connected
+        /// anew. `call.peerJoins` grows before ``Call/messages`` has a text of the new device.
+        public internal(set) var peerJoins = 0
+        /// The call comes from ``Client/join(_:)``.
+        var isJoined = false
         var isRefusedAsBusy = false
         let appearance: Appearance
 
@@ -109,6 +132,10 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         public let text: String
         /// The time from the answer to the end, not counting a final period in which a device was disconnected.
         public let talkTime: Duration
+        /// The call continues on another device of this user.
+        public let isMoved: Bool
+        /// The call has reached ``Status/endsAt``.
+        public let isTimeLimit: Bool
     }
 
     /// The result of ``Call/send(_:)``.
@@ -116,7 +143,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         let promise: Promise<Bool>
 
         /// Waits until a device of the other side has the text. It is false if the call ends first, or if the other
-        /// side is ``PeerState/unsupported``.
+        /// side is ``PeerState/unsupported``, restarts or moves.
         public var isDelivered: Bool {
             get async { await promise.value }
         }
@@ -189,6 +216,18 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
     @discardableResult
     public func send(_ text: String) throws -> Receipt {
         try core.run { Receipt(promise: try record.send(text)) }
+    }
+
+    /// Says whether the media from the other side is connected, which it also is during mute and hold. Report false
+    /// when you begin to connect, and then each change. Connected media keeps the call during an outage
+    /// (docs/long-calls.md).
+    public func reportMedia(isConnected: Bool) {
+        core.run { record.changeMedia { $0.report(isConnected: isConnected, at: core.scheduler.now) } }
+    }
+
+    /// Tells the other side whether the user has put the call on hold. The app pauses its media itself.
+    public func hold(_ isHeld: Bool) {
+        core.run { record.changeMedia { $0.isHeld = isHeld } }
     }
 
     /// Cancels, refuses or hangs up, depending on the state. The other side gets the first 256 bytes of the text,

@@ -36,6 +36,26 @@ extension Client {
         return (Dictionary(known) { first, _ in first }, Set(answer.unknown ?? []))
     }
 
+    // MARK: Ongoing calls
+
+    /// Returns the calls that ``join(_:)`` can take over, from the user's other devices or from an earlier run of the
+    /// app. An older node has none.
+    public func ongoingCalls() async throws -> [OngoingCall] {
+        let calls = (try await ask(Query(kind: .queryCalls)).calls ?? []).map(OngoingCall.init)
+        return core.read { calls.filter { core.phone.activeCall($0.id) == nil } }
+    }
+
+    /// Takes over one of the ``ongoingCalls()``, and returns it as an active call without content. If this client has
+    /// the call, it returns that call.
+    ///
+    /// - Throws: ``RingfleetError`` with the cause `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED` or `SEND_RATE`.
+    @discardableResult
+    public func join(_ id: String) async throws -> Call {
+        if let attempt = core.run({ core.joins.existing(id) }) { return try await attempt.get() }
+        let listed = try await ongoingCalls().first { $0.id == id }
+        return try await core.run { try core.joins.existing(id) ?? core.joins.begin(listed) }.get()
+    }
+
     // MARK: Past calls
 
     /// Returns the last calls that the user has not answered on any device, the newest first, at most 100.

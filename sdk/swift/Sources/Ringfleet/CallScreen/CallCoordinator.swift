@@ -25,6 +25,8 @@ public final class CallCoordinator {
         var isSilent = false
         /// The system knows that the call is answered.
         var isAnswered = false
+        /// The system shows the call as held.
+        var isHeld = false
         /// This device has accepted or refused the call.
         var isHandled = false
         /// The description that the system has.
@@ -32,7 +34,7 @@ public final class CallCoordinator {
 
         init(_ call: Call) {
             self.call = call
-            direction = call.direction
+            direction = call.status.isJoined ? .outgoing : call.direction
             reported = direction == .incoming ? SystemCall(call.status) : SystemCall(id: call.id, peer: call.peer)
         }
     }
@@ -118,6 +120,12 @@ public final class CallCoordinator {
         }
     }
 
+    /// The user or the system has held or resumed the call on the system's screen.
+    public func hold(_ id: UUID, isHeld: Bool) {
+        entries[id]?.isHeld = isHeld
+        entries[id]?.call.hold(isHeld)
+    }
+
     /// The system has dropped all calls.
     public func reset() {
         for (id, entry) in entries where entry.isShown { end(id) {} }
@@ -197,6 +205,11 @@ public final class CallCoordinator {
             } else {
                 system.reportAnswered(status.id)
             }
+        }
+        // The status may be older than the system's own last change.
+        if entry.isShown && status.state == .active && entry.isHeld != entry.call.isHeld {
+            entry.isHeld.toggle()
+            system.reportHeld(status.id, isHeld: entry.isHeld)
         }
     }
 

@@ -2,7 +2,7 @@ import Foundation
 
 /// The system's call screen, as a ``CallCoordinator`` uses it. On iOS it forwards to CallKit (examples/ios).
 ///
-/// What the user does on that screen goes the other way, to the coordinator's `answer`, `end` and `reset`.
+/// What the user does on that screen goes the other way, to the coordinator's `answer`, `hold`, `end` and `reset`.
 @MainActor
 public protocol SystemCalls: AnyObject, Sendable {
     /// Shows an incoming call. It must tell the system before it returns. `completion` gets false if the system
@@ -10,6 +10,8 @@ public protocol SystemCalls: AnyObject, Sendable {
     func reportIncoming(_ id: UUID, from caller: String, completion: @escaping @MainActor @Sendable (Bool) -> Void)
 
     /// Starts an outgoing call, which keeps the app running. `completion` gets false if the system refuses.
+    ///
+    /// It also comes for an incoming call that is active and not on the screen, because that call must not ring.
     func reportOutgoing(_ id: UUID, to callee: String, completion: @escaping @MainActor @Sendable (Bool) -> Void)
 
     /// An outgoing call was accepted.
@@ -31,6 +33,9 @@ public protocol SystemCalls: AnyObject, Sendable {
 
     /// The user has missed a call, which the system may never have shown. By default it does nothing.
     func reportMissed(_ call: SystemCall)
+
+    /// The app has held or resumed a call, and not the system's screen. By default it does nothing.
+    func reportHeld(_ id: UUID, isHeld: Bool)
 }
 
 extension SystemCalls {
@@ -41,6 +46,8 @@ extension SystemCalls {
     public func reportUpdated(_ call: SystemCall) {}
 
     public func reportMissed(_ call: SystemCall) {}
+
+    public func reportHeld(_ id: UUID, isHeld: Bool) {}
 }
 
 /// What the system's screen shows of a call.
@@ -73,6 +80,7 @@ public enum SystemEndReason: Sendable {
 
     init(_ call: Call.Status) {
         switch call.outcome {
+        case _ where call.end?.isMoved == true: self = .answeredElsewhere
         case .accepted?: self = call.end?.reason == .lost ? .failed : .remoteEnded
         case .canceled(.answeredElsewhere)?: self = .answeredElsewhere
         case .canceled(.rejectedElsewhere)?: self = .declinedElsewhere

@@ -9,6 +9,7 @@ final class CallRecord {
     let ended = Promise<Call.End>()
     let updates = Broadcast<Call.Status>()
     let inbox = Mailbox()
+    let media: Media
     /// The number of crossing calls that this call may still join. While it is positive, the call does not end with its
     /// invitations.
     var pendingJoins = 0
@@ -31,11 +32,15 @@ final class CallRecord {
     private var deliveries: [(number: Int, promise: Promise<Bool>)] = []
     private(set) var hasHungUp = false
     private var outcome: Outcome?
+    /// The time limit that `status` has as a date.
+    private var publishedLimit: Duration?
 
     init(_ first: InvitationRecord, others: [InvitationRecord] = [], core: Core) {
         self.core = core
         key = first.key
-        legs = ([first] + others).map { Leg($0, allowsCallWaiting: core.phone.allowsCallWaiting) }
+        let media = Media()
+        self.media = media
+        legs = ([first] + others).map { Leg($0, media: media, of: core.phone) }
         openLegs = legs
         main = legs[0]
         outbox = Outbox(first.direction)
@@ -92,7 +97,7 @@ final class CallRecord {
         guard !hasHungUp, outcome == nil, main.invitation.direction == .outgoing, invitation.isRingingHere else {
             return
         }
-        main = Leg(invitation, allowsCallWaiting: core.phone.allowsCallWaiting)
+        main = Leg(invitation, media: media, of: core.phone)
         legs = [main]
         openLegs.append(main)
         invitation.call = self
@@ -100,7 +105,25 @@ final class CallRecord {
         core.invitations.reply(to: invitation, accept: true)
     }
 
+    func changeMedia(_ change: (Media) -> Void) {
+        if hasHungUp || status.end != nil { return }
+        let before = (media.state, media.isHeld)
+        change(media)
+        let isReported = main.answeredAt != nil && core.session.lastWelcome?.maxAbsence != nil
+        if isReported && before != (media.state, media.isHeld) { main.needsReport = true }
+    }
+
     // MARK: Messages
+
+    /// A leg that replaces the other side gets no earlier text, because it would not understand the middle of a
+    /// negotiation.
+    func receive(_ view: LegView, on leg: Leg) {
+        let before = leg.peerJoins
+        leg.apply(view, at: now)
+        guard leg.peerJoins != before else { return }
+        resolveDeliveries(through: .max, as: false)
+        outbox = Outbox(.incoming)
+    }
 
     func receive(_ message: CallMessage, on leg: Leg) {
         // After the answer, other members of a team may still ring for a moment.
@@ -147,7 +170,7 @@ final class CallRecord {
         let grace = core.session.welcome?.callGrace
         for leg in openLegs {
             if let next = leg.advance(to: now) { core.scheduler.wake(at: next) }
-            if let grace, let frame = leg.takeFrame(grace: grace, at: now) { core.session.send(.leg, frame) }
+            if let frame = leg.takeFrame(for: core.session.welcome, at: now) { core.session.send(.leg, frame) }
         }
         openLegs.removeAll { $0.end != nil && $0.isSettled }
         if outcome == nil { decideOutcome() }
@@ -180,6 +203,20 @@ final class CallRecord {
         return pendingJoins > 0 ? status.state : .ending
     }
 
+    private func addDetails(to new: inout Call.Status) {
+        new.isRefusedAsBusy = main.invitation.isRefusedAsBusy
+        new.media = media.state
+        new.isHeld = media.isHeld
+        new.isPeerHeld = main.isPeerHeld
+        new.isJoinable = main.areBothJoinable
+        new.isJoined = main.isJoined
+        new.peerJoins = main.peerJoins
+        new.endsAt = status.endsAt
+        guard main.endsAt != publishedLimit else { return }  // The date must not change with each tick.
+        publishedLimit = main.endsAt
+        new.endsAt = main.endsAt.map { core.scheduler.clock.date.addingTimeInterval(($0 - now) / Duration.seconds(1)) }
+    }
+
     private func publish() -> Bool {
         let scheduler = core.scheduler
         let end = outcome.flatMap { outcome in
@@ -188,7 +225,7 @@ final class CallRecord {
         var new = Call.Status(
             id: key, main.invitation.status, state: state(hasEnded: end != nil), peerState: status.peerState,
             outcome: outcome, end: end)
-        new.isRefusedAsBusy = main.invitation.isRefusedAsBusy
+        addDetails(to: &new)
         if main.answeredAt != nil, main.end == nil, let welcome = core.session.welcome {
             new.peerState = main.peerState(nodeKnowsCalls: welcome.callGrace != nil) ?? new.peerState
         }
@@ -220,6 +257,7 @@ extension Call.End {
         self.init(
             reason: Reason(rawValue: end.reason?.name ?? ""), by: by,
             text: (outcome.isAccepted ? end.text : outcome.response) ?? "",
-            talkTime: outcome.isAccepted ? .milliseconds(end.talkMs ?? 0) : .zero)
+            talkTime: outcome.isAccepted ? .milliseconds(end.talkMs ?? 0) : .zero, isMoved: end.moved ?? false,
+            isTimeLimit: end.timeLimit ?? false)
     }
 }

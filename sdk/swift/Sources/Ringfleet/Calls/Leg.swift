@@ -3,12 +3,12 @@
 final class Leg {
     /// How long the device waits for the node's view after it has hung up.
     static let hangUpWait = Duration.seconds(1)
-    /// The maximum time for which an ended leg is reported.
+    /// The maximum time for which an ended leg without a ticket is reported.
     private static let linger = Duration.seconds(300)
     /// Limits the number of streams, in case new devices of the callee keep appearing.
     private static let maxStreams = 64
 
-    let id = UInt32.random(in: 1 ... .max)
+    private(set) var id = UInt32.random(in: 1 ... .max)
     let invitation: InvitationRecord
     /// The legs of the other side that views have listed, by device.
     var streams: [String: MessageStream] = [:]
@@ -19,8 +19,17 @@ final class Leg {
     private(set) var endedAt = Duration.zero
     /// The node needs no more reports.
     private(set) var isSettled = false
+    /// The leg has taken over the call from another leg of its user.
+    private(set) var isJoined = false
+    private(set) var areBothJoinable = false
+    private(set) var isPeerHeld = false
+    private(set) var peerJoins = 0
 
     private let allowsCallWaiting: Bool
+    private let isJoinable: Bool
+    private let media: Media
+    private var ticket: String?
+    private var maxTalk: Duration?
     /// Empty while the node may not know the invitation.
     private var invitationID = ""
     /// The other side's device. For a caller it is not set until the call is answered.
@@ -32,18 +41,52 @@ final class Leg {
     private var waitUntil: Duration?
     /// The call grace of the last node to which the leg was sent.
     private var grace: Duration?
+    /// How long that node keeps a call with media; nil if it knows neither media nor joins.
+    private var maxAbsence: Duration?
     /// The time since which the leg cannot be sent to a node.
     private var awayAt: Duration?
 
-    init(_ invitation: InvitationRecord, allowsCallWaiting: Bool) {
+    init(_ invitation: InvitationRecord, media: Media, of phone: Phone) {
         self.invitation = invitation
-        self.allowsCallWaiting = allowsCallWaiting
+        self.media = media
+        allowsCallWaiting = phone.allowsCallWaiting
+        isJoinable = phone.isJoinable
     }
 
     var peerStream: MessageStream? { peerDevice.flatMap { streams[$0] } }
 
     /// The end, once the app may see it.
     var finalEnd: LegEnd? { waitUntil == nil ? end : nil }
+
+    /// When the call reaches its time limit.
+    var endsAt: Duration? {
+        guard let answeredAt, let maxTalk else { return nil }
+        return answeredAt + maxTalk
+    }
+
+    /// How long media keeps the call after the loss of the connection; nil if only the call grace applies.
+    var mediaGrace: Duration? {
+        guard media.hasConnected, maxAbsence != nil, let awayAt, let absence else { return nil }
+        return absence.lostAt - awayAt
+    }
+
+    /// Until when a device without a connection has a node or media, and when it gives up, if nothing changes.
+    private var absence: (lastContact: Duration, lostAt: Duration)? {
+        guard let awayAt, let grace else { return nil }
+        guard let maxAbsence, media.hasConnected else { return (awayAt, awayAt + grace * 2) }
+        let contact = media.state == .connected ? awayAt + maxAbsence : max(awayAt, media.since)
+        return (contact, min(contact + grace, awayAt + maxAbsence))
+    }
+
+    /// Continues the leg with which `Joins` has asked for the call. The node needs no new frame.
+    func takeSeat(as id: UInt32, answeredAt: Duration, on node: Welcome?) {
+        self.id = id
+        self.answeredAt = answeredAt
+        invitationID = invitation.id
+        isJoined = true
+        isBusy = !allowsCallWaiting
+        (grace, maxAbsence) = (node?.callGrace, node?.maxAbsence)
+    }
 
     func talkTime(at now: Duration) -> Duration {
         if let end { return .milliseconds(end.talkMs ?? 0) }
@@ -64,25 +107,38 @@ final class Leg {
     func advance(to now: Duration) -> Duration? {
         followInvitation(at: now)
         if end == nil {
-            guard answeredAt != nil, let awayAt, let grace else { return nil }
-            if now < awayAt + grace * 2 { return awayAt + grace * 2 }
-            setEnd(ownEnd(.lost, at: awayAt), at: now)
+            guard let answeredAt else { return nil }
+            let mediaDue = media.advance(to: now, answeredAt: answeredAt)
+            let timeIsUpAt = endsAt.map { $0 + Self.hangUpWait }  // Usually the node ends the call first.
+            if let timeIsUpAt, timeIsUpAt <= min(now, absence?.lostAt ?? now) {
+                let reason = Scalar("CALL_END_REASON_HUNG_UP")
+                setEnd(LegEnd(reason: reason, talkMs: maxTalk?.wire, timeLimit: true), at: now)
+            } else if let absence, absence.lostAt <= now {
+                setEnd(ownEnd(.lost, at: absence.lastContact), at: now)
+            } else {
+                return [mediaDue, timeIsUpAt, absence?.lostAt].compactMap { $0 }.min()
+            }
         }
         if let time = waitUntil, time <= now { waitUntil = nil }
-        if now >= endedAt + Self.linger { isSettled = true }
-        return waitUntil ?? (isSettled ? nil : endedAt + Self.linger)
+        // The record of a call with a ticket needs this end even after a long outage.
+        let linger = ticket == nil ? Self.linger : max(Self.linger, maxAbsence ?? .zero)
+        if now >= endedAt + linger { isSettled = true }
+        return waitUntil ?? (isSettled ? nil : endedAt + linger)
     }
 
-    /// Returns the frame that must be sent now, if any. `grace` is the call grace of the connected node.
-    func takeFrame(grace: Duration, at now: Duration) -> LegFrame? {
-        guard needsReport, !invitationID.isEmpty, !isSettled else { return nil }
+    /// Returns the frame that must be sent to the connected node now, if any.
+    func takeFrame(for node: Welcome?, at now: Duration) -> LegFrame? {
+        guard let node, node.callGrace != nil, needsReport, !invitationID.isEmpty, !isSettled else { return nil }
         needsReport = false
-        self.grace = grace
+        (grace, maxAbsence) = (node.callGrace, node.maxAbsence)
         awayAt = nil
-        return LegFrame(
-            invitationId: invitationID, legId: id, side: invitation.direction.side, peer: invitation.peer,
-            peerDevice: peerDevice, peerSeen: (peerStream != nil).ifSet, answered: (answeredAt != nil).ifSet,
-            busy: isBusy.ifSet, talkMs: talkMs(at: now), end: end)
+        return frame(end: end, at: now)
+    }
+
+    /// Returns the frame that leaves a joinable call. After a Logout alone, its seat would wait for a new leg.
+    func logoutFrame(at now: Duration) -> LegFrame? {
+        guard isJoinable, answeredAt != nil, end == nil, maxAbsence != nil else { return nil }
+        return frame(end: ownEnd(.loggedOut, at: now), at: now)
     }
 
     /// If the invitation has not ended, the caller of this method also cancels or refuses it.
@@ -98,15 +154,21 @@ final class Leg {
         for device in streams.keys { streams[device]?.setConnected(false) }
         for peer in view.peers ?? [] {
             let (device, legID) = (peer.device ?? "", peer.legId ?? 0)
-            if invitation.direction == .incoming { peerDevice = peerDevice ?? device.nonEmpty }
+            if peer.joined == true, answeredAt != nil, end == nil, view.end == nil, peerStream?.legID != legID {
+                peerDevice = device
+                if !streams.isEmpty { peerJoins += 1 }
+                streams = [:]
+            }
+            if invitation.direction == .incoming || isJoined { peerDevice = peerDevice ?? device.nonEmpty }
             guard peerDevice ?? device == device, streams[device] != nil || streams.count < Self.maxStreams else {
                 continue
             }
             // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
             if streams[device]?.legID != legID { streams[device] = MessageStream(legID: legID) }
             streams[device]?.setConnected(peer.connected ?? false)
+            if device == peerDevice { isPeerHeld = peer.hold ?? false }
         }
-        guard let viewEnd = view.end else { return }
+        guard let viewEnd = view.end else { return applyTerms(of: view) }
         if waitUntil != nil { end?.talkMs = viewEnd.talkMs }  // Both sides get the same time.
         waitUntil = nil
         isSettled = view.settled ?? false
@@ -124,7 +186,32 @@ final class Leg {
         followInvitation(at: now)
         isSettled = true
         waitUntil = nil
-        if end == nil { setEnd(ownEnd(.loggedOut, at: awayAt ?? now), at: now) }
+        if end == nil { setEnd(ownEnd(.loggedOut, at: min(now, absence?.lastContact ?? now)), at: now) }
+    }
+
+    private func frame(end: LegEnd?, at now: Duration) -> LegFrame {
+        var frame = LegFrame(
+            invitationId: invitationID, legId: id, side: invitation.direction.side, peer: invitation.peer,
+            peerDevice: peerDevice, peerSeen: (peerStream != nil).ifSet, answered: (answeredAt != nil).ifSet,
+            busy: isBusy.ifSet, talkMs: talkMs(at: now), end: end)
+        guard let answeredAt, maxAbsence != nil else { return frame }
+        frame.keepsTicket = true
+        frame.ticket = ticket
+        frame.media = media.wire
+        if media.state == .stopped { frame.mediaUntilMs = max(media.since - answeredAt, .zero).wire }
+        frame.hold = media.isHeld.ifSet
+        guard isJoinable else { return frame }
+        frame.joinable = true
+        frame.video = invitation.appearance.isVideo.ifSet
+        frame.channelId = invitation.channelID.nonEmpty
+        return frame
+    }
+
+    private func applyTerms(of view: LegView) {
+        guard end == nil else { return }
+        ticket = view.ticket?.nonEmpty ?? ticket
+        if maxAbsence != nil { maxTalk = Duration(wire: view.maxTalkMs) }
+        areBothJoinable = view.joinable ?? false
     }
 
     private func followInvitation(at now: Duration) {

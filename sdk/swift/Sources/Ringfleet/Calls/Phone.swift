@@ -2,6 +2,7 @@
 /// device"): a double tap rings once, and the answer of one call ends the other calls.
 final class Phone: SessionPart {
     var allowsCallWaiting = false
+    var isJoinable = false
     /// The statuses of the calls that have not ended, after each change.
     let changes = Broadcast<[Call.Status]>()
 
@@ -23,7 +24,11 @@ final class Phone: SessionPart {
     var isInCall: Bool { isEngaged || isHangingUp }
     var isActive: Bool { all.contains(where: \.isWaiting) }
     var needsConnection: Bool { isActive || !calls.isEmpty }
-    var grace: Duration? { isEngaged ? core.session.lastWelcome?.callGrace : nil }
+    var hasMedia: Bool { all.contains { $0.status.state == .active && $0.media.hasConnected } }
+
+    var grace: Duration? {
+        all.filter(\.isEngaged).compactMap { $0.main.mediaGrace ?? core.session.lastWelcome?.callGrace }.min()
+    }
 
     private var legs: [Leg] { all.flatMap(\.openLegs) }
 
@@ -99,6 +104,30 @@ final class Phone: SessionPart {
         core.scheduler.tickAgain()
     }
 
+    // MARK: Joins
+
+    func activeCall(_ id: String) -> CallRecord? {
+        all.first { $0.status.state == .active && $0.status.invitationID == id }
+    }
+
+    /// Forgets the ended leg of an invitation, so that a new leg can follow. Returns false if it has not ended.
+    func releaseLeg(of id: String) -> Bool {
+        let earlier = legs.filter { $0.invitation.id == id }
+        guard earlier.allSatisfy({ $0.finalEnd != nil }) else { return false }
+        for leg in earlier { leg.endSession(at: core.scheduler.now) }
+        return true
+    }
+
+    /// Adds a call that the node has handed over.
+    func addJoined(_ invitation: InvitationRecord, legID: UInt32, talkTime: Duration) -> CallRecord {
+        let call = CallRecord(invitation, core: core)
+        call.main.takeSeat(as: legID, answeredAt: core.scheduler.now - talkTime, on: core.session.welcome)
+        if !allowsCallWaiting { endAll(except: call) }
+        all.append(call)
+        if call.tick() { changed() }
+        return call
+    }
+
     // MARK: The session
 
     func receive(_ frame: ServerFrame) {
@@ -106,7 +135,7 @@ final class Phone: SessionPart {
         else { return }
         for call in all {
             guard let leg = call.openLegs.first(where: { $0.invitation.id == id }) else { continue }
-            if let view = frame.leg { leg.apply(view, at: core.scheduler.now) }
+            if let view = frame.leg { call.receive(view, on: leg) }
             if let message = frame.callMessage { call.receive(message, on: leg) }
             // The stream's timer repeats a message that was rejected, but NOT_FOUND may also mean that the node lacks
             // the leg.
@@ -122,6 +151,12 @@ final class Phone: SessionPart {
 
     func disconnected(since: Duration) {
         for leg in legs { leg.markAway(since: since) }
+    }
+
+    func willLogOut() {
+        for leg in legs {
+            if let frame = leg.logoutFrame(at: core.scheduler.now) { core.session.send(.leg, frame) }
+        }
     }
 
     func ended(_ error: RingfleetError, isLogout: Bool) {

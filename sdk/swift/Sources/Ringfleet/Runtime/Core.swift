@@ -10,6 +10,7 @@ final class Core: @unchecked Sendable {
     let limits: MessageLimits
     let peerMessages: PeerMessages
     private(set) lazy var phone = Phone(core: self)
+    private(set) lazy var joins = Joins(core: self)
     private(set) lazy var arrivals = Arrivals(core: self)
 
     init(_ configuration: Client.Configuration, tokens: TokenSource) throws {
@@ -25,10 +26,11 @@ final class Core: @unchecked Sendable {
 
         scheduler.owner = self
         phone.allowsCallWaiting = configuration.callWaiting
+        phone.isJoinable = configuration.joinable
         invitations.hasListener = { [unowned self] in arrivals.hasListener }
         invitations.holdsSends = { [unowned self] in phone.isHangingUp }
         // Invitations come before calls, because a leg ends only after its invitation.
-        session.parts = [renewal, busy, queries, pushes, invitations, arrivals, phone, peerMessages]
+        session.parts = [renewal, busy, queries, pushes, invitations, arrivals, joins, phone, peerMessages]
     }
 
     func run<Result>(_ step: () throws -> Result) rethrows -> Result {

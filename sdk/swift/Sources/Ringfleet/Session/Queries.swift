@@ -76,7 +76,7 @@ final class Queries: SessionPart {
     }
 
     func receive(_ frame: ServerFrame) {
-        guard let answer = frame.presence ?? frame.missed ?? frame.history ?? frame.doNotDisturb ?? frame.pushAnswer,
+        guard let answer = frame.queryAnswer,
             let request = pending.first(where: { $0.query.frame.requestId == answer.requestId?.text })
         else { return }
         guard let code = RingfleetError.Code(wire: answer.error) else { return finish(request, .success(answer)) }
@@ -98,6 +98,8 @@ final class Queries: SessionPart {
             }
             if scheduler.isDue(request.deadline) {
                 finish(request, .failure(request.error ?? .timeout))
+            } else if request.query.kind == .queryCalls, let welcome = session.welcome, welcome.maxAbsence == nil {
+                finish(request, .success(QueryAnswer()))
             } else if let obstacle = session.welcome.flatMap(request.query.obstacle) {
                 finish(request, .failure(RingfleetError(.unavailable, obstacle)))
             } else if session.welcome != nil && scheduler.isDue(request.next) {

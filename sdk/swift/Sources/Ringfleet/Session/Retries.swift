@@ -33,13 +33,15 @@ struct Retries {
     }
 
     /// Whether the node has ended the session. `hasOtherToken` is asked after a refused token.
-    mutating func isFinal(_ loss: Loss, wasWelcomed: Bool, at now: Duration, hasOtherToken: () -> Bool) -> Bool {
+    mutating func isFinal(
+        _ loss: Loss, wasWelcomed: Bool, hasMedia: Bool, at now: Duration, hasOtherToken: () -> Bool
+    ) -> Bool {
         guard let ending = loss.ending else { return false }
         switch loss.error.code {
         case .replaced:
             return !(wasWelcomed && abandonedLoginAt.map { now < $0 + Self.lateLogin } ?? false)
         case .unauthorized:
-            refusals += 1
+            if !hasMedia { refusals += 1 }  // The token server may be down while the people still talk.
             return loss.error.cause == "TOKEN_OTHER_USER" || refusals >= Self.maxRefusals || !hasOtherToken()
         default:
             return ending >= 4500

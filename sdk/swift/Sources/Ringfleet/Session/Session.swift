@@ -170,6 +170,7 @@ final class Session {
         let isUndecided = logoutReadiness == .undecided
         if !pending.isSent && !isUndecided && welcome != nil {
             logout?.isSent = true
+            for part in parts { part.willLogOut() }
             send(.logout, Empty())
         }
         guard scheduler.isDue(pending.deadline) else { return }
@@ -285,7 +286,8 @@ final class Session {
         if loss.error.code == .tokenExpired || loss.error.code == .unauthorized { wasTokenRefused = true }
         if loss.error.code == .tokenExpired { _ = tokens.refused(loss.error) }
         let mayFetch = isOpen
-        let isFinal = retries.isFinal(loss, wasWelcomed: wasWelcomed, at: now) { [tokens] in
+        let hasMedia = parts.contains(where: \.hasMedia)
+        let isFinal = retries.isFinal(loss, wasWelcomed: wasWelcomed, hasMedia: hasMedia, at: now) { [tokens] in
             mayFetch && tokens.refused(loss.error)
         }
         let hasLoggedOut = wasWelcomed && logout?.isSent == true && logoutReadiness == .ready

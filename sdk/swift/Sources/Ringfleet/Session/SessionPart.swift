@@ -8,6 +8,8 @@ protocol SessionPart: AnyObject {
     var grace: Duration? { get }
     /// Whether it still needs the login that it has begun with `loginForPush`.
     var wantsLogin: Bool { get }
+    /// Whether it has a call whose media has connected. Then refused tokens do not end the session.
+    var hasMedia: Bool { get }
     var logoutReadiness: LogoutReadiness { get }
 
     /// Adds its state to a Login.
@@ -23,6 +25,8 @@ protocol SessionPart: AnyObject {
     func connectionSurvivedSleep()
     /// Called, perhaps repeatedly, while there is no connection.
     func disconnected(since: Duration)
+    /// The Logout is the next frame.
+    func willLogOut()
     /// The session is over.
     func ended(_ error: RingfleetError, isLogout: Bool)
 }
@@ -32,12 +36,14 @@ extension SessionPart {
     var needsConnection: Bool { isActive }
     var grace: Duration? { nil }
     var wantsLogin: Bool { false }
+    var hasMedia: Bool { false }
     var logoutReadiness: LogoutReadiness { .ready }
 
     func prepare(_ login: inout Login) {}
     func welcomed(_ welcome: Welcome) {}
     func receive(_ frame: ServerFrame) {}
     func wokeUp() {}
+    func willLogOut() {}
     func connectionSurvivedSleep() {}
     func disconnected(since: Duration) {}
     func ended(_ error: RingfleetError, isLogout: Bool) {}

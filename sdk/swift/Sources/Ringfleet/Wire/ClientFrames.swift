@@ -5,7 +5,7 @@ import Foundation
 enum FrameKind: String {
     case login, logout, renew, ping, word, busy
     case send, cancel, accept, refuse
-    case queryPresence, queryMissed, queryHistory, doNotDisturb, registerPush, unregisterPush
+    case queryPresence, queryMissed, queryHistory, queryCalls, doNotDisturb, registerPush, unregisterPush
     case leg, callMessage, peerMessage, peerReceipt
 
     func encode(_ body: some Encodable) -> String {
@@ -132,6 +132,15 @@ struct LegFrame: Encodable {
     var busy: Bool?
     var talkMs: UInt32?
     var end: LegEnd?
+    var keepsTicket: Bool?
+    var ticket: String?
+    var media: String?
+    var mediaUntilMs: UInt32?
+    var hold: Bool?
+    var joinable: Bool?
+    var video: Bool?
+    var channelId: String?
+    var replaces: UInt32?
 }
 
 extension String {

@@ -16,11 +16,16 @@ struct ServerFrame: Decodable {
     var history: QueryAnswer?
     var doNotDisturb: QueryAnswer?
     var pushAnswer: QueryAnswer?
+    var ongoingCalls: QueryAnswer?
     var leg: LegView?
     var callMessage: CallMessage?
     var peerMessage: PeerMessage?
     var peerReceipt: PeerMessage?
     var messageError: MessageError?
+
+    var queryAnswer: QueryAnswer? {
+        [presence, missed, history, doNotDisturb, pushAnswer, ongoingCalls].compactMap { $0 }.first
+    }
 
     static func decode(_ text: String) -> ServerFrame {
         (try? JSONDecoder().decode(ServerFrame.self, from: Data(text.utf8))) ?? ServerFrame()
@@ -68,6 +73,7 @@ struct Welcome: Decodable {
     var missedSeen: Bool?
     var history: Bool?
     var callGraceMs: UInt32?
+    var maxAbsenceMs: UInt32?
     var maxMessageBytes: UInt32?
     var pushApps: [App]?
 
@@ -78,6 +84,8 @@ struct Welcome: Decodable {
 
     /// Nil if the node knows neither calls nor messages.
     var callGrace: Duration? { Duration(wire: callGraceMs) }
+    /// Nil if the node knows nothing of media, tickets, time limits and joins.
+    var maxAbsence: Duration? { Duration(wire: maxAbsenceMs) }
 }
 
 struct Ending: Decodable {
@@ -162,6 +170,9 @@ struct QueryAnswer: Decodable {
         var peerPicture: String?
         var video: Bool?
         var seen: Bool?
+        var legId: UInt32?
+        var device: String?
+        var connected: Bool?
 
         var endMs: UInt64 { endedTimeMs.flatMap { UInt64($0.text) } ?? 0 }
         var endDate: Date { Date(timeIntervalSince1970: Double(endMs) / 1000) }
@@ -186,6 +197,8 @@ struct LegEnd: Codable {
     var by: Scalar?
     var text: String?
     var talkMs: UInt32?
+    var moved: Bool?
+    var timeLimit: Bool?
 }
 
 struct LegView: Decodable {
@@ -193,6 +206,8 @@ struct LegView: Decodable {
         var legId: UInt32?
         var device: String?
         var connected: Bool?
+        var hold: Bool?
+        var joined: Bool?
     }
 
     var invitationId: String?
@@ -201,6 +216,11 @@ struct LegView: Decodable {
     var unsupported: Bool?
     var end: LegEnd?
     var settled: Bool?
+    var ticket: String?
+    var maxTalkMs: UInt32?
+    var joinable: Bool?
+    var joined: QueryAnswer.Entry?
+    var joinError: String?
 }
 
 struct CallMessage: Codable {

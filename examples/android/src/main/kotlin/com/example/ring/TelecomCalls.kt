@@ -58,6 +58,10 @@ class TelecomCalls(private val app: RingApp) : SystemCalls {
         notifications.showCall(call, ringing = false)
     }
 
+    override fun reportHeld(call: Call, held: Boolean) {
+        connections[call.key]?.run { if (held) setOnHold() else setActive() }
+    }
+
     override fun reportEnded(call: Call, cause: EndCause) {
         notifications.remove(call)
         connections.remove(call.key)?.apply { setDisconnected(DisconnectCause(codeOf(cause))) }?.destroy()
@@ -102,11 +106,16 @@ private fun addressOf(call: Call) = Uri.fromParts(PhoneAccount.SCHEME_SIP, call.
 private class CallConnection(private val context: Context, private val call: Call) : Connection() {
     init {
         connectionProperties = PROPERTY_SELF_MANAGED
+        connectionCapabilities = CAPABILITY_SUPPORT_HOLD or CAPABILITY_HOLD
         audioModeIsVoip = true
         describe(call)
     }
 
     override fun onAnswer(videoState: Int) = context.ringApp.coordinator.answer(call.key)
+
+    override fun onHold() = context.ringApp.coordinator.hold(call.key, true)
+
+    override fun onUnhold() = context.ringApp.coordinator.hold(call.key, false)
 
     override fun onReject() = onDisconnect()
 

@@ -31,6 +31,18 @@ public enum class PeerState {
     UNSUPPORTED,
 }
 
+/** The media from the other side, according to [Call.reportMedia]. */
+public enum class MediaState {
+    CONNECTING,
+
+    /** It has not connected within 15 s after the answer. It still may, and the call goes on. */
+    FAILED,
+    CONNECTED,
+
+    /** It was connected, and is not now. */
+    STOPPED,
+}
+
 /** An invitation and what follows it: messages, the state of the other side, and the hang-up (docs/calls.md). */
 public class Call internal constructor(private val live: LiveCall) {
     private val loop = live.session.loop
@@ -88,6 +100,37 @@ public class Call internal constructor(private val live: LiveCall) {
     /** The time since the answer. It is 0 before the answer, and stops at the end. */
     public val talkMs: Long get() = loop.read { live.main.talkMs }
 
+    /** Null until the app calls [reportMedia]. */
+    public val media: MediaState? get() = loop.read { live.media.state }
+    public val isHeld: Boolean get() = loop.read { live.media.held }
+    public val isPeerHeld: Boolean get() = loop.read { live.main.peerHeld }
+
+    /** When the call reaches its time limit, in milliseconds since 1970. Null without a limit, and until the answer. */
+    public val endsAtMs: Long?
+        get() = loop.read { live.main.endsAt?.let { loop.platform.clock.wallTimeMs() + it - live.session.timers.now } }
+
+    /** Whether the apps of both sides have set [Client.isJoinable]. */
+    public val isJoinable: Boolean get() = loop.read { live.main.bothJoinable }
+
+    /**
+     * The other side has restarted or has moved to another device, so the media must be connected anew. A listener of
+     * [Events.subscribe] gets this before the listeners of [messages] get the texts of the new device.
+     */
+    public val peerJoined: Events<Unit> get() = live.peerJoined.events
+
+    /** Whether the call comes from [Client.join]. */
+    internal val isJoined: Boolean get() = loop.read { live.main.joined }
+
+    /**
+     * Says whether the media from the other side is connected, which it also is during mute and hold. Report false when
+     * you begin to connect, and then each change. Connected media keeps the call during an outage (docs/long-calls.md).
+     */
+    public fun reportMedia(connected: Boolean): Unit =
+        loop.call { live.changeMedia { it.report(connected, live.session.timers.now) } }
+
+    /** Tells the other side whether the user has put the call on hold. The app pauses its media itself. */
+    public fun hold(held: Boolean): Unit = loop.call { live.changeMedia { it.held = held } }
+
     /** Waits for the outcome of the invitation. It never fails, and canceling the coroutine does not end the call. */
     @JvmSynthetic
     public suspend fun answered(): Outcome = live.answered.await()
@@ -123,7 +166,7 @@ public class Call internal constructor(private val live: LiveCall) {
 
     /**
      * Sends a text of at most 32,768 bytes, also while it rings. Returns true when a device of the other side has it,
-     * and false if the call ends first or the other side is [PeerState.UNSUPPORTED].
+     * and false if the end or [peerJoined] comes first or the other side is [PeerState.UNSUPPORTED].
      *
      * @throws RingfleetException with the rule `MESSAGE_TEXT`, `MESSAGE_RATE` or `MESSAGE_BACKLOG`. Then the text was
      * not sent.

@@ -26,6 +26,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         var callee = ""
         var onScreen = false
         var connected = false
+        var held = false
 
         /** The system has refused the call while it rang. */
         var silent = false
@@ -58,6 +59,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     init {
         client.suspend()
         client.incoming.subscribe { show(it) }
+        client.joinedCalls.subscribe { show(it) }
         client.turnedAway.subscribe {
             markOver(Missed(it.id, it.peer, it.peerName, it.peerPicture, it.isVideo), missed = true)
         }
@@ -96,6 +98,12 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         entry.call.accept()
     }
 
+    /** The user or the system holds or resumes the call. [SystemCalls.reportHeld] confirms it. */
+    @Synchronized
+    public fun hold(key: String, held: Boolean) {
+        entries[key]?.call?.hold(held)
+    }
+
     /** The user has declined or hung up. */
     @Synchronized
     public fun end(key: String) {
@@ -122,7 +130,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         val entry = Entry(call).also { it.callee = callee }
         if (call.end != null) return finish(entry)
         entries[call.key] = entry
-        report(entry, rings = call.direction == Direction.INCOMING)
+        report(entry, rings = call.direction == Direction.INCOMING && !call.isJoined)
         call.changes.subscribe { changed(entry, it) }
     }
 
@@ -162,6 +170,10 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         if (!entry.connected) {
             entry.connected = true
             system.reportConnected(entry.call)
+        }
+        if (entry.held != entry.call.isHeld) {
+            entry.held = !entry.held
+            system.reportHeld(entry.call, entry.held)
         }
     }
 
@@ -220,6 +232,7 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     }
 
     private fun causeOf(end: CallEnd?) = when {
+        end?.isMoved == true -> EndCause.ANSWERED_ELSEWHERE
         end?.reason == CallEnd.Reason.LOST -> EndCause.ERROR
         end?.by == CallEnd.By.SELF -> EndCause.LOCAL
         else -> EndCause.REMOTE

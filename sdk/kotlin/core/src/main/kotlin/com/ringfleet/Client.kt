@@ -3,6 +3,7 @@ package com.ringfleet
 import com.ringfleet.internal.Countdown
 import com.ringfleet.internal.Crossing
 import com.ringfleet.internal.Group
+import com.ringfleet.internal.Joins
 import com.ringfleet.internal.Json
 import com.ringfleet.internal.Loop
 import com.ringfleet.internal.MessageLimits
@@ -62,12 +63,13 @@ public class Client(
     private val limits = MessageLimits(session)
     private val queries = Queries(session)
     private val phone = Phone(session, limits, callWaiting)
+    private val joins = Joins(phone, queries)
     private val peerMessages = PeerMessages(session, limits)
     private val crossing = Crossing(session)
     private val reception = Reception(session, phone, crossing)
 
     init {
-        session.parts += listOf(queries, phone, peerMessages)
+        session.parts += listOf(queries, joins, phone, peerMessages)
         session.invitations.listener = reception
     }
 
@@ -98,10 +100,19 @@ public class Client(
 
     /** The texts that users send with [sendMessage]. While nobody subscribes, their senders get no confirmation. */
     public val messages: Events<Message> get() = peerMessages.emitter.events
+    internal val joinedCalls: Events<Call> get() = phone.joinedCalls.events
     public val turnedAway: Events<TurnedAway> get() = phone.turnedAway.events
 
     /** The apps that a device may register for. It is empty without a session, and if the nodes send no pushes. */
     public val pushApps: List<PushApp> get() = loop.read { session.lastWelcome.pushApps }
+
+    /**
+     * Lets calls outlive a restart of the app and move between devices (docs/long-calls.md). Set it before [login], and
+     * only if the app handles [Call.peerJoined].
+     */
+    public var isJoinable: Boolean
+        get() = loop.read { phone.joinable }
+        set(value) = loop.call { phone.joinable = value }
 
     /**
      * Sets the name and the URL of the picture that the other side of a call sees. Call it before [login]. Only a node
@@ -203,6 +214,23 @@ public class Client(
         val terms = Terms(video, content, channelId, expireMs, noResponseMs)
         phone.call(callees.toSet() - session.user, video) { sendAll(callees, terms, open = false).members }.call
     }
+
+    /** Returns the calls that [join] can take over, from other devices or an earlier run. An older node has none. */
+    @JvmSynthetic
+    public suspend fun ongoingCalls(): List<OngoingCall> = joins.list()
+
+    public fun ongoingCallsAsync(): CompletableFuture<List<OngoingCall>> = loop.future { ongoingCalls() }
+
+    /**
+     * Takes over one of the [ongoingCalls], and returns it as an active call without content. If this client has the
+     * call, it returns that call.
+     *
+     * @throws RingfleetException with the rule `NOT_JOINABLE`, `NO_SUCH_CALL`, `CALL_MOVED` or `SEND_RATE`.
+     */
+    @JvmSynthetic
+    public suspend fun join(id: String): Call = joins.join(id)
+
+    public fun joinAsync(id: String): CompletableFuture<Call> = loop.future { join(id) }
 
     /** Invites a user. It takes the same arguments as [call]. */
     @JvmOverloads

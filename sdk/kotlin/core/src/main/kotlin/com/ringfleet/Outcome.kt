@@ -68,8 +68,28 @@ public enum class FailureCode {
  *
  * @property text what was passed to [Call.hangUp].
  * @property talkMs the time from the answer to the end, not counting a final period in which a device was disconnected.
+ * @property isMoved the call continues on another device of this user.
+ * @property isTimeLimit the call has reached [Call.endsAtMs].
  */
-public data class CallEnd(val reason: Reason, val by: By, val text: String = "", val talkMs: Long = 0) {
+public data class CallEnd(
+    val reason: Reason,
+    val by: By,
+    val text: String,
+    val talkMs: Long,
+    val isMoved: Boolean,
+    val isTimeLimit: Boolean,
+) {
+    public constructor(reason: Reason, by: By, text: String = "", talkMs: Long = 0) :
+        this(reason, by, text, talkMs, isMoved = false, isTimeLimit = false)
+
+    /** Programs that were compiled before this class had [isMoved] call this method. */
+    public fun copy(
+        reason: Reason = this.reason,
+        by: By = this.by,
+        text: String = this.text,
+        talkMs: Long = this.talkMs,
+    ): CallEnd = copy(reason, by, text, talkMs, isMoved)
+
     /** With [NOT_ACCEPTED], [Call.outcome] has the details. [UNKNOWN] is a reason of a newer node. */
     public enum class Reason { HUNG_UP, LOGGED_OUT, LOST, NOT_ACCEPTED, LIMIT_EXCEEDED, UNKNOWN }
 

@@ -27,6 +27,9 @@ public interface SystemCalls {
     /** Both sides know that the call is answered. */
     public fun reportConnected(call: Call)
 
+    /** This side has put a connected call on hold, or has resumed it. */
+    public fun reportHeld(call: Call, held: Boolean): Unit = Unit
+
     /** Removes the call. It comes once for each [reportIncoming] and [reportOutgoing]. */
     public fun reportEnded(call: Call, cause: EndCause)
 

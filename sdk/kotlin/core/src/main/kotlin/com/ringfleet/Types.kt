@@ -60,6 +60,25 @@ public data class TurnedAway @JvmOverloads constructor(
     ): TurnedAway = copy(id, peer, content, channelId, peerName)
 }
 
+/**
+ * A call of the user that [Client.join] can take over. Most properties are the same as in [Call].
+ *
+ * @property device the device that has the call.
+ * @property isConnected is false if the app on that device is disconnected, was closed or was restarted.
+ */
+public data class OngoingCall(
+    val id: String,
+    val direction: Direction,
+    val peer: String,
+    val peerName: String,
+    val peerPicture: String,
+    val isVideo: Boolean,
+    val channelId: String,
+    val talkMs: Long,
+    val device: String,
+    val isConnected: Boolean,
+)
+
 /** Two invitations have crossed. The client has canceled [own], and [incoming] is accepted. */
 public data class Joined(val incoming: IncomingInvitation, val own: OutgoingInvitation)
 

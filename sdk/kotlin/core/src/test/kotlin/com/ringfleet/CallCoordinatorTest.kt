@@ -300,4 +300,29 @@ class CallCoordinatorTest {
         assertLog("outgoing alice", "connected")
         assertTrue(system.awake)
     }
+
+    @Test
+    fun `a joined call is connected without ringing, is held, and moves away`() {
+        client.isJoinable = true
+        setVisible(true)
+        client.loginAsync()
+        world.welcome(""","maxAbsenceMs":1800000""")
+        val joining = client.joinAsync(ID)
+        val listed = """{"invitationId":"$ID","side":"SIDE_CALLEE","legId":5,"peer":"alice"}"""
+        val request = world.last("queryCalls")?.string("requestId")
+        world.receive("""{"ongoingCalls":{"requestId":"$request","calls":[$listed]}}""")
+        val again = client.joinAsync(ID)
+        assertTrue(client.calls.value.isEmpty())
+        world.legView(""","joined":$listed""")
+        val call = checkNotNull(joining.getNow(null))
+        assertEquals(call, again.getNow(null))
+        coordinator.hold(call.key, true)
+        system.advance()
+        assertEquals(true, world.last("leg")?.boolean("hold"))
+        call.hold(false)
+        system.advance()
+        world.legView(""","end":{"reason":"CALL_END_REASON_HUNG_UP","by":"SIDE_CALLEE","moved":true},"settled":true""")
+        assertLog("outgoing alice", "connected", "held true", "held false", "ended ANSWERED_ELSEWHERE")
+        system.assertIdle()
+    }
 }

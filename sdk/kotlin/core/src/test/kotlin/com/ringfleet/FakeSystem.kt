@@ -58,6 +58,10 @@ class FakeSystem(private val world: FakeWorld) : SystemCalls {
         log += "connected"
     }
 
+    override fun reportHeld(call: Call, held: Boolean) {
+        log += "held $held"
+    }
+
     override fun reportEnded(call: Call, cause: SystemCalls.EndCause) {
         rule(onScreen.remove(call.key), "a call that is not on the screen has ended")
         log += "ended $cause"

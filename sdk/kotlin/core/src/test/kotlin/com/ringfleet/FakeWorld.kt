@@ -78,10 +78,10 @@ class FakeWorld :
         advance()
     }
 
-    fun welcome() {
+    fun welcome(more: String = "") {
         advance()
         checkNotNull(socket) { "the client does not connect" }.onOpen()
-        receive("""{"welcome":{"user":"bob","stamp":"1","callGraceMs":60000,"pushApps":[{"name":"android"}]}}""")
+        receive("""{"welcome":{"user":"bob","stamp":"1","callGraceMs":60000,"pushApps":[{"name":"android"}]$more}}""")
     }
 
     fun remote(state: String = "INVITATION_RECEIVED", more: String = "") = receive(

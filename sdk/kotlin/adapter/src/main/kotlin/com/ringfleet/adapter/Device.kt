@@ -21,7 +21,7 @@ import kotlinx.coroutines.CoroutineScope
 /** One client, and the commands of its app. */
 class Device(options: Json, private val output: Output, platform: Platform, scope: CoroutineScope) {
     private val tokenAnswers = ConcurrentHashMap<Long, CompletableDeferred<Json>>()
-    private val refs = Refs(output, scope)
+    private val refs = Refs(output, scope, platform.clock)
     private var missed = emptyList<MissedCall>()
     private val client = Client(
         urls = options.strings("urls"),
@@ -33,6 +33,7 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
     )
 
     init {
+        client.isJoinable = options.boolean("joinable")
         client.setProfile(options.string("name"), options.string("picture"))
         client.connectionChanges.subscribe {
             output.emit("connection", "state" to it.state.word, "code" to it.error?.code)
@@ -70,6 +71,9 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
                 if (it is GroupInvitation) it.cancel() else (it as OutgoingInvitation).cancel()
             }
             "hangUp" -> (refs[ref] as Call).hangUp(command.string("text"))
+            "reportMedia" -> (refs[ref] as Call).reportMedia(command.boolean("on"))
+            "hold" -> (refs[ref] as Call).hold(command.boolean("on"))
+            "join" -> refs.add(ref, client.join(command.string("id")))
             "markMissedCallsSeen" -> client.markMissedCallsSeen(missed)
             "setBusy" -> client.setBusy(command.long("ms"), response)
             "setDoNotDisturb" -> client.setDoNotDisturb(command.long("ms"), response)
@@ -103,6 +107,12 @@ class Device(options: Json, private val output: Output, platform: Platform, scop
             val calls = missed.map {
                 Json.of("id" to it.id, "caller" to it.peer, "reason" to it.reason.name, "seen" to it.isSeen) +
                     looks(it.peerName, it.peerPicture, it.isVideo)
+            }
+            Json.of("calls" to calls)
+        }
+        "ongoingCalls" -> {
+            val calls = client.ongoingCalls().map {
+                Json.of("id" to it.id, "talkMs" to it.talkMs) + looks(it.peerName, it.peerPicture, it.isVideo)
             }
             Json.of("calls" to calls)
         }

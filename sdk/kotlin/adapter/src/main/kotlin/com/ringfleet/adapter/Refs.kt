@@ -2,6 +2,7 @@ package com.ringfleet.adapter
 
 import com.ringfleet.Call
 import com.ringfleet.CallState
+import com.ringfleet.Clock
 import com.ringfleet.GroupInvitation
 import com.ringfleet.Invitation
 import com.ringfleet.InvitationState
@@ -12,7 +13,7 @@ import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.launch
 
 /** The invitations, groups and calls of one client by their refs, and the events about them. */
-class Refs(private val output: Output, private val scope: CoroutineScope) {
+class Refs(private val output: Output, private val scope: CoroutineScope, private val clock: Clock) {
     private val targets = mutableMapOf<String, Any>()
     private val byTarget = mutableMapOf<Any, String>()
 
@@ -48,10 +49,12 @@ class Refs(private val output: Output, private val scope: CoroutineScope) {
         byTarget[call.invitation] = ref
         var peerState: PeerState? = null
         call.messages.subscribe { output.emit("message", "ref" to ref, "from" to it.from, "text" to it.text) }
+        call.peerJoined.subscribe { output.emit("peerJoined", "ref" to ref) }
         call.changes.subscribe { state ->
             emitState(ref, call.invitation, state)
             if (state < CallState.ACTIVE) return@subscribe
             emitOutcome(ref, call.invitation, call.outcome)
+            if (state == CallState.ACTIVE) emitChanged(ref, call)
             if (peerState != call.peerState.value && ref in decided) {
                 peerState = call.peerState.value
                 output.emit("peer", "ref" to ref, "state" to peerState?.word)
@@ -64,10 +67,22 @@ class Refs(private val output: Output, private val scope: CoroutineScope) {
                     "by" to by.word,
                     "text" to text,
                     "talkMs" to talkMs,
+                    "moved" to isMoved,
+                    "timeLimit" to isTimeLimit,
                 )
             }
         }
     }
+
+    private fun emitChanged(ref: String, call: Call) = output.emit(
+        "changed",
+        "ref" to ref,
+        "media" to call.media?.word,
+        "held" to call.isHeld,
+        "peerHeld" to call.isPeerHeld,
+        "joinable" to call.isJoinable,
+        "remainingMs" to call.endsAtMs?.minus(clock.wallTimeMs()),
+    )
 
     private fun register(ref: String, target: Any): Boolean =
         (byTarget.putIfAbsent(target, ref) == null).also { if (it) targets[ref] = target }

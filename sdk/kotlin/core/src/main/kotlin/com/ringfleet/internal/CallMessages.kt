@@ -12,7 +12,7 @@ internal class CallMessages(private val session: Session, private val limits: Me
     }
 
     private val timers = session.timers
-    private val outbox = Outbox(isCaller)
+    private var outbox = Outbox(isCaller)
 
     /** The results of [send], by the numbers of the messages, in their order. */
     private val receipts = LinkedHashMap<Long, Promise<Boolean>>()
@@ -71,6 +71,12 @@ internal class CallMessages(private val session: Session, private val limits: Me
     /** Called when the call has joined a crossing call, and continues as the callee of that invitation. */
     fun joined() {
         outbox.keepThrough = 0
+    }
+
+    /** A new leg has replaced the other side. It would not understand the middle of a negotiation. */
+    fun restart() {
+        failReceipts()
+        outbox = Outbox(isCaller = false)
     }
 
     fun failReceipts() = resolveReceipts(Long.MAX_VALUE, delivered = false)

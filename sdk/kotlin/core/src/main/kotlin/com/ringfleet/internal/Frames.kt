@@ -112,6 +112,10 @@ internal class Welcome(json: Json = Json.EMPTY) {
 
     /** 0 if the node knows neither calls nor messages. */
     val callGraceMs = json.uint32("callGraceMs")
+    val maxAbsenceMs = json.uint32("maxAbsenceMs")
+
+    /** Whether the node knows media, tickets, time limits and joins. */
+    val hasLongCalls = maxAbsenceMs > 0
     val tokenExpires = json.uint32("tokenRemainingMs") > 0
     val hasPresence = json.uint32("maxPresenceUsers") > 0
     val hasMissedCalls = json.uint32("maxMissedCalls") > 0

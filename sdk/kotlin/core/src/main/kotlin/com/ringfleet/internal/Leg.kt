@@ -1,22 +1,37 @@
 package com.ringfleet.internal
 
 import com.ringfleet.InvitationState
+import com.ringfleet.MediaState
 import com.ringfleet.PeerState
 
 /** How long the device waits for the node's view after it has hung up. */
 internal const val HANG_UP_WAIT_MS = 1_000L
 
 /** The message CallEnd. [by] is the name of a side, or empty for the back end. */
-internal data class LegEnd(val reason: String, val by: String, val text: String, val talkMs: Long) {
-    constructor(
-        json: Json,
-    ) : this(json.enumName("reason"), json.string("by"), json.string("text"), json.uint32("talkMs"))
+internal data class LegEnd(
+    val reason: String,
+    val by: String,
+    val text: String,
+    val talkMs: Long,
+    val moved: Boolean = false,
+    val timeLimit: Boolean = false,
+) {
+    constructor(json: Json) : this(
+        json.enumName("reason"),
+        json.string("by"),
+        json.string("text"),
+        json.uint32("talkMs"),
+        json.boolean("moved"),
+        json.boolean("timeLimit"),
+    )
 
     fun toJson() = Json.of(
         "reason" to "CALL_END_REASON_$reason".takeIf { reason.isNotEmpty() },
         "by" to by,
         "text" to text,
         "talkMs" to talkMs,
+        "moved" to moved,
+        "timeLimit" to timeLimit,
     )
 }
 
@@ -24,8 +39,13 @@ internal data class LegEnd(val reason: String, val by: String, val text: String,
  * This device's part in the call of one invitation: what it reports to its node, and when the call has ended
  * (docs/protocol-calls.md, "Legs").
  */
-internal class Leg(val record: Record, private val callWaiting: Boolean) {
-    private val legId = randomId()
+internal class Leg(
+    val record: Record,
+    private val media: Media,
+    private val callWaiting: Boolean,
+    private val joinable: Boolean,
+) {
+    private var legId = randomId()
     private val now: Long get() = record.session.timers.now
 
     /** The other side's device. For a caller it is not set until the call is answered. */
@@ -46,9 +66,22 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
     /** The call grace of the last node to which the leg was sent, or 0 if it was never sent. */
     private var graceMs = 0L
 
-    /** The time since which the leg cannot be sent to a node, and the time at which it ends as lost for that reason. */
+    /** How long that node keeps a call with media, or 0 if it knows neither media nor joins. */
+    private var maxAbsenceMs = 0L
+    private var ticket = ""
+    private var maxTalkMs = 0L
+
+    /** The time since which the leg cannot be sent to a node, and how long the device has slept since then. */
     private var awayAt: Long? = null
-    private var lostAt = NEVER
+    private var sleptMs = 0L
+
+    /** The leg has taken over the call from another leg of its user. */
+    var joined = false
+        private set
+    var bothJoinable = false
+        private set
+    var peerHeld = false
+        private set
 
     /** The leg must be sent again, because the node lacks its current state. */
     var changed = false
@@ -73,6 +106,15 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
     val peerStream: Stream? get() = streams[peerDevice]
     val talkMs: Long get() = talkMsUntil(now)
 
+    /** When the call reaches its time limit. */
+    val endsAt: Long? get() = answeredAt?.takeIf { maxTalkMs > 0 }?.plus(maxTalkMs)
+
+    /** How long the nodes keep the call after the loss of the connection. */
+    val allowedAbsenceMs: Long
+        get() = awayAt?.takeIf { mediaCounts }?.let { lostAt() - it } ?: record.session.lastWelcome.callGraceMs
+
+    private val mediaCounts: Boolean get() = maxAbsenceMs > 0 && media.hasConnected
+
     /** The end, once it may be shown to the app. */
     val finalEnd: LegEnd? get() = end.takeIf { waitUntil == null }
 
@@ -90,6 +132,16 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
     fun peerState(nodeKnowsCalls: Boolean): PeerState? {
         val stream = peerStream ?: return PeerState.UNSUPPORTED.takeIf { peerUnsupported || !nodeKnowsCalls }
         return if (stream.connected && nodeKnowsCalls) PeerState.CONNECTED else PeerState.RECONNECTING
+    }
+
+    /** Continues the leg with which [Joins] has asked for the call. The node needs no new frame. */
+    fun takeSeat(admittedId: Long, talkMs: Long) {
+        legId = admittedId
+        id = record.id
+        joined = true
+        busy = !callWaiting
+        answeredAt = now - talkMs
+        noteSent(record.session.lastWelcome.callGraceMs)
     }
 
     fun followInvitation() {
@@ -120,12 +172,15 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
         endAfterInvitation(ownEnd("HUNG_UP", text = text))
     }
 
-    fun applyView(view: Json) {
+    fun applyView(view: Json, onPeerReplaced: () -> Unit) {
         if (view.uint32("legId") != legId || settled) return
         peerUnsupported = view.boolean("unsupported")
         streams.values.forEach { it.connected = false }
-        view.children("peers").forEach(::applyPeer)
-        val viewEnd = LegEnd(view.child("end") ?: return)
+        view.children("peers").forEach {
+            if (it.boolean("joined") && view.child("end") == null) followPeer(it, onPeerReplaced)
+            applyPeer(it)
+        }
+        val viewEnd = LegEnd(view.child("end") ?: return applyTerms(view))
         if (waitUntil != null) end = end?.copy(talkMs = viewEnd.talkMs) // both sides get the same time
         waitUntil = null
         settled = view.boolean("settled")
@@ -135,40 +190,76 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
     /** The leg cannot be sent, because the connection is lost or its node does not know calls. */
     fun markAway(since: Long, sleptMs: Long) {
         if (graceMs == 0L) return
-        if (awayAt == null) {
-            awayAt = since
-            lostAt = since + 2 * graceMs
-        }
-        lostAt -= sleptMs
+        awayAt = awayAt ?: since
+        this.sleptMs += sleptMs
+        if (isAnswered) media.sleptMs += sleptMs
     }
 
     /** The session has ended. The node tells the other side. */
     fun endSession() {
         settled = true
         waitUntil = null
-        if (end == null) setEnd(ownEnd("LOGGED_OUT", awayAt ?: now))
+        if (end == null) setEnd(ownEnd("LOGGED_OUT", lastContact()))
     }
 
     /** Applies the time limits that have passed, and returns the next deadline. */
     fun advance(): Long {
         if (end == null) {
-            if (!isAnswered) return NEVER
-            if (now < lostAt) return lostAt
-            setEnd(ownEnd("LOST", awayAt ?: now))
+            val mediaDue = media.advance(answeredAt ?: return NEVER, now)
+            val timeIsUpAt = endsAt?.plus(HANG_UP_WAIT_MS) ?: NEVER // usually the node ends the call first
+            val dueAt = minOf(timeIsUpAt, lostAt())
+            if (now < dueAt) return minOf(dueAt, mediaDue)
+            val atLimit = LegEnd("HUNG_UP", by = "", text = "", maxTalkMs, timeLimit = true)
+            setEnd(if (dueAt == timeIsUpAt) atLimit else ownEnd("LOST", lastContact()))
         }
         waitUntil = waitUntil?.takeIf { it > now }
-        if (now >= endedAt + LINGER_MS) settled = true
-        return waitUntil ?: if (settled) NEVER else endedAt + LINGER_MS
+        // The record of a call with a ticket needs this end even after a long outage.
+        val forgetAt = endedAt + if (ticket.isEmpty()) LINGER_MS else maxOf(LINGER_MS, maxAbsenceMs)
+        if (now >= forgetAt) settled = true
+        return waitUntil ?: if (settled) NEVER else forgetAt
     }
 
     /** Returns the frame that must be sent now, if any. [nodeGraceMs] is the call grace of the connected node. */
     fun takeFrame(nodeGraceMs: Long): Json? {
         if (!changed || id.isEmpty() || settled) return null
         changed = false
+        noteSent(nodeGraceMs)
+        return frame(end)
+    }
+
+    /** Returns the frame that leaves a joinable call. After a Logout alone, its seat would wait for a new leg. */
+    fun logoutFrame(): Json? =
+        frame(ownEnd("LOGGED_OUT")).takeIf { joinable && isAnswered && end == null && maxAbsenceMs > 0 }
+
+    private fun noteSent(nodeGraceMs: Long) {
         graceMs = nodeGraceMs
+        maxAbsenceMs = record.session.lastWelcome.maxAbsenceMs
         awayAt = null
-        lostAt = NEVER
-        return Json.of(
+        sleptMs = 0
+    }
+
+    /** When the device gives the call up, if it gets no connection. */
+    private fun lostAt(): Long {
+        val since = (awayAt ?: return NEVER) - sleptMs
+        return when {
+            !mediaCounts -> since + 2 * graceMs
+            media.state == MediaState.CONNECTED -> since + maxAbsenceMs
+            else -> minOf(maxOf(since, media.since - media.sleptMs) + graceMs, since + maxAbsenceMs)
+        }
+    }
+
+    /** Until when the device has had a node or media. */
+    private fun lastContact(): Long {
+        val since = awayAt ?: return now
+        return when {
+            !mediaCounts -> since
+            media.state == MediaState.CONNECTED -> minOf(now, since + maxAbsenceMs)
+            else -> maxOf(since, media.since)
+        }
+    }
+
+    private fun frame(end: LegEnd?): Json {
+        val fields = Json.of(
             "invitationId" to id,
             "legId" to legId,
             "side" to side,
@@ -179,6 +270,18 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
             "busy" to busy,
             "talkMs" to talkMs,
             "end" to end?.toJson(),
+        )
+        val began = answeredAt?.takeIf { maxAbsenceMs > 0 } ?: return fields
+        val reportedMs = (media.since - began).coerceIn(0, MAX_UINT32)
+        return fields + Json.of(
+            "keepsTicket" to true,
+            "ticket" to ticket,
+            "media" to media.wireName,
+            "mediaUntilMs" to reportedMs.takeIf { media.state == MediaState.STOPPED },
+            "hold" to media.held,
+            "joinable" to joinable,
+            "video" to (joinable && record.appearance.isVideo),
+            "channelId" to record.channelId.takeIf { joinable },
         )
     }
 
@@ -191,14 +294,30 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
         earlyEnd?.let(::setEnd)
     }
 
+    private fun applyTerms(view: Json) {
+        if (end != null) return
+        ticket = view.string("ticket").ifEmpty { ticket }
+        if (maxAbsenceMs > 0) maxTalkMs = view.uint32("maxTalkMs")
+        bothJoinable = view.boolean("joinable")
+    }
+
+    /** Notes a leg that has taken over the other side. */
+    private fun followPeer(peer: Json, onReplaced: () -> Unit) {
+        if (!isAnswered || end != null || peerStream?.legId == peer.uint32("legId")) return
+        peerDevice = peer.string("device")
+        if (streams.isNotEmpty()) onReplaced()
+        streams.clear()
+    }
+
     private fun applyPeer(peer: Json) {
         val device = peer.string("device")
-        if (!record.isCaller && peerDevice.isEmpty()) peerDevice = device
+        if ((!record.isCaller || joined) && peerDevice.isEmpty()) peerDevice = device
         if (peerDevice.isNotEmpty() && device != peerDevice) return
         // If the other app is restarted while the call rings, it has a new leg, which needs all messages again.
         val stream = streams[device]?.takeIf { it.legId == peer.uint32("legId") } ?: Stream(peer.uint32("legId"))
         if (device in streams || streams.size < MAX_STREAMS) streams[device] = stream
         stream.connected = peer.boolean("connected")
+        if (device == peerDevice) peerHeld = peer.boolean("hold")
     }
 
     private fun talkMsUntil(time: Long) = end?.talkMs ?: answeredAt?.let { (time - it).coerceIn(0, MAX_UINT32) } ?: 0
@@ -224,8 +343,8 @@ internal class Leg(val record: Record, private val callWaiting: Boolean) {
     }
 
     private companion object {
-        /** The maximum time for which an ended leg is reported. */
-        const val LINGER_MS = 300_000
+        /** The maximum time for which an ended leg without a ticket is reported. */
+        const val LINGER_MS = 300_000L
 
         /** Limits the number of streams, in case new devices of the callee keep appearing. */
         const val MAX_STREAMS = 64

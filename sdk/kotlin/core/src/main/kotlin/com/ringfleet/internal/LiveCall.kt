@@ -11,6 +11,8 @@ import kotlinx.coroutines.flow.MutableStateFlow
 /** One call on this device. It derives what the app sees from the call's invitations and their legs. */
 internal class LiveCall(private val phone: Phone, records: List<Record>) {
     val session = phone.session
+    val media = Media()
+    val peerJoined = Emitter<Unit>(session.loop)
 
     /** The legs that decide the outcome: one for each member of a team. */
     var legs = records.map(::newLeg)
@@ -70,6 +72,23 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         if (hasEnded && openLegs.isEmpty()) phone.forget(this)
     }
 
+    fun receiveView(leg: Leg, view: Json) {
+        leg.applyView(view) {
+            messages.restart()
+            peerJoined.emit(Unit)
+        }
+        update()
+    }
+
+    fun changeMedia(change: (Media) -> Unit) {
+        if (hungUp || hasEnded) return
+        val before = media.state to media.held
+        change(media)
+        if (before == (media.state to media.held)) return
+        if (main.isAnswered && session.lastWelcome.hasLongCalls) main.changed = true
+        update()
+    }
+
     fun receiveMessage(leg: Leg, frame: Json) {
         if (carriesMessages(leg)) messages.receive(leg, frame)
         update()
@@ -111,7 +130,8 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         accept()
     }
 
-    private fun newLeg(record: Record) = Leg(record, phone.callWaiting).also { record.call = this }
+    private fun newLeg(record: Record) =
+        Leg(record, media, phone.callWaiting, phone.joinable).also { record.call = this }
 
     /** After the answer, other members of a team may still ring for a moment. */
     private fun carriesMessages(leg: Leg) = if (isDecided) leg === main else leg.end == null
@@ -137,7 +157,8 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         val end = main.finalEnd?.let { legEnd -> outcome?.let { callEnd(legEnd, it) } }
         val next = if (end != null) CallState.ENDED else liveState()
         val properties =
-            listOf(next, peerState, main, main.record.id, main.record.content, main.record.appearance, outcome)
+            listOf(next, peerState, main, main.record.id, main.record.content, main.record.appearance, outcome) +
+                listOf(media.state, media.held, main.peerHeld, main.bothJoinable, main.endsAt)
         if (properties == shownProperties) return
         shownProperties = properties
         val wasEngaged = isEngaged
@@ -145,6 +166,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
         shown.set(next, last = end != null)
         if (end != null) {
             messages.finish()
+            peerJoined.finish()
             ended.resolve(end)
         }
         phone.changed(this, wasEngaged)
@@ -182,7 +204,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
                     sideName(!isCaller) -> CallEnd.By.PEER
                     else -> CallEnd.By.SERVER
                 }
-                CallEnd(reason, by, end.text, end.talkMs)
+                CallEnd(reason, by, end.text, end.talkMs, end.moved, end.timeLimit)
             }
             is Outcome.Refused -> CallEnd(reason, if (isCaller) CallEnd.By.PEER else CallEnd.By.SELF, outcome.response)
             is Outcome.Canceled -> when {

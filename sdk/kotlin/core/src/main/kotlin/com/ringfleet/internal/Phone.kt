@@ -18,10 +18,31 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
 
     val calls = Observed<List<Call>>(loop, emptyList())
     val turnedAway = Emitter<TurnedAway>(loop)
+    val joinedCalls = Emitter<Call>(loop)
+    var joinable = false
 
     override val isActive: Boolean get() = all.any { it.main.awaitsNode }
     override val needsConnection: Boolean get() = all.any { it.state != CallState.ENDED } || isActive
-    override val graceMs: Long? get() = session.lastWelcome.callGraceMs.takeIf { all.any(LiveCall::isEngaged) }
+    override val graceMs: Long? get() = all.filter { it.isEngaged }.minOfOrNull { it.main.allowedAbsenceMs }
+    override val hasMedia: Boolean get() = all.any { it.state == CallState.ACTIVE && it.media.hasConnected }
+
+    fun activeCall(id: String): LiveCall? = all.find { it.state == CallState.ACTIVE && it.main.id == id }
+
+    /** Forgets the ended leg of an invitation, so that a new leg can follow. Returns false if it has not ended. */
+    fun releaseLeg(id: String): Boolean {
+        if (all.mapNotNull { it.legOf(id) }.any { it.finalEnd == null }) return false
+        changeLegs { if (it.id == id) it.endSession() }
+        return true
+    }
+
+    /** Adds a call that the node has handed over. */
+    fun addJoined(record: Record, legId: Long, talkMs: Long): LiveCall = LiveCall(this, listOf(record)).also {
+        it.main.takeSeat(legId, talkMs)
+        aboutToEngage(it)
+        all += it
+        it.update()
+        joinedCalls.emit(it.call)
+    }
 
     fun afterHangUps(): Promise<Unit> = loop.whenAll(hangUps)
 
@@ -86,10 +107,7 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
     }
 
     override fun receive(frame: Json) {
-        withLeg(frame.child("leg")) { call, leg, view ->
-            leg.applyView(view)
-            call.update()
-        }
+        withLeg(frame.child("leg"), LiveCall::receiveView)
         withLeg(frame.child("callMessage"), LiveCall::receiveMessage)
         // The stream's timer repeats a message that was rejected. But NOT_FOUND may also mean that the node lacks the
         // leg.
@@ -102,6 +120,8 @@ internal class Phone(val session: Session, val limits: MessageLimits, val callWa
         changeLegs { if (welcome.callGraceMs > 0) it.changed = true else it.markAway(session.timers.now, 0) }
 
     override fun disconnected(since: Long, sleptMs: Long) = changeLegs { it.markAway(since, sleptMs) }
+
+    override fun loggingOut() = all.mapNotNull { it.main.logoutFrame() }.forEach { session.send("leg", it) }
 
     override fun tick() = all.toList().forEach(LiveCall::update)
 

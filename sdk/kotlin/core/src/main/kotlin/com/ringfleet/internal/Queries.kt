@@ -68,6 +68,8 @@ internal class Queries(private val session: Session) : SessionPart {
         ask("queryMissed", seen) { Json.of("byUser" to true, "markSeenMs" to newest.toString()) }
     }
 
+    suspend fun ongoingCalls(): List<Json> = ask("queryCalls", ongoing) { Json.EMPTY }.children("calls")
+
     suspend fun recentCalls(next: String?): RecentCalls {
         val answer = ask("queryHistory", history) { Json.of("pageToken" to next) }
         return RecentCalls(answer.children("calls").map(::pastCallOf), answer.string("nextPageToken").ifEmpty { null })
@@ -110,7 +112,8 @@ internal class Queries(private val session: Session) : SessionPart {
                 busyLanes += query.kind.lane
             } else {
                 pending.remove(id)
-                query.answer.reject(error)
+                val hasNoCalls = query.kind === ongoing && session.welcome?.hasLongCalls == false
+                if (hasNoCalls) query.answer.resolve(Json.EMPTY) else query.answer.reject(error)
             }
         }
     }
@@ -150,10 +153,11 @@ internal class Queries(private val session: Session) : SessionPart {
     private companion object {
         const val ASK_AGAIN_MS = 3_000L
         const val MAX_PENDING = 1_024
-        val answerNames = listOf("presence", "missed", "history", "doNotDisturb", "pushAnswer")
+        val answerNames = listOf("presence", "missed", "history", "doNotDisturb", "pushAnswer", "ongoingCalls")
         val presence = Kind("the online status", Welcome::hasPresence, timeoutMs = 10_000, patient = false)
         val missed = Kind("the list of missed calls", Welcome::hasMissedCalls)
         val seen = Kind("marking missed calls as seen", Welcome::hasMissedSeen)
+        val ongoing = Kind("the list of ongoing calls", Welcome::hasLongCalls)
         val history = Kind("the history of calls", Welcome::hasHistory)
         val doNotDisturb = Kind("do not disturb", Welcome::hasDoNotDisturb, Lane.DO_NOT_DISTURB)
         val push = Kind("the registration for pushes", { it.pushApps.isNotEmpty() }, Lane.PUSH)

@@ -17,7 +17,13 @@ internal interface SessionPart {
     /** How long the nodes keep its calls without a connection, or null if it has none. */
     val graceMs: Long? get() = null
 
+    /** Whether it has a call whose media has connected. Then refused tokens do not end the session. */
+    val hasMedia: Boolean get() = false
+
     fun receive(frame: Json) = Unit
+
+    /** The Logout is the next frame. */
+    fun loggingOut() = Unit
 
     /** A tick follows. */
     fun welcomed(welcome: Welcome)
@@ -302,6 +308,11 @@ internal class Session(
         dialer.close()
     }
 
+    private fun sendLogout() {
+        parts.forEach { it.loggingOut() }
+        logoutSent = send("logout", Json.EMPTY)
+    }
+
     private fun finishLogout() =
         endSession(Ending.LOGGED_OUT, RingfleetException(RingfleetException.LOGGED_OUT, "logout() was called"))
 
@@ -380,7 +391,7 @@ internal class Session(
         if (records.live.isNotEmpty()) timers.wakeAfter(SECOND_MS) // to notice sleep
         if (resumable == null) return
         // The Logout waits for the outcome of a confirmed accept, which it would otherwise lose.
-        if (loggingOut != null && !logoutSent && !records.awaitsVerdict) logoutSent = send("logout", Json.EMPTY)
+        if (loggingOut != null && !logoutSent && !records.awaitsVerdict) sendLogout()
         val mayRest = inBackground && !isActive && parts.none { it.needsConnection }
         if (mayRest && state != ConnectionState.SUSPENDED) {
             closeConnection()

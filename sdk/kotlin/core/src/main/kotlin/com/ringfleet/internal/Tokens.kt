@@ -26,7 +26,8 @@ internal class Tokens(private val session: Session, private val provider: TokenP
         if (code == Ending.TOKEN_EXPIRED) nextRequest = TokenRequest.EXPIRED
         if (code != Ending.UNAUTHORIZED) return false
         nextRequest = if (error.rule == "TOKEN_EXPIRED") TokenRequest.EXPIRED else TokenRequest.REFUSED
-        return provider != null && error.rule != "TOKEN_OTHER_USER" && ++refusals < MAX_REFUSALS
+        if (session.parts.none { it.hasMedia }) refusals++
+        return provider != null && error.rule != "TOKEN_OTHER_USER" && refusals < MAX_REFUSALS
     }
 
     /** A later login still tells the provider about a refusal, because the provider's cache outlasts the session. */

@@ -1,0 +1,34 @@
+import Foundation
+
+/// A call of the user that ``Client/join(_:)`` can take over.
+public struct OngoingCall: Identifiable, Sendable, Hashable {
+    /// The id of the call's invitation.
+    public let id: String
+    public let direction: Direction
+    public let peer: String
+    public let channelID: String
+    public let talkTime: Duration
+    /// The device that has the call.
+    public let device: String
+    /// False if the app on that device is disconnected, was closed or was restarted.
+    public let isConnected: Bool
+    let legID: UInt32?
+    let appearance: Appearance
+
+    /// The other user's name, as plain text.
+    public var peerName: String? { appearance.name }
+    public var peerPicture: URL? { appearance.picture }
+    public var isVideo: Bool { appearance.isVideo }
+
+    init(_ call: QueryAnswer.Entry) {
+        id = call.invitationId ?? ""
+        direction = Direction(side: call.side)
+        peer = call.peer ?? ""
+        channelID = call.channelId ?? ""
+        talkTime = .milliseconds(call.talkMs ?? 0)
+        device = call.device ?? ""
+        isConnected = call.connected ?? false
+        legID = call.legId
+        appearance = Appearance(name: call.peerName, link: call.peerPicture, video: call.video)
+    }
+}

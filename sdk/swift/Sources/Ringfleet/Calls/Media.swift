@@ -1,0 +1,26 @@
+/// What the app has reported about the media of a call. All legs of the call share it.
+final class Media {
+    private static let connectTime = Duration.seconds(15)
+
+    var isHeld = false
+    private(set) var state: Call.MediaState?
+    /// When the app reported the state.
+    private(set) var since = Duration.zero
+
+    var hasConnected: Bool { state == .connected || state == .stopped }
+    var wire: String? { state.map { hasConnected ? "MEDIA_" + $0.rawValue.uppercased() : "MEDIA_CONNECTING" } }
+
+    func report(isConnected: Bool, at now: Duration) {
+        let next: Call.MediaState = isConnected ? .connected : hasConnected ? .stopped : state ?? .connecting
+        if next != state { (state, since) = (next, now) }
+    }
+
+    /// Lets media fail that has not connected in time. Returns the next deadline.
+    func advance(to now: Duration, answeredAt: Duration) -> Duration? {
+        guard state == .connecting else { return nil }
+        let failsAt = max(answeredAt, since) + Self.connectTime
+        if now < failsAt { return failsAt }
+        state = .failed
+        return nil
+    }
+}
