@@ -132,6 +132,10 @@ js-browser: sdk/js/node_modules/.package-lock.json ## Test the TypeScript client
 js-firefox: sdk/js/node_modules/.package-lock.json ## Also test the node's pages and video calls in Firefox (needs coturn)
 	cd sdk/js && npm run build && npm run test:firefox -- pages video
 
+.PHONY: js-long-call
+js-long-call: sdk/js/node_modules/.package-lock.json ## Let Chromium and Firefox talk through an outage of three minutes, reloads and a move (needs HAProxy)
+	cd sdk/js && npm run build && FULL=1 node scripts/test.js long-call
+
 .PHONY: js-random
 js-random: sdk/js/node_modules/.package-lock.json ## Let random users dial, answer and crash, and check their calls and call logs (SEED=1 WORLDS=100)
 	cd sdk/js && WORLDS=$${WORLDS:-100} npm run test:random
@@ -362,7 +366,7 @@ ci: ## Run everything that CI runs
 
 NIGHTLY := platforms install-check js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test \
-	js-firefox js-random
+	js-firefox js-random js-long-call
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)

@@ -25,7 +25,7 @@ const checkMs = 2_000;
 /**
  * Negotiates the connection over the call, negotiates again when a side adds or removes a track, restarts ICE when the
  * path is lost, and closes the connection when the call ends. It reports the media to the call, and sends nothing while
- * this side holds it. Both sides call it once, at any stage of the call. Nothing is sent before the call is accepted, so
+ * a side holds it. Both sides call it once, at any stage of the call. Nothing is sent before the call is accepted, so
  * a device that only rings learns no address of the other side.
  *
  * With the option `joinable`, pass a function that makes the connection with its tracks and listeners. It is called at
@@ -79,38 +79,37 @@ function attach(
   tracks: Set<MediaStreamTrack | null>,
   onError: (error: unknown) => void,
 ) {
-  /** The tracks that hold has taken from their senders. Their `enabled` stays the app's mute. */
-  const paused = new Map<RTCRtpSender, MediaStreamTrack>();
+  /** Which encodings of each sender were active before the hold. A track's `enabled` stays the app's mute. */
+  const paused = new Map<RTCRtpSender, boolean[]>();
   let holding = Promise.resolve();
+
+  const onHold = () => call.held || call.peerHeld;
 
   const applyHold = async () => {
     for (const sender of connection.getSenders()) {
-      const [track, earlier] = [sender.track, paused.get(sender)];
-      if (call.held && track) {
-        paused.set(sender, track);
-        await sender.replaceTrack(null);
-      } else if (!call.held && earlier) {
-        if (!track) await sender.replaceTrack(earlier);
-        paused.delete(sender);
-      }
+      const [parameters, before, pauses] = [sender.getParameters(), paused.get(sender), onHold()];
+      const active = parameters.encodings.map((encoding) => encoding.active !== false);
+      if (pauses ? !active.includes(true) : !before) continue;
+      parameters.encodings.forEach((encoding, i) => (encoding.active = !pauses && before?.[i] !== false));
+      if (pauses) paused.set(sender, before ?? active);
+      // If a negotiation gets in the way, the next check tries again.
+      await sender.setParameters(parameters).then(
+        () => pauses || paused.delete(sender),
+        () => undefined,
+      );
     }
   };
 
-  const closed = () => connection.signalingState === "closed";
-
   const followHold = () => {
-    if (call.held || paused.size)
-      holding = holding.then(applyHold).catch((error: unknown) => {
-        if (!closed()) onError(error);
-      });
+    if (onHold() || paused.size) holding = holding.then(applyHold).catch(onError);
   };
 
   const check = () => {
-    call.reportMedia(!closed() && connection.connectionState === "connected");
+    call.reportMedia(connection.signalingState !== "closed" && connection.connectionState === "connected");
     followHold();
   };
 
-  const events = ["connectionstatechange", "negotiationneeded"];
+  const events = ["connectionstatechange", "signalingstatechange"];
   events.forEach((event) => connection.addEventListener(event, check));
   const unlisten = call.on("change", followHold);
   const timer = setInterval(check, checkMs);
@@ -120,7 +119,6 @@ function attach(
     unlisten();
     clearInterval(timer);
     events.forEach((event) => connection.removeEventListener(event, check));
-    paused.forEach((track) => tracks.add(track));
     connection.getSenders().forEach(({ track }) => tracks.add(track));
     stop();
     call.reportMedia(false);

@@ -39,7 +39,7 @@ export function launchChromium({ backForwardCache = false, camera = false } = {}
  * Starts the system's Firefox, and controls it through WebDriver BiDi. Firefox has many services of its own, so every
  * request for another machine goes to a proxy that refuses it, and no name is looked up.
  */
-async function launchFirefox({ camera = false } = {}): Promise<Browser> {
+export async function launchFirefox({ camera = false } = {}): Promise<Browser> {
   const proxy = createServer((_, response) => response.writeHead(403).end()).unref();
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   const { port } = proxy.address() as AddressInfo;

@@ -37,7 +37,7 @@ declare const tab: {
   messages: string[];
   /** The tracks of `addVideo`. Firefox lists no senders once the connection is closed. */
   tracks: MediaStreamTrack[];
-  recipe: { hold(on: boolean): void; next: Promise<Call | undefined> };
+  recipe: { next: Promise<Call | undefined> };
 };
 
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
@@ -378,24 +378,23 @@ describe("video", { timeout: 600_000 }, () => {
     assert.ok(await bob.isHidden("#answer"));
   });
 
-  test("the recipes for hold and transfer work", async (t) => {
+  test("hold pauses both sides, and the recipe for a transfer works", async (t) => {
     const [[alice, bob], carol] = await Promise.all([talking(t, "recipes"), login(t, "carol")]);
-    const source = snippet("Hold") + snippet("Transfer");
+    const source = snippet("Transfer");
     const { code } = await transform(source, { loader: "ts", format: "iife", globalName: "recipes" });
     for (const page of [alice, bob]) {
       await page.addScriptTag({ content: code });
       await page.evaluate(`
         window.toast = window.confirm = () => true;
         tab.recipe = {
-          hold: recipes.withHold(tab.call, tab.connection),
           next: recipes.followTransfer(tab.client, tab.call),
         };
       `);
     }
-    await bob.evaluate(() => tab.recipe.hold(true));
+    await bob.evaluate(() => tab.call.hold(true));
     for (const page of [alice, bob])
       await waitFor(page, () => !tab.connection.getSenders()[0]!.getParameters().encodings[0]!.active);
-    await bob.evaluate(() => tab.recipe.hold(false));
+    await bob.evaluate(() => tab.call.hold(false));
     for (const page of [alice, bob]) await decodes(page, 1);
 
     await bob.evaluate(`recipes.transfer(tab.call, "carol")`);
