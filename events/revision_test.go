@@ -9,10 +9,10 @@ import (
 
 // TestCorrectionIsNoDuplicate: a broker drops an event whose id and revision it has seen.
 func TestCorrectionIsNoDuplicate(t *testing.T) {
-	revision := func(talk time.Duration, estimated, correction bool) string {
+	revision := func(talk int, estimated, correction bool) string {
 		return new(Config).encode(&invitation.Event{
 			Kind: invitation.EventCallEnded, Estimated: estimated, Correction: correction,
-			CallEnd: &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: talk * time.Second},
+			CallEnd: &invitation.CallEnd{Reason: invitation.CallHungUp, Talk: time.Duration(talk) * time.Second},
 		}).Revision
 	}
 	all := map[string]bool{

@@ -82,7 +82,7 @@ func TestTimeLimits(t *testing.T) {
 		b, asked := backend(t, func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
 			w.Header().Set("Cache-Control", "max-age=600")
-			fmt.Fprintf(w, `{"allow": %t, %s}`, !strings.Contains(string(body), `"in_progress":true`), field)
+			_, _ = fmt.Fprintf(w, `{"allow": %t, %s}`, !strings.Contains(string(body), `"in_progress":true`), field)
 		}, permission.Config{})
 		q := invitation.Question{Caller: "alice", Callee: "bob"}
 		for range 2 {

@@ -31,8 +31,12 @@ func (c *apiClient) invitation(i *apipb.Invitation) {
 	}
 	yes := map[bool]string{true: "yes"}
 	for _, field := range []struct{ name, value string }{
-		{"NAME", i.GetCallerName()}, {"VIDEO", yes[i.GetVideo()]}, {"MISSED", yes[i.GetMissed()]},
-		{"CHANNEL", i.GetChannelId()}, {"CONTENT", i.GetContent()}, {"RESPONSE", i.GetResponse()},
+		{"NAME", i.GetCallerName()},
+		{"VIDEO", yes[i.GetVideo()]},
+		{"MISSED", yes[i.GetMissed()]},
+		{"CHANNEL", i.GetChannelId()},
+		{"CONTENT", i.GetContent()},
+		{"RESPONSE", i.GetResponse()},
 	} {
 		if field.value != "" {
 			lines = append(lines, field.name+"\t"+printable.Text(field.value))

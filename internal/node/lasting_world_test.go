@@ -208,7 +208,8 @@ func (w *lasting) expectRecord(count int, talk time.Duration, estimated bool) (l
 	if estimated {
 		bound = 25 * time.Second
 	}
-	if stored != sent || last.Estimated != estimated || (time.Duration(c.GetTalkMs())*time.Millisecond-talk).Abs() > bound {
+	off := time.Duration(c.GetTalkMs())*time.Millisecond - talk
+	if stored != sent || last.Estimated != estimated || off.Abs() > bound {
 		w.t.Errorf("the record is %s, and the event is %s, want %v and estimated %t", stored, sent, talk, estimated)
 	}
 	return last

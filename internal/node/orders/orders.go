@@ -96,7 +96,8 @@ func (s *Orders) Of(user invitation.User) (all []call.Order) {
 		if o.LoggedOut {
 			reason = invitation.CallLoggedOut
 		}
-		all = append(all, call.Order{ID: o.ID, Device: o.Device, Age: time.Since(o.At) + margin, Reason: reason, Text: o.Text})
+		age := time.Since(o.At) + margin
+		all = append(all, call.Order{ID: o.ID, Device: o.Device, Age: age, Reason: reason, Text: o.Text})
 	}
 	return all
 }

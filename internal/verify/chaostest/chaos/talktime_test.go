@@ -12,10 +12,10 @@ import (
 func TestTalkErrors(t *testing.T) {
 	var e talkErrors
 	for _, c := range []struct {
-		seconds          time.Duration
+		seconds          int
 		estimated, wrong bool
 	}{{12, false, false}, {13, false, true}, {7, false, true}, {1, true, false}} {
-		r := &store.Record{Call: &invitation.CallEnd{Talk: c.seconds * time.Second}, Estimated: c.estimated}
+		r := &store.Record{Call: &invitation.CallEnd{Talk: time.Duration(c.seconds) * time.Second}, Estimated: c.estimated}
 		if found := e.judge(10*time.Second, r); (found != nil) != c.wrong {
 			t.Errorf("%+v: found %v", c, found)
 		}
