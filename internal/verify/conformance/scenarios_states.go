@@ -17,7 +17,7 @@ const (
 	signedOut deviceState = "signed-out"
 	offline   deviceState = "offline"
 	idle      deviceState = "idle"
-	dialling  deviceState = "dialling"
+	dialing   deviceState = "dialing"
 	ringing   deviceState = "ringing"
 	inCall    deviceState = "in-a-call"
 )
@@ -37,10 +37,13 @@ func stateScenarios() (all []scenario) {
 		name string
 		play func(*cell)
 	}{
-		{"offer", (*cell).offer}, {"push", (*cell).push}, {"late-push", (*cell).latePush},
-		{"dial", (*cell).dial}, {"accept", (*cell).accept},
+		{"offer", (*cell).offer},
+		{"push", (*cell).push},
+		{"late-push", (*cell).latePush},
+		{"dial", (*cell).dial},
+		{"accept", (*cell).accept},
 	}
-	for _, state := range []deviceState{signedOut, offline, idle, dialling, ringing, inCall} {
+	for _, state := range []deviceState{signedOut, offline, idle, dialing, ringing, inCall} {
 		for _, e := range events {
 			all = append(all, underBothPolicies(scenario{
 				name: fmt.Sprintf("state/%s/%s", state, e.name), play: func(s *scene) { e.play(newCell(s, state)) },
@@ -78,7 +81,7 @@ func newCell(s *scene, state deviceState) *cell {
 	case signedOut, idle:
 	case offline:
 		c.bob.loseNetwork()
-	case dialling:
+	case dialing:
 		c.before = dial(c.bob, "before", s.login(s.reference, "carol", calls))
 	case ringing:
 		c.before = dial(s.login(s.reference, "carol", calls), "before", c.bob)
@@ -130,7 +133,7 @@ func (c *cell) cancel(l line) {
 // unaffected requires that bob's earlier call goes on.
 func (c *cell) unaffected() {
 	switch c.state {
-	case dialling, ringing:
+	case dialing, ringing:
 		c.before.accept().talk()
 	case inCall:
 		c.before.talk()
@@ -142,7 +145,7 @@ func (c *cell) unaffected() {
 func (c *cell) replacedBy(l line) {
 	l.accept()
 	switch c.state {
-	case dialling:
+	case dialing:
 		c.before.outcomes(canceled)
 	case ringing:
 		c.before.outcomes(refused)

@@ -87,7 +87,7 @@ var endings = []act{
 		a.move()
 		w.judge(lost, talk, exact)
 	}},
-	{"a side blocks the signalling to talk for free", modern, func(w *world, a, b *app) {
+	{"a side blocks its connection to talk for free", modern, func(w *world, a, b *app) {
 		talk := w.talk()
 		a.block()
 		w.wait(10 * time.Minute)
