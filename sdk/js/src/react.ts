@@ -32,8 +32,10 @@ export interface CallsState {
   readonly calls: readonly Call[];
 }
 
-/** The fields of a call that change. */
-export type CallSnapshot = Pick<Call, "state" | "peer" | "peerState" | "outcome" | "end"> & CallDetails;
+/** The fields of a call that change. The optional ones are absent while they are unknown or false. */
+export type CallSnapshot = Pick<Call, "state" | "peer" | "peerState" | "outcome" | "end"> &
+  Partial<Pick<Call, "media" | "held" | "peerHeld" | "endsAt" | "joinable">> &
+  CallDetails;
 
 /** The fields of an invitation that change. */
 export type InvitationSnapshot = Pick<OutgoingInvitation, "state" | "calleeOffline" | "outcome"> & CallDetails;
@@ -85,10 +87,15 @@ export function useCall(call: Call): CallSnapshot {
   const outcome = useValue(subscribe, () => call.outcome);
   const end = useValue(subscribe, () => call.end);
   const details = useDetails(subscribe, call);
-  return useMemo(
-    () => ({ state, peer, peerState, outcome, end, ...details }),
-    [state, peer, peerState, outcome, end, details],
-  );
+  const media = useValue(subscribe, () => call.media);
+  const held = useValue(subscribe, () => call.held);
+  const peerHeld = useValue(subscribe, () => call.peerHeld);
+  const endsAt = useValue(subscribe, () => call.endsAt);
+  const joinable = useValue(subscribe, () => call.joinable);
+  return useMemo(() => {
+    const present = Object.entries({ media, held, peerHeld, endsAt, joinable }).filter(([, value]) => value);
+    return { state, peer, peerState, outcome, end, ...details, ...Object.fromEntries(present) };
+  }, [state, peer, peerState, outcome, end, details, media, held, peerHeld, endsAt, joinable]);
 }
 
 /**

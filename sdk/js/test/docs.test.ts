@@ -27,6 +27,7 @@ const root = fileURLToPath(new URL("../../../..", import.meta.url));
 const pages = [
   "docs/javascript.md",
   "docs/calls.md",
+  "docs/long-calls.md",
   "docs/agora.md",
   "docs/recipes.md",
   "docs/video.md",

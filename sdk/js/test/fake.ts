@@ -2,7 +2,7 @@
 
 import { mock } from "node:test";
 import { Client } from "../src/index.js";
-import type { ClientFrame, ClientOptions, ServerFrame } from "../src/index.js";
+import type { Call, ClientFrame, ClientOptions, ServerFrame } from "../src/index.js";
 
 export class FakeSocket {
   onopen: (() => void) | null = null;
@@ -121,3 +121,26 @@ export function moveWallClock(ms: number): void {
 export const offer = (invitationId: string, caller = "bob", remainingMs = 60_000): ServerFrame => ({
   remote: { invitationId, state: "REMOTE_INVITATION_STATE_INVITATION_RECEIVED", caller, remainingMs },
 });
+
+/** The Welcome of a node that knows media and joins. */
+export const lasting = { callGraceMs: 60_000, maxAbsenceMs: 1_800_000, maxMessageBytes: 32_768 };
+
+/** A call of alice on another device. */
+export const ongoing = { invitationId: "i", side: "SIDE_CALLEE", peer: "bob", legId: 5, talkMs: 3_000 };
+
+/** Gives that call to the leg that has asked for it. Bob holds the call, and it has a time limit. */
+export function admit(socket: FakeSocket): Promise<void> {
+  const { invitationId, legId } = socket.take().find(({ leg }) => leg?.replaces)!.leg!;
+  const peers = [{ legId: 7, device: "tablet", connected: true, hold: true }];
+  return socket.say({ leg: { invitationId, legId, peers, joined: ongoing, joinable: true, maxTalkMs: 3_600_000 } });
+}
+
+/** Lets a client that is logged in join that call. */
+export async function takeOver(w: World): Promise<Call> {
+  const joined = w.client.join(ongoing.invitationId);
+  await settled();
+  const { requestId } = w.socket().frames.find(({ queryCalls }) => queryCalls)!.queryCalls!;
+  await w.socket().say({ ongoingCalls: { requestId, calls: [ongoing] } });
+  await admit(w.socket());
+  return joined;
+}

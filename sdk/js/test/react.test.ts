@@ -8,7 +8,7 @@ import type { ReactTestRenderer } from "react-test-renderer";
 import type { Call, Client, IncomingCall, Invitation } from "../src/index.js";
 import { useCall, useCalls, useInvitation, useRingfleet } from "../src/react.js";
 import { createInstance } from "../src/rtm.js";
-import { FakeSocket, offer, settled, stopClock, world } from "./fake.js";
+import { FakeSocket, lasting, offer, settled, stopClock, takeOver, world } from "./fake.js";
 
 beforeEach(() => {
   stopClock();
@@ -186,4 +186,30 @@ test("the hooks have the call that rings and the call in progress", async () => 
   assert.equal(await after(() => socket.say({ remote: accepted })), "active");
   assert.equal(await after(call.hangUp), "ending");
   assert.equal(await after(() => socket.say({ ending: { code: 4500 } })), "idle");
+});
+
+test("the hooks have a joined call, with its media, hold and time limit", async () => {
+  const w = world({ joinable: true });
+  await w.login(lasting);
+  const Status = memo(({ call }: { call: Call }) => {
+    const { state, media, held, peerHeld, joinable, endsAt } = useCall(call);
+    return [state, media, held, peerHeld, joinable, Number(endsAt) - Date.now()].join();
+  });
+  function Calls() {
+    const { call } = useCalls(w.client);
+    return call ? createElement(Status, { call }) : "idle";
+  }
+  let tree!: ReactTestRenderer;
+  const after = async (step: () => unknown) => {
+    await act(async () => {
+      await step();
+      await settled();
+    });
+    return tree.toJSON();
+  };
+  assert.equal(await after(() => (tree = create(createElement(Calls)))), "idle");
+  assert.equal(await after(() => takeOver(w)), "active,,,true,true,3597000");
+  const [call] = w.client.calls as [Call];
+  assert.equal(await after(() => call.reportMedia(true)), "active,connected,,true,true,3597000");
+  assert.equal(await after(() => call.hold(true)), "active,connected,true,true,true,3597000");
 });

@@ -159,11 +159,12 @@ export function newJoins(host: JoinsHost) {
   });
 
   return {
-    list: async () => (await query()).map(describe).filter(({ id }) => !active(id)),
+    list: async () => (await query()).map(describe).filter(({ id }) => !active(id) && !pending.has(id)),
 
     async join(id: string): Promise<Call> {
       if (!host.joinable) throw joinError("NOT_JOINABLE");
-      const seat = active(id) ? undefined : (await query()).find(({ invitationId }) => invitationId === id);
+      const listed = active(id) || pending.has(id) ? [] : await query();
+      const seat = pending.get(id)?.seat ?? listed.find(({ invitationId }) => invitationId === id);
       const call = active(id);
       if (call) return call;
       if (!seat || !session.open() || phone.calls().some((other) => other.id === id)) throw joinError("NO_SUCH_CALL");

@@ -245,7 +245,7 @@ export function logOut(leg: Leg, now: number): void {
 export function endSession(leg: Leg, now: number): void {
   leg.settled = true;
   leg.waitUntil = 0;
-  if (!leg.end) setEnd(leg, ownEnd(leg, "LOGGED_OUT", leg.awayAt || now), now);
+  if (!leg.end) setEnd(leg, ownEnd(leg, "LOGGED_OUT", Math.min(loss(leg).contact, now)), now);
 }
 
 /** Applies the time limits that have passed. Returns the next deadline. */

@@ -52,8 +52,8 @@ export interface LiveCall {
   waiting(): boolean;
   /** The leg of an answered call, if a node supports calls. */
   answeredLeg(): LegFrame | undefined;
-  /** When the node gives up the answered call of this disconnected device; otherwise 0. */
-  graceEnd(): number;
+  /** The times at which the node may give up the answered call of this disconnected device. */
+  deadlines(): number[];
   /** The user has dialled without video, so the other user's invitation must not turn on the camera. */
   dropVideo(): void;
   /** Keeps the call from ending with its invitations until the promise resolves, because it may join another call. */
@@ -414,9 +414,11 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       return !!leg.answeredAt && !leg.settled && now() < leg.endedAt + leg.graceMs;
     },
     answeredLeg: () => (main.leg.answeredAt && main.leg.graceMs ? frameOf(main.leg) : undefined),
-    graceEnd() {
+    deadlines() {
       const { leg } = main;
-      return leg.answeredAt && leg.awayAt && !leg.end ? legs.loss(leg).contact + leg.graceMs : 0;
+      if (!leg.answeredAt || !leg.awayAt || leg.end) return [];
+      const graceEnd = leg.awayAt + leg.graceMs; // it applies despite this side's media if the other app reports none
+      return hasConnected(media) ? [graceEnd, legs.loss(leg).at] : [graceEnd];
     },
     dropVideo() {
       audioOnly = true;

@@ -137,7 +137,7 @@ export function newPhone(host: PhoneHost) {
     loggingOut() {
       if (host.joinable) all.forEach((live) => live.apply((leg) => logOut(leg, now())));
     },
-    deadlines: () => Array.from(all, (live) => live.graceEnd()),
+    deadlines: () => Array.from(all).flatMap((live) => live.deadlines()),
     receive({ leg: view, callMessage, messageError }) {
       const live = byId.get((view ?? callMessage ?? messageError)?.invitationId ?? "");
       if (!live) return;
