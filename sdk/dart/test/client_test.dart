@@ -66,6 +66,22 @@ void clientTests() {
     expect(await call.changes.isEmpty, true);
   });
 
+  test('the talk during an outage counts if the session ends before the reconnect', () async {
+    final (client, node) = await _bob({'maxAbsenceMs': 1800000});
+    final incoming = client.incomingCalls.first;
+    await node.remote('INVITATION_RECEIVED');
+    final call = await incoming;
+    unawaited(call.accept());
+    await node.remote('ACCEPTED', {'settled': true});
+    call.reportMedia(connected: true);
+    await node.say('ending', {'code': 4000});
+    await node.clock.advance(const Duration(seconds: 200));
+    call.reportMedia(connected: false);
+    client.logout().ignore();
+    await node.clock.advance(const Duration(seconds: 20));
+    expect((call.end?.reason, call.end?.talkTime), (CallEndReason.loggedOut, const Duration(seconds: 200)));
+  });
+
   test('a suspended or closed client has no timer and no socket', () async {
     final (client, node) = await _bob();
     final changes = client.connectionChanges.map((change) => change.status.name).toList();

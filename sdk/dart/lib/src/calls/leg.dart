@@ -210,7 +210,7 @@ final class Leg {
   void endSession(int now) {
     settled = true;
     _waitUntil = null;
-    if (end == null) _setEnd(_ownEnd(CallEndReason.loggedOut, _away?.since ?? now), now);
+    if (end == null) _setEnd(_ownEnd(CallEndReason.loggedOut, min(_loss?.contact ?? now, now)), now);
   }
 
   /// Applies the time limits that have passed, and returns the next deadline.
