@@ -134,7 +134,7 @@ js-firefox: sdk/js/node_modules/.package-lock.json ## Also test the node's pages
 
 .PHONY: js-long-call
 js-long-call: sdk/js/node_modules/.package-lock.json ## Let Chromium and Firefox talk through an outage of three minutes, reloads and a move (needs HAProxy)
-	cd sdk/js && npm run build && FULL=1 node scripts/test.js long-call
+	cd sdk/js && npm run build && npm run test:long-call
 
 .PHONY: js-random
 js-random: sdk/js/node_modules/.package-lock.json ## Let random users dial, answer and crash, and check their calls and call logs (SEED=1 WORLDS=100)
