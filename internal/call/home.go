@@ -152,6 +152,9 @@ func (h *Home) admit(s *Step, known *leg, r *invitation.Leg) *leg {
 	case known.stage == moved, !known.own.answered() && (joins || known.link.awayAt != 0):
 		h.remove(known) // the device has only rung, or has given up the seat
 		return h.open(s, r)
+	case joins && known.stage.seated() && known.link.awayAt != 0 && known.link.doubtedSince != 0:
+		h.remove(known) // the call may have ended during a pause, so the other side's home has to admit the leg
+		return h.open(s, r)
 	case !joins:
 		return nil
 	default:

@@ -87,7 +87,7 @@ func (l *leg) receiveAnswer(s *Step, e *Envelope) {
 		l.refuse(s, invitation.NoSuchCall)
 	case in.Own.Details == nil || in.Yours.Details == nil:
 		l.refuse(s, invitation.NotJoinable)
-	case !in.Yours.recent(s):
+	case !in.Yours.recent(s), in.Yours.LegID == legID && in.Yours.Device != l.own.Device: // a move needs a new leg id
 		l.refuse(s, invitation.NoSuchCall)
 	case in.Yours.LegID != l.link.replaces && in.Yours.Device != l.own.Device && in.Yours.Vacated == 0:
 		l.refuse(s, invitation.CallMoved)
@@ -106,6 +106,7 @@ func (l *leg) inherit(s *Step, e *Envelope) {
 	l.own.Details = &details
 	l.peers[0] = newPeer(s.Now, e.From.Device)
 	l.peers[0].merge(s, e)
+	l.peers[0].startInquiries(s.Now)
 }
 
 func (l *leg) advanceJoining(s *Step) {
@@ -134,6 +135,7 @@ func (l *leg) reseat(s *Step, p *peer, e *Envelope) {
 	next.seat, next.standing = p.seat, seen
 	*p = next
 	p.merge(s, e)
+	p.startInquiries(s.Now)
 	if earlier != e.From && s.View.Members.Has(earlier.Node) {
 		s.send(&Envelope{From: l.home.address(s), To: earlier, Sync: l.sync(s.Now, p)})
 	}

@@ -57,6 +57,9 @@ func Enforce(orders []Order, e *Envelope) *Envelope {
 	return nil
 }
 
+// startInquiries makes the home ask the directory for the orders of the seat's user.
+func (p *peer) startInquiries(now Time) { p.inquiries, p.inquireAt = orderInquiries, now }
+
 // inquire sends the leg through the directory if a question for orders is due.
 func (l *leg) inquire(s *Step, p *peer) {
 	if !s.reached(p.inquireAt) || !l.stage.seated() {

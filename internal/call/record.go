@@ -13,6 +13,9 @@ import (
 // estimate can contain two such differences.
 const tolerance = time.Second
 
+// mediaLag is how long an app may take to notice that the other side's media has stopped.
+const mediaLag = 10 * time.Second
+
 // record is what the seats say about a call.
 type record struct {
 	talk    time.Duration // in which this seat and another one were held
@@ -47,11 +50,16 @@ func (l *leg) measure(now Time) record {
 		if talk >= r.talk {
 			left := own.Witness == Left && ownTalk <= talk+tolerance || p.Witness == Left && otherTalk <= talk+tolerance
 			clocksAgree := min(own.Source, p.Source) > Guessed && lead.Abs() <= tolerance
-			r.talk, r.exact = talk, left && clocksAgree && min(own.Witness, p.Witness) > Presumed
+			disputed := own.hearsAfter(talk) || other.hearsAfter(talk)
+			r.talk, r.exact = talk, left && clocksAgree && !disputed && min(own.Witness, p.Witness) > Presumed
 		}
 	}
 	return r
 }
+
+// hearsAfter reports whether the seat's device still had media long after a time at which the other side claims to have
+// left.
+func (o *Occupant) hearsAfter(talk time.Duration) bool { return o.lastHeard() > talk+mediaLag }
 
 // claim returns for how long the seat's device says that it has talked.
 func (o *Occupant) claim() time.Duration {

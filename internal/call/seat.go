@@ -80,6 +80,12 @@ func (o *Occupant) outranks(other *Occupant) bool {
 		cmp.Or(cmp.Compare(o.Rank, other.Rank), cmp.Compare(o.LegID, other.LegID)) > 0
 }
 
+// lacks reports whether o is a copy of a seat that has passed through a directory that does not know seats.
+func (o *Occupant) lacks(original *Occupant) bool {
+	return o.Details == nil && original.Details != nil ||
+		o.Media == invitation.MediaUnreported && original.Media != invitation.MediaUnreported
+}
+
 // nextRank returns the rank of a new leg on a device. A reload raises only the lower half of the rank, so that it loses
 // against a move to another device that happens at the same time.
 func (o *Occupant) nextRank(device invitation.Device) uint64 {

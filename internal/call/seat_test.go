@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringfleet/ringfleet/internal/call"
 	"github.com/ringfleet/ringfleet/invitation"
+	"github.com/ringfleet/ringfleet/invitation/facts"
 )
 
 // Package sim/seats tests most rules of docs/adr/0020-seats.md. These tests need exact times or faulty devices.
@@ -96,5 +98,112 @@ func TestJoinNeedsBothApps(t *testing.T) {
 	tablet.leg.Joinable, tablet.leg.Replaces = true, bob.leg.LegID
 	if tablet.report(); tablet.view().JoinError != invitation.NotJoinable || !alice.sees(bob) {
 		t.Errorf("the tablet has %+v, alice %+v", tablet.view(), alice.view())
+	}
+}
+
+// lasting is like talking, for apps that are joinable and have media.
+func (c *cluster) lasting() (alice, bob *device) {
+	alice, bob = c.talking()
+	for _, d := range []*device{alice, bob} {
+		d.leg.Joinable, d.leg.Media = true, invitation.MediaConnected
+		d.report()
+	}
+	return alice, bob
+}
+
+func (d *device) join(replaces uint32) {
+	d.leg.Joinable, d.leg.Replaces = true, replaces
+	d.report()
+}
+
+func TestJoinDoesNotEvadeAnOrder(t *testing.T) {
+	for _, ordered := range []invitation.User{"alice", "bob"} {
+		c := newCluster(t)
+		alice, bob := c.lasting()
+		c.wait(time.Minute)
+		c.kill(1)
+		c.orders = func(user invitation.User) []call.Order {
+			return map[invitation.User][]call.Order{ordered: {{ID: callID, Reason: hungUp}}}[user]
+		}
+		c.online("bob", "tablet", 2).join(bob.leg.LegID)
+		alice.wantEnd(hungUp, 0)
+	}
+}
+
+func TestSecondDeviceCannotForgeARecord(t *testing.T) {
+	for name, enter := range map[string]func(phone, tablet *device){
+		"it joins with the id of the seat's leg": func(phone, tablet *device) {
+			tablet.leg.LegID = phone.leg.LegID
+			tablet.join(phone.leg.LegID)
+		},
+		"it overhears the search for the first device": func(phone, tablet *device) {
+			tablet.answer()
+			phone.disconnect()
+		},
+	} {
+		c := newCluster(t)
+		alice, bob := c.lasting()
+		tablet := c.online("bob", "tablet", 2)
+		enter(bob, tablet)
+		tablet.hangUp()
+		c.wait(5 * time.Second)
+		if alice.wantNoEnd(); len(c.events) > 0 && !c.events[0].OneSided {
+			t.Errorf("%s: the call goes on, but the back end got %+v", name, c.events)
+		}
+	}
+}
+
+func TestBackdatedHangUpIsAnEstimate(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.lasting()
+	alice.disconnect()
+	c.wait(20 * time.Minute)
+	alice.connect(0)
+	alice.leg.Talk = 10 * time.Second
+	alice.hangUp()
+	bob.acknowledge()
+	if e := c.events[0]; !e.Estimated || e.Unconfirmed != 20*time.Minute {
+		t.Errorf("the event is %+v", e)
+	}
+}
+
+// forwardWithoutSeats changes an envelope as a directory does that does not know seats.
+func forwardWithoutSeats(e *call.Envelope) (lost bool) {
+	if e.Route == facts.Forwarded && e.Sync != nil {
+		in := *e.Sync
+		in.Own.Occupant = call.Occupant{LegID: in.Own.LegID, Source: in.Own.Source, Held: in.Own.Talk - in.AwayFor}
+		in.Older, in.Yours, in.Limit, in.Replaces = true, call.Seat{}, call.Limit{}, 0
+		e.Sync = &in
+	}
+	return false
+}
+
+func TestOlderDirectoryDoesNotEraseSeats(t *testing.T) {
+	c := newCluster(t)
+	c.lose = forwardWithoutSeats
+	alice, bob := c.lasting()
+	bob.connect(2)
+	bob.report()
+	if c.wait(time.Second); !alice.view().Joinable {
+		t.Error("the call is not joinable after a change of nodes")
+	}
+	bob.disconnect()
+	c.wait(10 * time.Minute)
+	alice.wantNoEnd()
+}
+
+func TestJoinAfterAPauseDoesNotReviveACall(t *testing.T) {
+	c := newCluster(t)
+	alice, bob := c.lasting()
+	paused := c.nodes[1]
+	paused.down, paused.PausedAt = true, c.now
+	alice.hangUp()
+	c.wait(30 * time.Second)
+	c.lose = func(e *call.Envelope) bool { return e.From.Device == alice.Device }
+	paused.down = false
+	restarted := c.online("bob", "phone", 1)
+	restarted.join(bob.leg.LegID)
+	if c.wait(2 * grace); restarted.view().JoinError != invitation.NoSuchCall || len(c.events) != 1 {
+		t.Errorf("the device has %+v, and the back end %+v", restarted.view(), c.events)
 	}
 }

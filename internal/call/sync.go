@@ -33,6 +33,8 @@ func (l *leg) receive(s *Step, e *Envelope) bool {
 		l.receiveGone(s.Now, from, in.Version.Number)
 	case l.own.answered() && in.Yours.outranks(&l.own.Occupant):
 		l.outranked(s.Now)
+	case l.own.answered() && l.own.Rank == 0 && !in.Older && in.Yours.answered() && in.Yours.Device != l.own.Device:
+		return false // the Sync is a search for another device of the user, which has the seat
 	case p.outranks(&in.Own.Occupant):
 		l.correct(s, p, e)
 	case in.Own.outranks(&p.Occupant) && l.own.Details != nil:
@@ -64,7 +66,8 @@ func (l *leg) receiveState(s *Step, e *Envelope) {
 	case p == nil:
 	case in.Version.Number < p.version.Number:
 		l.correct(s, p, e)
-	case in.Version.Number == p.version.Number && in.Version.Round < p.version.Round && e.From.Node == p.node:
+	case in.Version.Number == p.version.Number && in.Version.Round < p.version.Round && e.From.Node == p.node,
+		in.Version == p.version && in.Older && !p.older: // a copy from which an older directory has removed the seats
 		p.sendNow = p.sendNow || in.WantReply
 	default:
 		l.merge(s, p, e)
@@ -140,10 +143,10 @@ func (l *leg) merge(s *Step, p *peer, e *Envelope) {
 		l.changed()
 	}
 	l.setLimit(in.Limit)
-	p.acked = seen == l.version
+	p.acked = seen == l.version && (in.Older || !in.Yours.lacks(&l.own.Occupant))
 	p.sendNow = p.sendNow && !p.acked || in.WantReply
 	if relocated && l.stage.seated() {
-		p.inquiries, p.inquireAt = orderInquiries, s.Now
+		p.startInquiries(s.Now)
 	}
 	p.sendNow = p.sendNow || vacated
 }
