@@ -58,6 +58,9 @@ func (d *Device) GraceLeft(now Time) time.Duration {
 		return 0
 	}
 	until := d.offlineAt.Add(d.grace)
+	if until > now { // the call ends then if the other side reports no media
+		return until.Sub(now)
+	}
 	for _, l := range d.legs {
 		if l.stage == talking && l.media.state >= MediaConnected {
 			until = max(until, min(l.giveUpAt(), now.Add(d.grace)))
