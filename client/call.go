@@ -211,7 +211,7 @@ func (call *Call) OnPeer(f func(PeerState)) {
 func (call *Call) Accept(ctx context.Context, response string) error {
 	r := read(call, func() *RemoteInvitation { return call.main.inv.remote })
 	if r == nil {
-		return fmt.Errorf("client: only the callee accepts a call: %w", invitation.NotFound)
+		return fmt.Errorf("client: only the callee accepts a call, on a device that rings: %w", invitation.NotFound)
 	}
 	return r.Accept(ctx, response)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 	"github.com/ringfleet/ringfleet/invitation/home"
@@ -72,7 +73,7 @@ func (h *Host) Talking() (callers, callees int) {
 func (h *Host) SetTicketKeys(keys [][]byte) {
 	if o := h.options.Calls; o != nil {
 		config := o.Config
-		config.Keys = keys
+		config.Keys = new(ticket.Keys(keys))
 		h.rekeyed.Store(&config)
 	}
 }

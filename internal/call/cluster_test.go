@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/internal/verify/sim/host"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
@@ -56,7 +57,7 @@ func newCluster(t *testing.T) *cluster {
 	config := session.Config{}.WithDefaults()
 	c.config = call.Config{
 		Grace: grace, MaxAbsence: invitation.MaxAbsence, Linger: config.Timers.Linger, MaxLegs: 3, MaxPeers: 2,
-		Keys: [][]byte{[]byte("key")},
+		Keys: &ticket.Keys{[]byte("key")},
 	}
 	for i := range 4 {
 		n := &node{cluster: c}

@@ -55,6 +55,12 @@ type Sync struct {
 	Done    bool                // the sender's device knows the end, or its login is over
 	Follows bool                // the sender has its end from the receiver
 	Event   Event
+
+	// These fields repeat parts of Own and Event in a Sync that a home sends, for programs that read them through package
+	// actors/homes. This package ignores them.
+	LegID                       uint32
+	Answered, Measured, Emitted bool
+	Talk                        time.Duration
 }
 
 // Text is an [invitation.CallMessage] on its way between two legs.

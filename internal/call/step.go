@@ -22,7 +22,7 @@ type Config struct {
 	// Restricted is set if the deployment decides who may invite whom. If it is not set, the home never produces a Check
 	// effect.
 	Restricted bool
-	Keys       ticket.Keys // nil: devices get no tickets
+	Keys       *ticket.Keys // nil: devices get no tickets
 }
 
 // Step is the context of one input. Messages to the device are appended to the effects of the embedded step.

@@ -249,6 +249,8 @@ func (l *leg) sync(now Time, p *peer) *Sync {
 		Own: l.own.describe(now), Yours: p.describe(now), Limit: l.limit,
 		End: l.finale.end, Done: l.stage == ended, Follows: l.finale.origin == endedByPeer, Event: l.finale.event,
 	}
+	m.LegID, m.Answered, m.Talk = m.Own.LegID, m.Own.answered(), m.Own.Talk
+	m.Measured, m.Emitted = m.Own.Source == Measured, m.Event.Grade != NotEmitted
 	if l.stage == joining {
 		m.Replaces = l.link.replaces
 	}

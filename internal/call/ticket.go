@@ -55,6 +55,9 @@ func (l *leg) ticket(s *Step) string {
 // redeem applies a valid ticket to a new leg. A ticket's life counts from the last sign of the other side, so a device
 // cannot keep a call alive alone by having its ticket renewed.
 func (l *leg) redeem(s *Step, text string) {
+	if s.Config.Keys == nil {
+		return
+	}
 	t := s.Config.Keys.Open(l.holder(), text)
 	if t == nil || t.Others[0].User != l.partner().user {
 		return

@@ -22,7 +22,7 @@ func (n *Node) callOptions() *homes.CallOptions {
 		Config: call.Config{
 			Grace: n.config.CallGrace, MaxAbsence: invitation.MaxAbsence, Linger: limits.Timers.Linger,
 			MaxLegs: legsPerInvitation * (limits.MaxIncoming + limits.MaxOutgoing), MaxPeers: limits.MaxDevices,
-			Restricted: n.gateway.Restricted(), Keys: n.config.ticketKeys(),
+			Restricted: n.gateway.Restricted(), Keys: new(n.config.ticketKeys()),
 		},
 		Send: n.sendCall, Decide: n.decideCall, Ended: n.callEnded, Silence: n.gateway.Silence,
 		Orders: func(user invitation.User) []call.Order { return n.orders.Of(user) },

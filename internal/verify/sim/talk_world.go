@@ -6,6 +6,7 @@ import (
 	"time"
 
 	legs "github.com/ringfleet/ringfleet/internal/call"
+	"github.com/ringfleet/ringfleet/internal/call/ticket"
 	"github.com/ringfleet/ringfleet/invitation"
 	"github.com/ringfleet/ringfleet/invitation/facts"
 )
@@ -82,7 +83,7 @@ func RunWithCalls(seed uint64, m Mutant, trace io.Writer) Result {
 func newTalks(w *World) *talks {
 	t := &talks{world: w, hungUp: map[invitation.ID]Time{}, config: legs.Config{
 		Grace: callGrace, Linger: config.Timers.Linger, MaxLegs: 64, MaxPeers: config.MaxDevices,
-		Restricted: w.IntN(2) == 0, MaxAbsence: invitation.MaxAbsence, Keys: [][]byte{[]byte("key")},
+		Restricted: w.IntN(2) == 0, MaxAbsence: invitation.MaxAbsence, Keys: &ticket.Keys{[]byte("key")},
 	}}
 	if w.mutant.Talk.Config != nil {
 		w.mutant.Talk.Config(&t.config)

@@ -29,7 +29,7 @@ var episodes = []act{
 	{"all nodes restart", older, func(w *world, _, _ *app) { w.killAll(w.between(0, grace)) }},
 	{"all nodes restart with a new key while the hook is down", older, func(w *world, _, _ *app) {
 		before := w.hook
-		w.hook, w.config.Keys = isDown, ticket.Keys{fmt.Append(nil, w.next())}
+		w.hook, w.config.Keys = isDown, &ticket.Keys{fmt.Append(nil, w.next())}
 		w.killAll(time.Second)
 		w.wait(3 * grace)
 		w.hook = allows
@@ -37,7 +37,7 @@ var episodes = []act{
 		w.hook = before
 	}},
 	{"all nodes restart with a second key", plain, func(w *world, _, _ *app) {
-		w.config.Keys = ticket.Keys{fmt.Append(nil, w.next()), w.config.Keys[0]}
+		w.config.Keys = &ticket.Keys{fmt.Append(nil, w.next()), (*w.config.Keys)[0]}
 		w.killAll(time.Second)
 	}},
 	{"a quiet hour", plain, func(w *world, _, _ *app) { w.wait(time.Hour) }},

@@ -35,7 +35,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 	}
 	w.config = call.Config{
 		Grace: grace, MaxAbsence: longest, Linger: w.session.Timers.Linger, MaxLegs: 8, MaxPeers: 8, Restricted: true,
-		Keys: ticket.Keys{[]byte("key")},
+		Keys: &ticket.Keys{[]byte("key")},
 	}
 	for _, user := range []invitation.User{"alice", "bob"} {
 		w.kinds[user] = min(kind(w.IntN(12)), modern)

@@ -64,12 +64,6 @@ final class Leg {
         return answeredAt + maxTalk
     }
 
-    /// How long media keeps the call after the loss of the connection; nil if only the call grace applies.
-    var mediaGrace: Duration? {
-        guard media.hasConnected, maxAbsence != nil, let awayAt, let absence else { return nil }
-        return absence.lostAt - awayAt
-    }
-
     /// Until when a device without a connection has a node or media, and when it gives up, if nothing changes.
     private var absence: (lastContact: Duration, lostAt: Duration)? {
         guard let awayAt, let grace else { return nil }

@@ -26,9 +26,7 @@ final class Phone: SessionPart {
     var needsConnection: Bool { isActive || !calls.isEmpty }
     var hasMedia: Bool { all.contains { $0.status.state == .active && $0.media.hasConnected } }
 
-    var grace: Duration? {
-        all.filter(\.isEngaged).compactMap { $0.main.mediaGrace ?? core.session.lastWelcome?.callGrace }.min()
-    }
+    var grace: Duration? { all.contains(where: \.isEngaged) ? core.session.lastWelcome?.callGrace : nil }
 
     private var legs: [Leg] { all.flatMap(\.openLegs) }
 

@@ -109,9 +109,8 @@ internal class Leg(
     /** When the call reaches its time limit. */
     val endsAt: Long? get() = answeredAt?.takeIf { maxTalkMs > 0 }?.plus(maxTalkMs)
 
-    /** How long the nodes keep the call after the loss of the connection. */
-    val allowedAbsenceMs: Long
-        get() = awayAt?.takeIf { mediaCounts }?.let { lostAt() - it } ?: record.session.lastWelcome.callGraceMs
+    /** How long the nodes keep the call after the loss of the connection, if the other side has no media. */
+    val allowedAbsenceMs: Long get() = record.session.lastWelcome.callGraceMs
 
     private val mediaCounts: Boolean get() = maxAbsenceMs > 0 && media.hasConnected
 
