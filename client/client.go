@@ -51,7 +51,7 @@ type Options struct {
 	// user is busy from the accept until the end of the call, and the accept of one call ends the device's other calls.
 	CallWaiting bool
 	// Joinable lets a call outlive a restart of the program and move to another device, if the other user's app sets it
-	// too; see [Client.Join]. The application must connect its media anew whenever [Call.PeerJoins] grows.
+	// too; see [Client.Join]. The application must connect its media again whenever [Call.PeerJoins] grows.
 	Joinable bool
 
 	// HTTPClient requests the links of a push; see [Client.Expect]. The default is [http.DefaultClient].

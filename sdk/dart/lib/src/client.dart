@@ -53,7 +53,7 @@ interface class Client {
   /// one call ends the others.
   ///
   /// With [joinable] in both apps, a call can outlive a restart and move to another device. The app must then connect
-  /// its media anew after each event of [LastingCall.peerJoins].
+  /// its media again after each event of [LastingCall.peerJoins].
   Client(
     String url, {
     Iterable<String> moreUrls = const [],
