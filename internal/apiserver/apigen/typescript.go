@@ -12,6 +12,21 @@ const (
 	columns         = 120
 )
 
+// laterServices are not in the interface Api, because programs may implement that interface.
+var laterServices = map[string]bool{"CallLimitService": true}
+
+// writeMethods writes the methods of the later services or of the others, and closes the interface.
+func writeMethods(out *protogen.GeneratedFile, s *schema, later bool) {
+	for _, method := range s.methods {
+		if laterServices[method.Parent.GoName] == later {
+			writeComment(out, "  ", s.text(method.Comments))
+			out.P(fmt.Sprintf("  %s(request: %s, options?: RequestOptions): Promise<%s>;",
+				methodName(method), method.Input.Desc.Name(), method.Output.Desc.Name()))
+		}
+	}
+	out.P("}")
+}
+
 func writeTypes(out *protogen.GeneratedFile, s *schema) {
 	out.P(generatedHeader)
 	out.P()
@@ -19,12 +34,11 @@ func writeTypes(out *protogen.GeneratedFile, s *schema) {
 	out.P()
 	out.P("/** The procedures of the API. Responses leave out fields that are zero or empty. */")
 	out.P("export interface Api {")
-	for _, method := range s.methods {
-		writeComment(out, "  ", s.text(method.Comments))
-		out.P(fmt.Sprintf("  %s(request: %s, options?: RequestOptions): Promise<%s>;",
-			methodName(method), method.Input.Desc.Name(), method.Output.Desc.Name()))
-	}
-	out.P("}")
+	writeMethods(out, s, false)
+	out.P()
+	out.P("/** What `createApi` returns. It gains methods, so implement `Api` in your own fakes. */")
+	out.P("export interface FullApi extends Api {")
+	writeMethods(out, s, true)
 	for _, message := range s.messages {
 		out.P()
 		writeComment(out, "", s.text(message.Comments))
@@ -57,7 +71,7 @@ func writeTypes(out *protogen.GeneratedFile, s *schema) {
 func writeProcedures(out *protogen.GeneratedFile, s *schema) {
 	out.P(generatedHeader)
 	out.P()
-	out.P("/** The HTTP path of each method of `Api`. */")
+	out.P("/** The HTTP path of each method of `FullApi`. */")
 	out.P("export const procedures = {")
 	for _, method := range s.methods {
 		out.P(fmt.Sprintf("  %s: %q,", methodName(method), path(method)))

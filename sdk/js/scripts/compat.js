@@ -51,7 +51,10 @@ const options = { strict: true, module: ts.ModuleKind.NodeNext, types: [], skipL
  * members that each had in the earlier version.
  */
 const growing = new Map(
-  ["CallBase", "Client", "ClientEvents", "InvitationBase", "RtmClient", "RtmChannel"].map((name) => [name, undefined]),
+  ["CallBase", "CallEvents", "Client", "ClientEvents", "InvitationBase", "RtmClient", "RtmChannel"].map((name) => [
+    name,
+    undefined,
+  ]),
 );
 
 /**

@@ -3,7 +3,7 @@
 import { invalid } from "../wire/check.js";
 import { procedures } from "./procedures.js";
 import type { RequestOptions } from "./request.js";
-import type { Api, ErrorDetail } from "./schema.js";
+import type { ErrorDetail, FullApi } from "./schema.js";
 
 export interface ApiOptions {
   /** A token from the nodes' `--api-tokens-file`. A node in development mode needs none. */
@@ -33,7 +33,7 @@ export class ApiError extends Error {
 }
 
 /** Returns a client for the API address of any node, such as "http://127.0.0.1:9190". It does not retry requests. */
-export function createApi(url: string, { token, fetch: send = fetch }: ApiOptions = {}): Api {
+export function createApi(url: string, { token, fetch: send = fetch }: ApiOptions = {}): FullApi {
   if (!/^https?:\/\//i.test(url)) throw invalid("url must be the API address of a node, with http:// or https://");
   const base = url.replace(/\/$/, "");
   const headers = { "Content-Type": "application/json", ...(token && { Authorization: `Bearer ${token.trim()}` }) };
@@ -45,7 +45,7 @@ export function createApi(url: string, { token, fetch: send = fetch }: ApiOption
       return response.json();
     };
   const methods = Object.entries(procedures).map(([name, path]) => [name, method(path)]);
-  return Object.fromEntries(methods) as Api;
+  return Object.fromEntries(methods) as FullApi;
 }
 
 interface ErrorBody {

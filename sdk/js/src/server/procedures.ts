@@ -1,6 +1,6 @@
 // Code generated from api.proto by `go generate ./messages`. DO NOT EDIT.
 
-/** The HTTP path of each method of `Api`. */
+/** The HTTP path of each method of `FullApi`. */
 export const procedures = {
   getInvitation: "/ringfleet.api.v1.InvitationService/GetInvitation",
   sendInvitation: "/ringfleet.api.v1.InvitationService/SendInvitation",

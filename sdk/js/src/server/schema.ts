@@ -53,11 +53,6 @@ export interface Api {
   listUserCalls(request: ListUserCallsRequest, options?: RequestOptions): Promise<ListUserCallsResponse>;
   /** HangUp ends a call of a user, or all of them, for both sides. It is not an error if there is none. Scope call. */
   hangUp(request: HangUpRequest, options?: RequestOptions): Promise<HangUpResponse>;
-  /**
-   * SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
-   * UNIMPLEMENTED: the user's node has an older version. Scope call.
-   */
-  setCallLimit(request: SetCallLimitRequest, options?: RequestOptions): Promise<SetCallLimitResponse>;
   /** PutRegistration registers a device, as the device's own RegisterPush does. Scope call. */
   putRegistration(request: PutRegistrationRequest, options?: RequestOptions): Promise<PutRegistrationResponse>;
   /** ListRegistrations returns a user's registrations. Scope read. */
@@ -126,6 +121,15 @@ export interface Api {
    * started again. FAILED_PRECONDITION: there is no other node. Scope admin.
    */
   drainNode(request: DrainNodeRequest, options?: RequestOptions): Promise<DrainNodeResponse>;
+}
+
+/** What `createApi` returns. It gains methods, so implement `Api` in your own fakes. */
+export interface FullApi extends Api {
+  /**
+   * SetCallLimit sets, changes or removes the time limit of a call. NOT_FOUND: no node has such a call of this user.
+   * UNIMPLEMENTED: the user's node has an older version. Scope call.
+   */
+  setCallLimit(request: SetCallLimitRequest, options?: RequestOptions): Promise<SetCallLimitResponse>;
 }
 
 /** GetInvitationRequest names an invitation. */
