@@ -81,6 +81,9 @@ type Config struct {
 	History func(ctx context.Context, user invitation.User, token string) (invitation.HistoryPage, error)
 	// OngoingCalls, if set, returns the calls of a user that a new leg can take over, at most [invitation.MaxOngoingCalls].
 	OngoingCalls func(ctx context.Context, user invitation.User) ([]invitation.OngoingCall, error)
+	// ICE, if set, returns the STUN and TURN servers for a call of a user. It must not wait for the network. Package ice
+	// has an implementation.
+	ICE func(user invitation.User) invitation.ICEConfiguration
 	// DoNotDisturb, if set, replaces a user's do-not-disturb with set, unless set is nil, and returns the state after
 	// that. It must return soon after ctx is done. The client receives LIMIT_EXCEEDED for an error that wraps
 	// [invitation.LimitExceeded], and UNAVAILABLE for any other. Without it clients have no do-not-disturb; a node sets

@@ -44,6 +44,9 @@ type task struct {
 	ordered bool
 	// anySize means that a frame above Config.MaxFrame is handled by its outline. Otherwise such a frame is invalid.
 	anySize bool
+	// urgent means that the media of a call waits for the request, which costs almost nothing. Only the rate of frames
+	// limits it, so that neither other queries nor an overload delay it.
+	urgent bool
 	// minAge is the age that the WebSocket must reach before the request runs.
 	minAge  time.Duration
 	timeout time.Duration
@@ -81,6 +84,11 @@ func (g *Gateway) task(user invitation.User, device invitation.Device, body wire
 			name: "ongoing calls", empty: wire.OngoingCalls{}, enabled: g.config.OngoingCalls != nil, timeout: queryTimeout,
 			minAge: handOverTime, run: func(ctx context.Context) wire.Reply { return g.ongoingCalls(ctx, user) },
 		}
+	case wire.ICEQuery:
+		return task{
+			name: "ICE servers", empty: wire.ICE{}, enabled: g.config.ICE != nil, urgent: true, timeout: queryTimeout,
+			run: func(context.Context) wire.Reply { return wire.Reply{Body: wire.ICE(g.config.ICE(user))} },
+		}
 	case wire.DoNotDisturb:
 		return task{
 			name: "do-not-disturb", empty: wire.DoNotDisturbState{}, enabled: g.config.DoNotDisturb != nil,
@@ -105,6 +113,7 @@ func (g *Gateway) admitTask(t task, over time.Duration) (rejection wire.Reply, a
 		return wire.Reply{Error: invitation.InvalidArgument}, false
 	case over > 0:
 		return wire.Reply{Error: invitation.LimitExceeded, RetryAfter: over}, false
+	case t.enabled && t.urgent:
 	case !t.enabled || g.shed.rejects(g.now()):
 		return wire.Reply{Error: invitation.Unavailable}, false
 	case g.queries.Add(1) > maxQueries:
@@ -116,7 +125,9 @@ func (g *Gateway) admitTask(t task, over time.Duration) (rejection wire.Reply, a
 
 // runTask runs an admitted task. An ordered task does not begin after its time has run out.
 func (g *Gateway) runTask(ctx context.Context, t task) wire.Reply {
-	defer g.queries.Add(-1)
+	if !t.urgent {
+		defer g.queries.Add(-1)
+	}
 	reply := wire.Reply{Error: invitation.Unavailable}
 	if !t.ordered || ctx.Err() == nil {
 		g.recoverHooks(func() { reply = t.run(ctx) })
@@ -142,7 +153,7 @@ func (c *conn) request(r *wire.Request, over time.Duration, large bool) {
 		send(wire.Reply{Error: invitation.InvalidArgument, Message: c.g.tooLarge()})
 		return
 	}
-	if over <= 0 {
+	if over <= 0 && !t.urgent {
 		over = c.g.admission.countQuery(c.g.now(), c.user)
 	}
 	if wait := c.opened.Add(t.minAge).Sub(c.g.now()); wait > 0 && over <= 0 {

@@ -79,6 +79,7 @@ func welcomeMessage(f ServerFrame) *clientpb.Welcome {
 	m.Busy = f.Info.Busy
 	m.MaxMissedCalls = f.Info.MaxMissed
 	m.MissedSeen = f.Info.MissedSeen
+	m.Ice = f.Info.ICE
 	m.History = f.Info.History
 	m.DoNotDisturb = f.Info.DoNotDisturb
 	m.MaxMessageBytes = f.Info.MaxMessage
@@ -162,6 +163,8 @@ func DecodeDown(codec Codec, data []byte) (ServerFrame, error) {
 		return missedFrame(m.Missed)
 	case *clientpb.ServerFrame_OngoingCalls:
 		return ongoingCallsFrame(m.OngoingCalls)
+	case *clientpb.ServerFrame_Ice:
+		return iceFrame(m.Ice)
 	case *clientpb.ServerFrame_History:
 		return historyFrame(m.History)
 	case *clientpb.ServerFrame_DoNotDisturb:
@@ -200,6 +203,7 @@ func welcomeFrame(m *clientpb.Welcome) ServerFrame {
 			MissedSeen:     m.GetMissedSeen(),
 			History:        m.GetHistory(),
 			OngoingCalls:   m.GetMaxAbsenceMs() != 0,
+			ICE:            m.GetIce(),
 			DoNotDisturb:   m.GetDoNotDisturb(),
 			MaxMessage:     m.GetMaxMessageBytes(),
 			PushApps:       parsePushApps(m.GetPushApps()),

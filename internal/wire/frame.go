@@ -77,6 +77,8 @@ type Info struct {
 	History bool
 	// OngoingCalls means that the node answers a [CallsQuery]. The decoder derives it from the Welcome's MaxAbsence.
 	OngoingCalls bool
+	// ICE means that the node answers an [ICEQuery].
+	ICE bool
 	// DoNotDisturb means that the node knows the request [DoNotDisturb].
 	DoNotDisturb bool
 	// MaxMessage is the largest [invitation.MessageSize] of a text for another device. It is 0 if the node relays no

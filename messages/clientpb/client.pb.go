@@ -614,6 +614,7 @@ type ClientFrame struct {
 	//	*ClientFrame_UnregisterPush
 	//	*ClientFrame_QueryHistory
 	//	*ClientFrame_QueryCalls
+	//	*ClientFrame_QueryIce
 	Frame         isClientFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -854,6 +855,15 @@ func (x *ClientFrame) GetQueryCalls() *QueryCalls {
 	return nil
 }
 
+func (x *ClientFrame) GetQueryIce() *QueryIce {
+	if x != nil {
+		if x, ok := x.Frame.(*ClientFrame_QueryIce); ok {
+			return x.QueryIce
+		}
+	}
+	return nil
+}
+
 type isClientFrame_Frame interface {
 	isClientFrame_Frame()
 }
@@ -946,6 +956,10 @@ type ClientFrame_QueryCalls struct {
 	QueryCalls *QueryCalls `protobuf:"bytes,22,opt,name=query_calls,json=queryCalls,proto3,oneof"`
 }
 
+type ClientFrame_QueryIce struct {
+	QueryIce *QueryIce `protobuf:"bytes,23,opt,name=query_ice,json=queryIce,proto3,oneof"`
+}
+
 func (*ClientFrame_Login) isClientFrame_Frame() {}
 
 func (*ClientFrame_Send) isClientFrame_Frame() {}
@@ -990,6 +1004,8 @@ func (*ClientFrame_QueryHistory) isClientFrame_Frame() {}
 
 func (*ClientFrame_QueryCalls) isClientFrame_Frame() {}
 
+func (*ClientFrame_QueryIce) isClientFrame_Frame() {}
+
 // ServerFrame is a frame from a node. A device ignores a frame it does not know.
 type ServerFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1017,6 +1033,7 @@ type ServerFrame struct {
 	//	*ServerFrame_PushAnswer
 	//	*ServerFrame_History
 	//	*ServerFrame_OngoingCalls
+	//	*ServerFrame_Ice
 	Frame         isServerFrame_Frame `protobuf_oneof:"frame"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1239,6 +1256,15 @@ func (x *ServerFrame) GetOngoingCalls() *OngoingCalls {
 	return nil
 }
 
+func (x *ServerFrame) GetIce() *Ice {
+	if x != nil {
+		if x, ok := x.Frame.(*ServerFrame_Ice); ok {
+			return x.Ice
+		}
+	}
+	return nil
+}
+
 type isServerFrame_Frame interface {
 	isServerFrame_Frame()
 }
@@ -1323,6 +1349,10 @@ type ServerFrame_OngoingCalls struct {
 	OngoingCalls *OngoingCalls `protobuf:"bytes,20,opt,name=ongoing_calls,json=ongoingCalls,proto3,oneof"`
 }
 
+type ServerFrame_Ice struct {
+	Ice *Ice `protobuf:"bytes,21,opt,name=ice,proto3,oneof"`
+}
+
 func (*ServerFrame_Welcome) isServerFrame_Frame() {}
 
 func (*ServerFrame_Answer) isServerFrame_Frame() {}
@@ -1362,6 +1392,8 @@ func (*ServerFrame_PushAnswer) isServerFrame_Frame() {}
 func (*ServerFrame_History) isServerFrame_Frame() {}
 
 func (*ServerFrame_OngoingCalls) isServerFrame_Frame() {}
+
+func (*ServerFrame_Ice) isServerFrame_Frame() {}
 
 // Login opens the conversation.
 type Login struct {
@@ -1778,7 +1810,9 @@ type Welcome struct {
 	MissedSeen bool `protobuf:"varint,22,opt,name=missed_seen,json=missedSeen,proto3" json:"missed_seen,omitempty"`
 	// How long a call whose media is connected outlasts the loss of a connection. If it is 0, the node knows neither
 	// QueryCalls nor the fields of Leg from keeps_ticket on.
-	MaxAbsenceMs  uint32 `protobuf:"varint,23,opt,name=max_absence_ms,json=maxAbsenceMs,proto3" json:"max_absence_ms,omitempty"`
+	MaxAbsenceMs uint32 `protobuf:"varint,23,opt,name=max_absence_ms,json=maxAbsenceMs,proto3" json:"max_absence_ms,omitempty"`
+	// The node has STUN or TURN servers, and knows QueryIce.
+	Ice           bool `protobuf:"varint,24,opt,name=ice,proto3" json:"ice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1965,6 +1999,13 @@ func (x *Welcome) GetMaxAbsenceMs() uint32 {
 		return x.MaxAbsenceMs
 	}
 	return 0
+}
+
+func (x *Welcome) GetIce() bool {
+	if x != nil {
+		return x.Ice
+	}
+	return false
 }
 
 // Renew replaces the connection's token with a new token of the same user. It is answered by a TokenState. Send it only
@@ -5858,12 +5899,206 @@ func (x *OngoingCall) GetTalkMs() uint32 {
 	return 0
 }
 
+// QueryIce asks for the STUN and TURN servers of a call. It is answered by Ice. Send it only to a node whose Welcome has
+// ice.
+type QueryIce struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueryIce) Reset() {
+	*x = QueryIce{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueryIce) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueryIce) ProtoMessage() {}
+
+func (x *QueryIce) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueryIce.ProtoReflect.Descriptor instead.
+func (*QueryIce) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *QueryIce) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+// Ice answers QueryIce.
+type Ice struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	RequestId    uint64                 `protobuf:"varint,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Error        InvitationApiCallError `protobuf:"varint,2,opt,name=error,proto3,enum=ringfleet.client.v1.InvitationApiCallError" json:"error,omitempty"`
+	RetryAfterMs uint32                 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	Servers      []*IceServer           `protobuf:"bytes,4,rep,name=servers,proto3" json:"servers,omitempty"`
+	// For how long the credentials can open a relay. After half of this time, ask again before a negotiation.
+	TtlMs uint32 `protobuf:"varint,5,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
+	// The media must go through a TURN server, so that the two sides do not learn each other's address.
+	RelayOnly     bool `protobuf:"varint,6,opt,name=relay_only,json=relayOnly,proto3" json:"relay_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Ice) Reset() {
+	*x = Ice{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Ice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Ice) ProtoMessage() {}
+
+func (x *Ice) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Ice.ProtoReflect.Descriptor instead.
+func (*Ice) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *Ice) GetRequestId() uint64 {
+	if x != nil {
+		return x.RequestId
+	}
+	return 0
+}
+
+func (x *Ice) GetError() InvitationApiCallError {
+	if x != nil {
+		return x.Error
+	}
+	return InvitationApiCallError_INVITATION_API_CALL_ERROR_OK_UNSPECIFIED
+}
+
+func (x *Ice) GetRetryAfterMs() uint32 {
+	if x != nil {
+		return x.RetryAfterMs
+	}
+	return 0
+}
+
+func (x *Ice) GetServers() []*IceServer {
+	if x != nil {
+		return x.Servers
+	}
+	return nil
+}
+
+func (x *Ice) GetTtlMs() uint32 {
+	if x != nil {
+		return x.TtlMs
+	}
+	return 0
+}
+
+func (x *Ice) GetRelayOnly() bool {
+	if x != nil {
+		return x.RelayOnly
+	}
+	return false
+}
+
+// IceServer has the fields of WebRTC's RTCIceServer.
+type IceServer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Urls  []string               `protobuf:"bytes,1,rep,name=urls,proto3" json:"urls,omitempty"`
+	// Both are empty for STUN.
+	Username      string `protobuf:"bytes,2,opt,name=username,proto3" json:"username,omitempty"`
+	Credential    string `protobuf:"bytes,3,opt,name=credential,proto3" json:"credential,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IceServer) Reset() {
+	*x = IceServer{}
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IceServer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IceServer) ProtoMessage() {}
+
+func (x *IceServer) ProtoReflect() protoreflect.Message {
+	mi := &file_ringfleet_client_v1_client_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IceServer.ProtoReflect.Descriptor instead.
+func (*IceServer) Descriptor() ([]byte, []int) {
+	return file_ringfleet_client_v1_client_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *IceServer) GetUrls() []string {
+	if x != nil {
+		return x.Urls
+	}
+	return nil
+}
+
+func (x *IceServer) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
+func (x *IceServer) GetCredential() string {
+	if x != nil {
+		return x.Credential
+	}
+	return ""
+}
+
 var File_ringfleet_client_v1_client_proto protoreflect.FileDescriptor
 
 const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
-	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\xdc\n" +
-	"\n" +
+	" ringfleet/client/v1/client.proto\x12\x13ringfleet.client.v1\"\x9a\v\n" +
 	"\vClientFrame\x122\n" +
 	"\x05login\x18\x01 \x01(\v2\x1a.ringfleet.client.v1.LoginH\x00R\x05login\x12/\n" +
 	"\x04send\x18\x02 \x01(\v2\x19.ringfleet.client.v1.SendH\x00R\x04send\x125\n" +
@@ -5888,8 +6123,10 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x0funregister_push\x18\x14 \x01(\v2#.ringfleet.client.v1.UnregisterPushH\x00R\x0eunregisterPush\x12H\n" +
 	"\rquery_history\x18\x15 \x01(\v2!.ringfleet.client.v1.QueryHistoryH\x00R\fqueryHistory\x12B\n" +
 	"\vquery_calls\x18\x16 \x01(\v2\x1f.ringfleet.client.v1.QueryCallsH\x00R\n" +
-	"queryCallsB\a\n" +
-	"\x05frame\"\xef\t\n" +
+	"queryCalls\x12<\n" +
+	"\tquery_ice\x18\x17 \x01(\v2\x1d.ringfleet.client.v1.QueryIceH\x00R\bqueryIceB\a\n" +
+	"\x05frame\"\x9d\n" +
+	"\n" +
 	"\vServerFrame\x128\n" +
 	"\awelcome\x18\x01 \x01(\v2\x1c.ringfleet.client.v1.WelcomeH\x00R\awelcome\x125\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1b.ringfleet.client.v1.AnswerH\x00R\x06answer\x126\n" +
@@ -5912,7 +6149,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\vpush_answer\x18\x12 \x01(\v2\x1f.ringfleet.client.v1.PushAnswerH\x00R\n" +
 	"pushAnswer\x128\n" +
 	"\ahistory\x18\x13 \x01(\v2\x1c.ringfleet.client.v1.HistoryH\x00R\ahistory\x12H\n" +
-	"\rongoing_calls\x18\x14 \x01(\v2!.ringfleet.client.v1.OngoingCallsH\x00R\fongoingCallsB\a\n" +
+	"\rongoing_calls\x18\x14 \x01(\v2!.ringfleet.client.v1.OngoingCallsH\x00R\fongoingCalls\x12,\n" +
+	"\x03ice\x18\x15 \x01(\v2\x18.ringfleet.client.v1.IceH\x00R\x03iceB\a\n" +
 	"\x05frame\"\xad\x03\n" +
 	"\x05Login\x12\x1f\n" +
 	"\vmin_version\x18\x01 \x01(\rR\n" +
@@ -5946,7 +6184,7 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
 	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x12!\n" +
 	"\fremaining_ms\x18\x04 \x01(\rR\vremainingMs\x12\x1a\n" +
-	"\bresponse\x18\x05 \x01(\tR\bresponse\"\x94\x06\n" +
+	"\bresponse\x18\x05 \x01(\tR\bresponse\"\xa6\x06\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -5971,7 +6209,8 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\ahistory\x18\x15 \x01(\bR\ahistory\x12\x1f\n" +
 	"\vmissed_seen\x18\x16 \x01(\bR\n" +
 	"missedSeen\x12$\n" +
-	"\x0emax_absence_ms\x18\x17 \x01(\rR\fmaxAbsenceMs\"\x1d\n" +
+	"\x0emax_absence_ms\x18\x17 \x01(\rR\fmaxAbsenceMs\x12\x10\n" +
+	"\x03ice\x18\x18 \x01(\bR\x03ice\"\x1d\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"\x85\x01\n" +
 	"\n" +
@@ -6302,7 +6541,25 @@ const file_ringfleet_client_v1_client_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\n" +
 	" \x01(\tR\tchannelId\x12\x17\n" +
-	"\atalk_ms\x18\v \x01(\rR\x06talkMs*\xc3\x02\n" +
+	"\atalk_ms\x18\v \x01(\rR\x06talkMs\")\n" +
+	"\bQueryIce\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\"\xfd\x01\n" +
+	"\x03Ice\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\x04R\trequestId\x12A\n" +
+	"\x05error\x18\x02 \x01(\x0e2+.ringfleet.client.v1.InvitationApiCallErrorR\x05error\x12$\n" +
+	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\x128\n" +
+	"\aservers\x18\x04 \x03(\v2\x1e.ringfleet.client.v1.IceServerR\aservers\x12\x15\n" +
+	"\x06ttl_ms\x18\x05 \x01(\rR\x05ttlMs\x12\x1d\n" +
+	"\n" +
+	"relay_only\x18\x06 \x01(\bR\trelayOnly\"[\n" +
+	"\tIceServer\x12\x12\n" +
+	"\x04urls\x18\x01 \x03(\tR\x04urls\x12\x1a\n" +
+	"\busername\x18\x02 \x01(\tR\busername\x12\x1e\n" +
+	"\n" +
+	"credential\x18\x03 \x01(\tR\n" +
+	"credential*\xc3\x02\n" +
 	"\x14LocalInvitationState\x12+\n" +
 	"'LOCAL_INVITATION_STATE_IDLE_UNSPECIFIED\x10\x00\x12)\n" +
 	"%LOCAL_INVITATION_STATE_SENT_TO_REMOTE\x10\x01\x12-\n" +
@@ -6387,7 +6644,7 @@ func file_ringfleet_client_v1_client_proto_rawDescGZIP() []byte {
 }
 
 var file_ringfleet_client_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_ringfleet_client_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(LocalInvitationState)(0),   // 0: ringfleet.client.v1.LocalInvitationState
 	(RemoteInvitationState)(0),  // 1: ringfleet.client.v1.RemoteInvitationState
@@ -6453,6 +6710,9 @@ var file_ringfleet_client_v1_client_proto_goTypes = []any{
 	(*QueryCalls)(nil),          // 61: ringfleet.client.v1.QueryCalls
 	(*OngoingCalls)(nil),        // 62: ringfleet.client.v1.OngoingCalls
 	(*OngoingCall)(nil),         // 63: ringfleet.client.v1.OngoingCall
+	(*QueryIce)(nil),            // 64: ringfleet.client.v1.QueryIce
+	(*Ice)(nil),                 // 65: ringfleet.client.v1.Ice
+	(*IceServer)(nil),           // 66: ringfleet.client.v1.IceServer
 }
 var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	11, // 0: ringfleet.client.v1.ClientFrame.login:type_name -> ringfleet.client.v1.Login
@@ -6477,79 +6737,83 @@ var file_ringfleet_client_v1_client_proto_depIdxs = []int32{
 	59, // 19: ringfleet.client.v1.ClientFrame.unregister_push:type_name -> ringfleet.client.v1.UnregisterPush
 	23, // 20: ringfleet.client.v1.ClientFrame.query_history:type_name -> ringfleet.client.v1.QueryHistory
 	61, // 21: ringfleet.client.v1.ClientFrame.query_calls:type_name -> ringfleet.client.v1.QueryCalls
-	15, // 22: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
-	45, // 23: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
-	46, // 24: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
-	47, // 25: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
-	48, // 26: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
-	44, // 27: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
-	27, // 28: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
-	17, // 29: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
-	19, // 30: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
-	26, // 31: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
-	21, // 32: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
-	14, // 33: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
-	51, // 34: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
-	53, // 35: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
-	54, // 36: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
-	55, // 37: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
-	56, // 38: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
-	60, // 39: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
-	24, // 40: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
-	62, // 41: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
-	35, // 42: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
-	12, // 43: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
-	12, // 44: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
-	4,  // 45: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	28, // 46: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
-	57, // 47: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
-	4,  // 48: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 49: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	22, // 50: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
-	5,  // 51: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
-	4,  // 52: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	25, // 53: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
-	6,  // 54: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
-	5,  // 55: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 56: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
-	28, // 57: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
-	30, // 58: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
-	0,  // 59: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	37, // 60: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
-	39, // 61: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
-	40, // 62: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
-	41, // 63: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
-	36, // 64: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
-	38, // 65: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
-	0,  // 66: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	1,  // 67: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	4,  // 68: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	46, // 69: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
-	47, // 70: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
-	0,  // 71: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
-	2,  // 72: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
-	5,  // 73: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
-	1,  // 74: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
-	3,  // 75: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
-	5,  // 76: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
-	6,  // 77: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
-	50, // 78: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
-	8,  // 79: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
-	7,  // 80: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
-	6,  // 81: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
-	52, // 82: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
-	50, // 83: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
-	63, // 84: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
-	4,  // 85: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 86: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	4,  // 87: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
-	63, // 88: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
-	6,  // 89: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
-	90, // [90:90] is the sub-list for method output_type
-	90, // [90:90] is the sub-list for method input_type
-	90, // [90:90] is the sub-list for extension type_name
-	90, // [90:90] is the sub-list for extension extendee
-	0,  // [0:90] is the sub-list for field type_name
+	64, // 22: ringfleet.client.v1.ClientFrame.query_ice:type_name -> ringfleet.client.v1.QueryIce
+	15, // 23: ringfleet.client.v1.ServerFrame.welcome:type_name -> ringfleet.client.v1.Welcome
+	45, // 24: ringfleet.client.v1.ServerFrame.answer:type_name -> ringfleet.client.v1.Answer
+	46, // 25: ringfleet.client.v1.ServerFrame.local:type_name -> ringfleet.client.v1.LocalView
+	47, // 26: ringfleet.client.v1.ServerFrame.remote:type_name -> ringfleet.client.v1.RemoteView
+	48, // 27: ringfleet.client.v1.ServerFrame.ending:type_name -> ringfleet.client.v1.Ending
+	44, // 28: ringfleet.client.v1.ServerFrame.pong:type_name -> ringfleet.client.v1.Pong
+	27, // 29: ringfleet.client.v1.ServerFrame.retell:type_name -> ringfleet.client.v1.Retell
+	17, // 30: ringfleet.client.v1.ServerFrame.token:type_name -> ringfleet.client.v1.TokenState
+	19, // 31: ringfleet.client.v1.ServerFrame.presence:type_name -> ringfleet.client.v1.Presence
+	26, // 32: ringfleet.client.v1.ServerFrame.heartbeat:type_name -> ringfleet.client.v1.Heartbeat
+	21, // 33: ringfleet.client.v1.ServerFrame.missed:type_name -> ringfleet.client.v1.Missed
+	14, // 34: ringfleet.client.v1.ServerFrame.do_not_disturb:type_name -> ringfleet.client.v1.DoNotDisturbState
+	51, // 35: ringfleet.client.v1.ServerFrame.leg:type_name -> ringfleet.client.v1.LegView
+	53, // 36: ringfleet.client.v1.ServerFrame.call_message:type_name -> ringfleet.client.v1.CallMessage
+	54, // 37: ringfleet.client.v1.ServerFrame.peer_message:type_name -> ringfleet.client.v1.PeerMessage
+	55, // 38: ringfleet.client.v1.ServerFrame.peer_receipt:type_name -> ringfleet.client.v1.PeerReceipt
+	56, // 39: ringfleet.client.v1.ServerFrame.message_error:type_name -> ringfleet.client.v1.MessageError
+	60, // 40: ringfleet.client.v1.ServerFrame.push_answer:type_name -> ringfleet.client.v1.PushAnswer
+	24, // 41: ringfleet.client.v1.ServerFrame.history:type_name -> ringfleet.client.v1.History
+	62, // 42: ringfleet.client.v1.ServerFrame.ongoing_calls:type_name -> ringfleet.client.v1.OngoingCalls
+	65, // 43: ringfleet.client.v1.ServerFrame.ice:type_name -> ringfleet.client.v1.Ice
+	35, // 44: ringfleet.client.v1.Login.words:type_name -> ringfleet.client.v1.Word
+	12, // 45: ringfleet.client.v1.Login.busy:type_name -> ringfleet.client.v1.Busy
+	12, // 46: ringfleet.client.v1.DoNotDisturb.set:type_name -> ringfleet.client.v1.Busy
+	4,  // 47: ringfleet.client.v1.DoNotDisturbState.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	28, // 48: ringfleet.client.v1.Welcome.timers:type_name -> ringfleet.client.v1.Timers
+	57, // 49: ringfleet.client.v1.Welcome.push_apps:type_name -> ringfleet.client.v1.PushApp
+	4,  // 50: ringfleet.client.v1.Presence.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 51: ringfleet.client.v1.Missed.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	22, // 52: ringfleet.client.v1.Missed.calls:type_name -> ringfleet.client.v1.MissedCall
+	5,  // 53: ringfleet.client.v1.MissedCall.reason:type_name -> ringfleet.client.v1.Reason
+	4,  // 54: ringfleet.client.v1.History.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	25, // 55: ringfleet.client.v1.History.calls:type_name -> ringfleet.client.v1.PastCall
+	6,  // 56: ringfleet.client.v1.PastCall.side:type_name -> ringfleet.client.v1.Side
+	5,  // 57: ringfleet.client.v1.PastCall.reason:type_name -> ringfleet.client.v1.Reason
+	6,  // 58: ringfleet.client.v1.Retell.side:type_name -> ringfleet.client.v1.Side
+	28, // 59: ringfleet.client.v1.Send.timers:type_name -> ringfleet.client.v1.Timers
+	30, // 60: ringfleet.client.v1.Send.resumed:type_name -> ringfleet.client.v1.Resumed
+	0,  // 61: ringfleet.client.v1.Resumed.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	37, // 62: ringfleet.client.v1.Word.seen:type_name -> ringfleet.client.v1.Seen
+	39, // 63: ringfleet.client.v1.Word.confirmed:type_name -> ringfleet.client.v1.Confirmed
+	40, // 64: ringfleet.client.v1.Word.local_done:type_name -> ringfleet.client.v1.LocalDone
+	41, // 65: ringfleet.client.v1.Word.remote_done:type_name -> ringfleet.client.v1.RemoteDone
+	36, // 66: ringfleet.client.v1.Word.sent:type_name -> ringfleet.client.v1.Sent
+	38, // 67: ringfleet.client.v1.Seen.accepting:type_name -> ringfleet.client.v1.Accepting
+	0,  // 68: ringfleet.client.v1.LocalDone.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	1,  // 69: ringfleet.client.v1.RemoteDone.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	4,  // 70: ringfleet.client.v1.Answer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	46, // 71: ringfleet.client.v1.Answer.local:type_name -> ringfleet.client.v1.LocalView
+	47, // 72: ringfleet.client.v1.Answer.remote:type_name -> ringfleet.client.v1.RemoteView
+	0,  // 73: ringfleet.client.v1.LocalView.state:type_name -> ringfleet.client.v1.LocalInvitationState
+	2,  // 74: ringfleet.client.v1.LocalView.code:type_name -> ringfleet.client.v1.LocalInvitationError
+	5,  // 75: ringfleet.client.v1.LocalView.reason:type_name -> ringfleet.client.v1.Reason
+	1,  // 76: ringfleet.client.v1.RemoteView.state:type_name -> ringfleet.client.v1.RemoteInvitationState
+	3,  // 77: ringfleet.client.v1.RemoteView.code:type_name -> ringfleet.client.v1.RemoteInvitationError
+	5,  // 78: ringfleet.client.v1.RemoteView.reason:type_name -> ringfleet.client.v1.Reason
+	6,  // 79: ringfleet.client.v1.Leg.side:type_name -> ringfleet.client.v1.Side
+	50, // 80: ringfleet.client.v1.Leg.end:type_name -> ringfleet.client.v1.CallEnd
+	8,  // 81: ringfleet.client.v1.Leg.media:type_name -> ringfleet.client.v1.Media
+	7,  // 82: ringfleet.client.v1.CallEnd.reason:type_name -> ringfleet.client.v1.CallEndReason
+	6,  // 83: ringfleet.client.v1.CallEnd.by:type_name -> ringfleet.client.v1.Side
+	52, // 84: ringfleet.client.v1.LegView.peers:type_name -> ringfleet.client.v1.PeerLeg
+	50, // 85: ringfleet.client.v1.LegView.end:type_name -> ringfleet.client.v1.CallEnd
+	63, // 86: ringfleet.client.v1.LegView.joined:type_name -> ringfleet.client.v1.OngoingCall
+	4,  // 87: ringfleet.client.v1.MessageError.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 88: ringfleet.client.v1.PushAnswer.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	4,  // 89: ringfleet.client.v1.OngoingCalls.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	63, // 90: ringfleet.client.v1.OngoingCalls.calls:type_name -> ringfleet.client.v1.OngoingCall
+	6,  // 91: ringfleet.client.v1.OngoingCall.side:type_name -> ringfleet.client.v1.Side
+	4,  // 92: ringfleet.client.v1.Ice.error:type_name -> ringfleet.client.v1.InvitationApiCallError
+	66, // 93: ringfleet.client.v1.Ice.servers:type_name -> ringfleet.client.v1.IceServer
+	94, // [94:94] is the sub-list for method output_type
+	94, // [94:94] is the sub-list for method input_type
+	94, // [94:94] is the sub-list for extension type_name
+	94, // [94:94] is the sub-list for extension extendee
+	0,  // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_ringfleet_client_v1_client_proto_init() }
@@ -6580,6 +6844,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ClientFrame_UnregisterPush)(nil),
 		(*ClientFrame_QueryHistory)(nil),
 		(*ClientFrame_QueryCalls)(nil),
+		(*ClientFrame_QueryIce)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[1].OneofWrappers = []any{
 		(*ServerFrame_Welcome)(nil),
@@ -6602,6 +6867,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 		(*ServerFrame_PushAnswer)(nil),
 		(*ServerFrame_History)(nil),
 		(*ServerFrame_OngoingCalls)(nil),
+		(*ServerFrame_Ice)(nil),
 	}
 	file_ringfleet_client_v1_client_proto_msgTypes[26].OneofWrappers = []any{
 		(*Word_Seen)(nil),
@@ -6616,7 +6882,7 @@ func file_ringfleet_client_v1_client_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringfleet_client_v1_client_proto_rawDesc), len(file_ringfleet_client_v1_client_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   55,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

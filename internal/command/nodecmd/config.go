@@ -24,7 +24,7 @@ import (
 const envPrefix = "RINGFLEET"
 
 // listSettings are the settings whose value is a comma-separated list.
-var listSettings = []string{"join", "nats-url", "origins", "trusted-proxies", "webhook-events"}
+var listSettings = []string{"ice-servers", "join", "nats-url", "origins", "trusted-proxies", "webhook-events"}
 
 // settings are the settings of the command. A setting has the same name on the command line, in the environment and in
 // the file.
@@ -36,6 +36,7 @@ type settings struct {
 	push            pushSettings
 	edge            edgeSettings
 	invite          inviteSettings
+	ice             iceSettings
 	ticketKeysFile  string
 	insecureAdmin   bool
 	pages           bool
@@ -100,6 +101,7 @@ func (s *settings) register(f *flag.FlagSet) {
 		"`host:port` for health, metrics and status; keep it private")
 	s.edge.register(f)
 	s.invite.register(f)
+	s.ice.register(f)
 	f.StringVar(&n.AdminTokenFile, "admin-tokens-file", "",
 		"`file` of tokens for admin-address, one a line: name, scopes, token; only /healthz and /readyz need none")
 	f.BoolVar(&n.AdminOpenMetrics, "admin-open-metrics", false, "show /metrics without a token")
@@ -238,7 +240,7 @@ func (s *settings) resolve(failed bool) error {
 	errs = append(errs, err, checkListen("client-address", s.node.ClientAddress),
 		checkListen("admin-address", s.node.AdminAddress))
 	errs = append(errs, s.trace.resolve(&s.node), s.resolveAuth(), s.edge.resolve(&s.node), s.invite.resolve(&s.node),
-		s.checkNodes(), s.checkAdmin())
+		s.ice.resolve(&s.node), s.checkNodes(), s.checkAdmin())
 	errs = append(errs, s.push.resolve(&s.node), s.store.resolve(&s.node, s.push.file != ""))
 	failed = failed || errors.Join(errs...) != nil
 	s.node.Events, err = s.events.resolve(failed || s.check || s.nodes > 0)

@@ -203,7 +203,8 @@ func (s *settings) wait(ctx context.Context, node *ringfleet.Node) {
 
 // hasReloadableFiles reports whether there are files that SIGHUP reloads.
 func (s *settings) hasReloadableFiles() bool {
-	return s.cluster.keysFile != "" || s.node.AdminTokenFile != "" || s.node.ClientTLS != nil || s.api.cert != "" ||
+	return s.ice.secret != nil ||
+		s.cluster.keysFile != "" || s.node.AdminTokenFile != "" || s.node.ClientTLS != nil || s.api.cert != "" ||
 		s.tokens.keys != nil || s.tokens.set != nil
 }
 
@@ -212,7 +213,7 @@ func (s *settings) reload(node *ringfleet.Node, gossip *gossipKeys) {
 	log := s.node.Logger
 	ctx, cancel := context.WithTimeout(context.Background(), auth.JWKSTimeout+time.Second)
 	defer cancel()
-	if err := errors.Join(node.Reload(), s.tokens.reload(ctx)); err != nil {
+	if err := errors.Join(node.Reload(), s.tokens.reload(ctx), s.ice.reload()); err != nil {
 		log.Error("reload incomplete: earlier versions kept", "error", err)
 	} else {
 		log.Info("files read again")

@@ -97,6 +97,10 @@ func (e *encoder) writeClientFrame(m *clientpb.ClientFrame) {
 		e.name(`"queryCalls":`)
 		e.writeQueryCalls(v.QueryCalls)
 	}
+	if v, ok := m.GetFrame().(*clientpb.ClientFrame_QueryIce); ok {
+		e.name(`"queryIce":`)
+		e.writeQueryIce(v.QueryIce)
+	}
 	e.end('}')
 }
 
@@ -170,6 +174,9 @@ func (d *decoder) readClientFrame(m *clientpb.ClientFrame) *clientpb.ClientFrame
 		case "queryCalls", "query_calls":
 			d.once(&seen, 0)
 			m.Frame = &clientpb.ClientFrame_QueryCalls{QueryCalls: d.readQueryCalls(new(clientpb.QueryCalls))}
+		case "queryIce", "query_ice":
+			d.once(&seen, 0)
+			m.Frame = &clientpb.ClientFrame_QueryIce{QueryIce: d.readQueryIce(new(clientpb.QueryIce))}
 		default:
 			d.fail()
 		}
@@ -259,6 +266,10 @@ func (e *encoder) writeServerFrame(m *clientpb.ServerFrame) {
 		e.name(`"ongoingCalls":`)
 		e.writeOngoingCalls(v.OngoingCalls)
 	}
+	if v, ok := m.GetFrame().(*clientpb.ServerFrame_Ice); ok {
+		e.name(`"ice":`)
+		e.writeIce(v.Ice)
+	}
 	e.end('}')
 }
 
@@ -326,6 +337,9 @@ func (d *decoder) readServerFrame(m *clientpb.ServerFrame) *clientpb.ServerFrame
 		case "ongoingCalls", "ongoing_calls":
 			d.once(&seen, 0)
 			m.Frame = &clientpb.ServerFrame_OngoingCalls{OngoingCalls: d.readOngoingCalls(new(clientpb.OngoingCalls))}
+		case "ice":
+			d.once(&seen, 0)
+			m.Frame = &clientpb.ServerFrame_Ice{Ice: d.readIce(new(clientpb.Ice))}
 		default:
 			d.fail()
 		}
@@ -658,6 +672,10 @@ func (e *encoder) writeWelcome(m *clientpb.Welcome) {
 		e.name(`"maxAbsenceMs":`)
 		e.uint32(v)
 	}
+	if v := m.GetIce(); v {
+		e.name(`"ice":`)
+		e.bool(v)
+	}
 	e.end('}')
 }
 
@@ -733,6 +751,9 @@ func (d *decoder) readWelcome(m *clientpb.Welcome) *clientpb.Welcome {
 		case "maxAbsenceMs", "max_absence_ms":
 			d.once(&seen, 21)
 			m.MaxAbsenceMs = d.uint32()
+		case "ice":
+			d.once(&seen, 22)
+			m.Ice = d.bool()
 		default:
 			d.fail()
 		}
@@ -3171,6 +3192,136 @@ func (d *decoder) readOngoingCall(m *clientpb.OngoingCall) *clientpb.OngoingCall
 		case "talkMs", "talk_ms":
 			d.once(&seen, 10)
 			m.TalkMs = d.uint32()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeQueryIce(m *clientpb.QueryIce) {
+	e.begin('{')
+	if v := m.GetRequestId(); v != 0 {
+		e.name(`"requestId":`)
+		e.uint64(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readQueryIce(m *clientpb.QueryIce) *clientpb.QueryIce {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "requestId", "request_id":
+			d.once(&seen, 0)
+			m.RequestId = d.uint64()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeIce(m *clientpb.Ice) {
+	e.begin('{')
+	if v := m.GetRequestId(); v != 0 {
+		e.name(`"requestId":`)
+		e.uint64(v)
+	}
+	if v := m.GetError(); v != 0 {
+		e.name(`"error":`)
+		e.enum(int32(v), clientpb.InvitationApiCallError_name)
+	}
+	if v := m.GetRetryAfterMs(); v != 0 {
+		e.name(`"retryAfterMs":`)
+		e.uint32(v)
+	}
+	if list := m.GetServers(); len(list) > 0 {
+		e.name(`"servers":`)
+		e.begin('[')
+		for _, v := range list {
+			e.writeIceServer(v)
+		}
+		e.end(']')
+	}
+	if v := m.GetTtlMs(); v != 0 {
+		e.name(`"ttlMs":`)
+		e.uint32(v)
+	}
+	if v := m.GetRelayOnly(); v {
+		e.name(`"relayOnly":`)
+		e.bool(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readIce(m *clientpb.Ice) *clientpb.Ice {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "requestId", "request_id":
+			d.once(&seen, 0)
+			m.RequestId = d.uint64()
+		case "error":
+			d.once(&seen, 1)
+			m.Error = clientpb.InvitationApiCallError(d.enum(clientpb.InvitationApiCallError_value))
+		case "retryAfterMs", "retry_after_ms":
+			d.once(&seen, 2)
+			m.RetryAfterMs = d.uint32()
+		case "servers":
+			d.once(&seen, 3)
+			for d.begin('['); d.more(']'); {
+				m.Servers = append(m.Servers, d.readIceServer(new(clientpb.IceServer)))
+			}
+		case "ttlMs", "ttl_ms":
+			d.once(&seen, 4)
+			m.TtlMs = d.uint32()
+		case "relayOnly", "relay_only":
+			d.once(&seen, 5)
+			m.RelayOnly = d.bool()
+		default:
+			d.fail()
+		}
+	}
+	return m
+}
+
+func (e *encoder) writeIceServer(m *clientpb.IceServer) {
+	e.begin('{')
+	if list := m.GetUrls(); len(list) > 0 {
+		e.name(`"urls":`)
+		e.begin('[')
+		for _, v := range list {
+			e.string(v)
+		}
+		e.end(']')
+	}
+	if v := m.GetUsername(); v != "" {
+		e.name(`"username":`)
+		e.string(v)
+	}
+	if v := m.GetCredential(); v != "" {
+		e.name(`"credential":`)
+		e.string(v)
+	}
+	e.end('}')
+}
+
+func (d *decoder) readIceServer(m *clientpb.IceServer) *clientpb.IceServer {
+	var seen uint64
+	for d.begin('{'); d.more('}'); {
+		switch string(d.name()) {
+		case "urls":
+			d.once(&seen, 0)
+			for d.begin('['); d.more(']'); {
+				m.Urls = append(m.Urls, d.string())
+			}
+		case "username":
+			d.once(&seen, 1)
+			m.Username = d.string()
+		case "credential":
+			d.once(&seen, 2)
+			m.Credential = d.string()
 		default:
 			d.fail()
 		}

@@ -1,0 +1,39 @@
+package ice
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// urlPattern matches the URLs of RFC 7064 and RFC 7065. Its groups are the scheme, an IPv6 address, the port and the
+// transport.
+var urlPattern = regexp.MustCompile(
+	`^(stuns?|turns?):(?:[\w.-]{1,253}|\[([[:xdigit:]:.]+)\])(?::(\d+))?(?:\?transport=(udp|tcp))?$`)
+
+// checkURL reports whether a URL names a TURN server. It is strict, because a browser rejects all servers if one URL is
+// malformed.
+func checkURL(url string) (relays bool, err error) {
+	if strings.Contains(url, "@") {
+		return false, errors.New("a URL has a user or a password: remove them, because the node signs the credentials")
+	}
+	parts := urlPattern.FindStringSubmatch(url)
+	if parts == nil {
+		return false, fmt.Errorf("%.300q: want stun:HOST, turn:HOST or turns:HOST, without //, and optionally with :PORT "+
+			"and ?transport=tcp", url)
+	}
+	relays, ipv6, port, transport := strings.HasPrefix(parts[1], "turn"), parts[2], parts[3], parts[4]
+	if address, _ := netip.ParseAddr(ipv6); ipv6 != "" && !address.Is6() {
+		return false, fmt.Errorf("%q: want an IPv6 address in the brackets", url)
+	}
+	if n, err := strconv.ParseUint(port, 10, 16); port != "" && (err != nil || n == 0) {
+		return false, fmt.Errorf("%q: want a port from 1 to 65535", url)
+	}
+	if transport != "" && !relays {
+		return false, fmt.Errorf("%q: remove the transport, which only TURN has", url)
+	}
+	return relays, nil
+}

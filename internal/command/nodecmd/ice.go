@@ -1,0 +1,87 @@
+package nodecmd
+
+import (
+	"bytes"
+	"errors"
+	"flag"
+	"fmt"
+
+	"github.com/ringfleet/ringfleet"
+	"github.com/ringfleet/ringfleet/ice"
+	"github.com/ringfleet/ringfleet/internal/command/flagset"
+	"github.com/ringfleet/ringfleet/internal/files/filereload"
+	"github.com/ringfleet/ringfleet/internal/files/textfile"
+)
+
+// minTURNSecret is a number of bytes. Every user gets a signature, and could guess a short secret from it.
+const minTURNSecret = 16
+
+// iceSettings are the settings for STUN and TURN servers.
+type iceSettings struct {
+	config     ice.Config
+	urls       string
+	secretFile string
+	secret     *filereload.Source[[]byte]
+}
+
+func (s *iceSettings) register(f *flag.FlagSet) {
+	f.StringVar(&s.urls, "ice-servers", "",
+		"`URLs` of the STUN and TURN servers for calls, separated by commas, such as turn:turn.example.com; default: none")
+	f.StringVar(&s.secretFile, "turn-secret-file", "",
+		"`file` with the secret that the TURN servers share, at least 16 bytes; it is read again when it changes")
+	f.DurationVar(&s.config.TTL, "turn-credential-ttl", ice.DefaultTTL,
+		"how long a device can open relays with one TURN credential; 1s to 48h")
+	f.BoolVar(&s.config.RelayOnly, "ice-relay-only", false,
+		"send all media through TURN, so that users do not learn each other's IP addresses")
+}
+
+// resolve sets the configuration's ICE.
+func (s *iceSettings) resolve(node *ringfleet.Config) (err error) {
+	s.config.URLs = flagset.Split(s.urls)
+	if len(s.config.URLs) == 0 && s.secretFile == "" && !s.config.RelayOnly {
+		return nil
+	}
+	if s.secretFile != "" {
+		if s.secret, err = filereload.New("TURN secret", node.Logger, s.readSecret, s.secretFile); err != nil {
+			return fmt.Errorf("turn-secret-file: %w", err)
+		}
+		s.config.Secret = s.secret.Get
+	}
+	servers, err := ice.New(s.config)
+	switch {
+	case errors.Is(err, ice.ErrNoSecret):
+		return fmt.Errorf("ice-servers: %w: want turn-secret-file, too", err)
+	case errors.Is(err, ice.ErrNoTURN) || len(s.config.URLs) == 0:
+		return errors.New("turn-secret-file and ice-relay-only need a URL such as turn:turn.example.com in ice-servers")
+	case errors.Is(err, ice.ErrTTL) || s.config.TTL == 0:
+		return fmt.Errorf("turn-credential-ttl is %v: %w", s.config.TTL, ice.ErrTTL)
+	case err != nil:
+		return fmt.Errorf("ice-servers: %w", err)
+	}
+	node.Gateway.ICE = servers.Configuration
+	return nil
+}
+
+func (s *iceSettings) readSecret() ([]byte, error) {
+	data, err := textfile.ReadBytes(s.secretFile)
+	if err != nil {
+		return nil, err
+	}
+	secret, _, err := textfile.Secret(data)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%s: %w", s.secretFile, err)
+	case bytes.ContainsAny(secret, "\r\n") || bytes.HasPrefix(secret, []byte("static-auth-secret")):
+		return nil, fmt.Errorf("%s: want one line that has only the secret", s.secretFile)
+	case len(secret) < minTURNSecret:
+		return nil, fmt.Errorf("%s has %d bytes: want at least %d", s.secretFile, len(secret), minTURNSecret)
+	}
+	return secret, nil
+}
+
+func (s *iceSettings) reload() error {
+	if s.secret == nil {
+		return nil
+	}
+	return s.secret.Reload()
+}

@@ -1,0 +1,50 @@
+package nodecmd
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+func TestTURNSecretIsRotated(t *testing.T) {
+	file := writeFile(t, "secret", "0123456789abcdef")
+	s, err := parse([]string{"--ice-servers", "stun:a.example, turn:a.example", "--turn-secret-file", file}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pseudonym := func() string {
+		_, name, _ := strings.Cut(s.node.Gateway.ICE("alice").Servers[1].Username, ":")
+		return name
+	}
+	first := pseudonym()
+	for _, step := range []struct {
+		text        string
+		valid, same bool
+	}{{"\ufeff0123456789abcdef\r\n", true, true}, {"", false, true}, {"fedcba9876543210\n", true, false}} {
+		if err := os.WriteFile(file, []byte(step.text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.ice.reload(); (err == nil) != step.valid || (pseudonym() == first) != step.same {
+			t.Errorf("%q: the name was %s and is %s, with the error %v", step.text, first, pseudonym(), err)
+		}
+	}
+}
+
+func TestWrongICESettings(t *testing.T) {
+	turn := "--ice-servers=turn:a.example"
+	secret := func(text string) string { return "--turn-secret-file=" + writeFile(t, "secret", text) }
+	for reason, args := range map[string][]string{
+		"want turn-secret-file":     {turn},
+		"need a URL such as":        {secret("0123456789abcdef")},
+		"in ice-servers":            {"--ice-servers=stun:a.example", "--ice-relay-only"},
+		"want at least 16":          {turn, secret("short")},
+		"only the secret":           {turn, secret("static-auth-secret=0123456789abcdef")},
+		"turn-credential-ttl is 0s": {turn, secret("0123456789abcdef"), "--turn-credential-ttl=0"},
+		"from 1s to 48h":            {turn, secret("0123456789abcdef"), "--turn-credential-ttl=49h"},
+		`ice-servers: "a.example"`:  {"--ice-servers=a.example"},
+	} {
+		if _, err := parse(args, nil); err == nil || !strings.Contains(err.Error(), reason) {
+			t.Errorf("%v: got %v, want %q", args, err, reason)
+		}
+	}
+}
