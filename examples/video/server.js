@@ -1,34 +1,17 @@
-// The app's own server. It serves the page, signs tokens for ringfleet, and signs credentials for a TURN server.
+// The app's own server. It serves the page, and signs tokens for ringfleet.
 // README.md lists the environment variables.
-import { createHmac } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { signToken } from "ringfleet/server";
 
-const { PORT = 3000, RINGFLEET_URL = "ws://localhost:8080", TURN_URLS, ICE_POLICY = "all" } = process.env;
-/** @param {string | undefined} file */
-const readSecret = async (file) => file && (await readFile(file, "utf8")).trim();
-const tokenSecret = await readSecret(process.env.TOKEN_SECRET_FILE);
-const turnSecret = await readSecret(process.env.TURN_SECRET_FILE);
-if (TURN_URLS && !turnSecret) throw new Error("TURN_URLS needs TURN_SECRET_FILE");
-
-const inOneHour = () => Math.floor(Date.now() / 1000) + 3600;
+const { PORT = 3000, RINGFLEET_URL = "ws://localhost:8080", TOKEN_SECRET_FILE } = process.env;
+const tokenSecret = TOKEN_SECRET_FILE && (await readFile(TOKEN_SECRET_FILE, "utf8")).trim();
 
 // REPLACE THIS with your app's login, such as a session cookie. Here everybody is who they claim to be.
 /** @param {URL} url */
 function userOf(url) {
   const user = url.searchParams.get("user") ?? "";
   return /^[\w.@-]{1,64}$/.test(user) ? user : undefined;
-}
-
-// The configuration of an RTCPeerConnection. The TURN server has the same secret, so it can check the credential
-// without asking this server. The time in the user name is when the credential expires.
-/** @param {string} user */
-function rtcConfiguration(user) {
-  if (!TURN_URLS || !turnSecret) return {};
-  const username = `${inOneHour()}:${user}`;
-  const credential = createHmac("sha1", turnSecret).update(username).digest("base64");
-  return { iceServers: [{ urls: TURN_URLS.split(","), username, credential }], iceTransportPolicy: ICE_POLICY };
 }
 
 /** @type {Map<string, (user: string) => object>} */
@@ -38,7 +21,6 @@ api.set("/api/login", async (user) => ({
   // A node in development mode needs no token.
   token: tokenSecret && (await signToken(user, { secret: tokenSecret })),
 }));
-api.set("/api/ice", rtcConfiguration);
 
 /** @type {Record<string, string>} */
 const types = { html: "text/html; charset=utf-8", css: "text/css", js: "text/javascript" };

@@ -76,7 +76,7 @@ function accept(call) {
 async function startMedia(call) {
   try {
     if (!navigator.mediaDevices) throw new Error("the page needs HTTPS or localhost");
-    const connection = new RTCPeerConnection(await api("ice"));
+    const connection = new RTCPeerConnection(); // connect adds the node's STUN and TURN servers
     const camera = await navigator.mediaDevices.getUserMedia({ audio: true, video: call.video });
     for (const track of camera.getTracks()) connection.addTrack(track, camera);
     connection.ontrack = ({ streams: [stream] }) => showRemote(stream);

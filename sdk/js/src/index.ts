@@ -22,6 +22,7 @@ export type {
   CallOptions,
   CallOutcome,
   CallState,
+  IceConfiguration,
   IncomingCall,
   MediaState,
   OutgoingCall,

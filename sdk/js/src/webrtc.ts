@@ -5,7 +5,10 @@
  */
 
 import type { Call } from "./calls/call.js";
+import { afterWith } from "./platform/clock.js";
+import type { TimerFunctions } from "./platform/clock.js";
 import { negotiate } from "./webrtc/negotiation.js";
+import type { Settings } from "./webrtc/negotiation.js";
 
 export { isSignal } from "./webrtc/negotiation.js";
 
@@ -17,6 +20,26 @@ export interface ConnectOptions {
    * negotiation takes place. The default logs the error and hangs up.
    */
   onError?: (error: unknown) => void;
+  /**
+   * Whether the connection gets the node's STUN and TURN servers. By default it does if it has none of its own. With
+   * react-native-webrtc, which does not reveal its configuration, the default is false, and true replaces all of it.
+   */
+  nodeServers?: boolean;
+  /** Timers that also fire in the background, like the client's option. */
+  timers?: TimerFunctions;
+}
+
+/**
+ * An `RTCPeerConnection` of a browser or of a library. It must implement the standard, but only some members are listed,
+ * because the type declarations of libraries differ in the others.
+ */
+export interface PeerConnection {
+  readonly signalingState: string;
+  readonly connectionState: string;
+  setLocalDescription(): Promise<unknown>;
+  getSenders(): unknown[];
+  restartIce(): void;
+  close(): void;
 }
 
 /** How often the state of a connection is read, because closing it fires no event. */
@@ -33,10 +56,11 @@ const checkMs = 2_000;
  */
 export function connect(
   call: Call,
-  connection: RTCPeerConnection | (() => RTCPeerConnection),
+  connection: PeerConnection | (() => PeerConnection),
   options: ConnectOptions = {},
 ): void {
-  const { keepTracks = false, onError = hangUp } = options;
+  const { keepTracks = false, onError = hangUp, nodeServers } = options;
+  const settings = { onError, nodeServers, after: afterWith(options.timers) };
   /** The tracks of closed connections. The next connection may use them, so they run until the end. */
   const tracks = new Set<MediaStreamTrack | null>();
 
@@ -45,7 +69,8 @@ export function connect(
     void call.hangUp();
   }
 
-  const open = () => attach(call, typeof connection === "function" ? connection() : connection, tracks, onError);
+  const open = () =>
+    attach(call, (typeof connection === "function" ? connection() : connection) as RTCPeerConnection, tracks, settings);
   let close: (() => void) | undefined = open();
 
   const unlisten = call.on("peerJoined", () => {
@@ -66,19 +91,21 @@ export function connect(
     unlisten();
     close?.();
     close = undefined;
-    if (!keepTracks) tracks.forEach((track) => track?.stop());
+    if (!keepTracks) tracks.forEach(release);
+    tracks.clear();
   };
   call.on("change", closeIfOver);
   closeIfOver();
 }
 
+/** A track of react-native-webrtc keeps its device until it is released. */
+function release(track: (MediaStreamTrack & { release?(): void }) | null) {
+  track?.stop();
+  track?.release?.();
+}
+
 /** Ties one connection to the call. Returns the function that closes it and adds its tracks to `tracks`. */
-function attach(
-  call: Call,
-  connection: RTCPeerConnection,
-  tracks: Set<MediaStreamTrack | null>,
-  onError: (error: unknown) => void,
-) {
+function attach(call: Call, connection: RTCPeerConnection, tracks: Set<MediaStreamTrack | null>, settings: Settings) {
   /** Which encodings of each sender were active before the hold. A track's `enabled` stays the app's mute. */
   const paused = new Map<RTCRtpSender, boolean[]>();
   let holding = Promise.resolve();
@@ -101,7 +128,7 @@ function attach(
   };
 
   const followHold = () => {
-    if (onHold() || paused.size) holding = holding.then(applyHold).catch(onError);
+    if (onHold() || paused.size) holding = holding.then(applyHold).catch(settings.onError);
   };
 
   const check = () => {
@@ -112,12 +139,16 @@ function attach(
   const events = ["connectionstatechange", "signalingstatechange"];
   events.forEach((event) => connection.addEventListener(event, check));
   const unlisten = call.on("change", followHold);
-  const timer = setInterval(check, checkMs);
-  check();
-  const stop = negotiate(call, connection, onError);
+  let cancelPoll: () => void;
+  const poll = () => {
+    cancelPoll = settings.after(checkMs, poll);
+    check();
+  };
+  poll();
+  const stop = negotiate(call, connection, settings);
   return () => {
     unlisten();
-    clearInterval(timer);
+    cancelPoll();
     events.forEach((event) => connection.removeEventListener(event, check));
     connection.getSenders().forEach(({ track }) => tracks.add(track));
     stop();

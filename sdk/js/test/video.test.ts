@@ -1,12 +1,9 @@
 /** Video calls between tabs of a browser with fake devices: ringfleet/webrtc, docs/video.md and examples/video. */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { createServer } from "node:http";
-import { connect as dial } from "node:net";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,6 +18,7 @@ import { inFirefox, launchBrowser } from "./browsers.js";
 import { bundleSnippet, codeBelow, videoPage } from "./manual.js";
 import { freePort, TestNode } from "./node.js";
 import { until } from "./phone.js";
+import { serve, startTurn } from "./servers.js";
 import { tokenFlags } from "./tokens.js";
 
 // The globals of a tab.
@@ -158,29 +156,6 @@ const endOf = (page: Page) =>
     return [reason, by, tab.connection.signalingState, ...tracks].join(" ");
   });
 
-async function stop(child: ChildProcess) {
-  if (child.exitCode !== null || child.signalCode) return;
-  child.kill("SIGKILL");
-  await once(child, "exit");
-}
-
-/** Starts a program, and waits until it listens on a port of this machine. */
-async function serve(t: TestContext, port: number, program: string, args: string[], env = process.env) {
-  const child = spawn(program, args, { env, stdio: ["ignore", "ignore", "inherit"] });
-  await once(child, "spawn"); // for turnserver: apt-get install coturn
-  t.after(() => stop(child));
-  const listens = () => {
-    assert.equal(child.exitCode, null, `${program} has exited`);
-    const socket = dial(port, "127.0.0.1");
-    return once(socket, "connect").then(
-      () => !!socket.destroy(),
-      () => false,
-    );
-  };
-  await until(listens);
-  return child;
-}
-
 describe("video", { timeout: 600_000 }, () => {
   test("the example calls through a TURN server, and finds a new path when that has restarted", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), "ringfleet-video-"));
@@ -189,25 +164,21 @@ describe("video", { timeout: 600_000 }, () => {
     mkdirSync(join(folder, "node_modules"));
     symlinkSync(join(root, "sdk/js"), join(folder, "node_modules/ringfleet"));
 
-    const [port, turnPort] = [await freePort(), await freePort()];
-    const onLoopback = ["listening-ip=127.0.0.1", "relay-ip=127.0.0.1", "allow-loopback-peers", "no-tls", "no-dtls"];
-    const files = [`pidfile=${folder}/pid`, `userdb=${folder}/db`, "log-file=stdout"];
-    const settings = [snippet("TURN"), `listening-port=${turnPort}`, ...onLoopback, ...files];
-    writeFileSync(join(folder, "turn.conf"), settings.join("\n") + "\n");
-    writeFileSync(join(folder, "turn-secret"), "THE-SECRET\n");
-    const startTurn = () => serve(t, turnPort, "turnserver", ["-c", join(folder, "turn.conf")]);
-    const turn = await startTurn();
-
+    const port = await freePort();
+    const turn = await startTurn(t, folder);
     const auth = tokenFlags();
-    const strict = await TestNode.start(...auth, "--origins", `http://127.0.0.1:${port}`);
+    const strict = await TestNode.start(
+      ...auth,
+      ...turn.flags,
+      "--ice-relay-only",
+      "--origins",
+      `http://127.0.0.1:${port}`,
+    );
     t.after(() => strict.kill());
     await serve(t, port, process.execPath, [join(folder, "server.js")], {
       PORT: `${port}`,
       RINGFLEET_URL: strict.url,
       TOKEN_SECRET_FILE: auth.at(-1),
-      TURN_URLS: `turn:127.0.0.1:${turnPort}`,
-      TURN_SECRET_FILE: join(folder, "turn-secret"),
-      ICE_POLICY: "relay",
     });
 
     const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
@@ -244,8 +215,7 @@ describe("video", { timeout: 600_000 }, () => {
       assert.deepEqual(new Set(sdp.match(/ typ \w+/g)), new Set([" typ relay"]));
     }
 
-    await stop(turn);
-    await startTurn();
+    await turn.restart();
     await waitFor(alice, () => tab.connection.iceConnectionState === "disconnected");
     for (const page of [alice, bob]) await decodes(page, 1);
 

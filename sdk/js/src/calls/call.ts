@@ -31,6 +31,13 @@ export type PeerState = "connected" | "reconnecting" | "unsupported";
  */
 export type MediaState = "connecting" | "failed" | "connected" | "stopped";
 
+/** The node's STUN and TURN servers, in the form that `RTCPeerConnection` takes. */
+export interface IceConfiguration {
+  readonly iceServers: { urls: string[]; username?: string; credential?: string }[];
+  /** Present if the operator wants all media to go through a TURN server. */
+  readonly iceTransportPolicy?: "relay";
+}
+
 /** The outcome of a call's invitation. Each variant has `reason`, so that it can be destructured. */
 export type CallOutcome = (Accepted & { readonly reason?: undefined }) | Refused | Canceled | Failed;
 
@@ -125,6 +132,11 @@ export interface CallBase {
    * for 30 minutes. `connect` from ringfleet/webrtc reports by itself.
    */
   reportMedia(connected: boolean): void;
+  /**
+   * Resolves to the node's STUN and TURN servers, which may be none, with credentials that have at least half of their
+   * lifetime left. Rejects after 10 s without a node. `connect` from ringfleet/webrtc asks by itself.
+   */
+  iceConfiguration(): Promise<IceConfiguration>;
   /** Tells the other side whether the user has put the call on hold. The user stays busy. */
   hold(held: boolean): void;
   /**

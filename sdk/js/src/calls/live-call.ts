@@ -12,6 +12,7 @@ import { repairText } from "../wire/check.js";
 import { emitter } from "../platform/emitter.js";
 import type { CallMessage, LegEnd, LegFrame, LegView } from "../wire/frames.js";
 import type { IncomingInvitation, Invitation } from "../invitations/invitation.js";
+import { iceRequests } from "./ice.js";
 import * as legs from "./leg.js";
 import type { Leg } from "./leg.js";
 import { hasConnected, reportMedia } from "./media.js";
@@ -343,6 +344,7 @@ export function newLiveCall(host: CallHost, first: readonly Invitation[]): LiveC
       return !!main.leg.joinable;
     },
     reportMedia: (connected: boolean) => changeMedia(() => reportMedia(media, connected, now())),
+    iceConfiguration: iceRequests(session),
     hold: (held: unknown) => changeMedia(() => (media.held = !!held)),
     async accept(response?: string) {
       if (main.invitation.direction === "incoming") await main.invitation.accept(response);

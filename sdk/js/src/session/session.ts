@@ -524,7 +524,13 @@ export function newSession(host: SessionHost) {
   const receive = (frame: ServerFrame) => {
     const { ending, token } = frame;
     const answer =
-      frame.presence ?? frame.missed ?? frame.history ?? frame.ongoingCalls ?? frame.doNotDisturb ?? frame.pushAnswer;
+      frame.presence ??
+      frame.missed ??
+      frame.history ??
+      frame.ongoingCalls ??
+      frame.ice ??
+      frame.doNotDisturb ??
+      frame.pushAnswer;
     // The application already knows of a call that has rung here, or that this client has refused as busy.
     const turnedAway = frame.remote && !invitations.has(frame.remote.invitationId) && turnedAwayOf(frame.remote);
     host.observe("received", frame);

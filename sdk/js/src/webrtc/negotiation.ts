@@ -9,6 +9,8 @@
  */
 
 import type { Call } from "../calls/call.js";
+import type { After } from "../platform/clock.js";
+import { serverUpdates } from "./servers.js";
 
 type Signal =
   | { webrtc: "ask" | "turn" }
@@ -21,6 +23,7 @@ const enum Time {
   FirstRestart = 3_000,
   NextRestart = 10_000,
   SendAgain = 250,
+  AskAgain = 1_000,
 }
 
 const kinds: unknown[] = ["ask", "turn", "offer", "answer", "candidate"] satisfies Signal["webrtc"][];
@@ -44,8 +47,16 @@ const isTemporary = (error: unknown) => {
   return cause === "MESSAGE_RATE" || cause === "MESSAGE_BACKLOG";
 };
 
+export interface Settings {
+  readonly onError: (error: unknown) => void;
+  readonly after: After;
+  readonly nodeServers: boolean | undefined;
+}
+
 /** Negotiates with one leg of the other side, and restarts ICE. Returns the function that closes the connection. */
-export function negotiate(call: Call, connection: RTCPeerConnection, onError: (error: unknown) => void): () => void {
+export function negotiate(call: Call, connection: RTCPeerConnection, settings: Settings): () => void {
+  const { onError, after } = settings;
+  const updateServers = serverUpdates(call, connection, settings.nodeServers);
   let hasTurn = false;
   /** Whether this side has asked for the turn and waits for it. */
   let asked = false;
@@ -54,7 +65,7 @@ export function negotiate(call: Call, connection: RTCPeerConnection, onError: (e
   /** Whether the other side waits for the turn. */
   let owesTurn = false;
   let stopped = false;
-  let restartTimer: ReturnType<typeof setTimeout> | undefined;
+  let cancelRestart: (() => void) | undefined;
 
   const active = () => !stopped && connection.signalingState !== "closed";
 
@@ -81,6 +92,14 @@ export function negotiate(call: Call, connection: RTCPeerConnection, onError: (e
     });
   };
 
+  const sleep = (ms: number) => new Promise<void>((resolve) => after(ms, resolve));
+
+  /** Any offer may restart ICE, which needs a valid credential on both sides. Resolves to false after the end. */
+  const prepare = async () => {
+    while (active() && !(await updateServers())) await sleep(Time.AskAgain);
+    return active();
+  };
+
   const send = async (signal: Signal) => {
     while (active()) {
       try {
@@ -88,7 +107,7 @@ export function negotiate(call: Call, connection: RTCPeerConnection, onError: (e
         return;
       } catch (error) {
         if (!isTemporary(error)) throw error;
-        await new Promise((resolve) => setTimeout(resolve, Time.SendAgain));
+        await sleep(Time.SendAgain);
       }
     }
   };
@@ -98,9 +117,10 @@ export function negotiate(call: Call, connection: RTCPeerConnection, onError: (e
     await send({ webrtc, sdp: connection.localDescription!.sdp });
   };
 
-  const offer = () => {
+  const offer = async () => {
+    if (!(await prepare())) return;
     needsOffer = false;
-    return describe("offer");
+    await describe("offer");
   };
 
   const proceed = async () => {
@@ -125,6 +145,7 @@ export function negotiate(call: Call, connection: RTCPeerConnection, onError: (e
         asked = false;
         break;
       case "offer":
+        if (!(await prepare())) return;
         needsOffer = false; // the browser fires negotiationneeded again if the answer does not cover everything
         await connection.setRemoteDescription({ type: "offer", sdp: signal.sdp });
         await describe("answer");
@@ -139,11 +160,11 @@ export function negotiate(call: Call, connection: RTCPeerConnection, onError: (e
   };
 
   const restartAfter = (ms: number) => {
-    restartTimer = setTimeout(() => {
+    cancelRestart = after(ms, () => {
       if (!active()) return;
       connection.restartIce();
       restartAfter(Time.NextRestart);
-    }, ms);
+    });
   };
 
   /**
@@ -153,9 +174,9 @@ export function negotiate(call: Call, connection: RTCPeerConnection, onError: (e
   const watchPath = () => {
     const state = connection.iceConnectionState;
     if (state === "connected" || state === "completed") {
-      clearTimeout(restartTimer);
-      restartTimer = undefined;
-    } else if (restartTimer === undefined && (state === "disconnected" || state === "failed"))
+      cancelRestart?.();
+      cancelRestart = undefined;
+    } else if (!cancelRestart && (state === "disconnected" || state === "failed"))
       restartAfter(state === "failed" ? 0 : Time.FirstRestart);
   };
 
@@ -178,7 +199,7 @@ export function negotiate(call: Call, connection: RTCPeerConnection, onError: (e
   return () => {
     stopped = true;
     unlisten();
-    clearTimeout(restartTimer);
+    cancelRestart?.();
     connection.close();
   };
 }

@@ -121,6 +121,7 @@ export interface Welcome {
   doNotDisturb?: boolean;
   maxMissedCalls?: number;
   missedSeen?: boolean;
+  ice?: boolean;
   history?: boolean;
   callGraceMs?: number;
   maxAbsenceMs?: number;
@@ -148,6 +149,12 @@ export interface QueryAnswer {
   error?: string;
   retryAfterMs?: number;
   message?: string;
+}
+
+export interface IceAnswer extends QueryAnswer {
+  servers?: { urls: string[]; username?: string; credential?: string }[];
+  ttlMs?: number;
+  relayOnly?: boolean;
 }
 
 export interface Presence extends QueryAnswer {
@@ -284,6 +291,7 @@ export interface ServerFrame {
   missed?: MissedAnswer;
   history?: HistoryAnswer;
   ongoingCalls?: OngoingAnswer;
+  ice?: IceAnswer;
   doNotDisturb?: DoNotDisturbState;
   leg?: LegView;
   callMessage?: CallMessage;
@@ -319,6 +327,7 @@ export interface ClientFrame extends Partial<Record<RequestKind, Request>> {
   renew?: { token: string };
   queryPresence?: { requestId: string; users: readonly string[] };
   queryCalls?: { requestId: string };
+  queryIce?: { requestId: string };
   queryHistory?: { requestId: string; pageToken?: string };
   queryMissed?: { requestId: string; byUser?: boolean; markSeenMs?: string };
   busy?: BusyFrame;

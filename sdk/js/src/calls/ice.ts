@@ -1,0 +1,40 @@
+/**
+ * The query for the STUN and TURN servers of a call.
+ *
+ * @module
+ */
+
+import type { Session } from "../session/session.js";
+import type { IceAnswer } from "../wire/frames.js";
+import type { IceConfiguration } from "./call.js";
+
+const timeoutMs = 10_000;
+
+/** Returns the function `iceConfiguration` for one call. */
+export function iceRequests(session: Session): () => Promise<IceConfiguration> {
+  /** The time is from the wall clock, because credentials also expire while the device sleeps. */
+  let kept: { configuration: IceConfiguration; askedAt: number; ttlMs: number } | undefined;
+
+  return async () => {
+    const askedAt = Date.now();
+    if (kept && askedAt >= kept.askedAt && askedAt < kept.askedAt + kept.ttlMs / 2) return kept.configuration;
+    try {
+      const answer = await session.queries.ask<IceAnswer>({
+        frame: (requestId) => ({ queryIce: { requestId } }),
+        unsupported: ({ ice }) => !ice && "this node has no ICE servers",
+        timeoutMs,
+        patient: true,
+      });
+      const configuration: IceConfiguration = {
+        iceServers: answer.servers ?? [],
+        ...(answer.relayOnly && { iceTransportPolicy: "relay" }),
+      };
+      kept = { configuration, askedAt, ttlMs: answer.ttlMs ?? 0 };
+      return configuration;
+    } catch (error) {
+      const node = session.welcome();
+      if (node && !node.ice) return { iceServers: [] };
+      throw error;
+    }
+  };
+}
