@@ -12,6 +12,7 @@ export 'src/client.dart';
 export 'src/connection.dart';
 export 'src/exception.dart';
 export 'src/history.dart';
+export 'src/ice.dart';
 export 'src/invitation.dart';
 export 'src/lasting.dart';
 export 'src/outcome.dart';

@@ -1,4 +1,5 @@
 import 'client_test.dart';
+import 'connect_test.dart';
 import 'machine_test.dart';
 import 'screen_test.dart';
 import 'support/harness.dart';
@@ -6,6 +7,7 @@ import 'support/harness.dart';
 Future<void> main(List<String> filters) {
   machineTests();
   clientTests();
+  connectTests();
   screenTests();
   return runTests(filters);
 }

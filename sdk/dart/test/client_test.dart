@@ -18,6 +18,25 @@ Future<(Client, ScriptedNode)> _bob([Fields welcome = const {}]) async {
 }
 
 void clientTests() {
+  for (final hangsUp in [false, true]) {
+    test(
+      'an audio call that crosses a pushed video call ${hangsUp ? 'and is hung up accepts nothing' : 'has no video'}',
+      () async {
+        const offer = '13q2g10vbs2no0l5kf2r32d3uk';
+        final (client, node) = await _bob();
+        client.incomingCalls.listen(null);
+        final own = client.call('alice');
+        await node.clock.advance();
+        await node.answerSend('RECEIVED_BY_REMOTE');
+        await node.remote('INVITATION_RECEIVED', {'invitationId': offer, 'video': true});
+        final pushed = client.expect(push({'invitation': offer}));
+        if (hangsUp) own.hangUp().ignore();
+        await node.say('local', {'invitationId': invitationId, 'state': 'LOCAL_INVITATION_STATE_CANCELED'});
+        expect((pushed.state, pushed.video), hangsUp ? (CallState.ringing, true) : (CallState.accepting, false));
+      },
+    );
+  }
+
   test('each late subscriber gets the call that still rings, once', () async {
     final (client, node) = await _bob();
     await node.remote('INVITATION_RECEIVED');

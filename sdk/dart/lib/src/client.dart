@@ -85,7 +85,14 @@ interface class Client {
       },
     );
     final limits = MessageLimits(_session);
-    _board = Switchboard(_invitations, limits, callWaiting: callWaiting, joinable: joinable, changes: _changes);
+    _board = Switchboard(
+      _invitations,
+      _queries,
+      limits,
+      callWaiting: callWaiting,
+      joinable: joinable,
+      changes: _changes,
+    );
     _messages = PeerMessages(_session, limits);
     _renewal = Renewal(_session, onTokenExpiring);
     // The phone comes after the invitations in this list, because a leg ends only after its invitation.

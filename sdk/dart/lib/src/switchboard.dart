@@ -10,12 +10,14 @@ import 'invitations/group.dart';
 import 'invitations/invitations.dart';
 import 'invitations/record.dart';
 import 'outcome.dart';
+import 'session/queries.dart';
 import 'wire/checks.dart';
 
 /// Stands between the app and the invitations: it places outgoing invitations, and decides when the app sees an offer.
 final class Switchboard implements InvitationObserver {
   Switchboard(
     this._invitations,
+    Queries queries,
     MessageLimits limits, {
     required bool callWaiting,
     required bool joinable,
@@ -24,6 +26,7 @@ final class Switchboard implements InvitationObserver {
     _invitations.observer = this;
     phone = Phone(
       _invitations,
+      queries,
       limits,
       callWaiting: callWaiting,
       joinable: joinable,

@@ -5,11 +5,13 @@ import '../events.dart';
 import '../invitation.dart';
 import '../invitations/record.dart';
 import '../outcome.dart';
+import '../platform/clock.dart';
 import '../session/session.dart';
 import '../wire/checks.dart';
 import '../wire/json.dart';
 import '../wire/view.dart';
 import 'exchange.dart';
+import 'ice_cache.dart';
 import 'leg.dart';
 import 'media.dart';
 import 'phone.dart';
@@ -30,6 +32,7 @@ final class LiveCall implements Call {
   final Session _session;
   final Outbox _outbox;
   final peerJoined = Events<void>();
+  late final ice = IceCache(_phone.queries, clock);
   final _media = Media();
   final _inbox = Inbox();
   final _changes = Events<CallState>();
@@ -72,8 +75,10 @@ final class LiveCall implements Call {
 
   Leg get leg => _main;
 
+  Clock get clock => _session.scheduler.clock;
+
   DateTime? get limitTime => switch (_main.endsAt) {
-    final at? => _session.scheduler.clock.now.add(Duration(milliseconds: at - _now)),
+    final at? => clock.now.add(Duration(milliseconds: at - _now)),
     null => null,
   };
 
@@ -299,7 +304,8 @@ final class LiveCall implements Call {
     final before = state;
     state = _currentState;
     final lasting = (_media.state, _media.held, _main.peerHeld, _main.isOpen, _main.endsAt);
-    final properties = (state, peerState, _main, id, content, outcome, peerName, peerPicture, video, lasting);
+    final audio = (_media.muted, _media.speaker);
+    final properties = (state, peerState, _main, id, content, outcome, peerName, peerPicture, video, lasting, audio);
     if (properties == _published) return;
     _published = properties;
     _changes.add(state);

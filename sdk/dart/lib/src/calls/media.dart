@@ -9,6 +9,10 @@ final class Media {
 
   CallMedia? state;
   bool held = false;
+  bool muted = false;
+
+  /// Null until the user chooses.
+  bool? speaker;
 
   /// When the app reported [state].
   int since = 0;

@@ -8,6 +8,7 @@ import '../invitations/crossing.dart';
 import '../invitations/invitations.dart';
 import '../invitations/record.dart';
 import '../session/part.dart';
+import '../session/queries.dart';
 import '../session/session.dart';
 import '../wire/json.dart';
 import '../wire/welcome.dart';
@@ -19,6 +20,7 @@ import 'live_call.dart';
 final class Phone extends SessionPart {
   Phone(
     this._invitations,
+    this.queries,
     this.limits, {
     required this.callWaiting,
     required this.joinable,
@@ -33,6 +35,7 @@ final class Phone extends SessionPart {
 
   final Invitations _invitations;
   final Session session;
+  final Queries queries;
   final MessageLimits limits;
   final bool callWaiting;
   final bool joinable;
@@ -54,8 +57,11 @@ final class Phone extends SessionPart {
     _invitations,
     mayJoin: owns,
     onJoining: (own, decided) => _owners[own]?.holdUntil(decided),
-    // A push may have turned the offer into a call meanwhile.
-    join: (offer, own) async => owns(offer) ? _acceptDialled(offer, video: own.video) : _owners[own]?.join(offer),
+    join: (offer, own) async {
+      if (!owns(offer)) return _owners[own]?.join(offer);
+      // A push has turned the offer into a call meanwhile.
+      if (_owners[own]?.state != CallState.ending) _acceptDialled(offer, video: own.video);
+    },
   );
 
   Iterable<LiveCall> get calls => _all.where((call) => call.end == null);
@@ -109,6 +115,7 @@ final class Phone extends SessionPart {
 
   /// Accepts an offer because the user has dialled its caller.
   void _acceptDialled(Incoming offer, {required bool video}) {
+    if (!offer.isRinging) return;
     callOf(offer).isAudioOnly = !video;
     unawaited(offer.accept());
   }

@@ -37,6 +37,9 @@ final class CallCoordinator {
   /// The finished calls that were reported as missed.
   final _missed = <String>{};
 
+  /// The finished calls that the user has declined on the screen before the client knew them.
+  final _declined = <String>{};
+
   /// The last report that is in progress for each UUID.
   final _reports = <String, Future<void>>{};
 
@@ -72,6 +75,9 @@ final class CallCoordinator {
   /// Whether a close says that a call which seemed answered was missed, for example because voicemail has taken it.
   bool _mayBeMissed(Push push) => push.missed && !_missed.contains(push.callUuid);
 
+  /// Returns the UUID that [call] has on the screen. For an outgoing call it differs from [Call.callUuid].
+  String? screenUuid(Call call) => _entryOf[call]?.uuid;
+
   /// Stops following new calls. The calls that are on the screen are still reported until they end.
   Future<void> close() => Future.wait(_subscriptions.map((subscription) => subscription.cancel()));
 
@@ -97,6 +103,7 @@ final class CallCoordinator {
       entry.call.hangUp().ignore();
     } else if (!_finished.contains(uuid)) {
       _remember(uuid);
+      _declined.add(uuid);
       unawaited(_background.handleAction(action));
     }
   }
@@ -131,6 +138,8 @@ final class CallCoordinator {
   /// Puts a call of the client on the screen.
   void _follow(Call call) {
     if (_entryOf[call] != null) return;
+    // The node's offer may arrive before the decline by HTTP has reached the node.
+    if (!_startsHere(call) && _declined.contains(call.callUuid)) return call.hangUp().ignore();
     // An outgoing call gets its id only after it must be on the screen.
     final isOutgoing = _startsHere(call);
     final key = call.direction == CallDirection.outgoing ? call.key : randomKey();
@@ -231,6 +240,7 @@ final class CallCoordinator {
   void _remember(String uuid) {
     _finished.add(uuid);
     if (_finished.length <= _maxFinished) return;
+    _declined.remove(_finished.first);
     _missed.remove(_finished.first);
     _finished.remove(_finished.first);
   }

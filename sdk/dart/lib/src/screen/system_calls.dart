@@ -51,7 +51,7 @@ typedef SystemAction = ({SystemActionKind kind, SystemCall call});
 /// Why the app removes a call from the screen. These are the reasons of CallKit, and `localEnded`.
 enum SystemEndReason { localEnded, remoteEnded, unanswered, answeredElsewhere, declinedElsewhere, failed }
 
-/// The system's call screen. An implementation only forwards to a plugin; examples/flutter has one.
+/// The system's call screen. The package ringfleet_call_screen has an implementation for Flutter.
 abstract interface class SystemCalls {
   /// The user's actions on the screen. The stream may echo the app's own reports as actions, and it may lose actions
   /// while the app starts.

@@ -15,6 +15,7 @@ enum QueryKind {
   markSeen('queryMissed', 'mark missed calls as seen'),
   history('queryHistory', 'list recent calls without --history-retention'),
   calls('queryCalls', 'list ongoing calls'),
+  ice('queryIce', 'name ICE servers'),
   doNotDisturb('doNotDisturb', 'keep do not disturb', lane: #doNotDisturb),
   registerPush('registerPush', 'send pushes', lane: #push),
   unregisterPush('unregisterPush', 'send pushes', lane: #push);
@@ -37,6 +38,7 @@ enum QueryKind {
     markSeen => node.hasMissedSeen,
     history => node.hasHistory,
     calls => node.maxAbsence != null,
+    ice => node.hasIce,
     doNotDisturb => node.hasDoNotDisturb,
     registerPush || unregisterPush => node.pushApps.isNotEmpty,
   };
@@ -46,7 +48,7 @@ enum QueryKind {
 final class Queries extends SessionPart {
   Queries(this._session);
 
-  static const _answers = ['presence', 'missed', 'history', 'ongoingCalls', 'doNotDisturb', 'pushAnswer'];
+  static const _answers = ['presence', 'missed', 'history', 'ongoingCalls', 'doNotDisturb', 'pushAnswer', 'ice'];
   static const _repeatMs = 3000;
 
   final Session _session;
@@ -102,6 +104,8 @@ final class Queries extends SessionPart {
       if (usedLanes.contains(kind.lane)) continue;
       if (scheduler.isDue(query.until ??= scheduler.now + kind.timeoutMs)) {
         _fail(id, query.error ?? timedOut);
+      } else if (welcome != null && kind == QueryKind.ice && !welcome.hasIce) {
+        _pending.remove(id)?.answer.complete(const Json({}));
       } else if (welcome != null && !kind.isKnownTo(welcome)) {
         _fail(id, RingfleetException(ErrorCode.unavailable, 'this node cannot ${kind.purpose}'));
       } else {
