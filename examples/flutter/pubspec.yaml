@@ -1,5 +1,5 @@
 name: ringfleet_example
-description: Calls on the system's call screen, with ringfleet and flutter_callkit_incoming.
+description: A phone with audio, video and the system's call screen.
 publish_to: none
 
 environment:
@@ -10,9 +10,10 @@ dependencies:
   firebase_messaging: any
   flutter:
     sdk: flutter
-  flutter_callkit_incoming: ^3.1.5
-  ringfleet:
-    path: ../../sdk/dart
+  ringfleet_call_screen:
+    path: ../../sdk/dart/call_screen
+  ringfleet_webrtc:
+    path: ../../sdk/dart/webrtc
 
 flutter:
   uses-material-design: true

@@ -1,49 +1,51 @@
 import 'package:flutter/material.dart';
-import 'package:ringfleet/ringfleet.dart';
+import 'package:ringfleet_call_screen/ringfleet_call_screen.dart';
+import 'package:ringfleet_webrtc/ringfleet_webrtc.dart';
 
-/// A field to call a user, and the calls in progress. A real app joins its media channel when a call is active.
+import 'call_view.dart';
+
+/// Fields to call a user, and the calls in progress.
 class Home extends StatelessWidget {
-  const Home(this.client, {super.key});
+  const Home(this.talks, {super.key});
 
-  final Client client;
+  final Talks talks;
+
+  Client get client => talks.client;
 
   @override
   Widget build(BuildContext context) => StreamBuilder<void>(
-    stream: client.changes,
+    stream: talks.changes,
     builder: (context, _) => Scaffold(
       appBar: AppBar(title: Text('${client.user}: ${client.connection.name}')),
       body: ListView(
         children: [
+          if (client.connectionError case final error?) Text(error.message),
           if (client.connection == ConnectionStatus.disconnected)
-            ListTile(
-              title: const Text('Log in'),
-              subtitle: Text(client.connectionError?.message ?? ''),
-              onTap: () => client.login().ignore(),
-            ),
-          TextField(
-            decoration: const InputDecoration(labelText: 'Call a user'),
-            onSubmitted: (user) => _call(context, user),
-          ),
-          for (final call in client.calls)
-            ListTile(
-              key: ValueKey(call.key),
-              title: Text(call.peerName.isEmpty ? call.peer : call.peerName),
-              subtitle: Text(call.state.name),
-              leading: call.direction == CallDirection.incoming && call.state == CallState.ringing
-                  ? TextButton(onPressed: call.accept, child: const Text('Answer'))
-                  : null,
-              trailing: TextButton(onPressed: call.hangUp, child: const Text('Hang up')),
-            ),
+            TextButton(onPressed: () => client.login().ignore(), child: const Text('Log in')),
+          if (client.calls.isEmpty) ...[
+            TextButton(onPressed: _allowCalls, child: const Text('Allow calls')),
+            _dialer(context, 'Call a user', client.call),
+            _dialer(context, 'Call a user with video', client.video.call),
+          ],
+          for (final call in client.calls) CallView(talks.of(call), key: ValueKey(call.key)),
         ],
       ),
     ),
   );
 
-  void _call(BuildContext context, String user) {
-    try {
-      client.call(user);
-    } on RingfleetException catch (error) {
-      ScaffoldMessenger.of(context).showSnackBar(SnackBar(content: Text(error.message)));
-    }
+  Future<void> _allowCalls() async {
+    await Talks.requestPermissions(video: true);
+    await CallScreen.requestPermissions();
   }
+
+  Widget _dialer(BuildContext context, String label, Call Function(String user) call) => TextField(
+    decoration: InputDecoration(labelText: label),
+    onSubmitted: (user) {
+      try {
+        call(user);
+      } on RingfleetException catch (error) {
+        ScaffoldMessenger.of(context).showSnackBar(SnackBar(content: Text(error.message)));
+      }
+    },
+  );
 }

@@ -1,5 +1,5 @@
-// Runs each code block of docs/dart.md. It installs both packages outside the checkout from a git URL, runs the first
-// program on the Dart VM and in Chromium, and lets the second program talk to the node's demo page.
+// Runs each code block of docs/dart.md. It installs the packages outside the checkout from a git URL, compiles the
+// Flutter app, runs one program on the Dart VM and in Chromium, and lets the other program talk to the demo page.
 
 import 'dart:convert';
 import 'dart:io';
@@ -39,9 +39,11 @@ const _call = 'alice calls: lunch?\nbob says yes\n';
 Future<void> main(List<String> filters) async {
   final folder = await Directory.systemTemp.createTemp('ringfleet-dart-');
   final app = await Directory('${folder.path}/app').create();
-  final blocks = [for (var i = 0; i < 4; i++) '${folder.path}/block-$i'];
+  final blocks = [for (var i = 0; i < 6; i++) '${folder.path}/block-$i'];
   await _run('../../scripts/page-blocks', ['../../docs/dart.md', ...blocks], '.');
-  final [ringfleet, ring, ringBrowser, agoraRtm] = [for (final block in blocks) File(block).readAsStringSync()];
+  final [flutter, phone, ringfleet, ring, ringBrowser, agoraRtm] = [
+    for (final block in blocks) File(block).readAsStringSync(),
+  ];
 
   final server = await HttpServer.bind(InternetAddress.loopbackIPv4, 0);
   final origin = 'http://127.0.0.1:${server.port}';
@@ -79,6 +81,18 @@ Future<void> main(List<String> filters) async {
   write('ring.dart', ring.replaceAll('ws://localhost:8080', node.url));
   write('browser.dart', ringBrowser.replaceAll('ws://localhost:8080', node.url));
   write('main.dart', _program.replaceFirst('NODE', node.url).replaceFirst('REPORT', '$origin/report'));
+
+  test("the manual's Flutter app installs, and compiles against the fakes", () async {
+    final overrides = StringBuffer('dependency_overrides:\n');
+    for (final name in ['flutter', 'flutter_webrtc', 'flutter_callkit_incoming']) {
+      Link('${folder.path}/$name/lib').createSync(Directory('fakes/$name').absolute.path, recursive: true);
+      File('${folder.path}/$name/pubspec.yaml').writeAsStringSync('name: $name\nenvironment:\n  sdk: ^3.8.0\n');
+      overrides.writeln('  $name: {path: ../$name}');
+    }
+    await install('$flutter$overrides');
+    write('phone.dart', phone);
+    await dart(['compile', 'kernel', 'phone.dart']);
+  });
 
   test("the manual's program makes a call on the VM, and exits by itself", () async {
     await install(ringfleet);

@@ -1,0 +1,3 @@
+abstract class Firebase {
+  static Future<Object> initializeApp() async => Object();
+}

@@ -1,0 +1,172 @@
+import 'dart:async';
+
+import 'package:flutter/foundation.dart';
+import 'package:flutter_webrtc/flutter_webrtc.dart';
+import 'package:ringfleet/ringfleet.dart';
+import 'package:ringfleet/webrtc.dart';
+
+import 'capture.dart';
+import 'flutter_connection.dart';
+
+/// The audio and video of one call. It applies the call's mute, hold and speaker, and frees the devices at the end.
+///
+/// The microphone and the camera stay off until the call is accepted. Only then is [Call.video] final, because two
+/// calls that cross become one.
+final class Talk {
+  /// [configuration] is passed to [FlutterConnection.open].
+  ///
+  /// [onError] is called if the microphone is denied or the negotiation fails. The default logs the error and hangs up.
+  Talk(this.call, {Map<String, Object?> configuration = const {}, void Function(Object error)? onError}) {
+    _onError = onError ?? _hangUp;
+    connect(call, (observer) => _enqueue(() => _open(observer, configuration)), onError: (error, _) => _onError(error));
+    call.changes.listen((_) => _follow());
+    _follow();
+  }
+
+  final Call call;
+  late final void Function(Object error) _onError;
+  final _changes = StreamController<void>.broadcast();
+
+  /// Devices are opened and released one after the other, so that a hang-up also frees a device that is still opening.
+  Future<void> _queue = Future.value();
+  FlutterConnection? _connection;
+  MediaStream? _microphone;
+  MediaStream? _camera;
+  RTCVideoRenderer? _localVideo;
+  RTCVideoRenderer? _remoteVideo;
+  Object? _cameraError;
+
+  /// Null until the user chooses.
+  bool? _wantsCamera;
+
+  /// The setting that the plugin has received last.
+  bool? _speaker;
+  var _isOver = false;
+
+  /// Emits an event whenever a property has changed. The stream closes when the devices are free.
+  Stream<void> get changes => _changes.stream;
+
+  /// The other side's picture for an [RTCVideoView], or null if the other side has sent no video.
+  RTCVideoRenderer? get remoteVideo => _isOver || _remoteVideo?.srcObject == null ? null : _remoteVideo;
+
+  /// This side's picture, or null while the camera is off.
+  RTCVideoRenderer? get localVideo => _isOver || !cameraOn ? null : _localVideo;
+
+  bool get cameraOn => _wantsCamera ?? call.video;
+
+  /// Why the camera could not be opened. The call continues with audio.
+  Object? get cameraError => _cameraError;
+
+  /// Turns the video on or off, also in an audio call. While it is off, an open camera sends black frames.
+  void setCamera({required bool on}) {
+    if (_isOver) return;
+    _wantsCamera = on;
+    _follow();
+    _run(() async {
+      if (_connection != null && await _startCamera()) await _send(_camera);
+    });
+  }
+
+  /// Switches between the front and the back camera of a phone.
+  Future<void> switchCamera() async {
+    if (_camera case final camera? when _isPhone && !_isOver) await Helper.switchCamera(camera.getTracks().first);
+  }
+
+  static bool get _isPhone =>
+      !kIsWeb && const {TargetPlatform.android, TargetPlatform.iOS}.contains(defaultTargetPlatform);
+
+  Future<PeerConnection> _open(PeerObserver observer, Map<String, Object?> configuration) async {
+    _remoteVideo?.srcObject = null;
+    _microphone ??= await openMicrophone();
+    await _startCamera();
+    _speaker = null; // Opening the microphone may have changed the route.
+    _follow();
+    final connection = _connection = await FlutterConnection.open(observer, configuration: configuration);
+    connection.rtc.onTrack = (event) => _run(() => _show(event, connection));
+    try {
+      await _send(_microphone);
+      await _send(_camera);
+    } on Object {
+      await connection.close();
+      rethrow;
+    }
+    return connection;
+  }
+
+  /// Returns whether it has opened the camera.
+  Future<bool> _startCamera() async {
+    if (_isOver || !cameraOn || _camera != null) return false;
+    try {
+      _localVideo ??= await newRenderer();
+      _localVideo!.srcObject = _camera = await openCamera();
+      _cameraError = null;
+    } on Object catch (error) {
+      // The plugin throws strings.
+      _cameraError = error;
+      _wantsCamera = false;
+    }
+    _follow();
+    return _camera != null;
+  }
+
+  /// Both tracks are sent in the microphone's stream, so that the other side synchronizes them.
+  Future<void> _send(MediaStream? source) async {
+    if (source != null && !_connection!.isClosed) {
+      await _connection!.rtc.addTrack(source.getTracks().first, _microphone!);
+    }
+  }
+
+  Future<void> _show(RTCTrackEvent event, FlutterConnection connection) async {
+    // A phone plays audio by itself, but a browser plays it only through a renderer.
+    if (event.track.kind != 'video' && !kIsWeb) return;
+    final renderer = _remoteVideo ??= await newRenderer();
+    if (!connection.isClosed) renderer.srcObject = event.streams.firstOrNull;
+    _changes.add(null);
+  }
+
+  void _follow() {
+    if (_isOver) return;
+    _isOver = call.state == CallState.ending || call.state == CallState.ended;
+    _changes.add(null);
+    if (_isOver) return unawaited(_enqueue(_release));
+    _microphone?.getTracks().first.enabled = !call.muted;
+    _camera?.getTracks().first.enabled = cameraOn;
+    _route();
+  }
+
+  void _route() {
+    // The phone has one route, and a call that is held or rings here must not take it from another call.
+    if (call.held || (call.direction == CallDirection.incoming && _microphone == null)) {
+      _speaker = null;
+    } else if (_isPhone && _speaker != call.usesSpeaker) {
+      _speaker = call.usesSpeaker;
+      unawaited(call.usesSpeaker ? Helper.setSpeakerphoneOnButPreferBluetooth() : Helper.setSpeakerphoneOn(false));
+    }
+  }
+
+  Future<void> _release() => Future.wait([
+    release(_microphone),
+    release(_camera),
+    ?_localVideo?.dispose(),
+    ?_remoteVideo?.dispose(),
+  ]).whenComplete(_changes.close);
+
+  void _hangUp(Object error) {
+    debugPrint('ringfleet: the media of a call has failed: $error');
+    call.hangUp().ignore();
+  }
+
+  void _run(Future<void> Function() task) => _enqueue(() async {
+    try {
+      if (!_isOver) await task();
+    } on Object catch (error) {
+      if (!_isOver) _onError(error);
+    }
+  });
+
+  Future<T> _enqueue<T>(Future<T> Function() task) {
+    final result = _queue.then((_) => task());
+    _queue = result.then<void>((_) {}, onError: (Object _) {});
+    return result;
+  }
+}
