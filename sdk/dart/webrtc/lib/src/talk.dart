@@ -50,7 +50,7 @@ final class Talk {
   RTCVideoRenderer? get remoteVideo => _isOver || _remoteVideo?.srcObject == null ? null : _remoteVideo;
 
   /// This side's picture, or null while the camera is off.
-  RTCVideoRenderer? get localVideo => _isOver || !cameraOn ? null : _localVideo;
+  RTCVideoRenderer? get localVideo => _isOver || !cameraOn || _camera == null ? null : _localVideo;
 
   bool get cameraOn => _wantsCamera ?? call.video;
 
