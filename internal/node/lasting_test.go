@@ -110,22 +110,28 @@ func TestCallLimits(t *testing.T) {
 	})
 }
 
+// TestEstimateIsCorrected: bob hangs up while alice has no node. If her app claims to have heard him for more than 10 s
+// after that, the two sides disagree, and the corrected record stays an estimate.
 func TestEstimateIsCorrected(t *testing.T) {
-	runLasting(t, "after a lost node", nil, func(w *lasting) {
-		w.talk(true)
-		w.kill("a")
-		w.wait(2 * time.Minute)
-		w.in.HangUp("")
-		if e := w.expectRecord(1, 10*time.Second, true); e.UnconfirmedMs < 100_000 {
-			w.t.Errorf("%d ms are unconfirmed", e.UnconfirmedMs)
-		}
-		w.expectWhy("This time is an estimate.")
-		w.alice.reconnectTo("c")
-		w.expectEnd(w.out, 15*time.Second, invitation.CallHungUp)
-		if !w.expectRecord(2, 130*time.Second, false).Correction {
-			w.t.Error("the second event is no correction")
-		}
-	})
+	for name, disputed := range map[string]bool{"her media stops": false, "her media goes on": true} {
+		runLasting(t, name, nil, func(w *lasting) {
+			w.talk(true)
+			w.kill("a")
+			w.wait(2 * time.Minute)
+			w.in.HangUp("")
+			if e := w.expectRecord(1, 10*time.Second, true); e.UnconfirmedMs < 100_000 {
+				w.t.Errorf("%d ms are unconfirmed", e.UnconfirmedMs)
+			}
+			w.expectWhy("This time is an estimate.")
+			w.out.ReportMedia(disputed)
+			w.wait(10 * time.Second)
+			w.alice.reconnectTo("c")
+			w.expectEnd(w.out, 15*time.Second, invitation.CallHungUp)
+			if !w.expectRecord(2, 130*time.Second, disputed).Correction {
+				w.t.Error("the second event is no correction")
+			}
+		})
+	}
 }
 
 func TestBackEndEndsCalls(t *testing.T) {
