@@ -20,6 +20,7 @@ const (
 )
 
 // Payload is what an app receives. With every provider it is a flat JSON object of strings, without the empty fields.
+// With [APNs.ReactNative] that object is in incomingCall.metadata.
 type Payload struct {
 	Kind Kind `json:"kind"`
 	// Invitation is the invitation's id, and CallUUID its [invitation.ID.CallUUID], for CallKit.

@@ -23,6 +23,8 @@ type APNs struct {
 	// Production is for builds from TestFlight and the App Store, and Sandbox is for debug builds. At least one of them
 	// needs a key. Both may have the same key, if it is valid for both.
 	Production, Sandbox APNsEnvironment
+	// ReactNative gives VoIP pushes the form that the module expo-callkit-telecom reads before any JavaScript runs.
+	ReactNative bool
 }
 
 // APNsEnvironment has the credentials for one of Apple's two environments.

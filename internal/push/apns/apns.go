@@ -43,6 +43,9 @@ func New(config push.APNs, roots *x509.CertPool) (*Provider, error) {
 	p := &Provider{topic: config.BundleID, pushType: "alert", format: alertFormat}
 	if config.VoIP {
 		p = &Provider{voip: true, topic: config.BundleID + ".voip", pushType: "voip", format: voipFormat}
+		if config.ReactNative {
+			p.format.Encode = reactNativeBody
+		}
 	}
 	open := func(e push.APNsEnvironment, url, settings string) (*environment, error) {
 		if len(e.Key) == 0 {

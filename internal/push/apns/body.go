@@ -22,6 +22,16 @@ type body struct {
 	push.Payload
 }
 
+// reactNativeBody encodes a VoIP push for expo-callkit-telecom. That module ends the call in progress if a push lacks
+// one of the three ids, so a test push has them too.
+func reactNativeBody(p push.Payload) []byte {
+	id, caller := cmp.Or(p.Invitation, string(p.Kind)), cmp.Or(string(p.Caller), string(p.Kind))
+	return provider.Marshal(map[string]any{"aps": aps{}, "incomingCall": map[string]any{
+		"eventId": cmp.Or(p.CallUUID, id), "serverCallId": id, "hasVideo": p.Video, "metadata": p,
+		"caller": map[string]string{"id": caller, "displayName": cmp.Or(p.CallerName, caller)},
+	}})
+}
+
 type aps struct {
 	Alert             alert  `json:"alert,omitzero"`
 	Sound             string `json:"sound,omitempty"`

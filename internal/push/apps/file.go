@@ -25,6 +25,7 @@ type entry struct {
 	KeyID          string        `yaml:"key-id"`
 	TeamID         string        `yaml:"team-id"`
 	BundleID       string        `yaml:"bundle-id"`
+	ReactNative    bool          `yaml:"react-native"`
 	Environment    string        `yaml:"environment"`
 	SandboxKeyFile string        `yaml:"sandbox-key-file"`
 	SandboxKeyID   string        `yaml:"sandbox-key-id"`
@@ -43,7 +44,7 @@ var (
 		"key-id", "team-id", "bundle-id", "environment", "sandbox-key-file", "sandbox-key-id", "url", "sandbox-url",
 	}
 	providerKeys = map[push.Provider][]string{
-		push.ProviderAPNsVoIP:  appleKeys,
+		push.ProviderAPNsVoIP:  append([]string{"react-native"}, appleKeys...),
 		push.ProviderAPNsAlert: appleKeys,
 		push.ProviderFCM:       {"project", "url", "default-credentials"},
 		push.ProviderWebPush:   {"subject", "hosts"},
@@ -138,7 +139,7 @@ func decode(node *yaml.Node) (entry, error) {
 
 func (e entry) apns(folder string, key []byte) (*push.APNs, error) {
 	config := &push.APNs{
-		VoIP: e.Provider == push.ProviderAPNsVoIP, TeamID: e.TeamID, BundleID: e.BundleID,
+		VoIP: e.Provider == push.ProviderAPNsVoIP, TeamID: e.TeamID, BundleID: e.BundleID, ReactNative: e.ReactNative,
 		Production: push.APNsEnvironment{Key: key, KeyID: e.KeyID, URL: e.URL},
 		// A test that replaces one address must not reach Apple at the other.
 		Sandbox: push.APNsEnvironment{Key: key, KeyID: e.KeyID, URL: cmp.Or(e.SandboxURL, e.URL)},

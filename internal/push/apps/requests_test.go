@@ -94,6 +94,28 @@ func TestUrgencyAndExpiry(t *testing.T) {
 	}
 }
 
+func TestPushForReactNative(t *testing.T) {
+	mock := pushmock.Start(t)
+	app := mock.App(voip)
+	app.APNs.ReactNative = true
+	for _, payload := range []push.Payload{ring(), {Kind: push.Test}} {
+		r := mock.NewRegistration(voip)
+		open(t, app).Send(t.Context(), r, payload)
+		var body struct {
+			IncomingCall struct {
+				EventID, ServerCallID string
+				Caller                struct{ ID, DisplayName string }
+				Metadata              push.Payload
+			}
+		}
+		err := json.Unmarshal(mock.Requests(r.Token)[0].Body, &body)
+		c := body.IncomingCall
+		if err != nil || c.Metadata != payload || min(c.EventID, c.ServerCallID, c.Caller.ID, c.Caller.DisplayName) == "" {
+			t.Errorf("a %s is %+v, %v", payload.Kind, c, err)
+		}
+	}
+}
+
 func TestWhatIsNeverSent(t *testing.T) {
 	mock := pushmock.Start(t)
 	expired, huge := ring(), ring()
