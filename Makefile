@@ -292,6 +292,10 @@ events-test: ## Test events with other libraries, a broker and a database
 push-test: ## Test push notifications against local servers and other people's libraries (ONLY=providers selects steps)
 	@scripts/push-test '$(ONLY)'
 
+.PHONY: media-test
+media-test: ## Test the media and call screens of the SDKs for phones (needs Chromium and coturn; QUICK=1, ONLY=dart)
+	@QUICK='$(QUICK)' scripts/media-test '$(ONLY)'
+
 .PHONY: chaos-smoke
 chaos-smoke: ## Make calls while faults of every kind are injected into real nodes (two minutes)
 	go run ./internal/verify/chaostest --users 120 --rate 40 --chaos-count 12 --chaos-longest 4s --chaos-every 3s --linger 10s \
@@ -366,7 +370,7 @@ ci: ## Run everything that CI runs
 
 NIGHTLY := platforms install-check js-node22 js-load bench-smoke race explore-smoke sim fuzz cluster-test compat \
 	network-test rolling-test k8s-test overload-smoke overload hold chaos-broken chaos swift-sanitize js-install dist-test \
-	js-firefox js-random js-long-call
+	js-firefox js-random js-long-call media-test
 
 .PHONY: nightly
 nightly: ## Run what takes too long for CI: explorer, simulator, fuzz targets, real clusters, Kubernetes, faults (hours)

@@ -40,7 +40,7 @@ export function launchChromium({ backForwardCache = false, camera = false } = {}
  * Starts the system's Firefox, and controls it through WebDriver BiDi. Firefox has many services of its own, so every
  * request for another machine goes to a proxy that refuses it, and no name is looked up.
  */
-export async function launchFirefox({ camera = false, network = "lo" } = {}): Promise<Browser> {
+export async function launchFirefox({ camera = false } = {}): Promise<Browser> {
   const proxy = createServer((_, response) => response.writeHead(403).end()).unref();
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   const { port } = proxy.address() as AddressInfo;
@@ -65,7 +65,7 @@ export async function launchFirefox({ camera = false, network = "lo" } = {}): Pr
       "network.websocket.delay-failed-reconnects": false,
       "dom.push.connection.enabled": false,
       "media.peerconnection.ice.loopback": true,
-      "media.peerconnection.ice.force_interface": network,
+      "media.peerconnection.ice.force_interface": "lo",
       "media.peerconnection.ice.obfuscate_host_addresses": false, // mDNS would send multicast packets
       "permissions.default.camera": 1, // without it a page gets only the address of the default route
       "media.navigator.streams.fake": camera,

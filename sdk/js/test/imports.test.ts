@@ -9,7 +9,20 @@ import { fileURLToPath } from "node:url";
 const src = fileURLToPath(new URL("../../src", import.meta.url));
 
 /** A folder may import the folders before it. */
-const layers = ["platform", "wire", "invitations", "session", "push", "calls", "webrtc", "api", "rtm", "server", "."];
+const layers = [
+  "platform",
+  "wire",
+  "invitations",
+  "session",
+  "push",
+  "calls",
+  "webrtc",
+  "api",
+  "react-native",
+  "rtm",
+  "server",
+  ".",
+];
 
 const files = readdirSync(src, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".ts"));
 

@@ -24,7 +24,7 @@ import { startTurn } from "./servers.js";
 
 /** The address that scripts/media-test gives the namespace. WebRTC libraries ignore loopback. */
 const address = "10.99.0.1";
-const credentialSeconds = 10;
+const credentialSeconds = 20;
 
 const name = process.env.PLATFORM!;
 const folder = mkdtempSync(join(tmpdir(), "ringfleet-media-"));

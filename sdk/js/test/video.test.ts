@@ -215,9 +215,15 @@ describe("video", { timeout: 600_000 }, () => {
       assert.deepEqual(new Set(sdp.match(/ typ \w+/g)), new Set([" typ relay"]));
     }
 
+    // Six minutes later the restart needs a new credential.
+    const credential = () => alice.evaluate(() => tab.connection.getConfiguration().iceServers![0]!.credential);
+    const first = await credential();
+    for (const page of [alice, bob])
+      await page.evaluate("{ const { now } = Date; Date.now = () => now() + 360_000; 0 }");
     await turn.restart();
     await waitFor(alice, () => tab.connection.iceConnectionState === "disconnected");
     for (const page of [alice, bob]) await decodes(page, 1);
+    assert.notEqual(await credential(), first);
 
     await click(bob, "Share screen");
     await decodes(alice, 2);

@@ -1,0 +1,25 @@
+// This file runs at every start, also when a push starts the app in the background.
+import * as WebRTC from "@livekit/react-native-webrtc";
+import * as Calls from "expo-callkit-telecom";
+import * as Notifications from "expo-notifications";
+import * as TaskManager from "expo-task-manager";
+import { Alert, AppState, Platform } from "react-native";
+import BackgroundActions from "react-native-background-actions";
+import { Client } from "ringfleet";
+import { startPhone } from "ringfleet/react-native";
+
+// A real app passes a function that gets a token from its server.
+const token = process.env.EXPO_PUBLIC_TOKEN;
+export const client = new Client(process.env.EXPO_PUBLIC_URL ?? "ws://127.0.0.1:8080", {
+  ...(token ? { token } : { user: "alice" }),
+  joinable: true,
+});
+
+export const phone = startPhone(
+  client,
+  { AppState, Platform, Calls, WebRTC, Notifications, TaskManager, BackgroundActions },
+  {
+    push: process.env.EXPO_PUBLIC_PUSH ? { ios: "ios-voip", android: "android", sandbox: __DEV__ } : {},
+    onError: (error) => Alert.alert("Ring", String(error)),
+  },
+);

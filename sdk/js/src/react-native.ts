@@ -1,0 +1,165 @@
+/**
+ * Makes a React Native app a phone: the system's call screen, pushes, audio and video (docs/react-native.md).
+ *
+ * @module
+ */
+
+import type { Client } from "./api/client.js";
+import type { Call } from "./calls/call.js";
+import type { Push } from "./push/links.js";
+import { endReason, foremost } from "./react-native/calls.js";
+import { newMedia, videoOf } from "./react-native/media.js";
+import type { Media } from "./react-native/media.js";
+import type { NativeModules } from "./react-native/modules.js";
+import { startPushes } from "./react-native/pushes.js";
+import type { PushApps } from "./react-native/pushes.js";
+import { newScreen } from "./react-native/screen.js";
+import { serviceUpdates } from "./react-native/service.js";
+
+export type { NativeModules, PushApps };
+
+export interface PhoneOptions {
+  push?: PushApps;
+  /** The texts of notifications. The defaults are "Missed call" and "Call in progress". */
+  texts?: { missed?: string; inProgress?: string };
+  /** Gets failed logins and registrations, and the reason why a call had to be ended. The default logs them. */
+  onError?: (error: unknown) => void;
+}
+
+export interface PhoneState {
+  /** The call to show. The other properties belong to it. */
+  readonly call: Call | undefined;
+  readonly muted: boolean;
+  readonly speaker: boolean;
+  /** The values for the property `streamURL` of an `RTCView`. They are undefined while there is no picture. */
+  readonly localVideo: string | undefined;
+  readonly remoteVideo: string | undefined;
+}
+
+export interface Phone {
+  /** Pass `subscribe` and `getState` to React's `useSyncExternalStore`. */
+  readonly subscribe: (listener: () => void) => () => void;
+  readonly getState: () => PhoneState;
+  setMuted(muted: boolean): void;
+  setSpeaker(on: boolean): void;
+  /** Turns the camera of a video call on or off. */
+  setCamera(on: boolean): void;
+  switchCamera(): void;
+  /** Ends the calls, removes the push registration and logs out. The next user needs a new client and a new phone. */
+  signOut(): Promise<void>;
+}
+
+/**
+ * Shows the calls of a client on the system's screen, connects their media, and logs in whenever the app comes to the
+ * foreground. Call it while the app's entry file loads, because a push starts the app without any component.
+ */
+export function startPhone(client: Client, modules: NativeModules, options: PhoneOptions = {}): Phone {
+  const { push = {}, texts = {}, onError = (error) => console.error("ringfleet:", error) } = options;
+  const { AppState, Calls, Notifications, WebRTC } = modules;
+  const media = new Map<Call | undefined, Media>();
+  const listeners = new Set<() => void>();
+  let speaker = false;
+  let state: PhoneState;
+
+  /** A second notification with the same identifier replaces the first. */
+  const showMissed = (identifier: string, body: string) =>
+    Notifications.scheduleNotificationAsync({
+      identifier,
+      content: { title: texts.missed ?? "Missed call", body },
+      trigger: null,
+    }).catch(onError);
+
+  const follow = (call: Call) => {
+    if (media.has(call)) return;
+    const own = newMedia(call, WebRTC, refresh, onError);
+    media.set(call, own);
+    void call.ended.then(() => {
+      own.update();
+      media.delete(call);
+      if (call.direction === "incoming" && endReason(call) === "unanswered")
+        void showMissed(call.callUuid, call.peerName || call.peer);
+    });
+  };
+
+  const change = (call: Call | undefined, values: Partial<Media>) => {
+    Object.assign(media.get(call) ?? {}, values);
+    refresh();
+  };
+
+  const screen = newScreen(client, Calls, {
+    isMuted: (call) => !!media.get(call)?.muted,
+    setMuted: (call, muted) => change(call, { muted }),
+    onError,
+  });
+
+  const need = () => {
+    if (!client.calls.length) return "nothing";
+    return client.calls.some((call) => media.get(call)?.local) ? "microphone" : "timers";
+  };
+  const updateService = serviceUpdates(modules, need, texts.inProgress ?? "Call in progress", onError);
+
+  function refresh() {
+    client.calls.forEach(follow);
+    media.forEach((each) => each.update());
+    const call = foremost(client.calls);
+    const { muted = false, camera, local, remoteVideo } = media.get(call) ?? {};
+    state = { call, muted, speaker, remoteVideo, localVideo: camera && videoOf(local) ? local!.toURL() : undefined };
+    void screen.update();
+    void updateService();
+    listeners.forEach((listener) => listener());
+  }
+
+  /** Android may end the process when this returns, unless the service runs by then. */
+  const receivePush = async (data: Push) => {
+    if (data.kind === "ring") client.expect(data);
+    else if (data.missed === "true" && data.call_uuid && (!client.user || data.callee === client.user))
+      await showMissed(data.call_uuid, data.caller_name || data.caller || "");
+    await Promise.all([screen.update(), updateService()]);
+  };
+
+  /** A login in the background could log out the device on which the user talks, so `client.expect` decides there. */
+  const followApp = () => {
+    const { currentState } = AppState;
+    if (currentState === "background") client.suspend();
+    if (currentState !== "active") return;
+    client.resume();
+    if (client.connection === "disconnected") client.login().then(askOnce).catch(onError);
+    void updateService();
+  };
+  let asked: Promise<unknown> | undefined;
+  const askOnce = () => (asked ??= Notifications.requestPermissionsAsync());
+
+  const subscriptions = [
+    { remove: client.on("call", refresh) },
+    { remove: client.on("change", refresh) },
+    { remove: screen.stop },
+    Calls.addAudioRouteChangedListener(({ currentRoute }) => {
+      speaker = currentRoute.outputs.some(({ portType }) => portType === "builtInSpeaker");
+      refresh();
+    }),
+  ];
+  const appState = AppState.addEventListener("change", followApp);
+  const stopPushes = startPushes(client, modules, push, receivePush, onError);
+  refresh();
+  followApp();
+
+  return {
+    subscribe(listener) {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+    getState: () => state,
+    setMuted: (muted) => change(state.call, { muted }),
+    setSpeaker: (on) => Calls.setAudioSessionPortOverride(on),
+    setCamera: (camera) => change(state.call, { camera }),
+    switchCamera: () => void media.get(state.call)?.switchCamera().catch(onError),
+    async signOut() {
+      appState.remove();
+      client.calls.forEach((call) => void call.hangUp());
+      await stopPushes().catch(onError);
+      await client.logout();
+      refresh();
+      subscriptions.forEach((subscription) => subscription.remove());
+    },
+  };
+}

@@ -1,0 +1,28 @@
+/**
+ * How the system's call screen sees the calls of a client.
+ *
+ * @module
+ */
+
+import type { Call } from "../calls/call.js";
+import type { EndReason } from "./modules.js";
+
+export const rings = (call: Call): boolean => call.direction === "incoming" && call.state === "ringing";
+
+/** The screen closes at the user's hang-up, because the end of the call may need a connection. */
+export const isOver = ({ state }: Call): boolean => state === "ending" || state === "ended";
+
+/** Returns the call for the screen, which has room for one. */
+export function foremost(calls: readonly Call[]): Call | undefined {
+  const live = calls.filter((call) => !isOver(call));
+  return live.find(({ state, held }) => state === "active" && !held) ?? live.find((call) => !rings(call)) ?? live[0];
+}
+
+/** Returns why a call leaves the screen. An incoming call is `unanswered` only if the user has missed it. */
+export function endReason({ outcome, end, direction }: Call): EndReason {
+  if (end?.moved || outcome?.reason === "ANSWERED_ELSEWHERE") return "answeredElsewhere";
+  if (outcome?.outcome === "accepted") return end?.reason === "LOST" ? "failed" : "remoteEnded";
+  if (/^CALLE[RE]_|EXPIRED|NO_RESPONSE/.test(outcome?.reason ?? "")) return "unanswered";
+  if (outcome?.outcome === "failed") return "failed";
+  return direction === "incoming" ? "declinedElsewhere" : "remoteEnded";
+}

@@ -1,0 +1,83 @@
+/**
+ * The microphone, the camera and the connection of one call.
+ *
+ * @module
+ */
+
+import type { Call } from "../calls/call.js";
+import { connect } from "../webrtc/connect.js";
+import { isOver, rings } from "./calls.js";
+import type { NativeModules, Stream, Track } from "./modules.js";
+
+export interface Media {
+  muted: boolean;
+  camera: boolean;
+  /** The microphone and the camera, while they are open. */
+  local?: Stream;
+  remoteVideo?: string;
+  /** Opens or closes the devices if the state of the call demands it, and applies `muted` and `camera`. */
+  update(): void;
+  switchCamera(): Promise<void>;
+}
+
+export const videoOf = (stream?: Stream): Track | undefined => stream?.getTracks().find(({ kind }) => kind === "video");
+
+export function newMedia(
+  call: Call,
+  { mediaDevices, RTCPeerConnection }: NativeModules["WebRTC"],
+  changed: () => void,
+  onError: (error: unknown) => void,
+): Media {
+  let started = false;
+  let front = true;
+
+  const fail = (error: unknown) => {
+    void call.hangUp();
+    onError(error);
+  };
+
+  const newConnection = (local: Stream) => {
+    const connection = new RTCPeerConnection();
+    local.getTracks().forEach((track) => connection.addTrack(track, local));
+    connection.ontrack = ({ track, streams }: { track: Track; streams: Stream[] }) => {
+      if (track.kind === "video") media.remoteVideo = streams[0]?.toURL();
+      changed();
+    };
+    media.remoteVideo = undefined;
+    changed();
+    return connection;
+  };
+
+  const start = async () => {
+    started = true;
+    call.reportMedia(false);
+    // The library leaves out a device that the user has denied, so a video call without a camera goes on.
+    const local = await mediaDevices.getUserMedia({ audio: true, video: call.video });
+    if (!local.getTracks().some(({ kind }) => kind === "audio")) {
+      local.release();
+      throw new Error("the user has denied the microphone");
+    }
+    media.local = local;
+    media.update();
+    if (isOver(call)) return;
+    connect(call, () => newConnection(local), { keepTracks: true, nodeServers: true, onError: fail });
+  };
+
+  const media: Media = {
+    muted: false,
+    camera: true,
+    update() {
+      if (isOver(call)) {
+        media.local?.release();
+        media.local = undefined;
+      } else if (!started && !rings(call)) start().catch(fail);
+      media.local
+        ?.getTracks()
+        .forEach((track) => (track.enabled = track.kind === "audio" ? !media.muted : media.camera));
+    },
+    async switchCamera() {
+      await videoOf(media.local)?.applyConstraints({ facingMode: (front = !front) ? "user" : "environment" });
+    },
+  };
+  return media;
+}

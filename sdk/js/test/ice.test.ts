@@ -1,0 +1,60 @@
+/** How `connect` takes the node's STUN and TURN servers. media.test.ts tests them with real relays. */
+
+import assert from "node:assert/strict";
+import { afterEach, beforeEach, mock, test } from "node:test";
+import { connect } from "../src/webrtc.js";
+import { lasting, moveWallClock, stopClock, takeOver, world } from "./fake.js";
+import { Connection } from "./react-native/device.js";
+
+let pass: (ms: number) => Promise<void>;
+beforeEach(() => void (pass = stopClock()));
+afterEach(() => mock.reset());
+
+const servers = [{ urls: ["turn:turn.test"], username: "1:a", credential: "c" }];
+
+/** Connects a call whose other side has made an offer. */
+async function offered(ice: boolean, configuration: RTCConfiguration = {}) {
+  const w = world({ joinable: true });
+  const socket = await w.login({ ...lasting, ice });
+  const call = await takeOver(w);
+  const connection = Object.assign(new Connection(), {
+    getConfiguration: () => configuration,
+    setConfiguration: (next: RTCConfiguration) => void (configuration = next),
+  });
+  connect(call, connection);
+  await socket.say({ callMessage: { invitationId: call.id, peerLegId: 7, seq: 1, text: '{"webrtc":"offer"}' } });
+  await pass(100);
+  /** Answers the queries, and returns whether there was one. */
+  const answer = async (fields: object = { servers, ttlMs: 60_000, relayOnly: true }) => {
+    const queries = socket.take().flatMap(({ queryIce }) => queryIce ?? []);
+    for (const query of queries) await socket.say({ ice: { ...query, ...fields } });
+    await pass(100);
+    return queries.length > 0;
+  };
+  return { call, connection, answer };
+}
+
+test("no description is made before the node has said whether direct paths are allowed", async () => {
+  const { connection, answer } = await offered(true, { bundlePolicy: "max-bundle" });
+  await answer({ error: "INVITATION_API_CALL_ERROR_INVALID_ARGUMENT" });
+  await pass(1_000);
+  assert.equal(connection.localDescription, undefined);
+  await answer();
+  const wanted = { bundlePolicy: "max-bundle", iceServers: servers, iceTransportPolicy: "relay" };
+  assert.deepEqual([!!connection.localDescription, connection.getConfiguration()], [true, wanted]);
+});
+
+test("a credential is kept for half of its lifetime, including sleep", async () => {
+  const { call, answer } = await offered(true);
+  await answer();
+  for (const asks of [false, true]) {
+    moveWallClock(20_000);
+    void call.iceConfiguration();
+    assert.equal(await answer(), asks);
+  }
+});
+
+test("nothing is asked if the node has no servers, or if the app has its own", async () => {
+  for (const { connection, answer } of [await offered(false), await offered(true, { iceServers: servers })])
+    assert.deepEqual([await answer(), !!connection.localDescription], [false, true]);
+});

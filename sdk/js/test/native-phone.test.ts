@@ -1,0 +1,200 @@
+/** ringfleet/react-native on models of both systems. */
+
+import assert from "node:assert/strict";
+import { afterEach, beforeEach, mock, test } from "node:test";
+import type { TestContext } from "node:test";
+import type { IncomingCall } from "../src/index.js";
+import { startPhone } from "../src/react-native.js";
+import { lasting, offer, stopClock, takeOver, world } from "./fake.js";
+import { newDevice } from "./react-native/device.js";
+
+let pass: (ms: number) => Promise<void>;
+beforeEach(() => void (pass = stopClock()));
+afterEach(() => mock.reset());
+
+const [first, second] = ["1".repeat(25) + "0", "2".repeat(25) + "0"];
+const ring = { kind: "ring", invitation: first, caller: "bob", caller_name: "Bob", video: "true" };
+
+function start(t: TestContext, device: ReturnType<typeof newDevice>) {
+  const w = world({ joinable: true });
+  const errors: unknown[] = [];
+  const push = { ios: "app", android: "app" };
+  const phone = startPhone(w.client, device.modules, { push, onError: (error) => errors.push(error) });
+  t.after(() => assert.deepEqual([...errors, ...device.crashes], []));
+  /** Lets the app and the system react to something. */
+  const after = async (cause?: unknown) => {
+    await cause;
+    for (let i = 0; i < 3; i++) await pass(100).then(device.run);
+    await pass(100);
+  };
+  return {
+    ...w,
+    phone,
+    errors,
+    after,
+    online: () => after(w.welcome({ ...lasting, pushApps: [{ name: "app", provider: "fcm" }] })),
+    offer: (id = first, caller = "bob") => after(w.socket().say(offer(id, caller))),
+    settle: (state: string, reason?: string) =>
+      after(
+        w
+          .socket()
+          .say({ remote: { invitationId: first, state: `REMOTE_INVITATION_STATE_${state}`, reason, settled: true } }),
+      ),
+    sent: (kind: string) => w.socket().frames.some((frame) => kind in frame),
+    screen: () => device.system.sessions.map(({ name, status }) => `${name!} ${status}`).join(),
+    id: () => device.system.sessions[0]!.id,
+  };
+}
+
+for (const os of ["ios", "android"]) {
+  const ringing = async (t: TestContext, refuses = false) => {
+    const device = newDevice(os);
+    const w = start(t, device);
+    device.system.refuses = refuses;
+    await w.online();
+    await w.offer();
+    return { device, system: device.system, w, call: w.client.calls[0] as IncomingCall };
+  };
+
+  test(`${os}: from a push in the background to the hang-up`, async (t) => {
+    const device = newDevice(os, "background");
+    const { system } = device;
+    const w = start(t, device);
+    await w.after();
+    assert.equal(w.sockets.length, 0);
+    device.push(ring);
+    await w.after();
+    assert.deepEqual([w.screen(), system.sessions[0]!.video, device.tracks.length], ["Bob ringing", true, 0]);
+    await w.after(system.calls.answerCall(w.id()));
+    await w.online();
+    await w.offer();
+    assert.deepEqual([w.screen(), w.sent("accept")], ["Bob connecting", true]);
+    await w.settle("ACCEPTED");
+    assert.deepEqual([w.screen(), device.service], ["Bob connected", os === "ios" ? "" : "phoneCall"]);
+    for (const state of ["active", "background"]) {
+      device.enter(state);
+      await w.after();
+      assert.equal(device.service, os === "ios" ? "" : "phoneCall,microphone");
+    }
+
+    for (const late of [ring, { kind: "test" }, { ...ring, invitation: second, caller: "carol" }]) device.push(late);
+    await w.after();
+    assert.equal(w.screen(), "Bob connected");
+    const { call } = w.phone.getState();
+    system.end(w.id());
+    await w.after();
+    assert.deepEqual([call!.state, device.tracks], ["ending", []]);
+  });
+
+  test(`${os}: answer, mute, hold and the speaker work from the app and from the screen`, async (t) => {
+    const { device, system, w, call } = await ringing(t);
+    await w.after(void call.accept());
+    await w.settle("ACCEPTED");
+    w.phone.setMuted(true);
+    w.phone.setSpeaker(true);
+    call.hold(true);
+    await w.after();
+    const { status, muted, held } = system.sessions[0]!;
+    assert.deepEqual([status, muted, held, device.tracks[0]!.enabled], ["connected", true, true, false]);
+    await w.after([system.calls.setMuted(w.id(), false), system.calls.setHeld(w.id(), false)]);
+    assert.deepEqual([call.held, device.tracks[0]!.enabled, w.phone.getState().speaker], [false, true, true]);
+    system.remove(w.id());
+    await w.after();
+    assert.equal(call.state, "ending");
+  });
+
+  test(`${os}: a call that the system refuses is not declined, and gets audio if the app accepts it`, async (t) => {
+    const { system, w, call } = await ringing(t, true);
+    assert.deepEqual([w.screen(), call.state], ["", "ringing"]);
+    system.refuses = false;
+    await w.after(void call.accept());
+    await w.settle("ACCEPTED");
+    assert.equal(w.screen(), "bob connected");
+  });
+
+  test(`${os}: declining one of two calls shows the other`, async (t) => {
+    const { device, system, w } = await ringing(t);
+    await w.offer(second, "carol");
+    system.end(w.id());
+    await w.after();
+    await w.settle("REFUSED");
+    assert.deepEqual(
+      w.socket().frames.flatMap(({ refuse }) => refuse?.invitationId ?? []),
+      [first],
+    );
+    assert.deepEqual([w.screen(), device.missed.size], ["carol ringing", 0]);
+  });
+
+  for (const [reason, shown, missed] of [
+    ["CALLER_CANCELED", "unanswered", ["bob"]],
+    ["ANSWERED_ELSEWHERE", "answeredElsewhere", []],
+    ["REJECTED_ELSEWHERE", "declinedElsewhere", []],
+  ] as const)
+    test(`${os}: a call ends with ${reason}`, async (t) => {
+      const { device, system, w } = await ringing(t);
+      await w.settle("CANCELED", `REASON_${reason}`);
+      assert.deepEqual([system.reasons, [...device.missed.values()], device.service], [[shown], missed, ""]);
+    });
+
+  test(`${os}: a joined call is connected only after the system has started it`, async (t) => {
+    const w = start(t, newDevice(os));
+    await w.online();
+    await w.after(takeOver(w));
+    assert.equal(w.screen(), "bob connected");
+  });
+
+  for (const denied of ["audio", "video"])
+    test(`${os}: a video call without the permission for ${denied}`, async (t) => {
+      const device = Object.assign(newDevice(os), { denied });
+      const w = start(t, device);
+      await w.online();
+      await w.after(w.client.call("bob", { video: true }));
+      const result = [w.screen(), device.tracks.length, w.errors.splice(0).length];
+      assert.deepEqual(result, denied === "audio" ? ["", 0, 1] : ["bob connecting", 1, 0]);
+    });
+}
+
+test("an answer before the program has started accepts the call", async (t) => {
+  const device = newDevice("ios", "background");
+  device.push(ring);
+  await device.system.calls.answerCall("1");
+  const w = start(t, device);
+  await w.after();
+  await w.online();
+  await w.offer();
+  await w.settle("ACCEPTED");
+  assert.equal(w.screen(), "Bob connected");
+});
+
+test("a close shows a missed call without a login", async (t) => {
+  const device = newDevice("android", "background");
+  const w = start(t, device);
+  device.push({ ...ring, kind: "close", call_uuid: "a", missed: "true", callee: "alice" });
+  device.push({ ...ring, kind: "close", call_uuid: "b", callee: "alice" });
+  await w.after();
+  assert.deepEqual([[...device.missed], w.sockets], [[["a", "Bob"]], []]);
+});
+
+test("each token is registered, and the sign-out removes it", async (t) => {
+  const device = newDevice("android");
+  const w = start(t, device);
+  const answer = async (kind: "registerPush" | "unregisterPush") => {
+    await w.after();
+    const { requestId, token } = w
+      .socket()
+      .take()
+      .find((frame) => frame[kind])![kind]!;
+    await w.after(w.socket().say({ pushAnswer: { requestId } }));
+    return token;
+  };
+  await w.after();
+  await w.online();
+  assert.equal(await answer("registerPush"), "first");
+  device.system.newToken("second");
+  assert.equal(await answer("registerPush"), "second");
+  void w.phone.signOut();
+  assert.equal(await answer("unregisterPush"), "second");
+  device.push(ring);
+  await w.after();
+  assert.deepEqual([w.sent("logout"), w.screen()], [true, ""]);
+});
