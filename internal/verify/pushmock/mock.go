@@ -259,6 +259,12 @@ func (r Response) write(w http.ResponseWriter, body []byte) {
 
 // payload decodes what a device receives. All values in it must be strings, except for Apple's dictionary.
 func (m *Mock) payload(data []byte) push.Payload {
+	var reactNative struct {
+		IncomingCall struct{ Metadata json.RawMessage }
+	}
+	if json.Unmarshal(data, &reactNative) == nil && reactNative.IncomingCall.Metadata != nil {
+		data = reactNative.IncomingCall.Metadata
+	}
 	var fields map[string]any
 	var p push.Payload
 	m.require(json.Unmarshal(data, &fields) == nil && json.Unmarshal(data, &p) == nil, "the payload is %q", data)

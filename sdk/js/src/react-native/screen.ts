@@ -122,7 +122,7 @@ export function newScreen(client: Client, system: Calls, host: ScreenHost): Scre
   const about =
     <Event extends { id: string }>(apply: (screen: Shown, event: Event) => unknown) =>
     (event: Event) =>
-      void enqueue(() => void (shown?.id === event.id && apply(shown, event)));
+      void enqueue(() => shown?.id === event.id && apply(shown, event));
 
   void enqueue(async () => adopt(await system.getActiveCallSession()));
   const subscriptions = [
