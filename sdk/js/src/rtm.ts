@@ -15,6 +15,7 @@ import type { RingfleetError } from "./wire/outcome.js";
 import { newPeerMessages } from "./calls/peer-messages.js";
 import { decodeMessage, encodeMessage } from "./rtm/message.js";
 import { maxSubscriptions, newSubscriptions } from "./rtm/presence.js";
+import { addPrivateNames } from "./rtm/private-names.js";
 import type {
   LocalInvitation,
   RemoteInvitation,
@@ -231,6 +232,7 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
       else if (end.outcome === "canceled") emit("RemoteInvitationCanceled", call.content, end.reason);
       else emit("RemoteInvitationFailure", failures[end.code] || "UNKNOWN", end.reason || end.code);
     });
+    addPrivateNames(invitation);
     return invitation;
   };
 
@@ -338,6 +340,7 @@ export function createInstance(address: string, config: RtmConfig = {}, ..._area
           warnRejected("cancel", call ? invitations.cancel(call) : "NOT_STARTED");
         },
       });
+      addPrivateNames(invitation);
       return invitation;
     },
 

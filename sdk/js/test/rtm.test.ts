@@ -451,3 +451,14 @@ test("the emitter is Node's", () => {
   client.removeAllListeners();
   assert.equal(client.emit("TokenExpired"), false);
 });
+
+test("an app may set and read the private field _content", async () => {
+  const client = newClient();
+  const contents: unknown[] = [];
+  client.on("RemoteInvitationReceived", (invitation) => contents.push(Reflect.get(invitation, "_content")));
+  const socket = await login(client);
+  await socket.say(remote("INVITATION_RECEIVED", { content: "in", remainingMs: 60_000 }));
+  Object.assign(client.createLocalInvitation("3333"), { _content: "out" }).send();
+  await advance(100);
+  assert.deepEqual([...contents, ...socket.take().flatMap(({ send }) => send?.content ?? [])], ["in", "out"]);
+});
