@@ -21,6 +21,12 @@ struct AgoraRtmKitTests {
         #expect(AgoraRtmKit(appId: "wss://ring.example.com", delegate: nil) != nil)
     }
 
+    @Test func theNamesThatSwiftImportsFromTheOldSDKExist() {
+        #expect(AgoraRtmPeerSubscriptionStatusErrorCode(rawValue: 0) == .AgoraRtmPeerSubscriptionStatusErrorOk)
+        #expect(AgoraRtmPeerSubscriptionStatusErrorCode(rawValue: 6) == .PEER_SUBSCRIPTION_STATUS_ERR_OVERFLOW)
+        #expect(AgoraRtmKit(configuration: node.configuration, delegate: nil)?.setLogFilters(.mask) == 0)
+    }
+
     @Test func aLoginAndALogoutAreReported() async throws {
         let app = try await OldApp.loggedIn("alice")
         #expect(await app.kit.login(byToken: nil, user: app.user) == .alreadyLogin)

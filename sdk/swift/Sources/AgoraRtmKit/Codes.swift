@@ -71,6 +71,20 @@ public enum AgoraRtmPeerSubscriptionStatusErrorCode: Int, Sendable {
     case notLoggedIn
 }
 
+// swift-format-ignore: AlwaysUseLowerCamelCase
+/// Swift imports these codes of the old SDK under their full names, because they have no common prefix.
+extension AgoraRtmPeerSubscriptionStatusErrorCode {
+    public static let AgoraRtmPeerSubscriptionStatusErrorOk = Self.ok
+    public static let AgoraRtmPeerSubscriptionStatusErrorFailure = Self.failure
+    public static let AgoraRtmPeerSubscriptionStatusErrorInvalidArgument = Self.invalidArgument
+    public static let AgoraRtmPeerSubscriptionStatusErrorRejected = Self.rejected
+    public static let AgoraRtmPeerSubscriptionStatusErrorTimeout = Self.timeout
+    public static let AgoraRtmPeerSubscriptionStatusErrorTooOften = Self.tooOften
+    public static let AgoraRtmPeerSubscriptionStatusErrorNotInitialized = Self.notInitialized
+    public static let AgoraRtmPeerSubscriptionStatusErrorNotLoggedIn = Self.notLoggedIn
+    public static let PEER_SUBSCRIPTION_STATUS_ERR_OVERFLOW = Self.overflow
+}
+
 public enum AgoraRtmSendPeerMessageErrorCode: Int, Sendable {
     case ok, failure, timeout, peerUnreachable, cachedByServer, tooOften, invalidUserId, invalidMessage
     case incompatibleMessage
@@ -88,4 +102,7 @@ public enum AgoraRtmLogFilter: Int, Sendable {
     case error = 0x0C
     case warn = 0x0E
     case info = 0x0F
+
+    /// All levels. Its number differs from the old SDK's 0x80F, which has no effect because the kit writes no log.
+    public static let mask = Self.info
 }
