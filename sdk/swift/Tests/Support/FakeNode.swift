@@ -15,13 +15,15 @@ final class FakeNode: Transport, Socket, SessionClock {
     static let id = "13qbliacib1dfh7kl2vt8av5p0"
     static let uuid = "08F4BAC9-4C92-42D7-84F4-A8BFD42BE5C8"
 
-    static var push: Push {
-        Push([
+    static var push: Push { Push(payload) }
+
+    static var payload: [AnyHashable: Any] {
+        [
             "kind": "ring", "invitation": id, "caller": "alice", "callee": "bob", "aps": ["alert": 1],
             "caller_name": "Dr. Zoë Müller", "caller_picture": "https://node.test/zoe.png", "video": "true",
             "ringing_url": "https://node.test/ringing", "decline_url": "https://node.test/decline",
             "unregister_url": "https://node.test/unregister",
-        ])
+        ]
     }
 
     private let state = Locked(State())
@@ -86,6 +88,15 @@ final class FakeNode: Transport, Socket, SessionClock {
         }
         completion(HTTPResponse(status: 200, body: Data(body.utf8)))
         return String(decoding: request.body, as: UTF8.self)
+    }
+
+    /// Waits until a task has set a timer for this delay, and lets that time pass.
+    @MainActor
+    func fireTimer(after delay: Duration) async throws {
+        try await until("a timer of \(delay)") {
+            state.withLock { state in state.timers.values.contains { $0.time == state.now + delay } }
+        }
+        advance(by: delay)
     }
 
     func advance(by time: Duration) {

@@ -63,7 +63,7 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         /// Whether the apps of both sides have set ``Client/Configuration/joinable``.
         public internal(set) var isJoinable = false
         /// How often the other side has restarted or has moved to another device. Each time the media must be connected
-        /// anew. `call.peerJoins` grows before ``Call/messages`` has a text of the new device.
+        /// again. `call.peerJoins` grows before ``Call/messages`` has a text of the new device.
         public internal(set) var peerJoins = 0
         /// The call comes from ``Client/join(_:)``.
         var isJoined = false
@@ -225,7 +225,8 @@ public struct Call: Identifiable, Hashable, @unchecked Sendable {
         core.run { record.changeMedia { $0.report(isConnected: isConnected, at: core.scheduler.now) } }
     }
 
-    /// Tells the other side whether the user has put the call on hold. The app pauses its media itself.
+    /// Tells the other side whether the user has put the call on hold. Without `connect`, the app pauses its
+    /// media itself.
     public func hold(_ isHeld: Bool) {
         core.run { record.changeMedia { $0.isHeld = isHeld } }
     }

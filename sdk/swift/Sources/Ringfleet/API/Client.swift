@@ -119,6 +119,11 @@ public final class Client: Sendable {
     /// The calls that have not ended, the oldest first.
     public var calls: [Call] { core.read { core.phone.calls.map { Call(core, $0) } } }
 
+    /// Yields the statuses of ``calls`` at once, and after each change. A slow reader gets only the latest list.
+    package var callChanges: AsyncStream<[Call.Status]> {
+        core.read { core.phone.changes.stream(startingWith: [core.phone.calls.map(\.status)], limit: 1) }
+    }
+
     /// Yields the calls that ring now, and then each new call. While nobody reads this stream or
     /// ``incomingInvitations``, calls
     /// wait for a reader, and callers are not told that it rings.

@@ -1,9 +1,9 @@
 import Foundation
 
 #if canImport(Combine)
-    import Combine
+import Combine
 
-    extension ClientModel: ObservableObject {}
+extension ClientModel: ObservableObject {}
 #endif
 
 /// A client's state for SwiftUI. It is an `ObservableObject`, and changes only on the main actor.
@@ -23,25 +23,22 @@ public final class ClientModel {
     public let client: Client
 
     #if canImport(Combine)
-        @Published public private(set) var connection = ConnectionState.disconnected
-        /// Why the connection was lost or the session has ended.
-        @Published public private(set) var error: RingfleetError?
-        /// The calls that have not ended, the oldest first. They are values, so a view that shows one is updated.
-        @Published public private(set) var calls: [Call.Status] = []
+    @Published public private(set) var connection = ConnectionState.disconnected
+    /// Why the connection was lost or the session has ended.
+    @Published public private(set) var error: RingfleetError?
+    /// The calls that have not ended, the oldest first. They are values, so a view that shows one is updated.
+    @Published public private(set) var calls: [Call.Status] = []
     #else
-        public private(set) var connection = ConnectionState.disconnected
-        public private(set) var error: RingfleetError?
-        public private(set) var calls: [Call.Status] = []
+    public private(set) var connection = ConnectionState.disconnected
+    public private(set) var error: RingfleetError?
+    public private(set) var calls: [Call.Status] = []
     #endif
 
     private let tasks = TaskBag()
 
     public init(_ client: Client) {
         self.client = client
-        let core = client.core
-        let (connectionChanges, callChanges) = (
-            client.connectionChanges, core.read { core.phone.changes.stream(limit: 1) }
-        )
+        let (connectionChanges, callChanges) = (client.connectionChanges, client.callChanges)
         let incomingCalls = client.incomingCalls
         connection = client.connection
         calls = client.calls.map(\.status)
@@ -66,14 +63,16 @@ public final class ClientModel {
 }
 
 /// Tasks on the main actor that are canceled when their owner is released.
-final class TaskBag: Sendable {
+package final class TaskBag: Sendable {
     private let tasks = Locked<[Task<Void, Never>]>([])
+
+    package init() {}
 
     deinit {
         for task in tasks.withLock({ $0 }) { task.cancel() }
     }
 
-    func add(_ operation: @escaping @MainActor @Sendable () async -> Void) {
+    package func add(_ operation: @escaping @MainActor @Sendable () async -> Void) {
         let task = Task { @MainActor in await operation() }
         tasks.withLock { $0.append(task) }
     }

@@ -54,8 +54,7 @@ public final class CallCoordinator {
     public init(client: Client, system: any SystemCalls) {
         self.client = client
         self.system = system
-        let core = client.core
-        let changes = core.read { core.phone.changes.stream(startingWith: [[]], limit: 1) }
+        let changes = client.callChanges
         let incomingCalls = client.incomingCalls
         tasks.add { [weak self] in
             for await _ in changes { self?.showNewCalls() }

@@ -9,6 +9,10 @@ final class CallRecord {
     let ended = Promise<Call.End>()
     let updates = Broadcast<Call.Status>()
     let inbox = Mailbox()
+    /// The messages for `connect`; nil until the app calls it. Each leg that replaces the other side gets a new
+    /// mailbox, so that a message never reaches the connection of another leg.
+    private(set) var signals: Mailbox?
+    var ice: (configuration: IceConfiguration, renewAt: Duration)?
     let media: Media
     /// The number of crossing calls that this call may still join. While it is positive, the call does not end with its
     /// invitations.
@@ -115,6 +119,14 @@ final class CallRecord {
 
     // MARK: Messages
 
+    /// Keeps the messages for `connect` out of the app's inbox. Returns false if that is already so.
+    func divertSignals() -> Bool {
+        guard signals == nil else { return false }
+        signals = inbox.split(where: Call.isSignal)
+        if outcome != nil { signals?.keepOnly(legID: main.peerStream?.legID) }
+        return true
+    }
+
     /// A leg that replaces the other side gets no earlier text, because it would not understand the middle of a
     /// negotiation.
     func receive(_ view: LegView, on leg: Leg) {
@@ -123,6 +135,7 @@ final class CallRecord {
         guard leg.peerJoins != before else { return }
         resolveDeliveries(through: .max, as: false)
         outbox = Outbox(.incoming)
+        if signals != nil { signals = Mailbox() }
     }
 
     func receive(_ message: CallMessage, on leg: Leg) {
@@ -136,9 +149,10 @@ final class CallRecord {
         resolveDeliveries(through: stream.acknowledged, as: true)
         guard let number = message.seq, number > 0 else { return }
         let text = Text(message.text ?? "")
-        if leg.end == nil && number - 1 == stream.received && inbox.hasRoom(for: text) {
+        let mailbox = signals.flatMap { Call.isSignal(text.value) ? $0 : nil } ?? inbox
+        if leg.end == nil && number - 1 == stream.received && mailbox.hasRoom(for: text) {
             stream.received = number
-            inbox.add(text, from: leg.invitation.peer, legID: stream.legID, on: core.scheduler)
+            mailbox.add(text, from: leg.invitation.peer, legID: stream.legID, on: core.scheduler)
         }
         let receipt = CallMessage(invitationId: leg.invitation.id, peerLegId: stream.legID, ack: stream.received)
         core.session.send(.callMessage, receipt)
@@ -186,7 +200,7 @@ final class CallRecord {
         if let taken {
             outcome = taken.invitation.outcome
             if taken.invitation.direction == .outgoing { outbox.keepThrough = outbox.lastNumber }
-            inbox.keepOnly(legID: taken.peerStream?.legID)
+            for mailbox in [inbox, signals] { mailbox?.keepOnly(legID: taken.peerStream?.legID) }
         } else if pendingJoins == 0 && legs.allSatisfy({ $0.end != nil }) {
             outcome = legs.max { $0.endedAt < $1.endedAt }?.invitation.outcome
         }

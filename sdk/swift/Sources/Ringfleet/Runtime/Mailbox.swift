@@ -26,6 +26,17 @@ final class Mailbox: Sendable {
         state.withLock { $0.letters.removeAll { $0.legID != legID } }
     }
 
+    /// Moves the unread messages that match into a new mailbox.
+    func split(where matches: (String) -> Bool) -> Mailbox {
+        let other = Mailbox()
+        let moved = state.withLock { state in
+            defer { state.letters.removeAll { matches($0.text.value) } }
+            return state.letters.filter { matches($0.text.value) }
+        }
+        other.state.withLock { $0.letters = moved }
+        return other
+    }
+
     /// Ends the streams after the unread messages.
     func close(on scheduler: Scheduler) {
         change(on: scheduler) { $0.isClosed = true }

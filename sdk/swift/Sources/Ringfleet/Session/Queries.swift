@@ -14,6 +14,11 @@ struct Query {
     /// Whether to ask again while the node answers that it is busy, or that it is asked too often.
     var isPatient = true
 
+    /// Whether the Welcome already shows that the answer is empty.
+    func hasEmptyAnswer(after welcome: Welcome) -> Bool {
+        (kind == .queryCalls && welcome.maxAbsence == nil) || (kind == .queryIce && welcome.ice != true)
+    }
+
     /// Why the node that has sent this Welcome cannot answer.
     func obstacle(in welcome: Welcome) -> String? {
         switch kind {
@@ -58,8 +63,9 @@ final class Queries: SessionPart {
     var isActive: Bool { !pending.isEmpty }
 
     func ask(_ query: Query) -> Attempt<QueryAnswer> {
-        // A push token may arrive while the login is in progress.
-        guard session.isOpen || (query.lane == .push && session.state == .connecting) else {
+        // A push token or a pushed call may arrive while the login is in progress.
+        let waitsForLogin = query.lane == .push || query.kind == .queryIce
+        guard session.isOpen || (waitsForLogin && session.state == .connecting) else {
             return Attempt(.failure(RingfleetError(.notLoggedIn, "this request needs a login")))
         }
         guard pending.count < Self.maxPending else {
@@ -98,7 +104,7 @@ final class Queries: SessionPart {
             }
             if scheduler.isDue(request.deadline) {
                 finish(request, .failure(request.error ?? .timeout))
-            } else if request.query.kind == .queryCalls, let welcome = session.welcome, welcome.maxAbsence == nil {
+            } else if let welcome = session.welcome, request.query.hasEmptyAnswer(after: welcome) {
                 finish(request, .success(QueryAnswer()))
             } else if let obstacle = session.welcome.flatMap(request.query.obstacle) {
                 finish(request, .failure(RingfleetError(.unavailable, obstacle)))

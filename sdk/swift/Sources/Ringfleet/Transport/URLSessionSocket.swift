@@ -1,7 +1,7 @@
 import Foundation
 
 #if canImport(FoundationNetworking)
-    import FoundationNetworking
+import FoundationNetworking
 #endif
 
 /// The WebSocket on Apple's systems. It uses only interfaces that Linux also has, so that it is compiled there too.
@@ -9,14 +9,15 @@ final class URLSessionSocket: Socket {
     private let task: URLSessionWebSocketTask
     private let outgoing: AsyncStream<String>.Continuation
 
-    init(url: URL, subprotocol: String, events: @escaping @Sendable (SocketEvent) -> Void) {
+    init(url: URL, subprotocol: String, authorities: [Data] = [], events: @escaping @Sendable (SocketEvent) -> Void) {
         var request = URLRequest(url: url)
         request.setValue(subprotocol, forHTTPHeaderField: "Sec-WebSocket-Protocol")
         #if canImport(FoundationNetworking)
-            request.setValue("Upgrade", forHTTPHeaderField: "Connection")
+        request.setValue("Upgrade", forHTTPHeaderField: "Connection")
         #endif
+        let delegate = Delegate(authorities: authorities, events: events)
         // A session of its own shares no dead connection with an earlier socket.
-        let session = URLSession(configuration: .ephemeral, delegate: Delegate(events: events), delegateQueue: nil)
+        let session = URLSession(configuration: .ephemeral, delegate: delegate, delegateQueue: nil)
         let task = session.webSocketTask(with: request)
         let (texts, outgoing) = AsyncStream.makeStream(of: String.self)
         self.task = task
@@ -43,12 +44,13 @@ final class URLSessionSocket: Socket {
         DispatchQueue.global().asyncAfter(deadline: .now() + 1) { [task] in task.cancel() }
     }
 
-    private final class Delegate: NSObject, URLSessionWebSocketDelegate, @unchecked Sendable {
+    private final class Delegate: TrustDelegate, URLSessionWebSocketDelegate, @unchecked Sendable {
         private let events: @Sendable (SocketEvent) -> Void
         private let hasOpened = Locked(false)
 
-        init(events: @escaping @Sendable (SocketEvent) -> Void) {
+        init(authorities: [Data], events: @escaping @Sendable (SocketEvent) -> Void) {
             self.events = events
+            super.init(authorities: authorities)
         }
 
         func urlSession(

@@ -5,7 +5,7 @@ import Foundation
 enum FrameKind: String {
     case login, logout, renew, ping, word, busy
     case send, cancel, accept, refuse
-    case queryPresence, queryMissed, queryHistory, queryCalls, doNotDisturb, registerPush, unregisterPush
+    case queryPresence, queryMissed, queryHistory, queryCalls, queryIce, doNotDisturb, registerPush, unregisterPush
     case leg, callMessage, peerMessage, peerReceipt
 
     func encode(_ body: some Encodable) -> String {

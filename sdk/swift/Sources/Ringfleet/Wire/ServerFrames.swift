@@ -17,6 +17,7 @@ struct ServerFrame: Decodable {
     var doNotDisturb: QueryAnswer?
     var pushAnswer: QueryAnswer?
     var ongoingCalls: QueryAnswer?
+    var ice: QueryAnswer?
     var leg: LegView?
     var callMessage: CallMessage?
     var peerMessage: PeerMessage?
@@ -24,7 +25,7 @@ struct ServerFrame: Decodable {
     var messageError: MessageError?
 
     var queryAnswer: QueryAnswer? {
-        [presence, missed, history, doNotDisturb, pushAnswer, ongoingCalls].compactMap { $0 }.first
+        [presence, missed, history, doNotDisturb, pushAnswer, ongoingCalls, ice].compactMap { $0 }.first
     }
 
     static func decode(_ text: String) -> ServerFrame {
@@ -72,6 +73,7 @@ struct Welcome: Decodable {
     var maxMissedCalls: UInt32?
     var missedSeen: Bool?
     var history: Bool?
+    var ice: Bool?
     var callGraceMs: UInt32?
     var maxAbsenceMs: UInt32?
     var maxMessageBytes: UInt32?
@@ -178,6 +180,12 @@ struct QueryAnswer: Decodable {
         var endDate: Date { Date(timeIntervalSince1970: Double(endMs) / 1000) }
     }
 
+    struct Server: Decodable {
+        var urls: [String]?
+        var username: String?
+        var credential: String?
+    }
+
     var requestId: Scalar?
     var error: Scalar?
     var retryAfterMs: UInt32?
@@ -186,6 +194,9 @@ struct QueryAnswer: Decodable {
     var offline: [String]?
     var unknown: [String]?
     var calls: [Entry]?
+    var servers: [Server]?
+    var ttlMs: UInt32?
+    var relayOnly: Bool?
     var nextPageToken: String?
     var remainingMs: UInt32?
     var response: String?

@@ -1,0 +1,17 @@
+import Foundation
+
+/// The media of all calls, as the module RingfleetCallKit uses it.
+///
+/// The module RingfleetWebRTC implements it. An app with a media server implements it with that server's SDK.
+@MainActor
+public protocol MediaEngine: AnyObject, Sendable {
+    /// Is called once for each call, which may still ring. Capture nothing while an incoming call rings, and stop the
+    /// media when the call is ending.
+    func add(_ call: Call)
+
+    /// Mutes or unmutes the microphone of the call with this ``Call/id``.
+    func setMuted(_ isMuted: Bool, for id: UUID)
+
+    /// The system has activated or deactivated the app's audio session. Play and record only while it is active.
+    func setAudioActive(_ isActive: Bool)
+}

@@ -1,0 +1,45 @@
+/// A STUN or TURN server. Neither its description nor a `dump` shows the credential.
+public struct IceServer: Sendable, Hashable, CustomStringConvertible, CustomReflectable {
+    public let urls: [String]
+    public let username: String?
+    public let credential: String?
+
+    public init(urls: [String], username: String? = nil, credential: String? = nil) {
+        self.urls = urls
+        self.username = username
+        self.credential = credential
+    }
+
+    public var description: String { "IceServer(\(urls.joined(separator: ", ")))" }
+    public var customMirror: Mirror { Mirror(self, children: ["urls": urls]) }
+}
+
+/// The servers with which two devices find a path for their media.
+public struct IceConfiguration: Sendable, Hashable {
+    public let servers: [IceServer]
+    /// The media must pass a TURN server, which hides the users' IP addresses from each other.
+    public let relayOnly: Bool
+
+    public init(servers: [IceServer], relayOnly: Bool = false) {
+        self.servers = servers
+        self.relayOnly = relayOnly
+    }
+}
+
+extension Call {
+    /// Returns the node's STUN and TURN servers, with a short-lived credential. The list is empty if the node has none.
+    /// The call keeps the result for half of the credential's lifetime, so ask again before each ICE restart.
+    ///
+    /// - Throws: ``RingfleetError`` without a session, or if no node answers within 30 seconds.
+    public func iceConfiguration() async throws -> IceConfiguration {
+        let now = core.scheduler.clock.now
+        if let kept = core.read({ record.ice }), now < kept.renewAt { return kept.configuration }
+        let answer = try await core.run { core.queries.ask(Query(kind: .queryIce)) }.get()
+        let servers = (answer.servers ?? []).map {
+            IceServer(urls: $0.urls ?? [], username: $0.username?.nonEmpty, credential: $0.credential?.nonEmpty)
+        }
+        let configuration = IceConfiguration(servers: servers, relayOnly: answer.relayOnly ?? false)
+        core.run { record.ice = (configuration, now + .milliseconds(answer.ttlMs ?? 0) / 2) }
+        return configuration
+    }
+}

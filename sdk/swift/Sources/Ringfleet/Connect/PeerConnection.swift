@@ -1,0 +1,48 @@
+/// A WebRTC connection with its tracks, as ``Call/connect(nodeServers:onError:makeConnection:)`` uses it. The module
+/// RingfleetWebRTC implements it. At most one of the async methods runs at a time.
+@MainActor
+public protocol PeerConnection: AnyObject, Sendable {
+    /// All events since the connection was made. It has one reader.
+    var events: AsyncStream<PeerConnectionEvent> { get }
+
+    func setIceConfiguration(_ configuration: IceConfiguration) throws
+
+    /// Creates an offer, sets it as the local description, and returns its SDP.
+    func makeOffer() async throws -> String
+
+    /// Sets the remote offer. Then creates an answer, sets it as the local description, and returns its SDP.
+    func makeAnswer(to offer: String) async throws -> String
+
+    func setAnswer(_ answer: String) async throws
+
+    func add(_ candidate: IceCandidate) async throws
+
+    /// Makes the next offer restart ICE, and causes ``PeerConnectionEvent/negotiationNeeded``.
+    func restartIce()
+
+    /// Stops or resumes sending for a hold, and leaves the user's mute unchanged. It is repeated after each
+    /// negotiation, because there may be new senders.
+    func setPaused(_ isPaused: Bool)
+
+    func close()
+}
+
+public enum PeerConnectionEvent: Sendable {
+    case negotiationNeeded
+    case candidate(IceCandidate)
+    /// The values of WebRTC's `connectionState`.
+    case connecting, connected, disconnected, failed
+}
+
+/// WebRTC's `RTCIceCandidateInit`.
+public struct IceCandidate: Sendable, Hashable, Codable {
+    public let candidate: String
+    public let sdpMid: String?
+    public let sdpMLineIndex: Int32?
+
+    public init(candidate: String, sdpMid: String?, sdpMLineIndex: Int32?) {
+        self.candidate = candidate
+        self.sdpMid = sdpMid
+        self.sdpMLineIndex = sdpMLineIndex
+    }
+}

@@ -1,0 +1,26 @@
+import Foundation
+
+/// A message of the negotiation (docs/video.md, "Native apps").
+struct Signal: Codable {
+    enum Kind: String, Codable {
+        case ask, turn, offer, answer, candidate
+    }
+
+    let webrtc: Kind
+    var sdp: String?
+    var candidate: IceCandidate?
+
+    var text: String { String(decoding: json, as: UTF8.self) }
+
+    static func decode(_ text: String) -> Signal? {
+        try? JSONDecoder().decode(Signal.self, from: Data(text.utf8))
+    }
+}
+
+extension Call {
+    /// Whether a message belongs to ``connect(nodeServers:onError:makeConnection:)``. ``messages`` has such messages
+    /// only until the app calls that method.
+    public static func isSignal(_ text: String) -> Bool {
+        text.hasPrefix(#"{"webrtc":"#) || Signal.decode(text) != nil  // The prefix also matches newer kinds.
+    }
+}

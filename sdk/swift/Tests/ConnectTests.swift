@@ -1,0 +1,233 @@
+import Foundation
+import Ringfleet
+import Testing
+
+@MainActor
+private final class RecordingConnection: PeerConnection {
+    let channel = AsyncStream.makeStream(of: PeerConnectionEvent.self)
+    private(set) var log: [String] = []
+    private(set) var isPaused = false
+
+    var events: AsyncStream<PeerConnectionEvent> { channel.stream }
+
+    func setIceConfiguration(_ ice: IceConfiguration) { log += ice.servers.compactMap(\.credential) }
+    func setAnswer(_ answer: String) { log.append(answer) }
+    func add(_ candidate: IceCandidate) throws { throw TestFailure(description: "the candidate is out of date") }
+    func restartIce() { log.append("restart") }
+    func setPaused(_ isPaused: Bool) { self.isPaused = isPaused }
+    func close() { log.append("close") }
+
+    func makeOffer() -> String {
+        log.append("own offer")
+        return "own offer"
+    }
+
+    func makeAnswer(to offer: String) throws -> String {
+        if offer.isEmpty { throw TestFailure(description: "the offer is empty") }
+        log.append(offer)
+        return "own answer"
+    }
+}
+
+/// The test plays the node and the caller.
+@MainActor
+@Suite(.timeLimit(.minutes(3)))
+final class ConnectTests {
+    private let node = FakeNode()
+    private let call: Call
+    private let legID: Int
+    private var connections: [RecordingConnection] = []
+    private var peerLeg = 7
+    private var written = 0
+    private var taken = 0
+
+    init() async throws {
+        let client = try Client(node.configuration)
+        let incoming = client.incomingCalls
+        async let login: Void = client.login()
+        try await node.welcome(#","maxAbsenceMs":1800000,"ice":true"#)
+        try await login
+        node.view("remote", "INVITATION_RECEIVED")
+        call = try await incoming.first()
+        legID = try await node.take("leg")["legId"] as? Int ?? 0
+        showPeer()
+    }
+
+    private func showPeer(_ fields: String = "") {
+        let peer = #"{"legId":\#(peerLeg),"device":"tab","connected":true\#(fields)}"#
+        node.write(#"{"leg":{"invitationId":"\#(FakeNode.id)","legId":\#(legID),"peers":[\#(peer)]}}"#)
+    }
+
+    private func connect(nodeServers: Bool = false) {
+        call.connect(nodeServers: nodeServers) {
+            let connection = RecordingConnection()
+            self.connections.append(connection)
+            return connection
+        }
+    }
+
+    private func accept() {
+        call.accept()
+        node.view("remote", "ACCEPTED")
+    }
+
+    private func writeMessage(_ fields: String) {
+        node.write(#"{"callMessage":{"invitationId":"\#(FakeNode.id)","peerLegId":\#(peerLeg),\#(fields)}}"#)
+    }
+
+    private func write(_ text: String) {
+        written += 1
+        writeMessage(#""seq":\#(written),"text":\#(text.debugDescription)"#)
+    }
+
+    private func signal(_ kind: String, _ sdp: String = "") {
+        write(#"{ "sdp": "\#(sdp)", "webrtc": "\#(kind)" }"#)
+    }
+
+    /// Acknowledges the next signals, and checks their kinds.
+    private func expect(_ kinds: String...) async throws {
+        var kinds = kinds[...]
+        while let kind = kinds.first {
+            let frame = try await node.take("callMessage")
+            guard frame["seq"] as? Int == taken + 1, let text = frame["text"] as? String else { continue }
+            taken += 1
+            writeMessage(#""ack":\#(taken)"#)
+            guard Call.isSignal(text) else { continue }
+            try #require(text.contains(#""webrtc":"\#(kind)""#))
+            kinds.removeFirst()
+        }
+    }
+
+    private func answerQuery(_ fields: String) async throws {
+        let request = try await node.take("queryIce")["requestId"] as? String ?? ""
+        node.write(#"{"ice":{"requestId":"\#(request)",\#(fields)}}"#)
+    }
+
+    private func grant(_ credential: String) async throws {
+        let server = #"{"urls":["turn:turn.test"],"username":"bob","credential":"\#(credential)"}"#
+        try await answerQuery(#""servers":[\#(server)],"ttlMs":200,"relayOnly":true"#)
+    }
+
+    private func negotiate() async throws {
+        connect()
+        accept()
+        signal("offer", "first")
+        try await expect("turn", "answer")
+    }
+
+    @Test func serversAreKeptForHalfTheirLifeAndRenewedBeforeEachOffer() async throws {
+        let asking = Task { try await call.iceConfiguration() }
+        try await grant("secret 1")
+        let ice = try await asking.value
+        var printed = "\(ice) \(String(reflecting: ice))"
+        dump(ice, to: &printed)
+        #expect(ice.relayOnly && printed.contains("turn.test") && !printed.contains("secret"))
+
+        node.advance(by: .milliseconds(99))
+        connect(nodeServers: true)
+        accept()
+        signal("offer", "first")
+        signal("offer", "second")
+        try await expect("turn", "answer", "answer")
+        node.advance(by: .milliseconds(1))
+        signal("offer", "third")
+        try await grant("secret 2")
+        try await expect("answer")
+
+        node.advance(by: .milliseconds(100))
+        connections[0].channel.continuation.yield(.negotiationNeeded)
+        try await expect("ask")
+        signal("turn")
+        try await answerQuery(#""error":"ERROR_FORBIDDEN""#)
+        try await node.fireTimer(after: .seconds(1))
+        try await grant("secret 3")
+        try await expect("offer")
+        #expect(connections[0].log == ["secret 1", "first", "second", "secret 2", "third", "secret 3", "own offer"])
+    }
+
+    @Test func aNodeWithoutServersIsNotAsked() async throws {
+        node.close()
+        let client = try Client(node.configuration)
+        async let login: Void = client.login()
+        try await node.welcome()
+        try await login
+        #expect(try await client.call("alice").iceConfiguration().servers.isEmpty)
+        #expect(!node.sent.contains { $0.contains("queryIce") })
+    }
+
+    @Test func aRingingCallSendsNothingAndTheAppKeepsItsMessages() async throws {
+        signal("offer", "early")
+        write("before")
+        connect()
+        write(#"{"webrtc":"newer"}"#)
+        write("after")
+        #expect(try await call.messages.first().text == "before")
+        #expect(try await call.messages.first().text == "after")
+        call.hold(true)
+        try await until("the hold") { connections[0].isPaused }
+        #expect(connections[0].log.isEmpty && !node.sent.contains { $0.contains("webrtc") })
+        accept()
+        try await expect("turn", "answer")
+    }
+
+    @Test func theTurnIsGivenBackOnlyAfterTheAnswer() async throws {
+        try await negotiate()
+        connections[0].channel.continuation.yield(.negotiationNeeded)
+        try await expect("ask")
+        signal("turn")
+        signal("ask")
+        write(#"{"webrtc":"candidate","candidate":{"candidate":"old","sdpMid":null}}"#)
+        try await expect("offer")
+        connections[0].channel.continuation.yield(.candidate(.init(candidate: "own", sdpMid: "0", sdpMLineIndex: 0)))
+        try await expect("candidate")
+        signal("answer", "their answer")
+        try await expect("turn")
+        #expect(connections[0].log == ["first", "own offer", "their answer"])
+    }
+
+    @Test func iceRestartsUntilThereIsAPath() async throws {
+        try await negotiate()
+        let connection = connections[0]
+        connection.channel.continuation.yield(.connected)
+        connection.channel.continuation.yield(.disconnected)
+        try await node.fireTimer(after: .seconds(3))
+        #expect(call.media == .stopped)
+        try await until("a restart") { connection.log.count == 2 }
+        try await node.fireTimer(after: .seconds(10))
+        try await until("another restart") { connection.log.count == 3 }
+        connection.channel.continuation.yield(.connected)
+        try await until("the report") { call.media == .connected }
+        connection.channel.continuation.yield(.failed)
+        try await until("a restart at once") { connection.log == ["first", "restart", "restart", "restart"] }
+    }
+
+    @Test func aPeerThatJoinsGetsANewConnectionAndItsHoldIsApplied() async throws {
+        try await negotiate()
+        signal("offer", "of the old page")
+        (peerLeg, written, taken) = (8, 0, 0)
+        showPeer(#","joined":true,"hold":true"#)
+        signal("offer", "of the new page")
+        try await expect("turn", "answer")
+        #expect(connections[0].log.last == "close")
+        #expect(connections[1].log == ["of the new page"] && connections[1].isPaused)
+    }
+
+    @Test func aSignalWaitsWhileTheBacklogIsFull() async throws {
+        accept()
+        for _ in 0..<8 { try call.send(String(repeating: "x", count: 32_768)) }
+        connect()
+        try await node.fireTimer(after: .milliseconds(250))
+        while taken < 8 {
+            taken += 1
+            writeMessage(#""ack":\#(taken)"#)
+        }
+        try await expect("turn")
+    }
+
+    @Test func aFailureHangsUpAndClosesBeforeTheNodeAnswers() async throws {
+        try await negotiate()
+        signal("offer", "")
+        try await until("the close") { connections[0].log.last == "close" }
+        #expect(call.state == .ending)
+    }
+}
