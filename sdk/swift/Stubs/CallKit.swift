@@ -1,5 +1,7 @@
-// The declarations of Apple's CallKit that examples/ios uses, for type-checking on Linux.
+// A fake of Apple's CallKit, for the main thread. Completions arrive on another thread, and a request completes before
+// its action is performed. The audio session is activated only if it had its category before CallKit had the call.
 
+import AVFoundation
 import Foundation
 
 open class CXHandle: NSObject {
@@ -8,13 +10,18 @@ open class CXHandle: NSObject {
         case phoneNumber, emailAddress
     }
 
-    public init(type: HandleType, value: String) {}
+    public let value: String
+
+    public init(type: HandleType, value: String) { self.value = value }
 }
 
 open class CXProviderConfiguration: NSObject {
     public var supportedHandleTypes: Set<CXHandle.HandleType> = []
     public var maximumCallsPerCallGroup = 5
     public var supportsVideo = false
+    public var includesCallsInRecents = true
+    public var ringtoneSound: String?
+    public var iconTemplateImageData: Data?
 }
 
 open class CXCallUpdate: NSObject {
@@ -22,6 +29,9 @@ open class CXCallUpdate: NSObject {
     public var localizedCallerName: String?
     public var hasVideo = false
     public var supportsHolding = true
+    public var supportsDTMF = true
+    public var supportsGrouping = true
+    public var supportsUngrouping = true
 }
 
 public enum CXCallEndedReason: Int, Sendable {
@@ -30,8 +40,16 @@ public enum CXCallEndedReason: Int, Sendable {
 }
 
 open class CXAction: NSObject {
-    public func fulfill() {}
-    public func fail() {}
+    public let uuid = UUID()
+    public private(set) var isComplete = false
+    fileprivate var effect: (() -> Void)?
+
+    public func fulfill() {
+        isComplete = true
+        effect?()
+    }
+
+    public func fail() { isComplete = true }
 }
 
 open class CXCallAction: CXAction {
@@ -41,7 +59,13 @@ open class CXCallAction: CXAction {
 }
 
 open class CXStartCallAction: CXCallAction {
-    public init(call callUUID: UUID, handle: CXHandle) { super.init(call: callUUID) }
+    public var handle: CXHandle
+    public var isVideo = false
+
+    public init(call callUUID: UUID, handle: CXHandle) {
+        self.handle = handle
+        super.init(call: callUUID)
+    }
 }
 
 open class CXAnswerCallAction: CXCallAction {}
@@ -49,17 +73,42 @@ open class CXAnswerCallAction: CXCallAction {}
 open class CXEndCallAction: CXCallAction {}
 
 open class CXSetHeldCallAction: CXCallAction {
-    public var isOnHold = false
+    public var isOnHold: Bool
 
-    public init(call callUUID: UUID, onHold: Bool) { super.init(call: callUUID) }
+    public init(call callUUID: UUID, onHold: Bool) {
+        isOnHold = onHold
+        super.init(call: callUUID)
+    }
+}
+
+open class CXSetMutedCallAction: CXCallAction {
+    public var isMuted: Bool
+
+    public init(call callUUID: UUID, muted: Bool) {
+        isMuted = muted
+        super.init(call: callUUID)
+    }
 }
 
 open class CXTransaction: NSObject {
-    public init(action: CXAction) {}
+    let action: CXAction
+
+    public init(action: CXAction) { self.action = action }
 }
 
+private let refusal = NSError(domain: "com.apple.CallKit.error", code: 0)
+private let completions = DispatchQueue(label: "CallKit")
+
 open class CXCallController: NSObject {
-    public func request(_ transaction: CXTransaction, completion: @escaping ((any Error)?) -> Void) {}
+    public func request(_ transaction: CXTransaction, completion: @escaping ((any Error)?) -> Void) {
+        guard let provider = CXProvider.latest, let action = transaction.action as? CXCallAction,
+            action is CXStartCallAction ? !provider.refusesCalls : provider.calls[action.callUUID] != nil
+        else { return completions.async { completion(refusal) } }
+        completions.async {
+            completion(nil)
+            DispatchQueue.main.async { provider.perform(action) }
+        }
+    }
 }
 
 /// All methods but the first are optional in CallKit. Here they are required, so that a wrong name is an error.
@@ -69,16 +118,98 @@ public protocol CXProviderDelegate: NSObjectProtocol {
     func provider(_ provider: CXProvider, perform action: CXAnswerCallAction)
     func provider(_ provider: CXProvider, perform action: CXEndCallAction)
     func provider(_ provider: CXProvider, perform action: CXSetHeldCallAction)
+    func provider(_ provider: CXProvider, perform action: CXSetMutedCallAction)
+    func provider(_ provider: CXProvider, timedOutPerforming action: CXAction)
+    func provider(_ provider: CXProvider, didActivate audioSession: AVAudioSession)
+    func provider(_ provider: CXProvider, didDeactivate audioSession: AVAudioSession)
 }
 
 open class CXProvider: NSObject {
-    public init(configuration: CXProviderConfiguration) {}
+    public init(configuration: CXProviderConfiguration) {
+        super.init()
+        Self.latest = self
+    }
 
-    public func setDelegate(_ delegate: (any CXProviderDelegate)?, queue: DispatchQueue?) {}
+    public func setDelegate(_ delegate: (any CXProviderDelegate)?, queue: DispatchQueue?) { self.delegate = delegate }
+
     public func reportNewIncomingCall(with id: UUID, update: CXCallUpdate, completion: @escaping ((any Error)?) -> Void)
-    {}
-    public func reportCall(with id: UUID, updated update: CXCallUpdate) {}
-    public func reportCall(with id: UUID, endedAt dateEnded: Date?, reason endedReason: CXCallEndedReason) {}
+    {
+        incomingReports += 1
+        let isShown = !refusesCalls && calls[id] == nil
+        if isShown { calls[id] = ShownCall(state: .ringing, update: update) }
+        completions.async { completion(isShown ? nil : refusal) }
+    }
+
+    public func reportCall(with id: UUID, updated update: CXCallUpdate) { calls[id]?.update = update }
+
+    public func reportCall(with id: UUID, endedAt dateEnded: Date?, reason endedReason: CXCallEndedReason) {
+        if calls.removeValue(forKey: id) != nil { endReasons.append(endedReason) }
+    }
+
     public func reportOutgoingCall(with id: UUID, startedConnectingAt dateStartedConnecting: Date?) {}
-    public func reportOutgoingCall(with id: UUID, connectedAt dateConnected: Date?) {}
+    public func reportOutgoingCall(with id: UUID, connectedAt dateConnected: Date?) { calls[id]?.state = .connected }
+
+    // MARK: Only in the fake
+
+    public struct ShownCall {
+        public enum State { case ringing, dialing, connected }
+
+        public var state: State
+        public var update = CXCallUpdate()
+        public var isHeld = false
+        public var isMuted = false
+        let getsAudio = AVAudioSession.shared.category == .playAndRecord
+    }
+
+    nonisolated(unsafe) public private(set) static var latest: CXProvider?
+    public var refusesCalls = false
+    public private(set) var incomingReports = 0
+    public private(set) var endReasons: [CXCallEndedReason] = []
+    public private(set) var calls: [UUID: ShownCall] = [:] {
+        didSet { DispatchQueue.main.async { self.updateAudio() } }
+    }
+    private weak var delegate: (any CXProviderDelegate)?
+    private let session = AVAudioSession.shared
+
+    /// Passes an action of the user or of the app to the delegate. It takes effect when it is fulfilled.
+    public func perform(_ action: CXCallAction) {
+        let id = action.callUUID
+        switch action {
+        case let action as CXStartCallAction:
+            action.effect = { [call = ShownCall(state: .dialing)] in self.calls[id] = call }
+            delegate?.provider(self, perform: action)
+        case let action as CXAnswerCallAction:
+            action.effect = { self.calls[id]?.state = .connected }
+            delegate?.provider(self, perform: action)
+        case let action as CXEndCallAction:
+            action.effect = { self.calls[id] = nil }
+            delegate?.provider(self, perform: action)
+        case let action as CXSetHeldCallAction:
+            action.effect = { [isHeld = action.isOnHold] in self.calls[id]?.isHeld = isHeld }
+            delegate?.provider(self, perform: action)
+        case let action as CXSetMutedCallAction:
+            action.effect = { [isMuted = action.isMuted] in self.calls[id]?.isMuted = isMuted }
+            delegate?.provider(self, perform: action)
+        default:
+            action.fail()
+        }
+    }
+
+    public func timeOut(_ action: CXAction) {
+        action.effect = nil
+        delegate?.provider(self, timedOutPerforming: action)
+    }
+
+    public func reset() {
+        (calls, session.isActive) = ([:], false)
+        delegate?.providerDidReset(self)
+    }
+
+    private func updateAudio() {
+        let isActive = calls.values.contains { $0.state != .ringing && !$0.isHeld && $0.getsAudio }
+        guard isActive != session.isActive else { return }
+        session.isActive = isActive
+        if isActive { delegate?.provider(self, didActivate: session) }
+        if !isActive { delegate?.provider(self, didDeactivate: session) }
+    }
 }

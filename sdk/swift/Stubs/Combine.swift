@@ -1,4 +1,4 @@
-// The declarations of Apple's Combine that ClientModel uses, for type-checking on Linux.
+// The declarations of Apple's Combine that the SDK uses, for type-checking on Linux.
 
 public protocol ObservableObject: AnyObject {}
 

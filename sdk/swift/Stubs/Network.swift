@@ -1,4 +1,4 @@
-// The declarations of Apple's Network that examples/ios uses, for type-checking on Linux.
+// A fake of Apple's Network, for the main thread.
 
 import Dispatch
 
@@ -9,5 +9,11 @@ public final class NWPathMonitor {
 
     public init() {}
 
-    public func start(queue: DispatchQueue) {}
+    public func start(queue: DispatchQueue) { Self.latest = self }
+
+    // MARK: Only in the fake
+
+    private static weak var latest: NWPathMonitor?
+
+    public static func changePath() { latest?.pathUpdateHandler?(NWPath()) }
 }

@@ -1,11 +1,26 @@
-// The declarations of Apple's SwiftUI that examples/ios uses, for type-checking on Linux.
+// A fake of Apple's SwiftUI. It draws nothing, but a test can list the controls of a view and use them.
 
 @_exported import Combine
+@_exported import UIKit
 
 @MainActor
 public protocol View {
     associatedtype Body: View
     @ViewBuilder var body: Body { get }
+}
+
+public enum TextInputAutocapitalization { case never }
+
+extension View {
+    public func frame(height: CGFloat?) -> some View { self }
+    public func textInputAutocapitalization(_ value: TextInputAutocapitalization?) -> some View { self }
+    public func autocorrectionDisabled() -> some View { self }
+
+    /// Only in the fake: this view and all views in it.
+    public var descendants: [any View] {
+        if let group = self as? AnyView { return group.children.flatMap { $0.descendants } }
+        return [self] + body.descendants
+    }
 }
 
 @MainActor
@@ -22,61 +37,113 @@ extension App {
     public static func main() {}
 }
 
-extension Scene {
-    public func onChange<Value: Equatable>(of value: Value, perform action: @escaping (Value) -> Void) -> some Scene {
-        self
-    }
-}
-
 public struct WindowGroup<Content: View>: Scene {
-    public init(@ViewBuilder content: () -> Content) {}
+    public let content: Content
+
+    public init(@ViewBuilder content: () -> Content) { self.content = content() }
 }
 
 public protocol PrimitiveView: View {}
 
 extension PrimitiveView {
-    public var body: AnyView { AnyView() }
+    public var body: AnyView { AnyView(children: []) }
 }
 
-public struct AnyView: View {
-    public var body: AnyView { self }
+public struct AnyView: PrimitiveView {
+    let children: [any View]
 }
 
 @MainActor
 @resultBuilder
 public enum ViewBuilder {
-    public static func buildBlock(_ views: any View...) -> AnyView { AnyView() }
-    public static func buildOptional(_ view: AnyView?) -> AnyView { AnyView() }
+    public static func buildBlock(_ views: any View...) -> AnyView { AnyView(children: views) }
+    public static func buildOptional(_ view: AnyView?) -> AnyView { view ?? AnyView(children: []) }
 }
 
 public struct Text: PrimitiveView {
-    public init(_ content: String) {}
+    public let content: String
+
+    public init(_ content: String) { self.content = content }
 }
 
 public struct TextField: PrimitiveView {
-    public init(_ title: String, text: Binding<String>) {}
+    public let title: String
+    public let text: Binding<String>
+
+    public init(_ title: String, text: Binding<String>) { (self.title, self.text) = (title, text) }
 }
 
 public struct Button: PrimitiveView {
-    public init(_ title: String, action: @escaping @MainActor () -> Void) {}
+    public let title: String
+    public let action: @MainActor () -> Void
+
+    public init(_ title: String, action: @escaping @MainActor () -> Void) {
+        (self.title, self.action) = (title, action)
+    }
 }
 
-public struct List<Content: View>: PrimitiveView {
-    public init(@ViewBuilder content: () -> Content) {}
+public struct List<Content: View>: View {
+    public let body: Content
+
+    public init(@ViewBuilder content: () -> Content) { body = content() }
 }
 
-public struct ForEach<Data: RandomAccessCollection, Content: View>: PrimitiveView where Data.Element: Identifiable {
-    public init(_ data: Data, @ViewBuilder content: @escaping (Data.Element) -> Content) {}
+public struct ForEach<Data: RandomAccessCollection, Content: View>: View where Data.Element: Identifiable {
+    public let body: AnyView
+
+    public init(_ data: Data, @ViewBuilder content: @escaping (Data.Element) -> Content) {
+        body = AnyView(children: data.map(content))
+    }
 }
 
-public struct Binding<Value> {}
+public struct UIViewRepresentableContext<Representable: UIViewRepresentable> {
+    public let coordinator: Representable.Coordinator
+}
+
+@MainActor
+public protocol UIViewRepresentable: PrimitiveView {
+    associatedtype UIViewType: UIView
+    associatedtype Coordinator
+    typealias Context = UIViewRepresentableContext<Self>
+
+    func makeCoordinator() -> Coordinator
+    func makeUIView(context: Context) -> UIViewType
+    func updateUIView(_ view: UIViewType, context: Context)
+    static func dismantleUIView(_ view: UIViewType, coordinator: Coordinator)
+}
+
+@dynamicMemberLookup
+public struct Binding<Value> {
+    let read: () -> Value
+    let write: (Value) -> Void
+
+    public var wrappedValue: Value {
+        get { read() }
+        nonmutating set { write(newValue) }
+    }
+
+    public subscript<Part>(dynamicMember path: WritableKeyPath<Value, Part>) -> Binding<Part> {
+        Binding<Part>(read: { wrappedValue[keyPath: path] }, write: { wrappedValue[keyPath: path] = $0 })
+    }
+}
 
 @propertyWrapper
 public struct State<Value> {
-    public var wrappedValue: Value
-    public var projectedValue: Binding<Value> { Binding() }
+    public let projectedValue: Binding<Value>
 
-    public init(wrappedValue: Value) { self.wrappedValue = wrappedValue }
+    public var wrappedValue: Value {
+        get { projectedValue.wrappedValue }
+        nonmutating set { projectedValue.wrappedValue = newValue }
+    }
+
+    public init(wrappedValue: Value) {
+        var value = wrappedValue
+        projectedValue = Binding(read: { value }, write: { value = $0 })
+    }
+}
+
+extension State where Value: ExpressibleByNilLiteral {
+    public init() { self.init(wrappedValue: nil) }
 }
 
 @propertyWrapper
@@ -84,19 +151,4 @@ public struct ObservedObject<Object: ObservableObject> {
     public var wrappedValue: Object
 
     public init(wrappedValue: Object) { self.wrappedValue = wrappedValue }
-}
-
-public enum ScenePhase {
-    case background, inactive, active
-}
-
-public struct EnvironmentValues {
-    public var scenePhase = ScenePhase.active
-}
-
-@propertyWrapper
-public struct Environment<Value> {
-    public let wrappedValue: Value
-
-    public init(_ keyPath: KeyPath<EnvironmentValues, Value>) { wrappedValue = EnvironmentValues()[keyPath: keyPath] }
 }

@@ -1,0 +1,27 @@
+import Ringfleet
+import RingfleetCallKit
+import RingfleetWebRTC
+import SwiftUI
+
+struct CallView: View {
+    let call: Call.Status
+    @ObservedObject var phone: CallKitPhone
+    @ObservedObject var media: CallMedia
+
+    var body: some View {
+        let isMuted = phone.mutedCalls.contains(call.id)
+        let progress = call.state == .active ? call.media?.rawValue : nil
+        Text("\(call.peerName ?? call.peer): \(call.isPeerHeld ? "on hold" : progress ?? call.state.rawValue)")
+        if let video = media.remoteVideo { VideoView(video).frame(height: 320) }
+        if let video = media.localVideo {
+            VideoView(video).frame(height: 120)
+            Button("Switch camera") { media.usesFrontCamera.toggle() }
+        }
+        if call.direction == .incoming && call.state == .ringing { Button("Accept") { phone[call.id]?.accept() } }
+        Button(isMuted ? "Unmute" : "Mute") { phone.setMuted(!isMuted, for: call.id) }
+        Button(phone.isSpeakerOn ? "Speaker off" : "Speaker on") { phone.setSpeaker(!phone.isSpeakerOn) }
+        Button(media.isCameraOn ? "Camera off" : "Camera on") { media.isCameraOn.toggle() }
+        if call.state == .active { Button(call.isHeld ? "Resume" : "Hold") { phone[call.id]?.hold(!call.isHeld) } }
+        Button("Hang up") { phone[call.id]?.hangUp() }
+    }
+}

@@ -1,0 +1,182 @@
+#if os(iOS) || RINGFLEET_STUBS
+import AVFoundation
+import Combine
+import Foundation
+import Network
+import Ringfleet
+import UIKit
+import UserNotifications
+
+/// Connects a client to CallKit, PushKit, the audio session, the network monitor and the app's life cycle.
+///
+/// Create one while the app launches, and keep it, because iOS may start the app only to deliver a push. It logs the
+/// client in when the app becomes active. The app makes, accepts, holds and ends calls with `Client` and `Call`.
+@MainActor
+public final class CallKitPhone: ObservableObject {
+    /// Nil while no user is signed in.
+    @Published public private(set) var client: Client?
+    @Published public private(set) var connection = ConnectionState.disconnected
+    /// The calls that have not ended, the oldest first. The media engine already has each of them.
+    @Published public private(set) var calls: [Call.Status] = []
+    @Published public private(set) var mutedCalls: Set<UUID> = []
+    @Published public internal(set) var isSpeakerOn = false
+    /// The last failure of the connection, the push registration, CallKit or the audio session. A change of
+    /// ``connection`` replaces it.
+    @Published public internal(set) var error: (any Error)?
+
+    private(set) var coordinator: CallCoordinator?
+
+    private let options: Options
+    private let media: any MediaEngine
+    private let audio: AudioSession
+    private let screen: CallKitScreen
+    private let network = NWPathMonitor()
+    private var pushes: PushReceiver?
+    private var observers: [Observer] = []
+    private var tasks = TaskBag()
+    private var isInForeground = false
+    /// The user has opened the app or signed in, and no login has succeeded since. Nothing else causes a login here,
+    /// because a login may end the user's call on another device.
+    private var needsLogin = false
+    /// The push token that this session has registered, or is registering.
+    private var registeredToken: Data?
+
+    /// Pass nil as the client only if no user is signed in, because the next push then removes its registration.
+    public init(client: Client?, media: any MediaEngine, options: Options = Options()) {
+        self.options = options
+        self.media = media
+        audio = AudioSession(media: media, ringback: options.ringback)
+        screen = CallKitScreen(options, audio: audio)
+        audio.phone = self
+        screen.phone = self
+        if let client { attach(client) }
+        if options.pushApp != nil { pushes = PushReceiver(phone: self) }
+        observers = [
+            Observer(UIApplication.didBecomeActiveNotification) { [weak self] in self?.becomeActive() },
+            Observer(UIApplication.didEnterBackgroundNotification) { [weak self] in self?.enterBackground() },
+        ]
+        network.pathUpdateHandler = { @Sendable [weak self] _ in
+            guard let self else { return }
+            Task { @MainActor in
+                self.client?.networkChanged()
+                self.logInIfNeeded()
+            }
+        }
+        network.start(queue: .main)
+    }
+
+    /// The call of one of ``calls``, to act on it. Nil once it has ended.
+    public subscript(id: UUID) -> Call? {
+        client?.calls.first { $0.id == id }
+    }
+
+    /// Mutes or unmutes the microphone, and shows that on the call screen.
+    public func setMuted(_ isMuted: Bool, for id: UUID) {
+        guard self[id] != nil else { return }
+        applyMute(isMuted, to: id)
+        screen.reportMuted(id, isMuted: isMuted)
+    }
+
+    /// The choice lasts until the last call ends. A video call begins on the speaker unless there is a headset.
+    public func setSpeaker(_ isOn: Bool) {
+        audio.setSpeaker(isOn)
+    }
+
+    /// Signs the current user out, and continues with another client. ``error`` shows if its login fails.
+    public func signIn(_ client: Client) async {
+        while self.client != nil { await signOut() }
+        attach(client)
+    }
+
+    /// Hangs up, removes the push registration and logs out. Without a network this takes about 30 seconds.
+    public func signOut() async {
+        guard let client else { return }
+        for call in client.calls { call.hangUp() }
+        if pushes != nil { try? await client.unregisterPush() }
+        await client.logout()
+        guard client === self.client else { return }
+        (self.client, coordinator, tasks) = (nil, nil, TaskBag())
+        (connection, registeredToken) = (.disconnected, nil)
+        followCalls()
+    }
+
+    func receive(_ push: Push, completion: @escaping CallCoordinator.Completion) {
+        if let coordinator { return coordinator.receive(push, completion: completion) }
+        CallCoordinator.reject(push, on: screen, using: options.transport, completion: completion)
+    }
+
+    func applyMute(_ isMuted: Bool, to id: UUID) {
+        followCalls()  // The media engine must have the call first.
+        if isMuted { mutedCalls.insert(id) } else { mutedCalls.remove(id) }
+        media.setMuted(isMuted, for: id)
+    }
+
+    func registerPush() {
+        guard let client, client.isLoggedIn, let app = options.pushApp else { return }
+        guard let token = pushes?.token, token != registeredToken else { return }
+        registeredToken = token
+        Task {
+            do {
+                try await client.registerPush(PushRegistration(app: app, token: token, sandbox: options.sandbox))
+            } catch {
+                if client === self.client { (self.error, registeredToken) = (error, nil) }
+            }
+        }
+    }
+
+    private func attach(_ client: Client) {
+        self.client = client
+        connection = client.connection
+        coordinator = CallCoordinator(client: client, system: screen)
+        tasks.add { [weak self, changes = client.callChanges] in
+            for await _ in changes { self?.followCalls() }
+        }
+        tasks.add { [weak self, changes = client.connectionChanges] in
+            for await change in changes where !Task.isCancelled { self?.follow(change) }
+        }
+        needsLogin = true
+        if isInForeground { becomeActive() } else { client.suspend() }
+        registerPush()
+    }
+
+    private func followCalls() {
+        let (current, known) = (client?.calls ?? [], calls.map(\.id))
+        for call in current where !known.contains(call.id) { media.add(call) }
+        calls = current.map(\.status)
+        mutedCalls.formIntersection(calls.map(\.id))
+        audio.follow(calls)
+    }
+
+    private func follow(_ change: ConnectionChange) {
+        (connection, error) = (change.state, change.error)
+        if change.state == .disconnected { registeredToken = nil }
+        if change.state == .connected { registerPush() }
+    }
+
+    /// The app also becomes active after an alert of the system. The first login may have failed during the alert
+    /// about the local network.
+    private func becomeActive() {
+        if !isInForeground { (isInForeground, needsLogin) = (true, true) }
+        guard let client else { return }
+        client.resume()
+        logInIfNeeded()
+        guard options.asksForPermissions else { return }
+        AVCaptureDevice.requestAccess(for: .audio) { @Sendable _ in }
+        guard options.notifiesOfMissedCalls else { return }
+        UNUserNotificationCenter.current().requestAuthorization(options: .alert) { @Sendable _, _ in }
+    }
+
+    private func enterBackground() {
+        isInForeground = false
+        client?.suspend()
+    }
+
+    private func logInIfNeeded() {
+        guard isInForeground, needsLogin, let client else { return }
+        Task {
+            // A failure also arrives as a change of the connection.
+            if (try? await client.login()) != nil { needsLogin = false }
+        }
+    }
+}
+#endif

@@ -1,0 +1,16 @@
+// The declarations of Apple's UIKit that the SDK uses.
+
+@_exported import Foundation
+
+@MainActor
+open class UIApplication {
+    public static let didBecomeActiveNotification = Notification.Name("didBecomeActive")
+    public static let didEnterBackgroundNotification = Notification.Name("didEnterBackground")
+}
+
+@MainActor
+open class UIView {
+    public enum ContentMode { case scaleAspectFit, scaleAspectFill }
+
+    public init(frame: CGRect) {}
+}

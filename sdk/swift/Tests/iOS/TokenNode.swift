@@ -1,0 +1,16 @@
+import Foundation
+
+/// A real node that requires tokens, like every node that a real device can reach. The tokens expire in the year 2100.
+enum TokenNode {
+    private static let header = "eyJhbGciOiJIUzI1NiJ9."
+    static let alice =
+        header + "eyJzdWIiOiJhbGljZSIsImV4cCI6NDEwMjQ0NDgwMH0.noyaDmlB5jooH5okEgVGmGZQ-OhIamp5zk-io4wijoM"
+    static let bob = header + "eyJzdWIiOiJib2IiLCJleHAiOjQxMDI0NDQ4MDB9.yKrLpqgMI2V6VL4l4iuPpNNhDTpyiZyrPvHj7NuGjyI"
+
+    static func url() async throws -> URL {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent("ringfleet-\(UUID()).secret")
+        try Data("a-secret-that-only-the-swift-tests-use".utf8).write(to: file)
+        defer { try? FileManager.default.removeItem(at: file) }
+        return try await TestNode.url("--auth=jwt", "--token-secret-file=\(file.path)", "--ice-servers=stun:node.test")
+    }
+}
