@@ -4,7 +4,9 @@ import assert from "node:assert/strict";
 import { afterEach, beforeEach, mock, test } from "node:test";
 import type { LegFrame, LegView } from "../src/wire/frames.js";
 import type { ClientOptions, IncomingCall, ServerFrame } from "../src/index.js";
+import { connect } from "../src/webrtc.js";
 import { moveWallClock, offer, settled, stopClock, world } from "./fake.js";
+import { Connection } from "./react-native/device.js";
 import { heard, numbers } from "./talker.js";
 
 let pass: (ms: number) => Promise<void>;
@@ -429,6 +431,44 @@ test("a call that is hung up while it joins another one accepts nothing", async 
   await say(local("CANCELED", { reason: "REASON_ANSWERED_ELSEWHERE" }));
   await settled();
   assert.deepEqual([call.end?.reason, rung.map(({ state }) => state)], ["NOT_ACCEPTED", ["ringing"]]);
+});
+
+test("connect ignores the offer of a team's member who has not accepted", async () => {
+  const { client, say, socket } = await device();
+  const call = client.call(["bob", "carol"]);
+  const offers: string[] = [];
+  const setRemoteDescription = ({ sdp }: { sdp: string }) => offers.push(sdp);
+  connect(call, Object.assign(new Connection(), { setRemoteDescription }));
+  await pass(100);
+  for (const { requestId, callee } of socket().frames.flatMap(({ send }) => send ?? [])) {
+    const invitationId = callee === "bob" ? "i" : "j";
+    await say({ answer: { requestId, invitationId } }, local("RECEIVED_BY_REMOTE", {}, invitationId));
+    const { legId } = socket().frames.find(({ leg }) => leg?.invitationId === invitationId)!.leg!;
+    await say(
+      { leg: { invitationId, legId, peers: [peerLeg] } },
+      { callMessage: { invitationId, peerLegId: 7, seq: 1, text: JSON.stringify({ webrtc: "offer", sdp: callee }) } },
+    );
+  }
+  await say(confirm, verdict);
+  await pass(500);
+  assert.deepEqual(offers, ["bob"]);
+});
+
+test("connect repeats a rejected hold if the sender reuses its parameters, as in React Native", async () => {
+  const { call } = await talking();
+  const parameters = { encodings: [{ active: true }] };
+  const attempts: boolean[] = [];
+  const sender = {
+    getParameters: () => parameters,
+    setParameters: () =>
+      attempts.push(parameters.encodings[0]!.active) === 1 ? Promise.reject(new Error("stale")) : Promise.resolve(),
+  };
+  connect(call, Object.assign(new Connection(), { getSenders: () => [sender] }));
+  for (const held of [true, false]) {
+    call.hold(held);
+    await pass(5_000);
+  }
+  assert.deepEqual(attempts, [false, false, true]);
 });
 
 test("a call needs valid arguments and a login, and a signal hangs up", async () => {

@@ -120,7 +120,8 @@ function attach(call: Call, connection: RTCPeerConnection, tracks: Set<MediaStre
       // If a negotiation gets in the way, the next check tries again.
       await sender.setParameters(parameters).then(
         () => pauses || paused.delete(sender),
-        () => undefined,
+        // react-native-webrtc returns the same object next time, which must not look paused.
+        () => parameters.encodings.forEach((encoding, i) => (encoding.active = active[i])),
       );
     }
   };

@@ -190,9 +190,10 @@ export function negotiate(call: Call, connection: RTCPeerConnection, settings: S
   connection.addEventListener("icecandidate", ({ candidate }) => {
     if (candidate) enqueue(() => send({ webrtc: "candidate", candidate: candidate.toJSON() }));
   });
-  const unlisten = call.on("message", (text) => {
+  const unlisten = call.on("message", (text, from) => {
     const signal = parse(text);
-    if (signal) enqueue(() => receive(signal));
+    // Any member of a team can send messages while the call rings, but only the member who has accepted gets media.
+    if (signal) enqueue(() => from === call.peer && receive(signal));
   });
 
   enqueue();
