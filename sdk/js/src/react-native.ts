@@ -102,8 +102,8 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     client.calls.forEach(follow);
     media.forEach((each) => each.update());
     const call = foremost(client.calls);
-    const { muted = false, camera, local, remoteVideo } = media.get(call) ?? {};
-    state = { call, muted, speaker, remoteVideo, localVideo: camera && videoOf(local) ? local!.toURL() : undefined };
+    const { muted = false, local, remoteVideo } = media.get(call) ?? {};
+    state = { call, muted, speaker, remoteVideo, localVideo: videoOf(local)?.enabled ? local!.toURL() : undefined };
     void screen.update();
     void updateService();
     listeners.forEach((listener) => listener());

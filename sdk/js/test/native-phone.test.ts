@@ -5,6 +5,7 @@ import { afterEach, beforeEach, mock, test } from "node:test";
 import type { TestContext } from "node:test";
 import type { IncomingCall } from "../src/index.js";
 import { startPhone } from "../src/react-native.js";
+import type { IncomingEvent } from "../src/react-native/modules.js";
 import { lasting, offer, stopClock, takeOver, world } from "./fake.js";
 import { newDevice } from "./react-native/device.js";
 
@@ -164,6 +165,37 @@ test("an answer before the program has started accepts the call", async (t) => {
   await w.offer();
   await w.settle("ACCEPTED");
   assert.equal(w.screen(), "Bob connected");
+});
+
+test("a VoIP push that arrives together with its call leaves one call on the screen", async (t) => {
+  const device = newDevice("ios");
+  const w = start(t, device);
+  await w.online();
+  const report = t.mock.method(device.system.calls, "reportIncomingCall", (event: IncomingEvent) => {
+    report.mock.restore();
+    device.push(ring);
+    return device.system.calls.reportIncomingCall(event);
+  });
+  await w.offer();
+  assert.equal(w.screen(), "Bob ringing");
+  await w.settle("CANCELED", "REASON_CALLER_CANCELED");
+  assert.equal(w.screen(), "");
+});
+
+test("the camera goes off when a video call crosses an audio call", async (t) => {
+  const device = newDevice("ios");
+  const w = start(t, device);
+  await w.online();
+  const call = w.client.call("adam", { video: true });
+  await w.after();
+  const { requestId } = w.socket().frames.find(({ send }) => send)!.send!;
+  await w.socket().say({ answer: { requestId, invitationId: second } });
+  await w.offer(first, "adam");
+  await w.after(w.socket().say({ local: { invitationId: second, state: "LOCAL_INVITATION_STATE_CANCELED" } }));
+  await w.settle("ACCEPTED");
+  const sending = device.tracks.filter(({ enabled }) => enabled).map(({ kind }) => kind);
+  assert.deepEqual([call.state, call.video], ["active", false]);
+  assert.deepEqual([sending, w.phone.getState().localVideo], [["audio"], undefined]);
 });
 
 test("a close shows a missed call without a login", async (t) => {

@@ -71,9 +71,8 @@ export function newMedia(
         media.local?.release();
         media.local = undefined;
       } else if (!started && !rings(call)) start().catch(fail);
-      media.local
-        ?.getTracks()
-        .forEach((track) => (track.enabled = track.kind === "audio" ? !media.muted : media.camera));
+      const camera = media.camera && call.video; // a call loses its video if it joins a crossing audio call
+      media.local?.getTracks().forEach((track) => (track.enabled = track.kind === "audio" ? !media.muted : camera));
     },
     async switchCamera() {
       await videoOf(media.local)?.applyConstraints({ facingMode: (front = !front) ? "user" : "environment" });

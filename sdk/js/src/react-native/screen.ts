@@ -127,7 +127,8 @@ export function newScreen(client: Client, system: Calls, host: ScreenHost): Scre
   void enqueue(async () => adopt(await system.getActiveCallSession()));
   const subscriptions = [
     system.addCallSessionAddedListener(({ session }) => {
-      if (session.incomingCallEvent?.metadata) void enqueue(() => adopt(session));
+      // A screen that `show` has opened needs this too, because a push for the same call may have overtaken it.
+      if (session.incomingCallEvent) void enqueue(() => adopt(session));
     }),
     system.addIncomingCallReportedListener(about((screen) => (screen.started = true))),
     system.addOutgoingCallStartedListener(about((screen) => (screen.started = true))),
