@@ -147,6 +147,17 @@ void connectTests() {
     expect((await unanswered).code, ErrorCode.timeout);
   });
 
+  _test('ice: a credential also ages while the device sleeps', ice: true, (bob) async {
+    final first = bob.call.iceConfiguration();
+    await bob.node.clock.advance();
+    await bob.grant('old');
+    await first;
+    bob.node.clock.sleep(const Duration(seconds: 2));
+    bob.call.iceConfiguration().ignore();
+    await bob.node.clock.advance();
+    expect(bob.node.sent('queryIce').length, 2);
+  });
+
   _test('connect: nothing is opened or sent before the accept', (bob) async {
     bob.start();
     await bob.signal('offer', {'sdp': 'early'});

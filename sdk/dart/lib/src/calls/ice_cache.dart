@@ -9,15 +9,18 @@ final class IceCache {
   final Queries _queries;
   final Clock _clock;
   Future<IceConfiguration>? _pending;
-  ({IceConfiguration configuration, Duration until})? _kept;
+
+  /// The times are from the wall clock, because a credential also expires while the device sleeps.
+  ({IceConfiguration configuration, DateTime from, DateTime until})? _kept;
 
   Future<IceConfiguration> get() async {
-    if (_kept case final kept? when _clock.elapsed < kept.until) return kept.configuration;
+    final now = _clock.now;
+    if (_kept case final kept? when !now.isBefore(kept.from) && now.isBefore(kept.until)) return kept.configuration;
     return _pending ??= _ask().whenComplete(() => _pending = null);
   }
 
   Future<IceConfiguration> _ask() async {
-    final askedAt = _clock.elapsed;
+    final askedAt = _clock.now;
     final answer = await _queries.ask(QueryKind.ice, () => {});
     final configuration = IceConfiguration(
       servers: List.unmodifiable([
@@ -30,7 +33,8 @@ final class IceCache {
       ]),
       relayOnly: answer.flag('relayOnly'),
     );
-    _kept = (configuration: configuration, until: askedAt + Duration(milliseconds: answer.integer('ttlMs') ~/ 2));
+    final until = askedAt.add(Duration(milliseconds: answer.integer('ttlMs') ~/ 2));
+    _kept = (configuration: configuration, from: askedAt, until: until);
     return configuration;
   }
 }
