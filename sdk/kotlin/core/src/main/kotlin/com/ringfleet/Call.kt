@@ -44,7 +44,7 @@ public enum class MediaState {
 }
 
 /** An invitation and what follows it: messages, the state of the other side, and the hang-up (docs/calls.md). */
-public class Call internal constructor(private val live: LiveCall) {
+public class Call internal constructor(internal val live: LiveCall) {
     private val loop = live.session.loop
 
     /** The invitation with [peer]. */
@@ -113,7 +113,7 @@ public class Call internal constructor(private val live: LiveCall) {
     public val isJoinable: Boolean get() = loop.read { live.main.bothJoinable }
 
     /**
-     * The other side has restarted or has moved to another device, so the media must be connected anew. A listener of
+     * The other side has restarted or has moved to another device, so the media must be connected again. A listener of
      * [Events.subscribe] gets this before the listeners of [messages] get the texts of the new device.
      */
     public val peerJoined: Events<Unit> get() = live.peerJoined.events
@@ -128,8 +128,18 @@ public class Call internal constructor(private val live: LiveCall) {
     public fun reportMedia(connected: Boolean): Unit =
         loop.call { live.changeMedia { it.report(connected, live.session.timers.now) } }
 
-    /** Tells the other side whether the user has put the call on hold. The app pauses its media itself. */
+    /** Tells the other side whether the user has put the call on hold. [connect] then pauses the media. */
     public fun hold(held: Boolean): Unit = loop.call { live.changeMedia { it.held = held } }
+
+    /**
+     * Returns the node's STUN and TURN servers with fresh credentials, or no servers if the node has none. [connect]
+     * calls it by itself. Without a connection it waits, and fails after 30 s.
+     */
+    @JvmSynthetic
+    public suspend fun iceConfiguration(): IceConfiguration = live.ice.get()
+
+    /** [iceConfiguration] for Java. */
+    public fun iceConfigurationAsync(): CompletableFuture<IceConfiguration> = loop.future { iceConfiguration() }
 
     /** Waits for the outcome of the invitation. It never fails, and canceling the coroutine does not end the call. */
     @JvmSynthetic

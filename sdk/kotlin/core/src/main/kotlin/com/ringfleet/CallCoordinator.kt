@@ -3,6 +3,7 @@ package com.ringfleet
 import com.ringfleet.SystemCalls.EndCause
 import com.ringfleet.SystemCalls.Missed
 import com.ringfleet.internal.logFailure
+import java.util.concurrent.CompletableFuture
 
 /**
  * Keeps the system's call screen and a client in step, by Android's rules:
@@ -75,6 +76,18 @@ public class CallCoordinator(private val client: Client, private val system: Sys
         this.registration = registration
         registered = false
         register()
+    }
+
+    /**
+     * Does the same as [setPushRegistration], but registers now even without a session, and logs no other device out.
+     * Call it in `onNewToken` if a user is signed in, and wait for the result, because Android may then freeze the app.
+     * The result is false if the registration has failed. The next login then repeats it.
+     */
+    @Synchronized
+    public fun renewPushRegistration(registration: PushRegistration): CompletableFuture<Boolean> {
+        this.registration = registration
+        registered = false
+        return client.loop.future { client.renewPush(registration) }.handle { _, error -> error == null }
     }
 
     /** Handles a ring or a close. Call it before `onMessageReceived` returns. The app handles other kinds itself. */

@@ -62,7 +62,7 @@ public class Client(
     private val session = Session(loop, urls, user?.also { checkUser("user", it) }.orEmpty(), this.device, token)
     private val limits = MessageLimits(session)
     private val queries = Queries(session)
-    private val phone = Phone(session, limits, callWaiting)
+    private val phone = Phone(session, limits, queries, callWaiting)
     private val joins = Joins(phone, queries)
     private val peerMessages = PeerMessages(session, limits)
     private val crossing = Crossing(session)
@@ -311,13 +311,23 @@ public class Client(
      * returns when the registration is stored, and fails after 30 s.
      */
     @JvmSynthetic
-    public suspend fun registerPush(registration: PushRegistration): Unit = with(registration) {
-        val fields = Json.of("app" to app, "token" to token, "fid" to isFid, "sandbox" to isSandbox)
-        queries.changePushRegistration("registerPush", fields)
-    }
+    public suspend fun registerPush(registration: PushRegistration): Unit = queries.registerPush(registration)
 
     public fun registerPushAsync(registration: PushRegistration): CompletableFuture<Unit> =
         loop.future { registerPush(registration) }
+
+    /** Does the same as [registerPush], but on a connection of its own if there is no session. */
+    internal suspend fun renewPush(registration: PushRegistration) {
+        if (loop.read { session.isOpen || session.isLoggingIn }) return registerPush(registration)
+        val auxiliary = session.auxiliary()
+        val requests = Queries(auxiliary).also { auxiliary.parts += it }
+        try {
+            auxiliary.loop.call(auxiliary::login)
+            requests.registerPush(registration)
+        } finally {
+            auxiliary.loop.call(auxiliary::abandon)
+        }
+    }
 
     /** Removes one registration, or all of this [device]. When the user signs out, call it before [logout]. */
     @JvmSynthetic

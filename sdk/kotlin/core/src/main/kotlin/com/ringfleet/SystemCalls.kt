@@ -2,8 +2,8 @@ package com.ringfleet
 
 /**
  * The phone's call screen, as a [CallCoordinator] sees it. On Android it is Telecom, the notifications and a foreground
- * service. An implementation only forwards, and passes the user's actions to [CallCoordinator.answer] and
- * [CallCoordinator.end] with the [Call.key].
+ * service, which the module ringfleet-telecom implements. An implementation passes the user's actions to
+ * [CallCoordinator.answer] and [CallCoordinator.end] with the [Call.key].
  *
  * The methods are called one at a time, on the thread that has called the coordinator or on
  * [Platform.listenerExecutor]. They must not block.

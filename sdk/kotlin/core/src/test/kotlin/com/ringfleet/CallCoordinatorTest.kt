@@ -289,6 +289,30 @@ class CallCoordinatorTest {
     }
 
     @Test
+    fun `a new push token is registered without a session, by a login that displaces nobody`() {
+        val result = coordinator.renewPushRegistration(PushRegistration("android", "new"))
+        world.welcome()
+        assertEquals(true, world.last("login")?.boolean("resume"))
+        world.remote()
+        world.receive("""{"pushAnswer":{"requestId":"${world.last("registerPush")?.string("requestId")}"}}""")
+        assertTrue(result.getNow(false))
+        assertNull(world.socket)
+        assertEquals(ConnectionState.DISCONNECTED, client.connection.value)
+        assertLog()
+    }
+
+    @Test
+    fun `the connection for a new push token does not replace a login that overtakes it`() {
+        coordinator.renewPushRegistration(PushRegistration("android", "new"))
+        world.advance()
+        val slow = checkNotNull(world.socket)
+        openApp()
+        slow.onOpen()
+        assertEquals(1, world.sent.count { "login" in it.fields })
+        assertEquals("new", world.last("registerPush")?.string("token"))
+    }
+
+    @Test
     fun `a silent call that the user answers in the app gets the service and the screen`() {
         openApp()
         system.allowsService = false

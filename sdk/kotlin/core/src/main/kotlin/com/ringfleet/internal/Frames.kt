@@ -123,6 +123,7 @@ internal class Welcome(json: Json = Json.EMPTY) {
     val hasBusy = json.boolean("busy")
     val hasDoNotDisturb = json.boolean("doNotDisturb")
     val hasHistory = json.boolean("history")
+    val hasIce = json.boolean("ice")
     val pushApps = json.children("pushApps").map { PushApp(it.string("name"), it.string("provider")) }
 }
 

@@ -12,7 +12,12 @@ import kotlinx.coroutines.flow.MutableStateFlow
 internal class LiveCall(private val phone: Phone, records: List<Record>) {
     val session = phone.session
     val media = Media()
+    val ice = IceCache(session.loop, phone.queries)
     val peerJoined = Emitter<Unit>(session.loop)
+
+    /** The number of events of [peerJoined] so far. */
+    var peerJoins = 0
+        private set
 
     /** The legs that decide the outcome: one for each member of a team. */
     var legs = records.map(::newLeg)
@@ -75,6 +80,7 @@ internal class LiveCall(private val phone: Phone, records: List<Record>) {
     fun receiveView(leg: Leg, view: Json) {
         leg.applyView(view) {
             messages.restart()
+            peerJoins++
             peerJoined.emit(Unit)
         }
         update()

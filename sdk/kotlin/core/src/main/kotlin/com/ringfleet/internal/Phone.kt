@@ -6,7 +6,8 @@ import com.ringfleet.RingfleetException
 import com.ringfleet.TurnedAway
 
 /** All calls of one client, and the rules between them (docs/protocol-calls.md, "Several calls on one device"). */
-internal class Phone(val session: Session, val limits: MessageLimits, val callWaiting: Boolean) : SessionPart {
+internal class Phone(val session: Session, val limits: MessageLimits, val queries: Queries, val callWaiting: Boolean) :
+    SessionPart {
     private val loop = session.loop
     private val invitations = session.invitations
 

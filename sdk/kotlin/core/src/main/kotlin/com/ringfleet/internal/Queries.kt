@@ -4,6 +4,7 @@ import com.ringfleet.Direction
 import com.ringfleet.DoNotDisturb
 import com.ringfleet.MissedCall
 import com.ringfleet.PastCall
+import com.ringfleet.PushRegistration
 import com.ringfleet.Reason
 import com.ringfleet.RecentCalls
 import com.ringfleet.RingfleetException
@@ -20,6 +21,8 @@ internal class Queries(private val session: Session) : SessionPart {
         val timeoutMs: Long = 30_000,
         /** Whether to ask again while the node answers that it is busy, or that it is asked too often. */
         val patient: Boolean = true,
+        /** Whether the answer is empty, and not an error, if the node lacks the feature. */
+        val optional: Boolean = false,
     )
 
     private inner class Query(val frameName: String, val kind: Kind, val fields: () -> Json) {
@@ -81,9 +84,17 @@ internal class Queries(private val session: Session) : SessionPart {
         return DoNotDisturb(answer.uint32("remainingMs"), answer.string("response")).takeIf { it.remainingMs > 0 }
     }
 
+    suspend fun registerPush(registration: PushRegistration) = with(registration) {
+        val fields = Json.of("app" to app, "token" to token, "fid" to isFid, "sandbox" to isSandbox)
+        changePushRegistration("registerPush", fields)
+    }
+
     suspend fun changePushRegistration(frameName: String, fields: Json) {
         ask(frameName, push) { fields }
     }
+
+    /** It needs no session, because the call of a push exists before the login. */
+    fun ice(): Promise<Json> = add(Query("queryIce", ice) { Json.EMPTY })
 
     override fun receive(frame: Json) {
         val answer = answerNames.firstNotNullOfOrNull(frame::child) ?: return
@@ -112,8 +123,8 @@ internal class Queries(private val session: Session) : SessionPart {
                 busyLanes += query.kind.lane
             } else {
                 pending.remove(id)
-                val hasNoCalls = query.kind === ongoing && session.welcome?.hasLongCalls == false
-                if (hasNoCalls) query.answer.resolve(Json.EMPTY) else query.answer.reject(error)
+                val isEmpty = query.kind.optional && session.welcome?.let(query.kind.isSupported) == false
+                if (isEmpty) query.answer.resolve(Json.EMPTY) else query.answer.reject(error)
             }
         }
     }
@@ -126,14 +137,17 @@ internal class Queries(private val session: Session) : SessionPart {
     private suspend fun ask(frameName: String, kind: Kind, fields: () -> Json): Json = session.loop.call {
         // A push token may arrive while the login is in progress.
         if (kind !== push || !session.isLoggingIn) session.checkOpen(kind.feature)
+        add(Query(frameName, kind, fields))
+    }.await()
+
+    private fun add(query: Query): Promise<Json> {
         if (pending.size >= MAX_PENDING) {
             throw RingfleetException(RingfleetException.LIMIT_EXCEEDED, "$MAX_PENDING requests wait for the node")
         }
-        val query = Query(frameName, kind, fields)
         pending[(++lastId).toString()] = query
         tick()
-        query.answer
-    }.await()
+        return query.answer
+    }
 
     /** Sends a query if that is due. Returns an error if it cannot succeed any more. */
     private fun advance(id: String, query: Query): RingfleetException? {
@@ -153,11 +167,12 @@ internal class Queries(private val session: Session) : SessionPart {
     private companion object {
         const val ASK_AGAIN_MS = 3_000L
         const val MAX_PENDING = 1_024
-        val answerNames = listOf("presence", "missed", "history", "doNotDisturb", "pushAnswer", "ongoingCalls")
+        val answerNames = listOf("presence", "missed", "history", "doNotDisturb", "pushAnswer", "ongoingCalls", "ice")
         val presence = Kind("the online status", Welcome::hasPresence, timeoutMs = 10_000, patient = false)
         val missed = Kind("the list of missed calls", Welcome::hasMissedCalls)
         val seen = Kind("marking missed calls as seen", Welcome::hasMissedSeen)
-        val ongoing = Kind("the list of ongoing calls", Welcome::hasLongCalls)
+        val ongoing = Kind("the list of ongoing calls", Welcome::hasLongCalls, optional = true)
+        val ice = Kind("ICE servers", Welcome::hasIce, optional = true)
         val history = Kind("the history of calls", Welcome::hasHistory)
         val doNotDisturb = Kind("do not disturb", Welcome::hasDoNotDisturb, Lane.DO_NOT_DISTURB)
         val push = Kind("the registration for pushes", { it.pushApps.isNotEmpty() }, Lane.PUSH)

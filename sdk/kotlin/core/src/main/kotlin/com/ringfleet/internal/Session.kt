@@ -44,12 +44,15 @@ internal interface SessionPart {
 internal fun timeoutError() = RingfleetException(RingfleetException.TIMEOUT, "the node did not answer in time")
 
 /** The session of one device, from the login to the logout, over any number of connections. */
+@Suppress("TooManyFunctions") // each is an event of one state machine
 internal class Session(
     val loop: Loop,
-    urls: List<String>,
+    private val urls: List<String>,
     private val configuredUser: String,
     val device: String,
-    tokenProvider: TokenProvider?,
+    private val tokenProvider: TokenProvider?,
+    /** In an [auxiliary] session, the client's own session. */
+    private val primary: Session? = null,
 ) {
     val timers = Timers(loop, ::tick)
     val tokens = Tokens(this, tokenProvider)
@@ -156,6 +159,18 @@ internal class Session(
         loginIsForPush = true
     }
 
+    /**
+     * Returns a session for a request that the user has not made. It resumes the oldest possible login, so it logs no
+     * other device out. It takes no calls, and does not log in once this session has begun.
+     */
+    fun auxiliary() = Session(Loop(loop.platform), urls, configuredUser, device, tokenProvider, primary = this)
+
+    /** Ends the session without a Logout. */
+    fun abandon() = endSession(
+        Ending.NONE,
+        RingfleetException(RingfleetException.UNAVAILABLE, "the request was given up for the client's own login"),
+    )
+
     fun logout(): Promise<Unit> {
         loggingOut?.let { return it }
         val done = Promise<Unit>(loop)
@@ -204,10 +219,12 @@ internal class Session(
             val message = "the call of the push has ended before the login"
             return endSession(Ending.NONE, RingfleetException(RingfleetException.NOT_LOGGED_IN, message))
         }
+        if (primary?.run { loop.read { state != ConnectionState.DISCONNECTED } } == true) return abandon()
         liveness.opened(afterMs)
         checkSleep()
         var login = Json.of("minVersion" to 1, "maxVersion" to 1, "user" to user, "device" to device) +
             Json.of("token" to token, "heartbeat" to true, "busy" to busy.remaining()) + profile
+        if (primary != null) login += Json.of("resume" to true)
         resumable?.let { last ->
             login += Json.of("resume" to true, "stamp" to last.stamp, "missedWelcomes" to missedWelcomes++)
             val room = last.maxFrameBytes - login.toString().sumOf(::utf8Bytes) - LOGIN_SLACK_BYTES
@@ -227,7 +244,7 @@ internal class Session(
         }
         frame.child("welcome")?.let { return receiveWelcome(Welcome(it)) }
         frame.child("token")?.let(tokens::receive)
-        invitations.receive(frame)
+        if (primary == null) invitations.receive(frame)
         parts.forEach { it.receive(frame) }
     }
 

@@ -1,0 +1,56 @@
+package com.ringfleet
+
+import java.util.concurrent.CompletableFuture
+
+/**
+ * A peer connection of a WebRTC library, as [connect] uses it. The module ringfleet-webrtc implements it for Android.
+ *
+ * The methods are called one at a time on [Platform.listenerExecutor], and never after [close]. An exception or a
+ * failed future ends the negotiation.
+ */
+public interface MediaConnection {
+    /** Sets the node's servers. It is called before a description, and only if they have changed. */
+    public fun setIceConfiguration(configuration: IceConfiguration)
+
+    /** Creates an offer, sets it as the local description, and returns its SDP. */
+    public fun offer(): CompletableFuture<String>
+
+    /** Creates an answer, sets it as the local description, and returns its SDP. */
+    public fun answer(): CompletableFuture<String>
+
+    public fun setRemoteDescription(sdp: String, isOffer: Boolean): CompletableFuture<*>
+
+    /** An exception is only logged, because a candidate may be out of date while other candidates work. */
+    public fun addCandidate(candidate: Candidate)
+
+    /** Makes the next offer restart ICE. The library then calls [Listener.onNegotiationNeeded]. */
+    public fun restartIce()
+
+    /**
+     * Stops or resumes sending, without changing the user's mute. It is repeated after each negotiation, which may have
+     * added a sender.
+     */
+    public fun setPaused(paused: Boolean)
+
+    public fun close()
+
+    /** Creates a connection with the tracks of this side. */
+    public fun interface Factory {
+        public fun create(listener: Listener): MediaConnection
+    }
+
+    /** The events of a connection. Any thread may report them. */
+    public interface Listener {
+        public fun onCandidate(candidate: Candidate)
+
+        public fun onNegotiationNeeded()
+
+        public fun onState(state: State)
+    }
+
+    /** WebRTC's `connectionState`. Report `new` and `closed` as [CONNECTING]. */
+    public enum class State { CONNECTING, CONNECTED, DISCONNECTED, FAILED }
+
+    /** An ICE candidate. [sdpMid] is empty if only the index names the media section. */
+    public data class Candidate(val sdp: String, val sdpMid: String, val sdpMLineIndex: Int)
+}

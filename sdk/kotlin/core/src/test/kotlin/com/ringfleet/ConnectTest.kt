@@ -1,0 +1,257 @@
+package com.ringfleet
+
+import com.ringfleet.MediaConnection.State
+import java.util.concurrent.CompletableFuture
+import org.junit.Assert.assertEquals
+import org.junit.Assert.assertFalse
+import org.junit.Assert.assertTrue
+import org.junit.Test
+
+private const val OFFER = """{ "sdp": "theirs", "webrtc": "offer" }"""
+private const val ANSWER = """{"webrtc":"answer","sdp":"theirs"}"""
+private const val ASK = """{"webrtc":"ask"}"""
+private const val TURN = """{"webrtc":"turn"}"""
+
+/** The client is the callee. The media test runs both sides with real libraries. */
+class ConnectTest {
+    private val world = FakeWorld()
+    private val client = Client("ws://node", user = "bob", platform = world.platform).apply { isJoinable = true }
+    private val log = mutableListOf<String>()
+    private lateinit var call: Call
+    private lateinit var connection: FakeConnection
+    private var peerLeg = 7
+    private var seq = 0
+
+    private inner class FakeConnection(val listener: MediaConnection.Listener) : MediaConnection {
+        var sends = true
+
+        init {
+            note("open")
+            listener.onNegotiationNeeded() // libwebrtc does so for the first track
+        }
+
+        override fun setIceConfiguration(configuration: IceConfiguration) =
+            note("ice ${configuration.servers.single().credential}")
+
+        override fun offer() = CompletableFuture.completedFuture("mine").also { note("offer") }
+
+        /** libwebrtc may report a candidate before the description is complete. */
+        override fun answer() = CompletableFuture.completedFuture("mine").also {
+            listener.onCandidate(MediaConnection.Candidate("host", "", 0))
+        }
+
+        override fun setRemoteDescription(sdp: String, isOffer: Boolean): CompletableFuture<*> =
+            CompletableFuture.completedFuture(sdp).thenApply { check(it == "theirs") }.also { note("remote") }
+
+        override fun addCandidate(candidate: MediaConnection.Candidate) = error("this exception is part of the test")
+
+        override fun restartIce() = note("restart").also { listener.onNegotiationNeeded() }
+
+        override fun setPaused(paused: Boolean) {
+            sends = !paused
+        }
+
+        override fun close() = note("close")
+    }
+
+    private fun note(event: String) {
+        log += event
+    }
+
+    private fun assertLog(vararg expected: String) = assertEquals(expected.toList(), log).also { log.clear() }
+
+    private fun sentTexts() = world.sent.mapNotNull { it.child("callMessage") }
+        .filter { it.long("peerLegId").toInt() == peerLeg && it.long("seq") > 0 }
+        .distinctBy { it.long("seq") }
+        .map { it.string("text") }
+
+    private fun assertSent(vararg kinds: String) =
+        assertEquals(kinds.toList(), sentTexts().filter(::isSignal).map { it.split('"')[3] })
+
+    private fun iceRequests() = world.sent.mapNotNull { it.child("queryIce")?.string("requestId") }.distinct()
+
+    private fun giveIce(credential: String) = world.receive(
+        """{"ice":{"requestId":"${iceRequests().last()}","ttlMs":20000,"relayOnly":true,
+            "servers":[{"urls":["turn:a"],"username":"u","credential":"$credential"}]}}""",
+    )
+
+    private fun message(text: String) = """{"callMessage":{"invitationId":"$ID","peerLegId":$peerLeg,"seq":${++seq},
+        "ack":${sentTexts().size},"text":"${text.replace("\"", "\\\"")}"}}"""
+
+    private fun say(text: String) = world.receive(message(text))
+
+    private fun view(more: String) = """{"leg":{"invitationId":"$ID","legId":${world.last("leg")?.long("legId")},
+        "peers":[{"legId":$peerLeg,"device":"phone","connected":true,"joinable":true$more}]}}"""
+
+    private fun ring(ice: Boolean = false) {
+        client.incoming.subscribe { call = it }
+        client.loginAsync()
+        world.welcome(""","ice":$ice,"maxAbsenceMs":1800000""")
+        world.remote()
+        world.receive(view(""))
+        connect(call) { listener -> FakeConnection(listener).also { connection = it } }
+        world.advance()
+    }
+
+    private fun accept() {
+        call.accept()
+        world.remote("ACCEPTED", ""","settled":true""")
+        world.receive(view(""))
+    }
+
+    private fun talk(ice: Boolean = false) {
+        ring(ice)
+        if (ice) giveIce("first")
+        accept()
+        say(OFFER)
+        report(State.CONNECTED)
+        log.clear()
+    }
+
+    private fun report(state: State) {
+        connection.listener.onState(state)
+        world.advance()
+    }
+
+    @Test
+    fun `nothing happens before the accept, and the connection closes at the hang-up`() {
+        ring()
+        say(OFFER)
+        assertLog()
+        assertSent()
+        accept()
+        assertSent("turn", "answer", "candidate")
+        assertTrue(""""sdpMLineIndex":0""" in sentTexts().last())
+        assertTrue(iceRequests().isEmpty())
+        call.hangUp()
+        world.advance()
+        assertEquals(CallState.ENDING, call.state.value)
+        assertLog("open", "remote", "close")
+    }
+
+    @Test
+    fun `the servers are kept for half their life`() {
+        ring(ice = true)
+        val first = call.iceConfigurationAsync()
+        world.advance(1_000)
+        giveIce("secret")
+        assertEquals(IceConfiguration(listOf(IceServer(listOf("turn:a"), "u", "secret")), true), first.getNow(null))
+        assertFalse("secret" in first.get().toString())
+        world.advance(8_999)
+        assertTrue(call.iceConfigurationAsync().isDone)
+        world.advance(1)
+        assertFalse(call.iceConfigurationAsync().isDone)
+        assertEquals(2, iceRequests().size)
+    }
+
+    @Test
+    fun `the call of a push waits for the login to get its servers, but not for ever`() {
+        val pushed = client.expect(ringPush("expires_at" to "1970-01-01T00:01:00Z"))
+        val early = pushed.iceConfigurationAsync()
+        world.advance(30_000)
+        assertTrue(early.isCompletedExceptionally)
+        val late = pushed.iceConfigurationAsync()
+        client.loginAsync()
+        world.welcome()
+        assertEquals(IceConfiguration(), late.getNow(null))
+    }
+
+    @Test
+    fun `a lost path restarts after 3 s and every 10 s until it is back`() {
+        talk()
+        assertEquals(MediaState.CONNECTED, call.media)
+        report(State.DISCONNECTED)
+        assertEquals(MediaState.STOPPED, call.media)
+        world.advance(2_999)
+        assertLog()
+        world.advance(10_001)
+        assertLog("restart", "restart")
+        report(State.CONNECTED)
+        world.advance(20_000)
+        assertLog()
+    }
+
+    @Test
+    fun `an offer needs the turn and fresh servers, and the turn is kept until the answer`() {
+        talk(ice = true)
+        world.advance(10_000)
+        report(State.FAILED)
+        say(TURN)
+        giveIce("second")
+        assertLog("restart", "ice second", "offer")
+        say(ASK)
+        assertSent("turn", "answer", "candidate", "ask", "offer")
+        say(ANSWER)
+        assertEquals(TURN, sentTexts().last())
+    }
+
+    @Test
+    fun `a remote offer waits for fresh servers, and a hold does not wait for it`() {
+        talk(ice = true)
+        say(OFFER)
+        assertLog("remote")
+        world.advance(10_000)
+        say(OFFER)
+        world.receive("""{"ice":{"requestId":"${iceRequests().last()}","error":"ERROR_FORBIDDEN"}}""")
+        call.hold(true)
+        world.advance(1_000)
+        assertFalse(connection.sends)
+        giveIce("second")
+        assertLog("ice second", "remote")
+    }
+
+    @Test
+    fun `the other side's hold pauses this side`() {
+        talk()
+        world.receive(view(""","hold":true"""))
+        assertFalse(connection.sends)
+        world.receive(view(""))
+        assertTrue(connection.sends)
+    }
+
+    @Test
+    fun `a joined peer gets a new connection that keeps the hold, and no message of the old connection`() {
+        talk(ice = true)
+        call.hold(true)
+        connection.listener.onCandidate(MediaConnection.Candidate("old", "0", 0))
+        peerLeg = 8
+        seq = 0
+        checkNotNull(world.socket).onMessage(view(""","joined":true"""))
+        say(OFFER)
+        assertLog("close", "open", "ice first", "remote")
+        assertSent("turn", "answer", "candidate")
+        assertFalse(connection.sends)
+    }
+
+    @Test
+    fun `a signal is sent again when the app's own messages have filled the backlog`() {
+        talk()
+        while (!call.sendAsync("chat").isDone) world.advance()
+        report(State.FAILED)
+        assertSent("turn", "answer", "candidate")
+        repeat(40) {
+            say("chat")
+            world.advance(250)
+        }
+        assertSent("turn", "answer", "candidate", "ask")
+    }
+
+    @Test
+    fun `a bad candidate and an unknown signal are skipped, and a bad description hangs up`() {
+        talk()
+        say("""{"webrtc":"candidate","candidate":{"candidate":"stale"}}""")
+        say("""{"webrtc":"newer"}""")
+        assertEquals(CallState.ACTIVE, call.state.value)
+        say("""{"webrtc":"offer","sdp":"nonsense"}""")
+        assertEquals(CallState.ENDING, call.state.value)
+    }
+
+    @Test
+    fun `an app that handles the error keeps the call`() {
+        talk()
+        connect(call, { note("${it.message}") }) { error("no microphone") }
+        world.advance()
+        assertLog("no microphone")
+        assertEquals(CallState.ACTIVE, call.state.value)
+    }
+}
