@@ -22,8 +22,9 @@ public class ErrorInfo {
         return errorDescription;
     }
 
+    /** It has the format of the old SDK, because apps compare it with a text. */
     @Override
     public String toString() {
-        return "ErrorInfo(" + errorCode + ", " + errorDescription + ")";
+        return "RTM ERROR " + errorCode + " " + errorDescription;
     }
 }

@@ -46,7 +46,7 @@ internal class RtmClientImpl(private val url: String, @Volatile private var list
         callbacks.command(callback, ::loginCode) {
             session?.takeUnless { it.aborted }?.let {
                 it.client.networkChanged() // an app that a push has woken logs in again, and its connection may be dead
-                fail(LoginError.LOGIN_ERR_ALREADY_LOGIN, "already logged in: call logout() first")
+                fail(LoginError.LOGIN_ERR_ALREADY_LOGIN, "LOGIN_ERR_ALREADY_LOGGED_IN") // apps compare this text
             }
             val next = Session(userId.orEmpty(), token)
             session = next

@@ -63,6 +63,8 @@ class App(url: String, val user: String) :
 class Answer<T> : ResultCallback<T> {
     private val future = CompletableFuture<Any>()
 
+    var error: ErrorInfo? = null
+
     fun get(): Any = future.get(1, TimeUnit.MINUTES)
 
     override fun onSuccess(responseInfo: T?) {
@@ -70,6 +72,7 @@ class Answer<T> : ResultCallback<T> {
     }
 
     override fun onFailure(errorInfo: ErrorInfo) {
+        error = errorInfo
         future.complete(errorInfo.errorCode)
     }
 }

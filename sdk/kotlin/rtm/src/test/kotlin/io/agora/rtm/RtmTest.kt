@@ -111,7 +111,9 @@ class RtmTest {
         alice.expect("connection 2 1", "connection 1 3")
         assertCode(6) { alice.client.login(node.token(alice.user, -600), alice.user, it) }
         assertCode(0) { alice.client.login(node.token(alice.user), alice.user, it) }
-        assertCode(8) { alice.client.login(node.token(alice.user), alice.user, it) }
+        val again = Answer<Void>().also { alice.client.login(node.token(alice.user), alice.user, it) }
+        assertEquals(8, again.get())
+        assertEquals("RTM ERROR 8 LOGIN_ERR_ALREADY_LOGGED_IN", again.error.toString())
         alice.client.logout(null)
         assertCode(0) { alice.client.login(node.token("another"), "another", it) }
         alice.expect("connection 2 1", "connection 1 3", "connection 2 1", "connection 3 2", "connection 1 6")
