@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>ringfleet-example</artifactId>
-  <description>Compiles the example against the classes of Android 14 and stubs of Firebase. It builds no app.</description>
+  <description>Compiles the example against Android's classes, libwebrtc and a fake of Firebase</description>
 
   <properties>
     <kotlin.explicitApi>disable</kotlin.explicitApi>
@@ -20,13 +20,21 @@
   <dependencies>
     <dependency>
       <groupId>com.ringfleet</groupId>
-      <artifactId>ringfleet</artifactId>
+      <artifactId>ringfleet-telecom</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>com.ringfleet</groupId>
+      <artifactId>ringfleet-webrtc</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>org.robolectric</groupId>
       <artifactId>android-all</artifactId>
-      <version>14-robolectric-10818077</version>
-      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.ringfleet</groupId>
+      <artifactId>ringfleet-libwebrtc</artifactId>
     </dependency>
   </dependencies>
 
@@ -40,6 +48,19 @@
             <sourceDir>stubs</sourceDir>
           </sourceDirs>
         </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>libraries</id>
+            <phase>package</phase>
+            <goals><goal>copy-dependencies</goal></goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -31,6 +31,8 @@
     <!-- The compiler's daemon would keep running for hours after the build. -->
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <kotlin.explicitApi>strict</kotlin.explicitApi>
+    <!-- Debian's aapt cannot read the resources of Android 15. -->
+    <android.version>14-robolectric-10818077</android.version>
   </properties>
 
   <dependencyManagement>
@@ -50,6 +52,18 @@
         <artifactId>junit</artifactId>
         <version>4.13.2</version>
         <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.robolectric</groupId>
+        <artifactId>android-all</artifactId>
+        <version>${android.version}</version>
+        <scope>provided</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.ringfleet</groupId>
+        <artifactId>ringfleet-libwebrtc</artifactId>
+        <version>${project.version}</version>
+        <scope>provided</scope>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -141,16 +155,41 @@
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.8.1</version>
         </plugin>
+        <plugin>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.1.0</version>
+        </plugin>
       </plugins>
     </pluginManagement>
   </build>
 
   <profiles>
+    <!-- The libraries for Android. They are optional because Android's classes are a download of over 100 MB. -->
+    <profile>
+      <id>android</id>
+      <modules>
+        <module>telecom</module>
+        <module>libwebrtc</module>
+        <module>webrtc</module>
+      </modules>
+    </profile>
+    <!-- The programs of the media test. ./build builds them. -->
+    <profile>
+      <id>media</id>
+      <modules>
+        <module>phone</module>
+        <module>../../examples/android</module>
+        <module>robolectric</module>
+      </modules>
+    </profile>
     <!-- What `make kotlin` adds for people who work on the SDK. -->
     <profile>
       <id>checks</id>
       <modules>
         <module>adapter</module>
+        <module>telecom</module>
+        <module>libwebrtc</module>
+        <module>webrtc</module>
         <module>../../examples/android</module>
       </modules>
       <build>
@@ -162,6 +201,9 @@
             <configuration>
               <sourceRoots>
                 <sourceRoot>${project.basedir}/src/main/kotlin</sourceRoot>
+                <!-- The parent lints the modules that this profile does not build. -->
+                <sourceRoot>${project.basedir}/phone/src</sourceRoot>
+                <sourceRoot>${project.basedir}/robolectric/src</sourceRoot>
               </sourceRoots>
             </configuration>
             <executions>

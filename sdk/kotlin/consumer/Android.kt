@@ -1,24 +1,20 @@
-// ../install-check puts the block about Android from docs/kotlin.md in place of the marker. The other declarations
+// ../install-check puts the block about SystemCalls from docs/kotlin.md in place of the marker. The other declarations
 // stand for Android and the app. The arguments are the address of a node, and the tokens of alice and bob.
 
 import com.ringfleet.Call
 import com.ringfleet.CallCoordinator
 import com.ringfleet.Client
-import com.ringfleet.Clock
-import com.ringfleet.Platform
 import com.ringfleet.SystemCalls
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.runBlocking
 
-object SystemClock {
-    fun elapsedRealtime() = System.currentTimeMillis()
-}
+class CallActivity : android.app.Activity()
 
 class Api(private val token: String) {
     fun ringToken() = token
 }
 
-class TelecomCalls(private val app: App) : SystemCalls {
+class MySystemCalls(private val app: App) : SystemCalls {
     override fun reportIncoming(call: Call) {
         app.ringing.complete(call)
     }

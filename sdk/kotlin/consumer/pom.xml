@@ -23,6 +23,22 @@
       <artifactId>kotlin-stdlib</artifactId>
       <version>2.2.21</version>
     </dependency>
+    <dependency>
+      <groupId>com.ringfleet</groupId>
+      <artifactId>ringfleet-telecom</artifactId>
+      <version>0.1.0</version>
+    </dependency>
+    <dependency>
+      <groupId>com.ringfleet</groupId>
+      <artifactId>ringfleet-webrtc</artifactId>
+      <version>0.1.0</version>
+    </dependency>
+    <dependency>
+      <groupId>org.robolectric</groupId>
+      <artifactId>android-all</artifactId>
+      <version>14-robolectric-10818077</version>
+      <scope>provided</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -53,6 +69,7 @@
           <execution>
             <phase>compile</phase>
             <goals><goal>copy-dependencies</goal></goals>
+            <configuration><includeScope>runtime</includeScope></configuration>
           </execution>
         </executions>
       </plugin>

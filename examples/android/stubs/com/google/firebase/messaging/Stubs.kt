@@ -1,4 +1,4 @@
-// What the example uses of Firebase, which is not in Maven Central. An app has the real classes instead.
+// The parts of Firebase that the example uses, without any push. A real app has Firebase's classes instead.
 @file:Suppress("UnusedParameter")
 
 package com.google.firebase.messaging
@@ -19,10 +19,11 @@ class RemoteMessage(val data: Map<String, String>)
 
 class FirebaseMessaging(val token: Task<String>) {
     companion object {
-        fun getInstance(): FirebaseMessaging = error("a stub")
+        fun getInstance(): FirebaseMessaging = FirebaseMessaging(Task())
     }
 }
 
-interface Task<T> {
-    fun addOnSuccessListener(listener: (T) -> Unit): Task<T>
+/** It never succeeds, like the request for a token on a phone without Google Play. */
+class Task<T> {
+    fun addOnSuccessListener(listener: (T) -> Unit): Task<T> = this
 }

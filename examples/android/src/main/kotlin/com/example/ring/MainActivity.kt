@@ -8,92 +8,65 @@ import android.net.Uri
 import android.os.Build
 import android.os.Bundle
 import android.provider.Settings
-import android.widget.Button
-import android.widget.EditText
-import android.widget.LinearLayout
-import android.widget.TextView
+import android.view.View
 import android.widget.Toast
-import com.ringfleet.Call
+import com.ringfleet.Client
 import com.ringfleet.RingfleetException
-import kotlinx.coroutines.MainScope
-import kotlinx.coroutines.cancelChildren
-import kotlinx.coroutines.flow.collectLatest
+import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.asCoroutineDispatcher
 import kotlinx.coroutines.launch
 
-/** Calls a user, and shows the oldest call. A real app joins the media when that call is active. */
+/** Signs in and dials. It never shows over the lock screen. */
 class MainActivity : Activity() {
-    private val scope = MainScope()
-    private lateinit var status: TextView
-    private val call: Call? get() = ringApp.client.calls.value.firstOrNull()
-
     override fun onCreate(savedInstanceState: Bundle?) {
         super.onCreate(savedInstanceState)
-        val coordinator = ringApp.coordinator
-        val callee = EditText(this).apply { hint = "User" }
-        status = TextView(this)
-        val views = listOf(
-            status,
-            callee,
-            button("Call") { dial(callee.text.toString()) },
-            button("Answer") { call?.let { coordinator.answer(it.key) } },
-            button("Hang up") { call?.let { coordinator.end(it.key) } },
-        )
-        val layout = LinearLayout(this).apply { orientation = LinearLayout.VERTICAL }
-        views.forEach { layout.addView(it) }
-        setContentView(layout)
-        askForPermissions()
-        onNewIntent(intent)
-    }
+        val node = field("Node", ringApp.account.node).apply { isEnabled = ringApp.phone == null }
+        val user = field("Your user", ringApp.account.user).apply { isEnabled = ringApp.phone == null }
+        val token = field("Token, if the node needs one", ringApp.account.token)
+        val signIn = button("Sign in") { attempt { signIn(node.value, user.value, token.value) } }
+        val phone = ringApp.phone ?: return showColumn(node, user, token, signIn)
 
-    override fun onNewIntent(intent: Intent) {
-        super.onNewIntent(intent)
-        this.intent = intent
-        if (intent.action == ANSWER) ringApp.coordinator.answer(intent.data?.schemeSpecificPart.orEmpty())
+        val callee = field("User to call")
+        val audio = button("Call") { attempt { dial(phone, callee.value, video = false) } }
+        val video = button("Video call") { attempt { dial(phone, callee.value, video = true) } }
+        showColumn(node, user, token, signIn, callee, audio, video, fullScreenButton())
+        requestPermissions(arrayOf(Manifest.permission.RECORD_AUDIO, Manifest.permission.POST_NOTIFICATIONS), 0)
     }
 
     override fun onStart() {
         super.onStart()
-        ringApp.coordinator.setForeground(true)
-        // If a push has opened this screen, the client decides when to log in, because a login may end another call.
-        if (call == null && intent.data == null) scope.launch { showErrors { ringApp.client.login() } }
-        scope.launch {
-            ringApp.client.calls.collectLatest { calls ->
-                status.text = "No call"
-                calls.firstOrNull()?.let { call -> call.changes.collect { status.text = "${call.displayName}: $it" } }
-            }
-        }
+        // While a push rings, the client decides when to log in, because a login may end a call on another device.
+        ringApp.phone?.client?.takeIf { it.calls.value.isEmpty() }?.let { attempt { it.login() } }
     }
 
-    override fun onStop() {
-        scope.coroutineContext.cancelChildren()
-        ringApp.coordinator.setForeground(false)
-        super.onStop()
+    /** The first sign-in is tried before it is stored, so that the user can correct it. */
+    private suspend fun signIn(node: String, user: String, token: String) {
+        if (ringApp.phone == null) Client(node, user) { token.ifEmpty { null } }.apply { login() }.logout()
+        ringApp.account.save(node, user, token)
+        ringApp.startPhone()
+        recreate()
     }
 
-    private fun dial(callee: String) = scope.launch {
-        showErrors {
-            ringApp.client.login()
-            ringApp.coordinator.start(ringApp.client.call(callee))
-        }
+    private suspend fun dial(phone: Phone, callee: String, video: Boolean) {
+        phone.client.login()
+        phone.call(callee, video)
+        startActivity(Intent(this, CallActivity::class.java))
     }
 
     /** Without the full-screen intent a locked phone shows only a notification. */
-    private fun askForPermissions() {
-        if (call != null || Build.VERSION.SDK_INT < Build.VERSION_CODES.TIRAMISU) return
-        requestPermissions(arrayOf(Manifest.permission.POST_NOTIFICATIONS), 0)
-        if (Build.VERSION.SDK_INT < Build.VERSION_CODES.UPSIDE_DOWN_CAKE) return
-        if (getSystemService(NotificationManager::class.java).canUseFullScreenIntent()) return
+    private fun fullScreenButton() = button("Show calls on the lock screen") {
         startActivity(Intent(Settings.ACTION_MANAGE_APP_USE_FULL_SCREEN_INTENT, Uri.parse("package:$packageName")))
+    }.apply {
+        val allowed = Build.VERSION.SDK_INT < Build.VERSION_CODES.UPSIDE_DOWN_CAKE ||
+            checkNotNull(getSystemService(NotificationManager::class.java)).canUseFullScreenIntent()
+        if (allowed) visibility = View.GONE
     }
 
-    private fun button(label: String, action: () -> Unit) = Button(this).apply {
-        text = label
-        setOnClickListener { showErrors(action) }
-    }
-
-    private inline fun showErrors(action: () -> Unit) = try {
-        action()
-    } catch (e: RingfleetException) {
-        Toast.makeText(this, e.message, Toast.LENGTH_LONG).show()
+    private fun attempt(action: suspend () -> Unit) = CoroutineScope(mainExecutor.asCoroutineDispatcher()).launch {
+        try {
+            action()
+        } catch (e: RingfleetException) {
+            Toast.makeText(applicationContext, e.message, Toast.LENGTH_LONG).show()
+        }
     }
 }

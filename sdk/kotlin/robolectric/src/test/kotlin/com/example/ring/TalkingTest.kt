@@ -1,0 +1,164 @@
+package com.example.ring
+
+import android.Manifest
+import android.app.Notification
+import android.content.Intent
+import android.content.pm.ServiceInfo.FOREGROUND_SERVICE_TYPE_CAMERA
+import android.content.pm.ServiceInfo.FOREGROUND_SERVICE_TYPE_MICROPHONE
+import android.content.pm.ServiceInfo.FOREGROUND_SERVICE_TYPE_PHONE_CALL
+import android.media.ToneGenerator
+import android.telecom.CallAudioState
+import android.telecom.Connection
+import android.telecom.DisconnectCause
+import com.ringfleet.CallState
+import com.ringfleet.Client
+import com.ringfleet.ConnectionState
+import com.ringfleet.telecom.Telecom
+import org.junit.Assert.assertEquals
+import org.junit.Assert.assertFalse
+import org.junit.Assert.assertNull
+import org.junit.Assert.assertTrue
+import org.junit.Test
+import org.robolectric.Shadows.shadowOf
+import org.robolectric.shadows.ShadowToast
+import org.webrtc.PeerConnection
+
+private const val WITH_MICROPHONE = FOREGROUND_SERVICE_TYPE_PHONE_CALL or FOREGROUND_SERVICE_TYPE_MICROPHONE
+
+class TalkingTest : PhoneTest() {
+    @Test
+    fun `a call goes from the push to the hang-up, and so does the next call`() = repeat(2) {
+        push()
+        val connection = ring()
+        answer()
+        assertEquals(Connection.STATE_ACTIVE, connection.state)
+        assertEquals(WITH_MICROPHONE, device.service?.foregroundServiceType)
+        assertEquals(mapOf(AUDIO to true), hardware.sending)
+        assertEquals(listOf(device.ongoing), device.notifications)
+        val settings = checkNotNull(hardware.settings)
+        assertEquals(PeerConnection.IceTransportsType.RELAY, settings.iceTransportsType)
+        assertTrue(settings.iceServers.single().password.isNotEmpty())
+
+        device.tap(device.ongoing, Notification.EXTRA_HANG_UP_INTENT)
+        awaitIdle()
+        device.until("the rest") { theirs.end != null && phone.client.connection.value == ConnectionState.SUSPENDED }
+        assertEquals(DisconnectCause.LOCAL, connection.disconnectCause.code)
+        assertTrue(device.screens.isEmpty() && phone.media.isEmpty())
+    }
+
+    @Test
+    fun `mute survives the speaker and a hold, and follows a headset`() {
+        push()
+        val connection = ring()
+        answer()
+        device.tap("Mute")
+        device.tap("Speaker")
+        assertTrue(shown.isSpeakerOn)
+        device.tap("Speaker off")
+        assertFalse(shown.isSpeakerOn)
+        connection.onHold()
+        device.until("the hold") {
+            theirs.isPeerHeld && hardware.sending[AUDIO] == false && connection.state == Connection.STATE_HOLDING
+        }
+        device.tap("Resume")
+        device.until("audio") { hardware.sending[AUDIO] == true && connection.state == Connection.STATE_ACTIVE }
+        assertEquals(false, hardware.enabled[AUDIO])
+        device.tap("Unmute")
+        assertEquals(true, hardware.enabled[AUDIO])
+        device.report(connection, CallAudioState(true, CallAudioState.ROUTE_EARPIECE, CallAudioState.ROUTE_ALL))
+        device.view("Unmute")
+        assertEquals(false, hardware.enabled[AUDIO])
+    }
+
+    @Test
+    fun `a video call uses the speaker and the front camera, which stops during a hold`() {
+        push(video = true)
+        ring()
+        answer()
+        assertTrue(shown.isSpeakerOn)
+        assertEquals(WITH_MICROPHONE or FOREGROUND_SERVICE_TYPE_CAMERA, device.service?.foregroundServiceType)
+        device.tap("Switch camera")
+        repeat(2) { device.tap("Camera on or off") }
+        theirs.hold(true)
+        device.until("the hold") { hardware.sending[VIDEO] == false }
+        val expected = "front initialize startCapture switchCamera stopCapture startCapture stopCapture"
+        assertEquals(expected, hardware.camera.joinToString(" "))
+        theirs.hangUp()
+        device.until("the release of the camera") { hardware.camera.last() == "dispose" }
+    }
+
+    @Test
+    fun `a headset answers in the background, and the service gets the microphone when Android allows it`() {
+        push(video = true)
+        val connection = ring(CallAudioState.ROUTE_BLUETOOTH)
+        shadowOf(device.service).setThrowInStartForeground(SecurityException("this exception is part of the test"))
+        connection.onAnswer(connection.videoState)
+        awaitMedia()
+        assertFalse(shown.isSpeakerOn)
+        assertEquals(FOREGROUND_SERVICE_TYPE_PHONE_CALL, device.service?.foregroundServiceType)
+        shadowOf(device.service).setThrowInStartForeground(null)
+        checkNotNull(device.ongoing).contentIntent.send()
+        device.settle()
+        assertEquals(WITH_MICROPHONE or FOREGROUND_SERVICE_TYPE_CAMERA, device.service?.foregroundServiceType)
+    }
+
+    @Test
+    fun `the microphone starts when the user allows it during the call`() {
+        shadowOf(device.app).denyPermissions(Manifest.permission.RECORD_AUDIO)
+        push()
+        ring()
+        answer()
+        assertEquals(false, hardware.sending[AUDIO])
+        assertEquals(FOREGROUND_SERVICE_TYPE_PHONE_CALL, device.service?.foregroundServiceType)
+        val screen = device.screens.single().pause()
+        val request = shadowOf(screen.get()).lastRequestedPermission
+        request.requestedPermissions.forEach { shadowOf(device.app).grantPermissions(it) }
+        screen.get().onRequestPermissionsResult(request.requestCode, request.requestedPermissions, intArrayOf(0))
+        screen.resume()
+        device.settle()
+        assertEquals(true, hardware.sending[AUDIO])
+        assertEquals(WITH_MICROPHONE, device.service?.foregroundServiceType)
+    }
+
+    @Test
+    fun `the user signs in, dials, and hears the ringback until the answer`() {
+        device.open(Intent(device.app, MainActivity::class.java))
+        device.view("Node").text = node.url
+        device.tap("Sign in")
+        device.until("an error for the empty user") { ShadowToast.shownToastCount() == 1 }
+        device.view("Your user").text = "bob"
+        device.tap("Sign in")
+        device.view("User to call").text = alice.user
+        device.tap("Call")
+        device.until("Telecom") { device.telecom.allOutgoingCalls.isNotEmpty() }
+        val connection = device.route(device.telecom.run { allowOutgoingCall(onlyOutgoingCall) })
+        assertNull(hardware.tone)
+        alice.incoming.subscribe(::negotiate)
+        device.until("the ringback") { hardware.tone == ToneGenerator.TONE_SUP_RINGTONE }
+        assertEquals(Connection.STATE_DIALING, connection.state)
+        device.until("the name") { connection.callerDisplayName == "Dr. alice" && alice.calls.value.isNotEmpty() }
+        alice.calls.value.single().accept()
+        awaitMedia()
+        device.until("the end of the ringback") { hardware.tone == null }
+        device.tap("Hang up")
+        awaitIdle()
+    }
+
+    @Test
+    fun `with call waiting only the call that was chosen last is not on hold`() {
+        val client = Client(node.url, "bob", callWaiting = true).also(clients::add)
+        val telecom = Telecom(device.app, client, CallActivity::class.java) {}
+        telecom.coordinator.setForeground(true)
+        client.loginAsync().join()
+        val (first, second) = listOf(alice, login("carol")).map { caller ->
+            caller.call("bob").also { call ->
+                device.until("the call") { telecom.calls.any { it.isRinging } }
+                ring().onAnswer(0)
+                device.until("the answer") { call.state.value == CallState.ACTIVE && device.incoming == null }
+            }
+        }
+        device.until("the hold") { first.isPeerHeld && !second.isPeerHeld }
+        telecom.calls.first().isHeld = false
+        device.until("the swap") { !first.isPeerHeld && second.isPeerHeld }
+    }
+}

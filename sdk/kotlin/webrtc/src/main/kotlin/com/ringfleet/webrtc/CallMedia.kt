@@ -1,0 +1,105 @@
+package com.ringfleet.webrtc
+
+import android.Manifest
+import android.content.Context
+import android.content.pm.PackageManager
+import com.ringfleet.Call
+import com.ringfleet.CallState
+import com.ringfleet.IceServer
+import com.ringfleet.MediaConnection
+import com.ringfleet.connect
+import java.util.function.Consumer
+import kotlin.properties.Delegates
+import org.webrtc.EglBase
+import org.webrtc.VideoSink
+import org.webrtc.VideoTrack
+
+/**
+ * Lets the users of a call hear each other, and see each other in a video call. Create one for each call, at any stage.
+ * The microphone and the camera run only from the answer to the hang-up, and not during a hold. Any thread may call it.
+ *
+ * @param iceServers the app's own servers. If there are any, the node's servers are not used.
+ * @param onError is called if the media cannot start or the negotiation fails. The default logs and hangs up.
+ */
+public class CallMedia @JvmOverloads constructor(
+    context: Context,
+    private val call: Call,
+    private val iceServers: List<IceServer> = emptyList(),
+    onError: Consumer<Exception>? = null,
+) {
+    private val context = context.applicationContext
+
+    /** The threads of libwebrtc must never take this lock, because its holder waits for them. */
+    private val lock = Any()
+    private var devices: Devices? = null
+    private var connection: WebRtcConnection? = null
+
+    public var isMuted: Boolean by Delegates.observable(false) { _, _, _ -> update() }
+
+    /** It has no effect in an audio call. */
+    public var isCameraOn: Boolean by Delegates.observable(true) { _, _, _ -> update() }
+
+    /** Gets the frames of the camera. It is usually a `SurfaceViewRenderer` that was initialized with [eglContext]. */
+    @Volatile
+    public var localVideo: VideoSink? = null
+
+    /** Gets the frames of the other side, also after that side has restarted or moved. */
+    @Volatile
+    public var remoteVideo: VideoSink? = null
+
+    init {
+        connect(call, onError, ::open)
+        call.changes.subscribe { if (it == CallState.ENDING || it == CallState.ENDED) release() }
+    }
+
+    /** Changes between the front and the back camera, while the camera is on. */
+    public fun switchCamera() {
+        synchronized(lock) { devices?.camera?.switch() }
+    }
+
+    /** Starts the microphone or the camera if the user has allowed it during the call. */
+    public fun permissionsChanged(): Unit = update()
+
+    private fun open(listener: MediaConnection.Listener): MediaConnection = synchronized(lock) {
+        val own = devices ?: Devices(context, call.isVideo).also { created ->
+            devices = created
+            created.camera?.track?.addSink { localVideo?.onFrame(it) }
+        }
+        val tracks = listOfNotNull(own.microphone, own.camera?.track)
+        val opened = WebRtcConnection(own.factory, tracks, listener, iceServers) { track ->
+            (track as? VideoTrack)?.addSink { remoteVideo?.onFrame(it) }
+        }
+        connection = opened
+        object : MediaConnection by opened {
+            override fun setPaused(paused: Boolean) = update()
+
+            override fun close() {
+                synchronized(lock) { connection = null }
+                opened.close()
+            }
+        }
+    }
+
+    private fun update(): Unit = synchronized(lock) {
+        val own = devices ?: return
+        val talks = !call.isHeld && !call.isPeerHeld
+        own.microphone.setEnabled(!isMuted)
+        own.camera?.setRunning(talks && isCameraOn && isAllowed(Manifest.permission.CAMERA))
+        // libwebrtc opens the microphone when its sender becomes active, and does not try again if that fails.
+        connection?.sendOnly { talks && (it !== own.microphone || isAllowed(Manifest.permission.RECORD_AUDIO)) }
+    }
+
+    private fun release() = synchronized(lock) {
+        devices?.close()
+        devices = null
+    }
+
+    private fun isAllowed(permission: String) =
+        context.checkSelfPermission(permission) == PackageManager.PERMISSION_GRANTED
+
+    public companion object {
+        /** The graphics context of all video frames. Pass it to `SurfaceViewRenderer.init`. */
+        @JvmStatic
+        public val eglContext: EglBase.Context by lazy { EglBase.create().eglBaseContext }
+    }
+}

@@ -1,0 +1,4 @@
+# The native code of libwebrtc finds these classes by name, and its AAR has no rules of its own.
+-keep class org.webrtc.** { *; }
+-keep class org.jni_zero.JniInit { *; }
+-keep class org.jni_zero.JniUtil { *; }
