@@ -15,6 +15,7 @@ extension DeviceTests {
                 let call = try await device.ring()
                 let update = try #require(device.shown?.update)
                 #expect(update.localizedCallerName == "Dr. Zoë Müller" && update.hasVideo && !update.supportsDTMF)
+                device.engine[call.id]?.usesFrontCamera = true  // This would start the camera at once.
                 #expect(device.cameras.isEmpty && !device.sendsAudio)
                 try await device.answer()
                 try await until("the camera") { device.cameras == ["front 1280 30"] }
