@@ -41,6 +41,8 @@ func TestWrongURLs(t *testing.T) {
 		"turn:a.example:0":             "want a port",
 		"turn:a.example:65536":         "want a port",
 		"stun:a.example?transport=udp": "remove the transport",
+		"stun:3478":                    "want a host",
+		"turns:a?transport=udp":        "want transport=tcp",
 		"turn:me:hunter2@a.example":    "a user or a password",
 	} {
 		_, err := ice.New(ice.Config{URLs: []string{url}, Secret: secret})

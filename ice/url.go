@@ -35,5 +35,11 @@ func checkURL(url string) (relays bool, err error) {
 	if transport != "" && !relays {
 		return false, fmt.Errorf("%q: remove the transport, which only TURN has", url)
 	}
+	if parts[1] == "turns" && transport == "udp" {
+		return false, fmt.Errorf("%q: want transport=tcp, because browsers have no TURN over DTLS", url)
+	}
+	if _, err := strconv.Atoi(url[len(parts[1])+1:]); err == nil {
+		return false, fmt.Errorf("%q: want a host before the port", url)
+	}
 	return relays, nil
 }
