@@ -15,8 +15,12 @@ import { startPushes } from "./react-native/pushes.js";
 import type { PushApps } from "./react-native/pushes.js";
 import { newScreen } from "./react-native/screen.js";
 import { serviceUpdates } from "./react-native/service.js";
+import type { RingfleetError } from "./wire/outcome.js";
 
 export type { NativeModules, PushApps };
+
+/** The shortest pause between two logins. The client reconnects by itself only once it has a session. */
+const retryMs = 5_000;
 
 export interface PhoneOptions {
   push?: PushApps;
@@ -60,6 +64,9 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
   const listeners = new Set<() => void>();
   let speaker = false;
   let state: PhoneState;
+  let signedOut = false;
+  /** The timer of the next login. It is defined once a login has failed. */
+  let retry: ReturnType<typeof setTimeout> | undefined;
 
   /** A second notification with the same identifier replaces the first. */
   const showMissed = (identifier: string, body: string) =>
@@ -119,12 +126,18 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
 
   /** A login in the background could log out the device on which the user talks, so `client.expect` decides there. */
   const followApp = () => {
+    clearTimeout(retry);
     const { currentState } = AppState;
     if (currentState === "background") client.suspend();
-    if (currentState !== "active") return;
+    if (currentState !== "active" || signedOut) return;
     client.resume();
-    if (client.connection === "disconnected") client.login().then(askOnce).catch(onError);
+    if (client.connection === "disconnected") client.login().then(askOnce, loginFailed).catch(onError);
     void updateService();
+  };
+  const loginFailed = (error: RingfleetError) => {
+    const temporary = ["UNREACHABLE", "TIMEOUT"].includes(error.code) || !!error.retryAfterMs;
+    if (!temporary || retry === undefined) onError(error);
+    if (temporary) retry = setTimeout(followApp, Math.max(error.retryAfterMs ?? 0, retryMs * (1 + Math.random())));
   };
   let asked: Promise<unknown> | undefined;
   const askOnce = () => (asked ??= Notifications.requestPermissionsAsync());
@@ -154,6 +167,7 @@ export function startPhone(client: Client, modules: NativeModules, options: Phon
     setCamera: (camera) => change(state.call, { camera }),
     switchCamera: () => void media.get(state.call)?.switchCamera().catch(onError),
     async signOut() {
+      signedOut = true;
       appState.remove();
       client.calls.forEach((call) => void call.hangUp());
       await stopPushes().catch(onError);

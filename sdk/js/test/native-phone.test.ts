@@ -230,3 +230,16 @@ test("each token is registered, and the sign-out removes it", async (t) => {
   await w.after();
   assert.deepEqual([w.sent("logout"), w.screen()], [true, ""]);
 });
+
+test("an app that starts without a network logs in later", async (t) => {
+  mock.method(Math, "random", () => 0);
+  const w = start(t, newDevice("ios"));
+  await w.after();
+  for (let i = 0; i < 2; i++)
+    await w
+      .socket()
+      .lose()
+      .then(() => pass(5_200));
+  await w.online();
+  assert.deepEqual([w.client.connection, w.errors.splice(0).length], ["connected", 1]);
+});
