@@ -293,7 +293,7 @@ push-test: ## Test push notifications against local servers and other people's l
 	@scripts/push-test '$(ONLY)'
 
 .PHONY: media-test
-media-test: ## Test the media and call screens of the SDKs for phones (needs Chromium and coturn; QUICK=1, ONLY=dart)
+media-test: ## Test the media and call screens of the SDKs for phones (needs the packages of .ci/run; QUICK=1, ONLY=dart)
 	@QUICK='$(QUICK)' scripts/media-test '$(ONLY)'
 
 .PHONY: chaos-smoke
