@@ -125,7 +125,10 @@ public protocol CXProviderDelegate: NSObjectProtocol {
 }
 
 open class CXProvider: NSObject {
+    public var configuration: CXProviderConfiguration { didSet { knowsAudioSession = true } }
+
     public init(configuration: CXProviderConfiguration) {
+        self.configuration = configuration
         super.init()
         Self.latest = self
     }
@@ -163,6 +166,8 @@ open class CXProvider: NSObject {
 
     nonisolated(unsafe) public private(set) static var latest: CXProvider?
     public var refusesCalls = false
+    /// Apple's developer forums report that CallKit can lose the id of the audio session ("SessionID 0x0").
+    public var knowsAudioSession = true
     public private(set) var incomingReports = 0
     public private(set) var endReasons: [CXCallEndedReason] = []
     public private(set) var calls: [UUID: ShownCall] = [:] {
@@ -207,7 +212,7 @@ open class CXProvider: NSObject {
 
     private func updateAudio() {
         let isActive = calls.values.contains { $0.state != .ringing && !$0.isHeld && $0.getsAudio }
-        guard isActive != session.isActive else { return }
+        guard isActive != session.isActive, knowsAudioSession || !isActive else { return }
         session.isActive = isActive
         if isActive { delegate?.provider(self, didActivate: session) }
         if !isActive { delegate?.provider(self, didDeactivate: session) }

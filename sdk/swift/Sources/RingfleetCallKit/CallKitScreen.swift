@@ -48,7 +48,7 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     }
 
     func reportIncoming(_ call: SystemCall, completion: @escaping @MainActor @Sendable (Bool) -> Void) {
-        audio.prepare()
+        prepareAudio()
         provider.reportNewIncomingCall(with: call.id, update: update(for: call)) { @Sendable error in
             let isShown = error == nil
             Task { @MainActor in completion(isShown) }
@@ -60,7 +60,7 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
         let action = CXStartCallAction(call: id, handle: CXHandle(type: .generic, value: callee))
         action.isVideo = phone?[id]?.isVideo ?? false
         starting[id] = completion
-        audio.prepare()
+        prepareAudio()
         request(action) { self.starting.removeValue(forKey: id)?(false) }
     }
 
@@ -85,6 +85,7 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
     }
 
     func reportHeld(_ id: UUID, isHeld: Bool) {
+        if !isHeld { prepareAudio() }
         requestOwn(CXSetHeldCallAction(call: id, onHold: isHeld))
     }
 
@@ -104,6 +105,14 @@ final class CallKitScreen: NSObject, SystemCalls, @preconcurrency CXProviderDele
         content.body = Bundle.main.localizedString(forKey: text, value: text, table: nil)
         let notification = UNNotificationRequest(identifier: call.id.uuidString, content: content, trigger: nil)
         UNUserNotificationCenter.current().add(notification)
+    }
+
+    /// CallKit sometimes loses the app's audio session, and then never activates it. Setting the configuration again
+    /// gives it the session.
+    private func prepareAudio() {
+        audio.prepare()
+        let configuration = provider.configuration
+        provider.configuration = configuration
     }
 
     /// CallKit has no field for a picture.

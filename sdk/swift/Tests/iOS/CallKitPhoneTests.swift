@@ -46,6 +46,19 @@ extension DeviceTests {
             }
         }
 
+        @Test func aCallHasAudioAfterCallKitHasLostTheAudioSession() async throws {
+            try await Device.run { device in
+                device.screen.knowsAudioSession = false
+                let call = try await device.ring()
+                try await device.answer()
+                device.screen.perform(CXSetHeldCallAction(call: call.id, onHold: true))
+                try await until("the hold") { !device.audio.isActive }
+                device.screen.knowsAudioSession = false
+                call.hold(false)
+                try await until("the resume") { device.sendsAudio }
+            }
+        }
+
         @Test func theSpeakerYieldsToAHeadsetAndSurvivesANewCategory() async throws {
             try await Device.run { device in
                 device.audio.hasHeadset = true
