@@ -4,6 +4,12 @@
 
 @MainActor
 open class UIApplication {
+    public enum State { case active, inactive, background }
+
+    public static let shared = UIApplication()
+    /// Only the fake has a setter.
+    public var applicationState = State.background
+
     public static let didBecomeActiveNotification = Notification.Name("didBecomeActive")
     public static let didEnterBackgroundNotification = Notification.Name("didEnterBackground")
 }

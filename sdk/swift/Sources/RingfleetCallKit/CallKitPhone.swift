@@ -26,6 +26,9 @@ public final class CallKitPhone: ObservableObject {
 
     private(set) var coordinator: CallCoordinator?
 
+    private static let firstLoginDelay = Duration.seconds(3)
+    private static let maxLoginDelay = Duration.seconds(60)
+
     private let options: Options
     private let media: any MediaEngine
     private let audio: AudioSession
@@ -38,6 +41,7 @@ public final class CallKitPhone: ObservableObject {
     /// The user has opened the app or signed in, and no login has succeeded since. Nothing else causes a login here,
     /// because a login may end the user's call on another device.
     private var needsLogin = false
+    private var login: Task<Void, any Error>?
     /// The push token that this session has registered, or is registering.
     private var registeredToken: Data?
 
@@ -63,6 +67,8 @@ public final class CallKitPhone: ObservableObject {
             }
         }
         network.start(queue: .main)
+        // The app may be active already. The check waits, because an App's initializer has no UIApplication yet.
+        Task { if !isInForeground && UIApplication.shared.applicationState == .active { becomeActive() } }
     }
 
     /// The call of one of ``calls``, to act on it. Nil once it has ended.
@@ -91,12 +97,13 @@ public final class CallKitPhone: ObservableObject {
     /// Hangs up, removes the push registration and logs out. Without a network this takes about 30 seconds.
     public func signOut() async {
         guard let client else { return }
+        needsLogin = false
         for call in client.calls { call.hangUp() }
         if pushes != nil { try? await client.unregisterPush() }
         await client.logout()
         guard client === self.client else { return }
         (self.client, coordinator, tasks) = (nil, nil, TaskBag())
-        (connection, registeredToken) = (.disconnected, nil)
+        (connection, registeredToken, error) = (.disconnected, nil, nil)
         followCalls()
     }
 
@@ -150,7 +157,9 @@ public final class CallKitPhone: ObservableObject {
     private func follow(_ change: ConnectionChange) {
         (connection, error) = (change.state, change.error)
         if change.state == .disconnected { registeredToken = nil }
-        if change.state == .connected { registerPush() }
+        guard change.state == .connected else { return }
+        needsLogin = false
+        registerPush()
     }
 
     /// The app also becomes active after an alert of the system. The first login may have failed during the alert
@@ -171,11 +180,21 @@ public final class CallKitPhone: ObservableObject {
         client?.suspend()
     }
 
+    /// A client reconnects only after its first login, so that login is repeated here unless a node has refused it.
+    /// Each failure also arrives as a change of the connection.
     private func logInIfNeeded() {
-        guard isInForeground, needsLogin, let client else { return }
-        Task {
-            // A failure also arrives as a change of the connection.
-            if (try? await client.login()) != nil { needsLogin = false }
+        login?.cancel()
+        login = Task {
+            var delay = Self.firstLoginDelay
+            while !Task.isCancelled, isInForeground, needsLogin, let client {
+                do {
+                    try await client.login()
+                    if client === self.client { needsLogin = false }
+                } catch let error as RingfleetError where [.unreachable, .timeout, .token].contains(error.code) {
+                    try await client.clock.sleep(for: delay)
+                    delay = min(delay * 2, Self.maxLoginDelay)
+                }
+            }
         }
     }
 }

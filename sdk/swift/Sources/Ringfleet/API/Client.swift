@@ -119,6 +119,8 @@ public final class Client: Sendable {
     /// The calls that have not ended, the oldest first.
     public var calls: [Call] { core.read { core.phone.calls.map { Call(core, $0) } } }
 
+    package var clock: any SessionClock { core.scheduler.clock }
+
     /// Yields the statuses of ``calls`` at once, and after each change. A slow reader gets only the latest list.
     package var callChanges: AsyncStream<[Call.Status]> {
         core.read { core.phone.changes.stream(startingWith: [core.phone.calls.map(\.status)], limit: 1) }

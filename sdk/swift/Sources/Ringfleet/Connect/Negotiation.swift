@@ -68,6 +68,8 @@ final class Negotiation {
     /// lock.
     private var isCurrent: Bool { call.record.signals === signals }
 
+    private var clock: any SessionClock { call.core.scheduler.clock }
+
     private func run() async throws {
         guard await call.answered.isAccepted, !Task.isCancelled else { return }
         // Both sides send a first message, because an app that has not called `connect` yet may consume one of them.
@@ -151,7 +153,7 @@ final class Negotiation {
     private func fetchServers() async throws -> IceConfiguration {
         while true {
             if let servers = try? await call.iceConfiguration() { return servers }
-            try await sleep(for: Self.askAgain)
+            try await clock.sleep(for: Self.askAgain)
         }
     }
 
@@ -164,7 +166,7 @@ final class Negotiation {
                     if isCurrent { _ = try call.record.send(text) }
                 }
             } catch let error as RingfleetError where error.isTemporary {
-                try await sleep(for: Self.sendAgain)
+                try await clock.sleep(for: Self.sendAgain)
             }
         }
     }
@@ -196,19 +198,11 @@ final class Negotiation {
         call.reportMedia(isConnected: false)
         guard restarts == nil else { return }
         restarts = Task {
-            if delay > .zero { try await sleep(for: delay) }
+            if delay > .zero { try await clock.sleep(for: delay) }
             while !Task.isCancelled {
                 connection.restartIce()
-                try await sleep(for: Self.nextRestart)
+                try await clock.sleep(for: Self.nextRestart)
             }
         }
-    }
-
-    /// Waits on the client's clock, and throws if the task is canceled.
-    private func sleep(for time: Duration) async throws {
-        let (clock, done) = (call.core.scheduler.clock, Attempt<Void>())
-        let cancel = clock.schedule(at: clock.now + time) { done.resolve(.success(())) }
-        defer { cancel() }
-        try await done.get()
     }
 }

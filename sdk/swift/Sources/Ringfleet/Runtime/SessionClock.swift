@@ -14,6 +14,17 @@ public protocol SessionClock: Sendable {
     func schedule(at time: Duration, _ action: @escaping @Sendable () -> Void) -> @Sendable () -> Void
 }
 
+extension SessionClock {
+    /// Throws if the task is canceled. The timer is set before the main actor runs anything else.
+    @MainActor
+    package func sleep(for time: Duration) async throws {
+        let done = Attempt<Void>()
+        let cancel = schedule(at: now + time) { done.resolve(.success(())) }
+        defer { cancel() }
+        try await done.get()
+    }
+}
+
 /// The system's continuous clock.
 public struct SystemClock: SessionClock {
     private let origin = ContinuousClock.now
