@@ -231,3 +231,25 @@ final class ConnectTests {
         #expect(call.state == .ending)
     }
 }
+
+@MainActor
+@Suite(.timeLimit(.minutes(3)))
+struct TeamConnectTests {
+    @Test func onlyTheSignalsOfTheMemberWhoAcceptsAreApplied() async throws {
+        let url = try await TestNode.url()
+        let users = ["alice", "bob", "carol"].map { TestNode.newUser($0) }
+        let clients = try users.map { try Client(url: url, user: $0) }
+        let (atBob, atCarol) = (clients[1].incomingCalls, clients[2].incomingCalls)
+        for client in clients { try await client.login() }
+        let connection = RecordingConnection()
+        try clients[0].call([users[1], users[2]]).connect { connection }
+
+        let (bob, carol) = (try await atBob.first(), try await atCarol.first())
+        #expect(try await carol.send(#"{"webrtc":"offer","sdp":"of carol"}"#).isDelivered)
+        bob.accept()
+        try bob.send(#"{"webrtc":"offer","sdp":"of bob"}"#)
+        try await until("an offer") { !connection.log.isEmpty }
+        #expect(connection.log == ["of bob"])
+        for client in clients { await client.logout() }
+    }
+}
