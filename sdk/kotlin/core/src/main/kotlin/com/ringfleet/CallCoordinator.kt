@@ -86,8 +86,11 @@ public class CallCoordinator(private val client: Client, private val system: Sys
     @Synchronized
     public fun renewPushRegistration(registration: PushRegistration): CompletableFuture<Boolean> {
         this.registration = registration
-        registered = false
-        return client.loop.future { client.renewPush(registration) }.handle { _, error -> error == null }
+        registered = client.pushApps.isNotEmpty() // a session that connects for this request must not repeat it
+        return client.loop.future { client.renewPush(registration) }.handle { _, error ->
+            if (error != null) synchronized(this) { registered = false }
+            error == null
+        }
     }
 
     /** Handles a ring or a close. Call it before `onMessageReceived` returns. The app handles other kinds itself. */

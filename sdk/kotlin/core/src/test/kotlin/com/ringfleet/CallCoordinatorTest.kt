@@ -302,6 +302,27 @@ class CallCoordinatorTest {
     }
 
     @Test
+    fun `the connection for a new push token survives a sleep of the device`() {
+        val result = coordinator.renewPushRegistration(PushRegistration("android", "new"))
+        world.welcome()
+        world.sleptMs += 5_000
+        world.advance(3_000)
+        world.receive("""{"pushAnswer":{"requestId":"${world.last("registerPush")?.string("requestId")}"}}""")
+        assertTrue(result.getNow(false))
+    }
+
+    @Test
+    fun `a suspended client registers a new push token once, and rests again`() {
+        openApp()
+        setVisible(false)
+        val result = coordinator.renewPushRegistration(PushRegistration("android", "new"))
+        world.welcome()
+        world.receive("""{"pushAnswer":{"requestId":"${world.last("registerPush")?.string("requestId")}"}}""")
+        assertTrue(result.getNow(false))
+        assertEquals(ConnectionState.SUSPENDED, client.connection.value)
+    }
+
+    @Test
     fun `the connection for a new push token does not replace a login that overtakes it`() {
         coordinator.renewPushRegistration(PushRegistration("android", "new"))
         world.advance()

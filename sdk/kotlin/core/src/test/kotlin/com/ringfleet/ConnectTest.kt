@@ -145,6 +145,13 @@ class ConnectTest {
     }
 
     @Test
+    fun `the servers age while the device sleeps`() {
+        talk(ice = true)
+        world.sleptMs += 10_000
+        assertFalse(call.iceConfigurationAsync().isDone)
+    }
+
+    @Test
     fun `the call of a push waits for the login to get its servers, but not for ever`() {
         val pushed = client.expect(ringPush("expires_at" to "1970-01-01T00:01:00Z"))
         val early = pushed.iceConfigurationAsync()

@@ -24,9 +24,12 @@ class FakeWorld :
     val requests = mutableListOf<Pair<Http.Request, Http.Callback>>()
     val platform = Platform(this, this, this, this, this)
 
+    /** How long the device has slept. Timers do not count that time. */
+    var sleptMs = 0L
+
     override fun uptimeMs() = now
 
-    override fun elapsedMs() = now
+    override fun elapsedMs() = now + sleptMs
 
     override fun wallTimeMs() = now
 

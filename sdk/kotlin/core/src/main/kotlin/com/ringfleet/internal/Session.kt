@@ -109,7 +109,7 @@ internal class Session(
     /** Whether the app may make requests. */
     val isOpen: Boolean get() = resumable != null && loggingOut == null
     val isActive: Boolean get() = loggingOut != null || invitations.records.isActive || parts.any { it.isActive }
-    val mayShowOffers: Boolean get() = loggingOut == null && sleptMs == 0L
+    val mayShowOffers: Boolean get() = primary == null && loggingOut == null && sleptMs == 0L
 
     /** Whether the client cannot afford to wait for a socket that does not open. */
     val isUrgent: Boolean get() = isActive || gracesMs.isNotEmpty()

@@ -74,7 +74,6 @@ abstract class PhoneTest {
     }
 
     fun push(video: Boolean = false) {
-        // Another token would open a connection, on which the call could arrive without a push.
         if (device.app.phone == null) startInBackground()
         theirs = alice.call("bob", video).also(::negotiate)
         deliverPush()
