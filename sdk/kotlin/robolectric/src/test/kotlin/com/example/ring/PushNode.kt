@@ -18,7 +18,9 @@ import org.junit.rules.ExternalResource
 class PushNode : ExternalResource() {
     private val folder = Files.createTempDirectory("ringfleet-android").toFile()
     private val loopback = InetAddress.getByName("127.0.0.1")
-    private val address = ServerSocket(0, 1, loopback).use { "127.0.0.1:${it.localPort}" }
+
+    /** The links need the port in advance. On 127.0.0.1 another listener could take it before the node does. */
+    private val address = ServerSocket(0, 1, InetAddress.getByName("127.0.0.2")).use { "127.0.0.2:${it.localPort}" }
     private val fcm = MockWebServer()
     private lateinit var process: Process
 
